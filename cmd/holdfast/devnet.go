@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/devnet"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
 // The live view goes to standard error. Standard output gets the summary alone.
@@ -27,6 +29,7 @@ const defaultSpeed = 2000
 func newDevnet(a *app) *cobra.Command {
 	var o devnet.Options
 	var speed, logLevel, book, program string
+	var production bool
 	c := &cobra.Command{
 		Use: "devnet", Short: "Run a whole cluster with an L1 and an order flow, and audit it", Args: noArgs,
 		Long: `Devnet starts an L1 in this process, or uses your own development chain (--l1 URL).
@@ -45,6 +48,10 @@ The book must have the markets from 1 to --markets, with asset 1 as quote and as
 N+1 as base of market N, and the accounts from 1 to --accounts. A book that
 ` + "`holdfast book export`" + ` makes of such a run has them.
 
+With --production-settings batches, commits and ranges of proofs are those of a real
+chain, in compressed time: the flow at --speed stands for one at --rate. The summary
+then has the proofs and the gas of a day.
+
 The exit status is 5 if an invariant broke. It is 7 if nothing broke but the run is not
 final yet: a longer --drain gives it more time. A run that fails keeps its logs and
 says where.`,
@@ -60,16 +67,50 @@ says where.`,
 			if o.Rollup && !cmd.Flags().Changed("da") {
 				o.DA = "calldata"
 			}
+			if err = setProduction(cmd, &o, production); err != nil {
+				return err
+			}
 			return runDevnet(cmd.Context(), a.output, o, book, logLevel)
 		},
 	}
 	addDevnetFlags(c, &o)
 	f := c.Flags()
 	f.StringVar(&program, "program", "", "program version: 1 (the default), or 2 on version 2 of the contract, which has exits")
+	f.BoolVar(&production, "production-settings", false,
+		"use the production settings in compressed time, with program 2 and development proofs")
+	f.IntVar(&o.ProductionRate, "rate", 100, "with --production-settings: transitions per second that the run stands for")
 	f.StringVar(&book, "book", "", "file with the order book to begin with, whose markets and accounts the flow trades on")
 	f.StringVar(&speed, "speed", "", "transitions per second, or max (default: "+strconv.Itoa(defaultSpeed)+" for the generator, max for a recording)")
 	f.StringVar(&logLevel, "log-level", "", "show the replicas' log lines from this level on: debug, info, warn or error (default: none)")
 	return c
+}
+
+// productionSpeed fills three ranges in a minute at the default --rate.
+const productionSpeed = 4000
+
+// maxCompression keeps a batch of a minute open for a second, so that the delays of this machine count for little.
+const maxCompression = 60
+
+// setProduction applies --production-settings, which changes the defaults of other flags.
+func setProduction(cmd *cobra.Command, o *devnet.Options, on bool) error {
+	changed := cmd.Flags().Changed
+	switch {
+	case !on && changed("rate"):
+		return usage("--rate is only for --production-settings; --speed sets the flow's rate")
+	case !on:
+		o.ProductionRate = 0
+		return nil
+	case o.ProductionRate < 1:
+		return usage("--rate is %d; must be at least 1", o.ProductionRate)
+	}
+	if !changed("speed") {
+		o.Speed = min(max(productionSpeed, o.ProductionRate), maxCompression*o.ProductionRate)
+	}
+	if !changed("proofs") {
+		o.Proofs = config.ProofsDevelopment
+	}
+	o.Program = cmp.Or(o.Program, zkvm.NewestVersion)
+	return nil
 }
 
 // addDevnetFlags adds the flags that are options as they stand.

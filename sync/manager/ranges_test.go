@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/queue"
 )
 
@@ -123,6 +124,17 @@ func TestExitRequestClosesTheRange(t *testing.T) {
 	for withdrawal := range uint64(2) {
 		b.pay(b.proof(withdrawal))
 	}
+
+	// A cluster that is recovered from L1 finds the range's verification, and continues after it.
+	proven := b.heads().Proven
+	b.loseAllReplicas()
+	b.recoverFromL1(recovery.Target{Kind: recovery.ToLatest}, "", b.signer(guardianKey))
+	if h := b.heads(); h.Proven != proven {
+		t.Fatalf("heads %+v, want %d proven", h, proven)
+	}
+	b.sendOrder(aliceKey, b.bank.RequestExitOrder(alice, ether))
+	b.awaitCredited(index + 2)
+	b.proveAll()
 }
 
 // If L1 has verified a range without an anchor that the cursor knows, one refused verification is enough to learn that

@@ -35,9 +35,10 @@ type audited struct {
 	transitions   uint64
 	envelopeBytes uint64
 	payloadBytes  uint64
-	lost          uint64 // acknowledged transitions that are missing
-	pending       uint64 // acknowledged transitions behind the last one on L1 that the replicas have
-	last          uint64 // the newest accepted sequence on L1
+	lost          uint64         // acknowledged transitions that are missing
+	pending       uint64         // acknowledged transitions behind the last one on L1 that the replicas have
+	last          uint64         // the newest accepted sequence on L1
+	headers       []batch.Header // of all committed batches
 	root          [32]byte
 	genesis       [32]byte          // the root before batch 1
 	byProvider    map[string]uint64 // number of batches by the provider that returned the payload, which is the one that L1 names
@@ -87,6 +88,7 @@ func audit(ctx context.Context, chain *l1, cfg *config.Config, l *load, applied 
 		if err := a.batch(object.Header, e.Block, fetched.Payload, l, fingerprints); err != nil {
 			return a, err
 		}
+		a.headers = append(a.headers, object.Header)
 		a.envelopeBytes += uint64(e.Ref.Bytes)
 		a.byProvider[fetched.Provider]++
 		a.root, a.last = e.PostRoot, object.Header.LastSequence

@@ -29,6 +29,11 @@
 //
 // If the drain ran out of time, transitions that the replicas have and L1 still lacks count as pending, not as lost.
 //
+// # The production settings
+//
+// With Options.ProductionRate the replicas seal, commit and prove as on a real chain, in compressed time. The summary
+// then has the proofs and the gas of a [Day].
+//
 // # Drills
 //
 // A drill is a run whose replicas are processes. While the flow runs, the drill causes the same fault again and again.

@@ -22,10 +22,10 @@ import (
 
 const (
 	groupSize = 256
-	// pace is the time between two groups of a flow with a rate. Each group has the transitions that are due since the
+	// groupInterval is the time between two groups of a flow with a rate. Each group has the transitions that are due since the
 	// last one.
-	pace   = 10 * time.Millisecond
-	window = 64
+	groupInterval = 10 * time.Millisecond
+	window        = 64
 )
 
 // acknowledged is an accepted transition whose receipt has arrived.
@@ -153,7 +153,7 @@ func (l *load) run(ctx context.Context, perSecond int) error {
 	limiter := rate.NewLimiter(rate.Inf, groupSize)
 	if perSecond > 0 {
 		limiter = rate.NewLimiter(rate.Limit(perSecond), groupSize)
-		size = min(groupSize, max(1, perSecond*int(pace)/int(time.Second)))
+		size = min(groupSize, max(1, perSecond*int(groupInterval)/int(time.Second)))
 	}
 	for {
 		group := make([]command.Transition, 0, size)

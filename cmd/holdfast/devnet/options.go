@@ -44,6 +44,10 @@ type Options struct {
 	Rollup       bool          // with Program 2: the contract refuses data that is not on L1, so DA must be blob or calldata
 	ExitDeadline time.Duration // with Program 2; 0 for layer1.DevelopmentExitDeadline
 
+	// ProductionRate turns on the production settings, in compressed time: the run stands for a cluster that gets so many
+	// transitions a second. It needs development proofs, program 2, and a Speed that is no lower. 0 for the defaults.
+	ProductionRate int
+
 	AltDA string // with altda: URL of a server; empty for one in this process
 
 	Flow     string // as for workload.Open
@@ -139,7 +143,7 @@ func (o *Options) Validate() error {
 	if o.BookOut != "" && o.Flow == workload.FlowMarket {
 		bad("--book-out is only for a recorded flow (--flow bitstamp:FILE)")
 	}
-	return errors.Join(append(errs, o.validateTerms())...)
+	return errors.Join(append(errs, o.validateTerms(), o.validateProduction())...)
 }
 
 func (o *Options) program() uint32 { return cmp.Or(o.Program, zkvm.ProgramVersion) }

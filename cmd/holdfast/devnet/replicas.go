@@ -110,6 +110,9 @@ func newReplicas(ctx context.Context, o Options, dir string, chain *l1, log *slo
 		c.ZKVM.Proofs, c.Core = cmp.Or(o.Proofs, c.ZKVM.Proofs), o.core
 		c.ZKVM.GenesisVersion = o.Program
 		c.ZKVM.Lease = 3 * time.Second // a new leader keeps its waiting batches from the prover for so long
+		if o.ProductionRate > 0 {
+			o.configureProduction(&c)
+		}
 		if chain != nil {
 			chain.configure(&c, o.DA)
 		}

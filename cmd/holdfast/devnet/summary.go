@@ -63,7 +63,8 @@ type Summary struct {
 	LeaderKills            int               `json:"leader_kills"`
 	TimeToFirstWriteMs     *Failovers        `json:"time_to_first_write_ms,omitempty"`
 	Recording              *workload.Mapping `json:"recording,omitempty"`
-	Drained                bool              `json:"drained"` // whether everything is final; if not, and nothing is broken, the run was slow
+	Day                    *Day              `json:"day,omitempty"` // with the production settings
+	Drained                bool              `json:"drained"`       // whether everything is final; if not, and nothing is broken, the run was slow
 	Broken                 []string          `json:"broken"`
 	Logs                   string            `json:"logs,omitempty"` // pattern of the replicas' logs, if the run is broken or not final
 }
@@ -127,14 +128,27 @@ func (r *run) summarize(ctx context.Context, drained bool) (*Summary, error) {
 		return nil, fmt.Errorf("ask for the verdicts: %w", err)
 	}
 	s.Divergences, s.Solvency = len(r.diverged), solvency.Finding(r.solvency).String()
-	if r.o.BookOut != "" {
-		if err := writeBook(ctx, r.client, found.committed, r.o.BookOut); err != nil {
-			return nil, err
-		}
-	}
 	s.Broken = append(broken(s, refused, status[0].GetHalts()), slices.Sorted(maps.Values(r.diverged))...)
 	s.Broken = append(s.Broken, found.disputed...)
+	if err := r.addRequested(ctx, s, found); err != nil {
+		return nil, err
+	}
 	return s, nil
+}
+
+// addRequested makes the results that only some options ask for.
+func (r *run) addRequested(ctx context.Context, s *Summary, found audited) error {
+	if r.o.ProductionRate > 0 {
+		paid, err := readSpent(ctx, r.chain)
+		if err != nil {
+			return fmt.Errorf("read the gas that L1 charged: %w", err)
+		}
+		s.Day = paid.day(found.headers, r.o.compression())
+	}
+	if r.o.BookOut == "" {
+		return nil
+	}
+	return writeBook(ctx, r.client, found.committed, r.o.BookOut)
 }
 
 // applied returns the newest accepted sequence that any replica has.
@@ -184,6 +198,9 @@ func (s *Summary) WriteTable(w io.Writer) {
 	row("DA", "%s, audited: %s", s.DA, providersText(s.DABatches))
 	row("executed lag", "%d batches at half time, %d at the end", s.ExecutedLagHalfway, s.ExecutedLag)
 	row("size", "%.2f bytes/transition published, %.2f in columns", s.BytesPerTransition, s.PayloadBytesTransition)
+	if s.Day != nil {
+		s.Day.writeRows(row)
+	}
 	if s.TimeToFirstWriteMs != nil {
 		row("leader kills", "%d, first write after median %.0f ms, p90 %.0f ms, maximum %.0f ms",
 			s.LeaderKills, s.TimeToFirstWriteMs.MedianMs, s.TimeToFirstWriteMs.P90Ms, s.TimeToFirstWriteMs.MaximumMs)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -170,8 +171,13 @@ func (d divergence) ofAudit() bool { return d.layers == cursor.Audit.String() }
 
 // drain waits until all acknowledged transitions are sealed and final on every replica.
 func (r *run) drain(ctx context.Context) (bool, error) {
+	var hurrying sync.WaitGroup
+	defer hurrying.Wait()
 	ctx, cancel := context.WithTimeout(ctx, r.o.Drain)
 	defer cancel()
+	if r.o.ProductionRate > 0 {
+		hurrying.Go(func() { r.hurry(ctx) })
+	}
 	shown := time.Now()
 	for {
 		if done, err := r.final(ctx); done || err != nil {

@@ -127,7 +127,8 @@ func TestScale(t *testing.T) {
 // The program runs each batch to the root that this process computed. A larger batch costs fewer cycles for each transition.
 func TestProve(t *testing.T) {
 	o := figures.DefaultProve()
-	o.Batches, o.Before, o.Accounts, o.Rate, o.Price = []int{20, 200}, 300, 50, 1000, 2
+	o.Batches, o.Before, o.Accounts, o.Rate, o.Price = []int{20, 200}, 300, 50, 2, 2
+	o.RequestPrice, o.GasPrice, o.BlobPrice, o.EtherPrice = 0.5, 2, 0.1, 3000
 	o.Out = filepath.Join(t.TempDir(), "out")
 	r, err := figures.Prove(t.Context(), o, func(string, ...any) {})
 	if err != nil {
@@ -137,11 +138,20 @@ func TestProve(t *testing.T) {
 	if small.Cycles <= small.Instructions || small.Hashes == 0 || large.CyclesPerTransition >= small.CyclesPerTransition {
 		t.Errorf("%+v, %+v", small, large)
 	}
-	if written, _ := filepath.Glob(filepath.Join(o.Out, "*")); len(written) != 3 || large.Trades == 0 {
+	if written, _ := filepath.Glob(filepath.Join(o.Out, "*")); len(written) != 5 || large.Trades == 0 {
 		t.Errorf("wrote %v, and counted %d trades", written, large.Trades)
 	}
-	if want := large.CyclesPerTransition * 1000 * 86_400 / 1e9 * 2; large.DayCost != want {
+	if want := large.CyclesPerTransition * 2 * 86_400 / 1e9 * 2; large.DayCost != want {
 		t.Errorf("a day costs %g, want %g", large.DayCost, want)
+	}
+	// A batch a minute, two in a commit with one blob, and ten in a range.
+	bill := r.Bill
+	if bill.BatchTransitions != 120 || bill.Gas < 0.11e9 || bill.Gas > 0.15e9 || bill.CyclesPerTransition < large.CyclesPerTransition/2 {
+		t.Errorf("%+v", bill)
+	}
+	want := 144*0.5 + bill.CyclesPerTransition*2*86_400/1e9*2 + (bill.Gas*2+720*131_072*0.1)/1e9*3000
+	if math.Abs(bill.Total-want) > 0.01 {
+		t.Errorf("a total of %g, want %g: %+v", bill.Total, want, bill)
 	}
 	o.Batches, o.Rate, o.Price = []int{0}, math.NaN(), -1
 	_, err = figures.Prove(t.Context(), o, func(string, ...any) { t.Error("it began") })

@@ -3,6 +3,7 @@ package figures
 // A run counts only if it ended in the root that this process computed.
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +15,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
-	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
@@ -32,6 +32,10 @@ type ProveOptions struct {
 	Markets  int
 	Seed     uint64
 	Out      string // directory for the program and the inputs; empty to write none
+
+	RequestPrice        float64 // of one proof
+	GasPrice, BlobPrice float64 // in gwei, of a gas and of a blob gas
+	EtherPrice          float64 // in the currency of the other prices
 }
 
 // DefaultProve returns the options of `holdfast bench prove` without flags.
@@ -55,8 +59,16 @@ func (o ProveOptions) Validate() error {
 	if math.IsNaN(o.Rate) || o.Rate <= 0 || o.Rate > 1e9 {
 		errs = append(errs, &OptionError{"rate", o.Rate, "more than 0 transitions a second, at most 1e9"})
 	}
-	if math.IsNaN(o.Price) || o.Price < 0 || o.Price > 1e9 {
-		errs = append(errs, &OptionError{"price", o.Price, "0 to 1e9"})
+	for _, p := range []struct {
+		name  string
+		price float64
+	}{
+		{"price", o.Price}, {"request-price", o.RequestPrice}, {"gas-price", o.GasPrice}, {"blob-price", o.BlobPrice},
+		{"ether-price", o.EtherPrice},
+	} {
+		if math.IsNaN(p.price) || p.price < 0 || p.price > 1e9 {
+			errs = append(errs, &OptionError{p.name, p.price, "0 to 1e9"})
+		}
 	}
 	return errors.Join(append(errs, validFlow(o.Flow))...)
 }
@@ -67,6 +79,7 @@ type ProveReport struct {
 	Rate    float64      `json:"day_transitions_per_second"`
 	Price   float64      `json:"price_per_billion_cycles"` // 0 if no price was given
 	Batches []ProveBatch `json:"batches"`
+	Bill    *Bill        `json:"bill,omitempty"` // nil if the flow is too short for two more batches
 }
 
 // ProveBatch has the figures of one batch, and of a day of such batches.
@@ -81,20 +94,14 @@ type ProveBatch struct {
 	DayCost             float64 `json:"day_cost"`
 }
 
-// Prove runs batches through the program that the SP1 zkVM proves, in an interpreter, and counts the cycles.
+// Prove runs batches through the program that the SP1 zkVM proves, in an interpreter, and counts the cycles. It
+// then calculates the bill of a day.
 func Prove(ctx context.Context, o ProveOptions, progress Progress) (_ *ProveReport, err error) {
 	if err = o.Validate(); err != nil {
 		return nil, err
 	}
-	executable, _, err := zkvm.SP1Program(zkvm.ProgramVersion)
+	program, err := o.load(zkvm.ProgramVersion, string(zkvm.SP1))
 	if err != nil {
-		return nil, err
-	}
-	program, err := rv64im.Load(executable)
-	if err != nil {
-		return nil, err
-	}
-	if err = o.write(string(zkvm.SP1), executable); err != nil {
 		return nil, err
 	}
 	flow, done, err := workload.Open(o.Flow, o.Seed, workload.Options{Accounts: o.Accounts, Markets: o.Markets})
@@ -120,11 +127,28 @@ func Prove(ctx context.Context, o ProveOptions, progress Progress) (_ *ProveRepo
 			return nil, err
 		}
 		row.CyclesPerTransition = float64(row.Cycles) / float64(row.Transitions)
-		row.DayBillions = row.CyclesPerTransition * o.Rate * 86_400 / 1e9
+		row.DayBillions = row.CyclesPerTransition * o.Rate * secondsPerDay / 1e9
 		row.DayCost = row.DayBillions * o.Price
 		r.Batches = append(r.Batches, row)
 	}
+	if r.Bill, err = b.bill(ctx, o, flow, progress); errors.Is(err, errFlowEnded) {
+		progress("no daily bill: %v", err)
+	} else if err != nil {
+		return nil, err
+	}
 	return r, nil
+}
+
+// load returns a version of the program, and writes it to a file of Out.
+func (o ProveOptions) load(version uint32, name string) (*rv64im.Program, error) {
+	executable, _, err := zkvm.SP1Program(version)
+	if err != nil {
+		return nil, err
+	}
+	if err = o.write(name, executable); err != nil {
+		return nil, err
+	}
+	return rv64im.Load(executable)
 }
 
 // write puts a file into the directory Out, if there is one.
@@ -152,58 +176,80 @@ func take(flow workload.Flow, n int) []command.Transition {
 func (b *testedStore) prove(
 	ctx context.Context, program *rv64im.Program, ts []command.Transition,
 ) (row ProveBatch, input []byte, err error) {
-	pre, err := b.tree.View(newest(b.tree).Version)
+	before, header := b.fills, batch.Header{Number: 2, ProgramVersion: zkvm.ProgramVersion}
+	in, err := b.nextBatch(&header, func() ([]command.Transition, error) { return b.accept(ts) })
 	if err != nil {
 		return row, nil, err
 	}
-	defer pre.Close()
-	before := b.fills
-	accepted, err := b.accept(ts)
+	input = in.Append(nil)
+	want := zkvm.Expected(header, guest.Deployment{})
+	run, err := runTo(ctx, program, input, want.Append(nil))
 	if err != nil {
 		return row, nil, err
 	}
-	if len(accepted) == 0 {
-		return row, nil, errors.New("the flow has no accepted transition for a batch; choose another --seed or a larger --batch")
-	}
-	version, root := b.tree.Seal()
-	post, err := b.tree.View(version)
-	if err != nil {
-		return row, nil, err
-	}
-	defer post.Close()
-	if input, err = proverInput(pre, post, accepted); err != nil {
-		return row, nil, err
-	}
-	run, err := program.Run(ctx, input)
-	if err != nil {
-		return row, nil, err
-	}
-	if run.Status != 0 {
-		return row, nil, fmt.Errorf("the program refused the batch: %s", run.Messages)
-	}
-	journal, err := guest.DecodeJournal(run.Output[:min(guest.JournalSize, len(run.Output))])
-	if err != nil {
-		return row, nil, err
-	}
-	if journal.PostRoot != root {
-		return row, nil, fmt.Errorf("the program ended in root %x, this process in %x", journal.PostRoot, root)
-	}
-	row.Transitions, row.Trades, row.Instructions = uint32(len(accepted)), b.fills-before, run.Cycles
+	row.Transitions, row.Trades, row.Instructions = header.Transitions, b.fills-before, run.Cycles
 	row.Hashes, row.Cycles = run.Extends+run.Compresses, run.ProvenCycles()
 	return row, input, nil
 }
 
-// proverInput returns the guest's input for accepted transitions between two versions.
-func proverInput(pre, post *tree.View, accepted []command.Transition) ([]byte, error) {
+// runTo runs a program, and checks that it writes a journal.
+func runTo(ctx context.Context, program *rv64im.Program, input, journal []byte) (*rv64im.Run, error) {
+	run, err := program.Run(ctx, input)
+	switch {
+	case err != nil:
+		return nil, err
+	case run.Status != 0:
+		return nil, fmt.Errorf("the program refused its input: %s", run.Messages)
+	case !bytes.HasPrefix(run.Output, journal):
+		return nil, fmt.Errorf("the program wrote the journal %x, this process %x", run.Output, journal)
+	}
+	return run, nil
+}
+
+// nextBatch seals the transitions that execute accepts, and returns the guest's input. It completes the header, which
+// has its number, parent and program version.
+func (b *testedStore) nextBatch(h *batch.Header, execute func() ([]command.Transition, error)) (in guest.Input, err error) {
+	pre, err := b.tree.View(newest(b.tree).Version)
+	if err != nil {
+		return in, err
+	}
+	defer pre.Close()
+	accepted, err := execute()
+	if err != nil {
+		return in, err
+	}
+	if len(accepted) == 0 {
+		return in, errors.New("the flow has no accepted transition for a batch; choose another --seed or a larger --batch")
+	}
+	version, root := b.tree.Seal()
+	post, err := b.tree.View(version)
+	if err != nil {
+		return in, err
+	}
+	defer post.Close()
 	before, err := state.ReadCounters(pre)
 	if err != nil {
-		return nil, err
+		return in, err
 	}
-	header := batch.Header{
-		Number: 2, PreRoot: pre.Root(), PostRoot: post.Root(), PayloadKind: batch.PayloadTransitions, Transitions: uint32(len(accepted)),
-		FirstSequence: before.Sequence + 1, LastSequence: before.Sequence + uint64(len(accepted)), ProgramVersion: zkvm.ProgramVersion,
+	h.PreRoot, h.PostRoot, h.PayloadKind, h.Transitions = pre.Root(), root, batch.PayloadTransitions, uint32(len(accepted))
+	h.FirstSequence, h.LastSequence = before.Sequence+1, before.Sequence+uint64(len(accepted))
+	input, err := zkvm.Input(pre, post, *h, batch.EncodePayload(nil, accepted), guest.Deployment{})
+	if err != nil {
+		return in, err
 	}
-	return zkvm.Input(pre, post, header, batch.EncodePayload(nil, accepted), guest.Deployment{})
+	output, err := guest.Run(input, guest.Host{}) // for the other fields of the header
+	if err != nil {
+		return in, err
+	}
+	j, err := guest.DecodeJournal(output[:guest.JournalSize])
+	if err != nil {
+		return in, err
+	}
+	h.PayloadHash, h.WithdrawalsRoot = j.PayloadHash, j.WithdrawalsRoot
+	h.InboxFrom, h.InboxTo, h.InboxHash = j.InboxFrom, j.InboxTo, j.InboxHash
+	in, err = guest.DecodeInput(input)
+	in.Header = h.Append(nil)
+	return in, err
 }
 
 // WriteTable writes the report for people.
@@ -222,4 +268,7 @@ func (r *ProveReport) WriteTable(w io.Writer) {
 			fmt.Sprintf("%.0f", b.CyclesPerTransition), fmt.Sprintf("%.1f", b.DayBillions), price)
 	}
 	line(w, "a day of flow", r.Flow, fmt.Sprintf("at %g transitions/s", r.Rate))
+	if r.Bill != nil {
+		r.Bill.writeTable(w)
+	}
 }
