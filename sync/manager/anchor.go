@@ -69,6 +69,10 @@ type Anchorer struct {
 	cancelled  time.Time              // when the duty last cancelled rolled-back anchors while anchoring was halted
 	waiting    time.Time              // until when a commit waits for cheaper blobs; the market is not asked before
 	offChain   uint64                 // the last batch that was reported as too large for L1
+	ready      struct {               // the next batch to commit, and when this replica first found it ready
+		batch uint64
+		since time.Time
+	}
 
 	mailbox mailbox // of the anchor duty
 	costs   costs
@@ -328,9 +332,17 @@ func (a *Anchorer) commitNext(ctx context.Context) (bool, error) {
 	return a.recordIfHeld(ctx, cursor.Commit, err)
 }
 
-// waitsForMore reports whether a commit of these batches waits for further ones, which would share its fixed gas.
+// waitsForMore reports whether a commit of these batches waits for further ones, which would share its fixed gas. If
+// execution lags, every batch is old when it is ready, and would go alone. So a commit also waits for batches that are
+// sealed already, again for CommitWait at most.
 func (a *Anchorer) waitsForMore(cur *cursor.Cursor, first, last uint64) bool {
 	config := &a.l1.config
-	return config.CommitWait > 0 && a.ageOf(cur, first) < config.CommitWait && last-first+1 < uint64(config.BatchesPerAnchor) &&
-		first > a.hurriedCommit.Load() && !cur.Urgent(cursor.Range{First: first, Last: last})
+	if config.CommitWait == 0 || last-first+1 >= uint64(config.BatchesPerAnchor) || first <= a.hurriedCommit.Load() {
+		return false
+	}
+	if a.ready.batch != first {
+		a.ready.batch, a.ready.since = first, time.Now()
+	}
+	behind := last < cur.Heads().Sealed && time.Since(a.ready.since) < config.CommitWait
+	return (behind || a.ageOf(cur, first) < config.CommitWait) && !cur.Urgent(cursor.Range{First: first, Last: last})
 }

@@ -2,6 +2,7 @@ package manager
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -68,4 +69,28 @@ func TestWhereTheOpenRangeEnds(t *testing.T) {
 			t.Errorf("%s: %+v, due %t, want an end at %d: %v", name, r, due, c.want, err)
 		}
 	}
+}
+
+// A commit waits for more batches while its first is young, and for a limited time while execution lags.
+func TestCommitWaitsForMoreBatches(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cur := cursor.New()
+		for n := range uint64(5) {
+			cur.Seal(cursor.Batch{Number: n + 1})
+		}
+		a := &Anchorer{replica: &replica{l1: &l1Reader{config: L1Config{CommitWait: time.Minute, BatchesPerAnchor: 4}}}}
+		check := func(what string, age time.Duration, first, last uint64, want bool) {
+			t.Helper()
+			a.parts.Cluster = logTime{now: age}
+			if a.waitsForMore(cur, first, last) != want {
+				t.Errorf("%s: waits is %t", what, !want)
+			}
+		}
+		check("young", time.Second, 4, 5, true)
+		check("old", time.Minute, 4, 5, false)
+		check("full", time.Second, 1, 4, false)
+		check("execution lags", time.Hour, 1, 2, true)
+		time.Sleep(time.Minute)
+		check("execution is stuck", time.Hour, 1, 2, false)
+	})
 }

@@ -298,7 +298,8 @@ type L1 struct {
 	// BatchesPerAnchor bounds the number of batches in one transaction.
 	BatchesPerAnchor int `yaml:"batches_per_anchor"`
 	// CommitWait is how long after its seal a batch waits for others to share its commit, which saves gas; 0 for no wait.
-	// The wait ends with BatchesPerAnchor batches, an exit request, a half-full inbox, or `holdfast synchronize`.
+	// It waits as long again for later batches that are sealed and not executed yet. The wait ends with BatchesPerAnchor
+	// batches, an exit request, a half-full inbox, or `holdfast synchronize`.
 	CommitWait time.Duration `yaml:"commit_wait,omitempty"`
 	// AnchorsInFlight bounds the number of transactions of one kind that wait for a block.
 	AnchorsInFlight int `yaml:"anchors_in_flight"`
