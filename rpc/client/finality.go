@@ -62,6 +62,9 @@ func (c *Client) WaitFor(ctx context.Context, of *pb.FinalityRequest, head pb.He
 	var last *pb.FinalityResponse
 	for {
 		resp, err := c.Finality(ctx, req)
+		if err != nil && last == nil && ctx.Err() != nil {
+			return nil, cannotTell(of, err)
+		}
 		if err != nil {
 			return last, err
 		}
@@ -75,7 +78,7 @@ func (c *Client) WaitFor(ctx context.Context, of *pb.FinalityRequest, head pb.He
 		case pb.FinalityOutcome_FINALITY_OUTCOME_UNKNOWN:
 			if req.MinIndex == 0 { // a replica of 0.2.0 says so even if it is behind
 				if req.MinIndex, err = c.currentIndex(ctx); err != nil {
-					return nil, fmt.Errorf("cannot tell now what became of %s: %w", subjectText(of), err)
+					return nil, cannotTell(of, err)
 				}
 				if req.MinIndex > 0 {
 					continue
@@ -88,6 +91,10 @@ func (c *Client) WaitFor(ctx context.Context, of *pb.FinalityRequest, head pb.He
 			return resp, context.Cause(ctx)
 		}
 	}
+}
+
+func cannotTell(of *pb.FinalityRequest, cause error) error {
+	return fmt.Errorf("cannot tell now what became of %s: %w", subjectText(of), cause)
 }
 
 // currentIndex returns an index that covers everything acknowledged before the call. Any linearizable read gives one.

@@ -3,6 +3,7 @@ package client_test
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -301,7 +302,7 @@ func TestFinalityWithoutALeaderCannotTell(t *testing.T) {
 		}
 	}
 	if resp, err := c.WaitFor(within(t, 300*time.Millisecond), of, pb.Head_HEAD_APPLIED); resp != nil ||
-		!errors.Is(err, context.DeadlineExceeded) {
+		!errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "cannot tell now") {
 		t.Errorf("WaitFor without a leader: %v, %v", resp, err)
 	}
 	if resp, err := c.Finality(within(t, 300*time.Millisecond), of); err == nil {

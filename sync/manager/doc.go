@@ -15,8 +15,8 @@
 //
 //   - Give [Manager.Duties] a context that ends with the leadership, and begin no other leadership before it has returned.
 //   - Give every replica the same L1 contract and the same accounts: a new leader finishes the old one's transactions.
-//   - Configure no L1 to run without one. Then only seal, publish, execute, report, checkpoint and verdict run, and batches stay
-//     executed and published.
+//   - Configure no L1 to run without one. Then only seal, publish, execute, report, checkpoint, trail, records and verdict run,
+//     and batches stay executed and published.
 //
 // # The duties
 //
@@ -35,6 +35,8 @@
 //	census      asks every DA provider for the newest committed batches in turn, and archives lost batches again
 //	mark        every second: how far this history has come -> the archive, signed by the submitter
 //	checkpoint  when one is due: a snapshot -> the archive; checkpoints beyond the retention go
+//	trail       complete blocks of the audit trail -> the archive -> AuditHeld, after which the cursor may drop them
+//	records     the smallest member's memory -> RecordLimit, the default of state.max_records
 //	reconcile   a divergence from L1 -> Planned; then halt, Rollback, Adopt, Held, TakenBack, resume, each -> Stepped
 //	verdict     verdicts that changed, and the other replicas' audits -> Verdict. A verdict that forbids anchoring halts it, and
 //	            the halt names its exit
