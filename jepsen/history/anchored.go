@@ -19,8 +19,8 @@ type Batch struct {
 	Payload []command.Transition
 }
 
-// Anchored reads the batches of all commits on L1 from the archive in dir. It checks that they form one chain, each once
-// and in order (invariants 3 and 5). If the cluster was recovered, the lineage may change between two batches.
+// Anchored reads the batches of all commits on L1 from the archive in dir. It checks that they form one chain, each
+// once and in order (invariants 3 and 5). If the cluster was recovered, the lineage may change between two batches.
 func Anchored(ctx context.Context, commits []layer1.CommitEvent, dir string, recovered bool) ([]Batch, error) {
 	archive, err := da.OpenArchive(ctx, (&url.URL{Scheme: "file", Path: dir}).String(), da.ArchiveOptions{})
 	if err != nil {

@@ -13,7 +13,10 @@ import (
 func TestMatchPayloads(t *testing.T) {
 	amend := func(size uint64) command.Transition { return command.Transition{Kind: command.Amend, Size: size} }
 	chain := []history.Batch{
-		{Header: batch.Header{Number: 1, FirstSequence: 1, LastSequence: 2}, Payload: []command.Transition{amend(1), amend(2)}},
+		{
+			Header:  batch.Header{Number: 1, FirstSequence: 1, LastSequence: 2},
+			Payload: []command.Transition{amend(1), amend(2)},
+		},
 		{Header: batch.Header{Number: 2, FirstSequence: 3, LastSequence: 3}, Payload: []command.Transition{amend(3)}},
 	}
 	told := func(size, number, in uint64) history.Submission {

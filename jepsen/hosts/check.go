@@ -109,8 +109,9 @@ func checkLinearizable(all []operation, picture string) error {
 // errReceipts marks the findings of the checks that compare receipts with the cluster's history.
 var errReceipts = errors.New("check of receipts")
 
-// checkNotLost checks that a linearizable read has reached a receipt that a client had before the read began (invariant 6).
-// Readers check this at once, because a cluster that has lost a transition often halts, and then no later check can run.
+// checkNotLost checks that a linearizable read has reached a receipt that a client had before the read began
+// (invariant 6). Readers check this at once, because a cluster that has lost a transition often halts, and then no
+// later check can run.
 func checkNotLost(read operation, acknowledged *pb.Receipt) error {
 	if read.Level == pb.Consistency_CONSISTENCY_LINEARIZABLE && read.Index < acknowledged.GetIndex() {
 		return fmt.Errorf("%w: an acknowledged transition is lost: the history of %s ends at index %d, before %v",

@@ -33,8 +33,8 @@ type cluster struct {
 // batchAge is how often the leader seals a batch.
 const batchAge = 3 * time.Second
 
-// settings make snapshots, and thus restores, and checkpoints part of a short run with few orders. They fit a small disk,
-// and keep the periodic work cheap.
+// settings make snapshots, and thus restores, and checkpoints part of a short run with few orders. They fit a small
+// disk, and keep the periodic work cheap.
 var settings = []string{
 	"HOLDFAST_RAFT_SNAPSHOT_ENTRIES=300", "HOLDFAST_RAFT_TRAILING_ENTRIES=60", "HOLDFAST_RAFT_SNAPSHOT_INTERVAL=2s",
 	"HOLDFAST_CHECKPOINTS_BATCHES=20",
@@ -53,7 +53,8 @@ func newCluster(ctx context.Context, o *options, logStore string) (*cluster, err
 	if c.l1, err = newL1(ctx, o.program, address(o.replicas+1)); err != nil {
 		return nil, fmt.Errorf("start L1: %w", err)
 	}
-	env := append([]string{"HOLDFAST_RAFT_LOG_STORE=" + logStore, "HOLDFAST_ZKVM_CACHE_DIR=" + zkvm.SharedCache(ctx)}, settings...)
+	env := []string{"HOLDFAST_RAFT_LOG_STORE=" + logStore, "HOLDFAST_ZKVM_CACHE_DIR=" + zkvm.SharedCache(ctx)}
+	env = append(env, settings...)
 	for i := range o.replicas + 1 {
 		id := fmt.Sprintf("node%d", i+1)
 		h := &host{
@@ -91,7 +92,8 @@ func (c *cluster) configure(members []*host, hosts ...*host) error {
 		peers = fmt.Appendf(peers, "  - {id: %s, address: '%s', rpc_address: '%s'}\n", m.id, m.raft(), m.rpc())
 	}
 	return atOnce(hosts, func(h *host) error {
-		const text = "node: {id: %s}\nrpc: {bind: '%s'}\nda: {archive: %s}\n%sraft:\n  bind: %s\n  insecure: true\n  peers:\n%s"
+		const text = "node: {id: %s}\nrpc: {bind: '%s'}\nda: {archive: %s}\n%s" +
+			"raft:\n  bind: %s\n  insecure: true\n  peers:\n%s"
 		return os.WriteFile(h.config, fmt.Appendf(nil, text, h.id, h.rpc(), h.archive(), c.l1.config, h.raft(), peers), 0o600)
 	})
 }

@@ -30,7 +30,8 @@ func deck(random *rand.Rand, faults []fault) (steps [][]fault) {
 
 // checkDrawn checks that each of the faults has begun at least once.
 func checkDrawn(faults []fault, begun map[string]int) error {
-	if missing := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return begun[f.name] > 0 }); len(missing) > 0 {
+	missing := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return begun[f.name] > 0 })
+	if len(missing) > 0 {
 		return fmt.Errorf("the run never drew %s", faultNames(missing))
 	}
 	return nil

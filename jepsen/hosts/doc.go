@@ -21,5 +21,6 @@
 //
 // # Adding a fault
 //
-// Add it to the list of its family, which allFaults names, and give it a row in jepsen/README.md. Every deck then has it.
+// Add it to the list of its family, which allFaults names, and give it a row in jepsen/README.md. Every deck then has
+// it.
 package main

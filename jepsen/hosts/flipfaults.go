@@ -2,8 +2,8 @@
 
 package main
 
-// A disk returns one wrong bit. Most bytes of a data directory are preallocated or obsolete, so three of the faults aim at
-// data that the replica needs. The fourth hits any file, including those that later releases add.
+// A disk returns one wrong bit. Most bytes of a data directory are preallocated or obsolete, so three of the faults
+// aim at data that the replica needs. The fourth hits any file, including those that later releases add.
 
 import (
 	"bytes"
@@ -26,7 +26,8 @@ import (
 type flip struct {
 	// damage flips a bit, and says where.
 	damage func(random *rand.Rand, dir string) (where string, err error)
-	// verifier is the command whose subcommand verify must find the damage; empty if the bit may be one that nothing reads.
+	// verifier is the command whose subcommand verify must find the damage; empty if the bit may be one that nothing
+	// reads.
 	verifier string
 	// mayRefuse allows the replica to refuse to start. The operator then gives it an empty directory.
 	mayRefuse bool
@@ -157,8 +158,8 @@ func flipInAnyFile(random *rand.Rand, dir string) (string, error) {
 	return flipInFirst(random, dir, paths, diskBytes)
 }
 
-// flipInFirst damages the first of the files that has content. It flips a bit of a byte that is not zero, at most a distance
-// before the last such byte. The file keeps its identity.
+// flipInFirst damages the first of the files that has content. It flips a bit of a byte that is not zero, at most a
+// distance before the last such byte. The file keeps its identity.
 func flipInFirst(random *rand.Rand, dir string, paths []string, distance int) (string, error) {
 	for _, path := range paths {
 		content, err := os.ReadFile(path)
@@ -187,8 +188,8 @@ func flipInFirst(random *rand.Rand, dir string, paths []string, distance int) (s
 // uncheckedKey has no checksum by design: its damage only makes the directory count as a copy.
 const uncheckedKey = "HoldfastFile"
 
-// flipInBolt damages a value in a bucket of raft.db. bbolt has no checksums of values, so writing the changed value has the
-// same effect as a flip in its page, and cannot hit a free page instead.
+// flipInBolt damages a value in a bucket of raft.db. bbolt has no checksums of values, so writing the changed value
+// has the same effect as a flip in its page, and cannot hit a free page instead.
 func flipInBolt(random *rand.Rand, dir, bucket string) (where string, err error) {
 	db, err := bbolt.Open(filepath.Join(dir, "raft.db"), 0, &bbolt.Options{Timeout: time.Minute})
 	if err != nil {

@@ -33,9 +33,11 @@ type l1 struct {
 	config   string // the section l1 of a replica's configuration
 }
 
-// newL1 starts the chain, serves it to the hosts at an address of this process, and has the program deploy the contract.
+// newL1 starts the chain, serves it to the hosts at an address of this process, and has the program deploy the
+// contract.
 func newL1(ctx context.Context, program, at string) (*l1, error) {
-	chain, err := embedded.Start(ctx, embedded.Config{Interval: blockInterval, SafeDepth: 1, FinalizedDepth: finalizedDepth})
+	pace := embedded.Config{Interval: blockInterval, SafeDepth: 1, FinalizedDepth: finalizedDepth}
+	chain, err := embedded.Start(ctx, pace)
 	if err != nil {
 		return nil, err
 	}
@@ -76,8 +78,8 @@ func newL1(ctx context.Context, program, at string) (*l1, error) {
 	return &l1{chain, layer1.NewContract(reader, [20]byte(contract)), config}, nil
 }
 
-// awaitFinal waits until L1 has finalized a batch. A backlog may take long, so the wait fails only if the finalized head
-// stalls.
+// awaitFinal waits until L1 has finalized a batch. A backlog may take long, so the wait fails only if the finalized
+// head stalls.
 func (c *cluster) awaitFinal(ctx context.Context, batch uint64) error {
 	for finalized := uint64(0); finalized < batch; {
 		if err := await(ctx, recoveryLimit, func(ctx context.Context) error {

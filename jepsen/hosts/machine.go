@@ -31,8 +31,8 @@ func stretched(limit time.Duration) time.Duration {
 	return time.Duration(float64(limit) * min(max(load, 1), maxStretch)).Round(time.Second)
 }
 
-// promoteExecutors gives the replicas' executors an ordinary priority, until ctx ends. They choose to run only while a core
-// is idle. A real host has idle cores. This machine may have none, and then no batch would be anchored.
+// promoteExecutors gives the replicas' executors an ordinary priority, until ctx ends. They choose to run only while
+// a core is idle. A real host has idle cores. This machine may have none, and then no batch would be anchored.
 func promoteExecutors(ctx context.Context) {
 	for harness.Sleep(ctx, time.Second) {
 		for _, pid := range ids("/proc") {

@@ -59,8 +59,8 @@ func demote(ctx context.Context, r *run) (activeFault, error) {
 	})
 }
 
-// replaceBySpare puts the spare host in a member's place, under a name of its own. The member's host is the spare one then.
-// Every host gets the new list of peers, except those that are stale.
+// replaceBySpare puts the spare host in a member's place, under a name of its own. The member's host is the spare one
+// then. Every host gets the new list of peers, except those that are stale.
 func (r *run) replaceBySpare(ctx context.Context, h *host, stale ...*host) (what string, err error) {
 	spare := r.cluster.spare
 	members := append(r.others(h), spare)
@@ -86,9 +86,9 @@ func replace(ctx context.Context, r *run) (activeFault, error) {
 	return activeFault{what: what}, err
 }
 
-// missedReplacement replaces a member while another one is down. Then a minority with the leader goes down, and the absent
-// member returns, in half of the cases with its old list of peers. Every majority needs it and the member that it has
-// never heard of.
+// missedReplacement replaces a member while another one is down. Then a minority with the leader goes down, and the
+// absent member returns, in half of the cases with its old list of peers. Every majority needs it and the member that
+// it has never heard of.
 func missedReplacement(ctx context.Context, r *run) (activeFault, error) {
 	absent, added := r.follower(), r.cluster.spare
 	r.lastVictim = absent
@@ -116,7 +116,8 @@ func missedReplacement(ctx context.Context, r *run) (activeFault, error) {
 	return activeFault{what: what, heal: heal}, errors.Join(atOnce(down, powerOff), absent.start())
 }
 
-// missedRemoval replaces a member while it is down. It returns with its old list of peers, and must learn that it was removed.
+// missedRemoval replaces a member while it is down. It returns with its old list of peers, and must learn that it was
+// removed.
 func missedRemoval(ctx context.Context, r *run) (activeFault, error) {
 	h := r.follower()
 	if err := powerOff(h); err != nil {

@@ -16,7 +16,8 @@ import (
 
 var mutantsFlag = flag.Bool("mutants", false, "build each mutant, and run faults against it")
 
-// mutants are builds that break a promise of the receipts, with faults that expose them and the finding that must follow.
+// mutants are builds that break a promise of the receipts, with faults that expose them and the finding that must
+// follow.
 var mutants = []struct {
 	name, file string
 	edits      map[string]string

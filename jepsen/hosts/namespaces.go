@@ -39,7 +39,9 @@ func isolate(args []string) (int, error) {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	cmd.Env, cmd.ExtraFiles = append(os.Environ(), insideEnv+"=1"), []*os.File{mine}
 	// Where the kernel divides CPU time among sessions, a session of its own keeps other work from starving the run.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWPID | unix.CLONE_NEWNS | unix.CLONE_NEWNET, Setsid: true}
+	cmd.SysProcAttr = &syscall.SysProcAttr{
+		Cloneflags: unix.CLONE_NEWPID | unix.CLONE_NEWNS | unix.CLONE_NEWNET, Setsid: true,
+	}
 	done := make(chan struct{})
 	if err = child.Start(cmd, func(error) { close(done) }); err != nil {
 		return 0, fmt.Errorf("start in namespaces of its own: %w", err)

@@ -23,8 +23,8 @@ import (
 // archiveDir is the archive of all replicas.
 const archiveDir = home + "/archive"
 
-// archive is where a host has mounted the archive, like a network file system. The hosts cannot share one mount: while it
-// hangs, the kernel lets no process exit that waits for a lookup of another one.
+// archive is where a host has mounted the archive, like a network file system. The hosts cannot share one mount:
+// while it hangs, the kernel lets no process exit that waits for a lookup of another one.
 func (h *host) archive() string { return archiveDir + "-" + h.id }
 
 func (h *host) mountArchive() error {

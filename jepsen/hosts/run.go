@@ -58,7 +58,8 @@ func play(ctx context.Context, o *options, out io.Writer) (err error) {
 	}
 	text := r.summarize(err)
 	_, _ = fmt.Fprint(out, "\n", text)
-	return errors.Join(err, os.WriteFile(filepath.Join(o.dir, "summary.txt"), []byte(text), 0o644)) //nolint:gosec // no secret
+	written := os.WriteFile(filepath.Join(o.dir, "summary.txt"), []byte(text), 0o644) //nolint:gosec // no secret
+	return errors.Join(err, written)
 }
 
 func (r *run) startCluster(ctx context.Context) (err error) {

@@ -43,7 +43,8 @@ func (r *run) summarize(verdict error) string {
 	row("batches final on L1", r.batches)
 	row("equal roots", r.roots)
 	cpu := cpuTime()
-	row("CPU time", fmt.Sprintf("%v, %.2f cores", cpu.Round(time.Second), cpu.Seconds()/time.Since(r.timeline.began).Seconds()))
+	cores := cpu.Seconds() / time.Since(r.timeline.began).Seconds()
+	row("CPU time", fmt.Sprintf("%v, %.2f cores", cpu.Round(time.Second), cores))
 	var usage syscall.Rusage
 	if syscall.Getrusage(syscall.RUSAGE_SELF, &usage) == nil {
 		row("memory of clients and L1", fmt.Sprintf("%d MiB at most", usage.Maxrss>>10))

@@ -1,5 +1,5 @@
-// Package mutation builds the program with a deliberate defect, without changing the checkout. The fault suites show with
-// such mutants that their checks can fail.
+// Package mutation builds the program with a deliberate defect, without changing the checkout. The fault suites show
+// with such mutants that their checks can fail.
 package mutation
 
 import (
@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// Overlay returns a file for the go command's flag -overlay, which applies edits to the source file at path. Each key of
-// edits must stand once in the file, and is replaced by its value.
+// Overlay returns a file for the go command's flag -overlay, which applies edits to the source file at path. Each key
+// of edits must stand once in the file, and is replaced by its value.
 func Overlay(t *testing.T, path string, edits map[string]string) string {
 	t.Helper()
 	path, err := filepath.Abs(path)
@@ -33,7 +33,8 @@ func Overlay(t *testing.T, path string, edits map[string]string) string {
 	dir := t.TempDir()
 	source, overlay := filepath.Join(dir, "mutant.go"), filepath.Join(dir, "overlay.json")
 	replace, err := json.Marshal(map[string]any{"Replace": map[string]string{path: source}})
-	if err = errors.Join(err, os.WriteFile(source, []byte(text), 0o600), os.WriteFile(overlay, replace, 0o600)); err != nil {
+	err = errors.Join(err, os.WriteFile(source, []byte(text), 0o600), os.WriteFile(overlay, replace, 0o600))
+	if err != nil {
 		t.Fatal(err)
 	}
 	return overlay
