@@ -117,10 +117,12 @@ func (p *Prover) openRange(cur *cursor.Cursor) (r cursor.Range, due bool, err er
 			return r, true, nil
 		}
 		r.Last, version, transitions = r.Last+1, next.Header.ProgramVersion, transitions+uint64(next.Header.Transitions)
-		if alone || transitions >= cmp.Or(policy.MaxTransitions, DefaultRangeTransitions) || r.Last-r.First+1 == cursor.MaxRange {
+		if alone || transitions >= cmp.Or(policy.MaxTransitions, DefaultRangeTransitions) ||
+			r.Last-r.First+1 == cursor.MaxRange {
 			return r, true, nil
 		}
 	}
-	due = r.Last >= r.First && (p.ageOf(cur, r.First) >= policy.MaxAge || r.First <= p.hurriedProof.Load() || cur.Urgent(r))
+	due = r.Last >= r.First &&
+		(p.ageOf(cur, r.First) >= policy.MaxAge || r.First <= p.hurriedProof.Load() || cur.Urgent(r))
 	return r, due, nil
 }

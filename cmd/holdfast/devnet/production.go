@@ -41,7 +41,7 @@ type Day struct {
 // compression returns the seconds that one second of a run with the production settings stands for.
 func (o *Options) compression() float64 { return float64(o.Speed) / float64(o.ProductionRate) }
 
-// configureProduction gives a replica the production settings. The proven head then waits for each range, which is no lag.
+// configureProduction gives a replica the production settings. The wait for a range then counts as no lag.
 func (o *Options) configureProduction(c *config.Config) {
 	pace.Production(c, o.compression())
 	tolerance := &c.Consistency.ToleranceThreshold

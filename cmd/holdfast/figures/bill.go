@@ -185,7 +185,8 @@ func (x *Bill) writeTable(w io.Writer) {
 	line(w, "proving work", fmt.Sprintf("%.1f billion cycles", x.BillionCycles), priced(x.WorkCost, "--price"))
 	line(w, "L1 gas", fmt.Sprintf("%.3f billion%s", x.Gas/1e9, ether(x.GasEther)),
 		priced(x.GasCost, "--gas-price and --ether-price"))
-	line(w, "blobs", fmt.Sprintf("%.0f%s", x.Blobs, ether(x.BlobEther)), priced(x.BlobCost, "--blob-price and --ether-price"))
+	line(w, "blobs", fmt.Sprintf("%.0f%s", x.Blobs, ether(x.BlobEther)),
+		priced(x.BlobCost, "--blob-price and --ether-price"))
 	total := "total"
 	if min(x.RequestCost, x.WorkCost, x.GasCost, x.BlobCost) == 0 {
 		total = "total of the priced rows"

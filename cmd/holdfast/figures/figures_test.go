@@ -146,7 +146,8 @@ func TestProve(t *testing.T) {
 	}
 	// A batch a minute, two in a commit with one blob, and ten in a range.
 	bill := r.Bill
-	if bill.BatchTransitions != 120 || bill.Gas < 0.11e9 || bill.Gas > 0.15e9 || bill.CyclesPerTransition < large.CyclesPerTransition/2 {
+	if bill.BatchTransitions != 120 || bill.Gas < 0.11e9 || bill.Gas > 0.15e9 ||
+		bill.CyclesPerTransition < large.CyclesPerTransition/2 {
 		t.Errorf("%+v", bill)
 	}
 	want := 144*0.5 + bill.CyclesPerTransition*2*86_400/1e9*2 + (bill.Gas*2+720*131_072*0.1)/1e9*3000

@@ -208,7 +208,9 @@ func runTo(ctx context.Context, program *rv64im.Program, input, journal []byte) 
 
 // nextBatch seals the transitions that execute accepts, and returns the guest's input. It completes the header, which
 // has its number, parent and program version.
-func (b *testedStore) nextBatch(h *batch.Header, execute func() ([]command.Transition, error)) (in guest.Input, err error) {
+func (b *testedStore) nextBatch(
+	h *batch.Header, execute func() ([]command.Transition, error),
+) (in guest.Input, err error) {
 	pre, err := b.tree.View(newest(b.tree).Version)
 	if err != nil {
 		return in, err
