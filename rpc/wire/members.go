@@ -9,5 +9,6 @@ import (
 // Abstains reports whether a member runs, but takes no part because its directory may be an older copy, or is one. Its
 // problem then has the reason and the remedy.
 func Abstains(m *pb.Member) bool {
-	return strings.HasPrefix(m.GetProblem(), "takes no part: ") || strings.HasPrefix(m.GetProblem(), "lost durable state: ")
+	problem := m.GetProblem()
+	return strings.HasPrefix(problem, "takes no part: ") || strings.HasPrefix(problem, "lost durable state: ")
 }

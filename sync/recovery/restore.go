@@ -195,7 +195,8 @@ func (r *RestorePlan) followArchive(ctx context.Context) (stranded *batch.Header
 	byAge := func(a, b batch.Header) int {
 		return cmp.Or(cmp.Compare(a.SealTimeMs, b.SealTimeMs), cmp.Compare(a.Number, b.Number))
 	}
-	headers := slices.SortedFunc(maps.Values(later), func(a, b batch.Header) int { return cmp.Compare(a.Number, b.Number) })
+	byNumber := func(a, b batch.Header) int { return cmp.Compare(a.Number, b.Number) }
+	headers := slices.SortedFunc(maps.Values(later), byNumber)
 	continues, tip := map[[32]byte]bool{end: true}, batch.Header{}
 	for _, h := range headers {
 		if continues[h.ParentHash] {

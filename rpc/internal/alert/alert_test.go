@@ -191,3 +191,12 @@ func TestThresholdComparesAsPrometheusDoes(t *testing.T) {
 }
 
 func withProofs(f *Facts) { f.Layers.ProofPolicy = "sp1" }
+
+func TestNoLeaderNamesAReplicaThatWaits(t *testing.T) {
+	const waits = "takes no part: its directory may be an older copy, and it waits for node1"
+	members := &pb.ListMembersResponse{Members: []*pb.Member{{Id: "node2"}, {Id: "node3", Problem: waits}}}
+	firing := Evaluate(&Facts{Status: &pb.StatusResponse{Id: "node2"}, Members: members})
+	if len(firing) != 1 || firing[0].GetText() != "node2 reaches no leader: node3 "+waits {
+		t.Errorf("%v", firing)
+	}
+}
