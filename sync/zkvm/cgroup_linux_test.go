@@ -1,7 +1,9 @@
 package zkvm_test
 
 import (
-	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -50,23 +52,56 @@ func TestFreeMemory(t *testing.T) {
 	}
 }
 
-// A batch that needs more memory than the container has free fails with that cause, and succeeds once there is enough.
-func TestExecutorStaysWithinItsCgroup(t *testing.T) {
+// hungryTask returns a batch whose guest needs more than 12 MiB.
+func hungryTask(t *testing.T) *zkvm.Task {
+	t.Helper()
 	x := newExchange(t, 20_000, fsm.Version)
 	x.submit(costliestGroups()["cancel"](x, 10_000))
-	task, err := zkvm.Prepare(x.m, x.seal(), deployment)
-	check(err)
-	p, err := processes(t, "serve", zkvm.Config{Concurrency: 1})
-	check(err)
-	execute := func(free int) error {
-		p.SetRoot(cgroups("0::/", map[string]string{"memory.max": strconv.Itoa(1<<30 + free), "memory.current": strconv.Itoa(1 << 30)}))
-		return task.Judge(p.Execute(t.Context(), task.Input))
+	return must(zkvm.Prepare(x.m, x.seal(), deployment))
+}
+
+// A batch that needs more memory than the container has free fails with that cause, and succeeds once there is enough.
+func TestExecutorStaysWithinItsCgroup(t *testing.T) {
+	task := hungryTask(t)
+	p := must(processes(t, "serve", zkvm.Config{Concurrency: 1}))
+	for _, c := range []struct {
+		freeMiB int
+		want    string
+	}{{4, "had 0 MiB to spare"}, {68, "had 4 MiB to spare"}, {500, "<nil>"}} {
+		p.SetRoot(cgroups("0::/", map[string]string{"memory.max": strconv.Itoa(c.freeMiB << 20), "memory.current": "0"}))
+		if err := task.Judge(p.Execute(t.Context(), task.Input)); !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("with %d MiB free: %v, want %s", c.freeMiB, err, c.want)
+		}
 	}
-	err = execute(4 << 20)
-	if !errors.Is(err, zkvm.ErrMemory) && !errors.Is(err, zkvm.ErrCrashed) || !strings.Contains(err.Error(), "had 4 MiB free") {
-		t.Errorf("with 4 MiB: %v", err)
+}
+
+// However little a real cgroup has free, its OOM killer never runs. In a pod it would kill the replica too.
+func TestKernelKillsNoExecutor(t *testing.T) {
+	group := os.Getenv("HOLDFAST_CGROUP")
+	if group == "" {
+		t.Skip("needs a cgroup of its own: `.ci/test-full cgroup` runs it")
 	}
-	if err = execute(400 << 20); err != nil {
-		t.Errorf("with 400 MiB: %v", err)
+	limit, events := filepath.Join(group, "memory.max"), filepath.Join(group, "memory.events")
+	if _, err := os.Stat(limit); err != nil {
+		limit, events = filepath.Join(group, "memory.limit_in_bytes"), filepath.Join(group, "memory.oom_control")
+	}
+	task := hungryTask(t)
+	check(os.WriteFile(filepath.Join(group, "cgroup.procs"), []byte(strconv.Itoa(os.Getpid())), 0))
+	p := must(processes(t, "serve", zkvm.Config{Concurrency: 1}))
+	check(task.Judge(p.Execute(t.Context(), task.Input))) // waits until the guest is compiled
+	const ample = 1 << 30
+	for _, spare := range []int{16, 40, 72, 96, 128, 500} {
+		check(os.WriteFile(limit, []byte(strconv.Itoa(ample)), 0))
+		check(p.Close(t.Context())) // so that each round has to start a process
+		free, _ := zkvm.FreeMemory(os.DirFS("/"))
+		check(os.WriteFile(limit, []byte(strconv.Itoa(ample-free+spare<<20)), 0))
+		err := task.Judge(p.Execute(t.Context(), task.Input))
+		t.Logf("%d MiB free: %v", spare, err)
+		if spare == 500 && err != nil || spare == 16 && err == nil {
+			t.Errorf("%d MiB free: %v", spare, err)
+		}
+	}
+	if counts := string(must(os.ReadFile(events))); !strings.Contains(counts, "oom_kill 0\n") {
+		t.Errorf("the kernel has killed:\n%s", counts)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"math"
 	"os"
 	"os/exec"
 	"strconv"
@@ -48,6 +49,8 @@ const (
 	LargeMemoryBytes = 4 << 30
 
 	processBytes = 256 << 20 // at least, in addition to the guest's memory
+	// cgroupReserve stays free in a cgroup: for the replica to grow, and for a new process until the parent has limited it.
+	cgroupReserve = 64 << 20
 )
 
 // processLimit returns the memory limit of a process whose guest may have memoryBytes.
@@ -180,6 +183,10 @@ func (p *Processes) runAlone(ctx context.Context, input []byte) (*execution, err
 // runOnce executes input in one process: in the background for at most patience, or with normal priority if patience is 0.
 // The process is gone afterwards unless it can execute the next input.
 func (p *Processes) runOnce(ctx context.Context, input []byte, memoryBytes int, patience time.Duration) (*execution, error, error) {
+	share := p.memoryShare(memoryBytes)
+	if share == 0 {
+		return nil, withShare(ErrMemory, share), nil
+	}
 	background := patience > 0
 	c, err := p.take(ctx, memoryBytes, background)
 	if err != nil {
@@ -191,7 +198,7 @@ func (p *Processes) runOnce(ctx context.Context, input []byte, memoryBytes int, 
 		asked, cancel = context.WithTimeout(ctx, patience)
 		defer cancel()
 	}
-	x, outcome, err := p.askWithinCgroup(asked, c, input, memoryBytes)
+	x, outcome, err := p.askWithin(asked, c, input, share, processLimit(memoryBytes))
 	if err == nil && memoryBytes == p.config.MemoryBytes {
 		p.giveBack(c)
 		return x, outcome, nil
@@ -204,32 +211,41 @@ func (p *Processes) runOnce(ctx context.Context, input []byte, memoryBytes int, 
 	return x, outcome, err
 }
 
-// askWithinCgroup is ask, with the process limited to its share of the memory that the container or unit has free. An
-// eighth of that is left for the replica to grow meanwhile.
-func (p *Processes) askWithinCgroup(ctx context.Context, c *process, input []byte, memoryBytes int) (*execution, error, error) {
+// memoryShare returns how many more bytes an executor may take of what the container or unit has free. It leaves an eighth,
+// and at least cgroupReserve. Without such a limit it returns math.MaxInt.
+func (p *Processes) memoryShare(memoryBytes int) int {
 	free, limited := freeMemory(p.root)
 	if !limited {
-		return c.ask(ctx, input)
+		return math.MaxInt
 	}
-	share := free - free/8
+	share := max(free-max(free/8, cgroupReserve), 0)
 	if memoryBytes == p.config.MemoryBytes { // others may run concurrently
 		share /= p.config.Concurrency
 	}
-	if err := limitGrowth(c.cmd.Process.Pid, share, processLimit(memoryBytes)); err != nil {
-		p.log.DebugContext(ctx, "executor keeps its own memory limit", slog.Any("error", err)) // a sandbox may refuse the call
+	return share
+}
+
+// askWithin is ask, with the process limited to share more bytes. A failure names that limit if it may be the cause.
+func (p *Processes) askWithin(ctx context.Context, c *process, input []byte, share, limit int) (*execution, error, error) {
+	if share == math.MaxInt {
+		return c.ask(ctx, input)
+	}
+	if err := limitGrowth(c.cmd.Process.Pid, share, limit); err != nil { // a sandbox may refuse the call
+		p.log.DebugContext(ctx, "executor keeps its own memory limit", slog.Any("error", err))
 	}
 	x, outcome, err := c.ask(ctx, input)
-	explain := func(cause error) error {
-		return fmt.Errorf("%w (the container or unit had %d MiB free)", cause, free>>20)
-	}
 	switch {
-	case share >= processLimit(memoryBytes):
+	case share >= limit:
 	case err != nil:
-		err = explain(err)
+		err = withShare(err, share)
 	case errors.Is(outcome, ErrMemory):
-		outcome = explain(outcome)
+		outcome = withShare(outcome, share)
 	}
 	return x, outcome, err
+}
+
+func withShare(cause error, share int) error {
+	return fmt.Errorf("%w (the container or unit had %d MiB to spare)", cause, share>>20)
 }
 
 // Close ends the processes. No execution may be under way.
