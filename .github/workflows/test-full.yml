@@ -39,7 +39,7 @@ jobs:
           fetch-depth: 0 # some tests build released commits
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - if: matrix.step == 'deploy'
+      - if: contains(fromJSON('["deploy", "chart", "s3"]'), matrix.step)
         uses: mamba-org/setup-micromamba@v2
       - run: make test-full STEPS="$STEP"
         env:

@@ -1,6 +1,7 @@
 package main
 
-// The tests stand in for the kubelet: they write a pod's mounts into a directory, and put loopback in place of its name.
+// The tests stand in for the kubelet: they write a pod's mounts into a directory, and put loopback in place of its
+// name.
 
 import (
 	"errors"
@@ -73,7 +74,8 @@ func newNamespace(t *testing.T) *namespace {
 // issue makes a secret with credentials. Its files are also in the directory of its name.
 func (n *namespace) issue(secret string, flags ...string) {
 	out := filepath.Join(n.dir, secret)
-	args := append([]string{"tls", "issue", "--authority", filepath.Join(n.dir, "ca"), "--cluster", "book", "--out", out}, flags...)
+	args := append([]string{"tls", "issue", "--authority", filepath.Join(n.dir, "ca"),
+		"--cluster", "book", "--out", out}, flags...)
 	if status := run(n.t.Context(), args, io.Discard, n.t.Output()); status != exitOK {
 		n.t.Fatalf("%s: status %d", args, status)
 	}
@@ -171,7 +173,8 @@ func (n *namespace) start(spec *podSpec, i int) {
 	files, config := n.mounted(spec, pod), strings.ReplaceAll(spec.Containers[0].Args[2], "$(POD_NAME)", pod)
 	files[config] = strings.NewReplacer(moves...).Replace(files[config])
 	for name, text := range files {
-		if err := errors.Join(os.MkdirAll(filepath.Dir(home+name), 0o700), os.WriteFile(home+name, []byte(text), 0o600)); err != nil {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(home+name), 0o700),
+			os.WriteFile(home+name, []byte(text), 0o600)); err != nil {
 			n.t.Fatal(err)
 		}
 	}
@@ -180,5 +183,6 @@ func (n *namespace) start(spec *podSpec, i int) {
 			n.t.Setenv(e.Name, n.object(ref.Name)[ref.Key])
 		}
 	}
-	runNode(n.t, home+config, filepath.Join(home, "data"), "da.archive="+filepath.Join(n.dir, "archive"), "disk.slow_limit=1m")
+	runNode(n.t, home+config, filepath.Join(home, "data"),
+		"da.archive="+filepath.Join(n.dir, "archive"), "disk.slow_limit=1m")
 }

@@ -1,7 +1,7 @@
 package main
 
-// The tests render the chart with the helm that HOLDFAST_HELM names, as `make test-full` does. `make test` needs only Go,
-// so without it they use text/template, with those of Helm's functions that the chart calls.
+// The tests render the chart with the helm that HOLDFAST_HELM names, as `make test-full` does. `make test` needs only
+// Go, so without it they use text/template, with those of Helm's functions that the chart calls.
 
 import (
 	"bytes"
@@ -57,7 +57,8 @@ func render(t *testing.T, upgrade bool, values ...string) (release, error) {
 
 func renderWithHelm(t *testing.T, upgrade bool, values []string) (string, error) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), os.Getenv("HOLDFAST_HELM"), "template", "book", filepath.Join(root, "deploy", "chart"),
+	cmd := exec.CommandContext(t.Context(), os.Getenv("HOLDFAST_HELM"), "template", "book",
+		filepath.Join(root, "deploy", "chart"),
 		"--namespace", "rollup", fmt.Sprint("--is-upgrade=", upgrade))
 	for _, text := range values {
 		file := filepath.Join(t.TempDir(), "values.yaml")
@@ -95,8 +96,9 @@ func renderWithGo(t *testing.T, upgrade bool, values []string) (string, error) {
 	}
 	template.Must(tpl.AddParseTree("templates/config.yaml", tpl.Lookup("config.yaml").Tree)) // included by its path
 	data := map[string]any{
-		"Values": merged, "Chart": map[string]any{"AppVersion": "latest"}, "Template": map[string]any{"BasePath": "templates"},
-		"Release": map[string]any{"Name": "book", "Namespace": "rollup", "Service": "Helm", "IsUpgrade": upgrade},
+		"Values": merged, "Chart": map[string]any{"AppVersion": "latest"},
+		"Template": map[string]any{"BasePath": "templates"},
+		"Release":  map[string]any{"Name": "book", "Namespace": "rollup", "Service": "Helm", "IsUpgrade": upgrade},
 	}
 	var documents []string
 	for _, f := range files {

@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// ignoreHangups keeps SIGHUP from killing a server until stop is called. Operators and tools such as logrotate send it to
-// ask for a reload, often to all replicas at once.
+// ignoreHangups keeps SIGHUP from killing a server until stop is called. Operators and tools such as logrotate send it
+// to ask for a reload, often to all replicas at once.
 func ignoreHangups(log *slog.Logger) (stop func()) {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)

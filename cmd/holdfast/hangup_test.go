@@ -16,7 +16,8 @@ import (
 func TestReplicaSurvivesHangup(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	report := mustRun(t, "init", "--dir", filepath.Join(dir, "c"), "--replicas", "1", "--base-port", strconv.Itoa(basePort(t)))
+	report := mustRun(t, "init", "--dir", filepath.Join(dir, "c"), "--replicas", "1",
+		"--base-port", strconv.Itoa(basePort(t)))
 	cmd := exec.CommandContext(t.Context(), "holdfast", "node", "--config", report["configs"].([]any)[0].(string),
 		"--set", "zkvm.executor=none", "--set", "disk.hang_limit=1m")
 	log := filepath.Join(dir, "log")

@@ -53,8 +53,8 @@ func Order[S, Q, A any](ctx context.Context, c *Client, service func(grpc.Client
 // leaderProbe bounds the check whether the leader answers at its advertised address.
 const leaderProbe = time.Second
 
-// towardsLeader returns a connection to the leader, or else to a replica that knows it. Outside the cluster's network the
-// advertised address may lead nowhere, or to a replica of another cluster.
+// towardsLeader returns a connection to the leader, or else to a replica that knows it. Outside the cluster's network
+// the advertised address may lead nowhere, or to a replica of another cluster.
 func (c *Client) towardsLeader(ctx context.Context) (grpc.ClientConnInterface, error) {
 	known, via, err := c.findLeader(ctx)
 	if err != nil || known.GetId() == known.GetLeader() {

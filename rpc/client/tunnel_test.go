@@ -29,7 +29,8 @@ func TestOrderThroughATunnel(t *testing.T) {
 			return new(net.Dialer).DialContext(ctx, "tcp", elsewhere)
 		}
 		c, err := client.New(client.Config{
-			Endpoints: []string{"tunnel:1"}, TryTimeout: patientTry, DialOptions: []grpc.DialOption{grpc.WithContextDialer(dial)},
+			Endpoints: []string{"tunnel:1"}, TryTimeout: patientTry,
+			DialOptions: []grpc.DialOption{grpc.WithContextDialer(dial)},
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -40,13 +41,15 @@ func TestOrderThroughATunnel(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		_, err = client.Order(t.Context(), g.client(nil), pb.NewSequencerServiceClient, pb.SequencerServiceClient.CloseSession,
+		_, err = client.Order(t.Context(), g.client(nil),
+			pb.NewSequencerServiceClient, pb.SequencerServiceClient.CloseSession,
 			&pb.CloseSessionRequest{Session: opened.GetSession()})
 		if err != nil {
 			t.Errorf("%s: the cluster does not know the session: %v", name, err)
 		}
 	}
-	sessions, err := client.Ask(t.Context(), other.client(nil), pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
+	sessions, err := client.Ask(t.Context(), other.client(nil),
+		pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
 	if err != nil || sessions.GetSessions() != 0 {
 		t.Errorf("the other cluster has %d sessions: %v", sessions.GetSessions(), err)
 	}

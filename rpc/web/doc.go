@@ -4,7 +4,8 @@
 //	mux := http.NewServeMux()
 //	handler.Register(mux) // GET /v1/markets/9 is now StateService.GetMarket
 //
-// The package's example runs this, and web.md shows how to call it. Most tests are with those of the client, in rpc/client.
+// The package's example runs this, and web.md shows how to call it. Most tests are with those of the client, in
+// rpc/client.
 //
 // # Duties of the caller
 //

@@ -79,7 +79,8 @@ func (w *eventWriter) WriteHeader(code int) {
 	w.keepalive = time.AfterFunc(keepaliveInterval, w.keepAlive)
 }
 
-// keepAlive sends a comment. No empty line follows it, because a simple reader may take each one for the end of an event.
+// keepAlive sends a comment. No empty line follows it, because a simple reader may take each one for the end of an
+// event.
 func (w *eventWriter) keepAlive() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

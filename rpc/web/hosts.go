@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// A page can point its own DNS name at loopback (DNS rebinding). The browser then takes the page and the replica for one
-// origin, and only the request's Host header shows the page's name.
+// A page can point its own DNS name at loopback (DNS rebinding). The browser then takes the page and the replica for
+// one origin, and only the request's Host header shows the page's name.
 
 // CheckHost refuses a request that came to a loopback address under a DNS name, unless the name is localhost or that of
 // one of the origins. It is for plaintext: with TLS the browser checks the name itself.
@@ -20,7 +20,8 @@ func CheckHost(r *http.Request, origins []string) error {
 	}
 	for _, origin := range origins {
 		// A proxy may pass the host on without its port.
-		if u, err := url.Parse(origin); err == nil && (strings.EqualFold(r.Host, u.Host) || strings.EqualFold(r.Host, u.Hostname())) {
+		u, err := url.Parse(origin)
+		if err == nil && (strings.EqualFold(r.Host, u.Host) || strings.EqualFold(r.Host, u.Hostname())) {
 			return nil
 		}
 	}

@@ -64,7 +64,8 @@ func (h hierarchy) free(root fs.FS, dir string) int {
 	stat, _ := fs.ReadFile(root, path.Join(dir, "memory.stat")) // without it the cache counts as used
 	for line := range strings.Lines(string(stat)) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if n, err := strconv.Atoi(value); err == nil && (key == h.statPrefix+"active_file" || key == h.statPrefix+"inactive_file") {
+		n, err := strconv.Atoi(value)
+		if err == nil && (key == h.statPrefix+"active_file" || key == h.statPrefix+"inactive_file") {
 			used -= n
 		}
 	}

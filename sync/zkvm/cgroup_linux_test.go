@@ -29,13 +29,14 @@ func TestFreeMemory(t *testing.T) {
 		want int
 	}{
 		"a pod, whose page cache is free": {cgroups("0::/", map[string]string{
-			"memory.max": "1000", "memory.current": "900", "memory.stat": "anon 500\nfile 400\nshmem 100\ninactive_file 200\nactive_file 100",
+			"memory.max": "1000", "memory.current": "900",
+			"memory.stat": "anon 500\nfile 400\nshmem 100\ninactive_file 200\nactive_file 100",
 		}), 400},
 		"a unit in a slice that has less": {cgroups("0::/a.slice/b.service", map[string]string{
 			"a.slice/b.service/memory.max": "1000", "a.slice/b.service/memory.current": "100",
 			"a.slice/memory.max": "2000", "a.slice/memory.current": "1950",
 		}), 50},
-		"version 1, with the group mounted as the root": {cgroups("5:cpu,cpuacct:/x\n4:memory:/docker/1\n0::/", map[string]string{
+		"version 1, mounted as the root": {cgroups("5:cpu,cpuacct:/x\n4:memory:/docker/1\n0::/", map[string]string{
 			"memory/memory.limit_in_bytes": "1000", "memory/memory.usage_in_bytes": "900",
 			"memory/memory.stat": "inactive_file 7\ntotal_inactive_file 200",
 		}), 300},

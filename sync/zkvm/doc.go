@@ -91,8 +91,9 @@
 //
 // The state machine bounds what a batch may cost (fsm.MaxBatchCost), so that it executes within 512 MiB and 5 s on one core.
 // A process has a limit of its own on its memory, RLIMIT_DATA: DefaultProcessMemoryBytes for the guest, and as much for the
-// rest. In a cgroup with a memory limit, the parent lowers that limit before each execution to less than the group has free,
-// so the execution fails before the kernel kills anything. If the machine runs out of memory, the kernel kills executors first.
+// rest. In a cgroup with a memory limit, the parent lowers that limit before each execution to less than the group has
+// free, so the execution fails before the kernel kills anything. If the machine runs out of memory, the kernel kills
+// executors first.
 //
 // Below the minimum version fsm.BoundedBatches a batch may need more. Such an execution fails, and is begun again
 // with LargeMemoryBytes once no other execution is in flight. A batch is never in two processes at a time. Measured by

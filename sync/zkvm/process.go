@@ -49,7 +49,8 @@ const (
 	LargeMemoryBytes = 4 << 30
 
 	processBytes = 256 << 20 // at least, in addition to the guest's memory
-	// cgroupReserve stays free in a cgroup: for the replica to grow, and for a new process until the parent has limited it.
+	// cgroupReserve stays free in a cgroup: for the replica to grow, and for a new process until the parent has limited
+	// it.
 	cgroupReserve = 64 << 20
 )
 
@@ -211,8 +212,8 @@ func (p *Processes) runOnce(ctx context.Context, input []byte, memoryBytes int, 
 	return x, outcome, err
 }
 
-// memoryShare returns how many more bytes an executor may take of what the container or unit has free. It leaves an eighth,
-// and at least cgroupReserve. Without such a limit it returns math.MaxInt.
+// memoryShare returns how many more bytes an executor may take of what the container or unit has free. It leaves an
+// eighth, and at least cgroupReserve. Without such a limit it returns math.MaxInt.
 func (p *Processes) memoryShare(memoryBytes int) int {
 	free, limited := freeMemory(p.root)
 	if !limited {
@@ -226,7 +227,9 @@ func (p *Processes) memoryShare(memoryBytes int) int {
 }
 
 // askWithin is ask, with the process limited to share more bytes. A failure names that limit if it may be the cause.
-func (p *Processes) askWithin(ctx context.Context, c *process, input []byte, share, limit int) (*execution, error, error) {
+func (p *Processes) askWithin(
+	ctx context.Context, c *process, input []byte, share, limit int,
+) (*execution, error, error) {
 	if share == math.MaxInt {
 		return c.ask(ctx, input)
 	}
@@ -234,12 +237,10 @@ func (p *Processes) askWithin(ctx context.Context, c *process, input []byte, sha
 		p.log.DebugContext(ctx, "executor keeps its own memory limit", slog.Any("error", err))
 	}
 	x, outcome, err := c.ask(ctx, input)
-	switch {
-	case share >= limit:
-	case err != nil:
-		err = withShare(err, share)
-	case errors.Is(outcome, ErrMemory):
-		outcome = withShare(outcome, share)
+	_, refused := errors.AsType[*RefusalError](outcome)
+	if failure := cmp.Or(err, outcome); failure != nil && !refused && share < limit {
+		// An error and no outcome, so that the process is killed: it would remember a compilation that failed.
+		return nil, nil, withShare(failure, share)
 	}
 	return x, outcome, err
 }
