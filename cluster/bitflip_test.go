@@ -230,7 +230,7 @@ func TestTwoDamagedLogsElectOnlyAWholeOne(t *testing.T) {
 	f.stop()
 	g.awaitEqual()
 	count, term, end := whole.ledger.count(), whole.node.Term(), first.node.stores.End()
-	for _, r := range g.replicas {
+	for _, r := range []*replica{first, second, whole} { // the leader last, or the others would begin a term
 		g.crash(r)
 	}
 	for i, r := range []*replica{first, second} {

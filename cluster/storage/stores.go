@@ -90,7 +90,7 @@ func (s *Stores) openDisk(cfg Config, dir *Directory, logger hclog.Logger) error
 	in := &inspection{dir: cfg.DataDir}
 	defer func() { s.Repaired = in.found }()
 	path := filepath.Join(cfg.DataDir, stableFile)
-	if err := in.stable(dir.Initialized()); err != nil {
+	if err := in.stable(dir.Initialized() && s.Stable == nil); err != nil {
 		return err
 	}
 	bolt, err := openBolt(path)
