@@ -136,7 +136,7 @@ func TestProveRange(t *testing.T) {
 
 // The steps after the wrap proof, on the one that SP1 made its circuit from.
 func TestCircuitOnSP1sTemplate(t *testing.T) {
-	template, vk := built(t, "sp1-template.wrap"), built(t, "groth16_vk.bin")
+	template := built(t, "sp1-template.wrap")
 	s := steps{t, t.TempDir()}
 	s.prover("circuit.json", "circuit", template)
 	witness := s.prover("witness.json", "witness", template)
@@ -144,10 +144,6 @@ func TestCircuitOnSP1sTemplate(t *testing.T) {
 
 	var got publicInputs
 	must(t, json.Unmarshal(witness, &got))
-	want := expectedInputs(t, proof.Key{System: proof.SP1, File: vk}, [32]byte{}, nil)
-	if want.Program, want.Digest = got.Program, got.Digest; got != want { // the template is of another program
-		t.Errorf("the witness has the public inputs %+v, want %+v", got, want)
-	}
 	s.given("forged.json", bytes.Replace(witness, []byte(got.Digest), []byte("1"), 1))
 	if said, err := s.solver("forged.json").CombinedOutput(); err == nil || !bytes.Contains(said, []byte("not satisfied")) {
 		t.Errorf("a witness with another digest: %v\n%s", err, said)

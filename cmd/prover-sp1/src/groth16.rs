@@ -6,6 +6,7 @@ use bincode::Options as _;
 use sp1_hypercube::{SP1PcsProofOuter, SP1WrapProof};
 use sp1_primitives::SP1OuterGlobalContext;
 use sp1_prover::build::{build_constraints_and_witness, groth16_circuit_artifacts_dir, try_install_circuit_artifacts};
+use sp1_prover::verify::WRAP_VK_BYTES;
 use sp1_recursion_gnark_ffi::{GnarkWitness, Groth16Bn254Prover, ffi::prove_groth16_bn254};
 use std::io::Write;
 use std::process::Command;
@@ -15,6 +16,8 @@ use std::{env, fs};
 const GNARK_GIB: u64 = 18;
 
 fn decode(bytes: &[u8]) -> Result<SP1WrapProof<SP1OuterGlobalContext, SP1PcsProofOuter>> {
+    // Every wrap proof begins with the same key. SP1's decoder panics on some other data.
+    ensure!(bytes.starts_with(WRAP_VK_BYTES), "standard input is no wrap proof of this version of SP1");
     crate::file_format(bytes).deserialize(bytes).context("standard input is no wrap proof")
 }
 
