@@ -142,9 +142,8 @@ func TestCircuitOnSP1sTemplate(t *testing.T) {
 	witness := s.prover("witness.json", "witness", template)
 	s.run("satisfied.txt", s.solver("witness.json"))
 
-	var got publicInputs
-	must(t, json.Unmarshal(witness, &got))
-	s.given("forged.json", bytes.Replace(witness, []byte(got.Digest), []byte("1"), 1))
+	const digest = `"committed_values_digest":"`
+	s.given("forged.json", bytes.Replace(witness, []byte(digest), []byte(digest+"1"), 1))
 	if said, err := s.solver("forged.json").CombinedOutput(); err == nil || !bytes.Contains(said, []byte("not satisfied")) {
 		t.Errorf("a witness with another digest: %v\n%s", err, said)
 	}
