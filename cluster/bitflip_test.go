@@ -228,6 +228,7 @@ func TestTwoDamagedLogsElectOnlyAWholeOne(t *testing.T) {
 	f := g.startLoad(t)
 	f.awaitProgress(t)
 	f.stop()
+	(&client{g: g, session: 3}).commit(t) // behind the submissions that the load has abandoned
 	g.awaitEqual()
 	count, term, end := whole.ledger.count(), whole.node.Term(), first.node.stores.End()
 	for _, r := range []*replica{first, second, whole} { // the leader last, or the others would begin a term
