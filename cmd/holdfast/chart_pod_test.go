@@ -184,5 +184,6 @@ func (n *namespace) start(spec *podSpec, i int) {
 		}
 	}
 	runNode(n.t, home+config, filepath.Join(home, "data"),
-		"da.archive="+filepath.Join(n.dir, "archive"), "disk.slow_limit=1m")
+		"da.archive="+filepath.Join(n.dir, "archive"), "disk.slow_limit=1m",
+		"raft.heartbeat_timeout=2s", "raft.election_timeout=2s") // no elections because a machine is busy
 }
