@@ -43,7 +43,14 @@ func auditName(lineage [16]byte, last uint64) string {
 }
 
 // WriteAudit puts a block into the archive. It may lack its first entries, if the cursor no longer had them.
+// Such a block replaces none, because an earlier leader had at least as many.
 func WriteAudit(ctx context.Context, archive *da.Archive, lineage [16]byte, block []cursor.AuditEntry) error {
+	name := auditName(lineage, block[len(block)-1].Number)
+	if len(block) < AuditBlock {
+		if _, err := archive.Get(ctx, name, maxAuditBlock); !errors.Is(err, da.ErrAbsent) {
+			return err
+		}
+	}
 	var content bytes.Buffer
 	lines := json.NewEncoder(&content)
 	for _, e := range block {
@@ -51,7 +58,7 @@ func WriteAudit(ctx context.Context, archive *da.Archive, lineage [16]byte, bloc
 			return fmt.Errorf("recovery: encode audit entry %d: %w", e.Number, err)
 		}
 	}
-	return archive.Put(ctx, auditName(lineage, block[len(block)-1].Number), content.Bytes())
+	return archive.Put(ctx, name, content.Bytes())
 }
 
 // ReadAudit returns the entries above a number in the first block of a lineage that has any; none if there is no such
