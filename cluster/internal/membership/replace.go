@@ -124,5 +124,7 @@ func (m *Manager) replace(ctx context.Context, r Replacement, progress func(Catc
 	if err != nil || !member || r.NewID == r.ID {
 		return index, err
 	}
-	return m.Remove(ctx, r.ID, 0, r.Force)
+	// The new voter has just caught up, which its last status may not show yet.
+	rest := slices.DeleteFunc(m.Raft.Voters(), func(id string) bool { return id == r.ID })
+	return m.Remove(ctx, r.ID, 0, r.Force || m.checkQuorum(rest, r.NewID) == nil)
 }
