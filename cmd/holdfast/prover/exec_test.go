@@ -62,7 +62,8 @@ func holder(t *testing.T, launcher string) (script string, started func() *os.Fi
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "pipe")
 	must(t, syscall.Mkfifo(path, 0o600))
-	script = launcher + ` sh -c "trap '' TERM; exec sleep 600 >'` + path + `'" >/dev/null 2>&1 & `
+	must(t, syscall.Mkfifo(path+"-idle", 0o600)) // the child blocks on it, so it is not in an exec when it is looked for
+	script = launcher + ` sh -c "trap '' TERM; exec >'` + path + `'; read line <>'` + path + `-idle'" >/dev/null 2>&1 & `
 	return script, func() *os.File {
 		pipe, err := os.Open(path)
 		must(t, err)

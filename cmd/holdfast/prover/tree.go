@@ -21,6 +21,9 @@ const guardScript = `trap '' TERM; read -r _; kill -s KILL 0`
 // killRounds bounds the search for processes that fork while they are being killed.
 const killRounds = 16
 
+// killPause lets an exec finish between two searches: during one, a process shows no environment.
+const killPause = 10 * time.Millisecond
+
 // tree is a program with all processes that it starts. They share a process group. On Linux, those that leave the
 // group, as timeout(1) and daemons do, are found by a mark in their environment.
 type tree struct {
@@ -94,10 +97,11 @@ func (t *tree) signal(s syscall.Signal) (strays bool) {
 
 // kill kills all processes, and returns how the program ended.
 func (t *tree) kill() error {
-	for range killRounds {
-		if !t.signal(syscall.SIGKILL) {
+	for round := range killRounds {
+		if !t.signal(syscall.SIGKILL) && round > 0 {
 			break
 		}
+		time.Sleep(killPause)
 	}
 	_ = t.program.Kill() // in case it has left the group without its mark
 	<-t.exited
