@@ -44,7 +44,7 @@ func (s *Stores) CheckLog(initialized bool) error {
 	if err = s.checkRecords(first, last); err != nil {
 		return err
 	}
-	s.Config.noteSnapshot(newest.ConfigurationIndex)
+	s.Config.noteSnapshot(newest.ConfigurationIndex, newest.Configuration)
 	return nil
 }
 
@@ -76,7 +76,7 @@ func (s *Stores) checkRecords(first, last uint64) error {
 			continue
 		}
 		if l.Type == raft.LogConfiguration {
-			s.Config.noteEntry(index)
+			s.Config.noteEntry(index, l.Data)
 		}
 		s.guard.countEntry(index, len(l.Data))
 		point := LogPoint{Index: index, Term: l.Term}

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -10,16 +11,22 @@ import (
 // Raft does not report the index of its newest configuration, nor that it installs a snapshot.
 // Both pass through the stores, so the stores report them here.
 
-// ConfigWatch follows the index of the newest configuration in the log or in the newest snapshot.
+// ConfigWatch follows the configurations in the log and in the newest snapshot.
 type ConfigWatch struct {
-	mu      sync.Mutex // guards the fields below
-	floor   uint64     // index of the configuration in the newest snapshot
-	indexes []uint64   // of the configurations in the log, ascending
+	mu     sync.Mutex // guards the fields below
+	floor  configAt   // the configuration in the newest snapshot
+	logged []configAt // the configurations in the log, ascending
 
 	snapshot atomic.Uint64             // index of the snapshot that is being written or was written last
 	newest   atomic.Pointer[LogPoint]  // end of the newest whole snapshot, nil if there is none
 	last     atomic.Pointer[LogPoint]  // last entry of the log, nil if there is none
 	raft     atomic.Pointer[raft.Raft] // nil until it has started
+}
+
+// configAt is an encoded configuration, and the index of its entry.
+type configAt struct {
+	index uint64
+	data  []byte
 }
 
 // Restored returns the end of the newest snapshot. It is nil if there is none, or if Raft has not
@@ -36,26 +43,56 @@ func (w *ConfigWatch) Restored() *LogPoint {
 func (w *ConfigWatch) Index() uint64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if n := len(w.indexes); n > 0 {
-		return max(w.floor, w.indexes[n-1])
+	if n := len(w.logged); n > 0 {
+		return max(w.floor.index, w.logged[n-1].index)
 	}
-	return w.floor
+	return w.floor.index
 }
 
-// noteEntry takes the index of a log entry that holds a configuration.
-func (w *ConfigWatch) noteEntry(index uint64) {
+// PossibleVoters returns the voters of the newest configuration. If its index is above committed, a leader may have
+// replaced it, so the voters of the one before it are included. That one is committed: Raft makes one change at a time.
+func (w *ConfigWatch) PossibleVoters(committed uint64) (ids []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.indexes = append(w.indexes, index)
+	newest, before := w.floor, configAt{}
+	for _, c := range w.logged {
+		if c.index > newest.index {
+			newest, before = c, newest
+		}
+	}
+	if newest.index <= committed {
+		before = configAt{}
+	}
+	for _, c := range []configAt{newest, before} {
+		if len(c.data) == 0 {
+			continue
+		}
+		for _, s := range raft.DecodeConfiguration(c.data).Servers {
+			if s.Suffrage == raft.Voter {
+				ids = append(ids, string(s.ID))
+			}
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
-// noteSnapshot takes the index of the configuration in a snapshot.
-func (w *ConfigWatch) noteSnapshot(index uint64) {
+// noteEntry takes a log entry that holds a configuration.
+func (w *ConfigWatch) noteEntry(index uint64, data []byte) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.floor = max(w.floor, index)
-	for len(w.indexes) > 0 && w.indexes[0] <= w.floor {
-		w.indexes = w.indexes[1:]
+	w.logged = append(w.logged, configAt{index, slices.Clone(data)})
+}
+
+// noteSnapshot takes the configuration in a snapshot.
+func (w *ConfigWatch) noteSnapshot(index uint64, c raft.Configuration) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if index > w.floor.index {
+		w.floor = configAt{index, raft.EncodeConfiguration(c)}
+	}
+	for len(w.logged) > 0 && w.logged[0].index <= w.floor.index {
+		w.logged = w.logged[1:]
 	}
 }
 
@@ -64,8 +101,8 @@ func (w *ConfigWatch) noteSnapshot(index uint64) {
 func (w *ConfigWatch) cut(from uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for n := len(w.indexes); n > 0 && w.indexes[n-1] >= from; n-- {
-		w.indexes = w.indexes[:n-1]
+	for n := len(w.logged); n > 0 && w.logged[n-1].index >= from; n-- {
+		w.logged = w.logged[:n-1]
 	}
 }
 
@@ -83,21 +120,25 @@ func (s *watchedSnapshots) Create(version raft.SnapshotVersion, index, term uint
 		return nil, err
 	}
 	s.watch.snapshot.Store(index)
-	return &watchedSink{SnapshotSink: sink, watch: s.watch, end: &LogPoint{Index: index, Term: term}, configuration: configurationIndex}, nil
+	return &watchedSink{
+		SnapshotSink: sink, watch: s.watch, end: &LogPoint{Index: index, Term: term},
+		configuration: configuration, configurationIndex: configurationIndex,
+	}, nil
 }
 
 type watchedSink struct {
 	raft.SnapshotSink
-	watch         *ConfigWatch
-	end           *LogPoint
-	configuration uint64
+	watch              *ConfigWatch
+	end                *LogPoint
+	configuration      raft.Configuration
+	configurationIndex uint64
 }
 
 // Close implements raft.SnapshotSink.
 func (s *watchedSink) Close() error {
 	err := s.SnapshotSink.Close()
 	if err == nil {
-		s.watch.noteSnapshot(s.configuration)
+		s.watch.noteSnapshot(s.configurationIndex, s.configuration)
 		s.watch.newest.Store(s.end)
 	}
 	return err

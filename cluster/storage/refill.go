@@ -38,6 +38,8 @@ type RefillRecord struct {
 	// Held is where the quarantined log ended, if the replica has kept its term and its vote (keepvote.go). The file
 	// then has Forgot as well, so that an earlier release waits for an invitation.
 	Held *LogPoint `json:"held,omitempty"`
+	// Lost is the former Held of a replica that then turned out to have forgotten a promise. It ends at the invitation.
+	Lost *LogPoint `json:"lost,omitempty"`
 }
 
 // WantsVote reports whether the leader is to give a vote back.

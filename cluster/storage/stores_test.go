@@ -215,6 +215,25 @@ func TestEntriesAreKeptForAMemberThatRestores(t *testing.T) {
 	})
 }
 
+// A removed voter stays possible until its removal is committed, also if only a snapshot names it.
+func TestPossibleVoters(t *testing.T) {
+	w := &ConfigWatch{}
+	w.noteSnapshot(3, Voters([]Peer{{ID: "a"}, {ID: "b"}, {ID: "c"}}))
+	w.noteEntry(7, raft.EncodeConfiguration(Voters([]Peer{{ID: "a"}, {ID: "b"}})))
+	expect := func(committed uint64, want ...string) {
+		t.Helper()
+		if got := w.PossibleVoters(committed); !slices.Equal(got, want) {
+			t.Errorf("with %d committed: %v, want %v", committed, got, want)
+		}
+	}
+	expect(6, "a", "b", "c")
+	expect(7, "a", "b")
+	w.noteEntry(9, raft.EncodeConfiguration(Voters([]Peer{{ID: "a"}})))
+	expect(0, "a", "b")
+	w.cut(7)
+	expect(9, "a", "b", "c")
+}
+
 // The index of the newest configuration stays right when the log is cut at either end.
 func TestConfigurationIndex(t *testing.T) {
 	w := &ConfigWatch{}
@@ -223,16 +242,16 @@ func TestConfigurationIndex(t *testing.T) {
 		want uint64
 	}{
 		{func() {}, 0},
-		{func() { w.noteEntry(1) }, 1},
-		{func() { w.noteEntry(7) }, 7},
+		{func() { w.noteEntry(1, nil) }, 1},
+		{func() { w.noteEntry(7, nil) }, 7},
 		{func() { w.cut(8) }, 7},
 		{func() { w.cut(7) }, 1},
-		{func() { w.noteEntry(9) }, 9},
-		{func() { w.noteSnapshot(1) }, 9},
+		{func() { w.noteEntry(9, nil) }, 9},
+		{func() { w.noteSnapshot(1, raft.Configuration{}) }, 9},
 		{func() { w.cut(2) }, 1},
-		{func() { w.noteSnapshot(12) }, 12},
+		{func() { w.noteSnapshot(12, raft.Configuration{}) }, 12},
 		{func() { w.cut(1) }, 12},
-		{func() { w.noteEntry(20); w.noteSnapshot(12) }, 20},
+		{func() { w.noteEntry(20, nil); w.noteSnapshot(12, raft.Configuration{}) }, 20},
 	} {
 		if step.do(); w.Index() != step.want {
 			t.Errorf("index %d, want %d", w.Index(), step.want)

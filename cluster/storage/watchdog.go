@@ -104,7 +104,7 @@ func (l *watchedLog) StoreLogs(entries []*raft.Log) error {
 	}
 	for _, e := range entries {
 		if e.Type == raft.LogConfiguration {
-			l.config.noteEntry(e.Index)
+			l.config.noteEntry(e.Index, e.Data)
 		}
 	}
 	last := entries[len(entries)-1]

@@ -100,7 +100,7 @@ func (g *Gate) askVoters(ctx context.Context) {
 		for id, resp := range g.askAll(askTimeout) {
 			leads[id] = resp.GetStatus().GetLeader()
 		}
-		silent := strings.Join(missingVoters(g.cfg.Self, g.cfg.Peers.NewestVoters(), leads), ", ")
+		silent := strings.Join(missingVoters(g.cfg.Self, g.cfg.Peers.PossibleVoters(g.ownVoters()), leads), ", ")
 		if !waitForAll || silent == "" || g.uninvited.Load() {
 			return
 		}
@@ -110,6 +110,11 @@ func (g *Gate) askVoters(ctx context.Context) {
 				"or see deploy/runbooks/HoldfastReplicaForgot.md", slog.String("silent", silent))
 		}
 	}
+}
+
+// ownVoters returns the replicas that may be voters according to this replica's log.
+func (g *Gate) ownVoters() []string {
+	return g.stores.Config.PossibleVoters(max(g.raft.CommitIndex(), g.record.committed()))
 }
 
 // NoteUnproven keeps the status of a replica that has not verified its state yet. Nothing may rest on it, because the

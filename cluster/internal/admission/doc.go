@@ -79,7 +79,9 @@
 // majority has lost promises. Whether newer directories exist, only the operator knows. On the operator's command
 // (AwaitNever), such a replica rejoins without a leader (rejoin.go). It needs one round in which all voters answer,
 // none knows a leader, none lacks an entry that it has committed, and the newest log covers every ack that any of them
-// has recorded. It then replaces its promises by a floor: the highest term and the newest log of that round.
+// has recorded and every log that one has lost to damage. It then replaces its promises by a floor: the highest term
+// and the newest log of that round. It keeps waiting if the intact voters can elect one of them. Their number does not
+// show that, because a floor or a damaged log may demand entries that only the waiting replica has.
 //
 // A replica with a floor acts as Raft would with that term and that log, and with a vote given in that term. It takes
 // no entry and confirms no read in an earlier term, votes only in later terms, and only for a log that is at least as
@@ -88,6 +90,16 @@
 // entry that any voter still holds, and a term in which no voter has an entry. The argument needs no agreement between
 // the replicas on a round: each floor is safe alone. Entries from after the newest backup are on no voter; package
 // manager finds their trace in the archive, and halts.
+//
+// Raft's own term may be below the floor's. A pre-vote promises nothing, so it is checked for its log alone. A
+// candidate thus learns the others' terms, or raises its own with each failed election, until it is above the floor.
+//
+// # Who the voters are
+//
+// Wherever a replica must hear all voters, they are those of the newest log that it knows of. That log's latest
+// configuration may never have been committed, and a voter that it removes may have led a later term. So the voters of
+// the configuration before it count too, unless the log's owner knows that the latest is committed. A voter that was
+// added after the end of every log that the replica hears of is not waited for.
 //
 // # Limits, and the last line of defence
 //

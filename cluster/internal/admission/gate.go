@@ -231,6 +231,7 @@ func (g *Gate) Describe(s *peerv1.NodeStatus) {
 	s.EmptyDirectory, s.BeganWith = g.empty.Load(), g.cfg.Dir.Began()
 	s.Process, s.Unproven = g.clones.process, g.unverified.Load()
 	s.Biography, s.MemoryProblem, s.History = g.record.runs(), g.Problem(), g.record.history()
+	s.PossibleVoters = g.ownVoters()
 	g.describeLog(s)
 }
 

@@ -27,6 +27,7 @@ type replica struct {
 	*Gate
 	store  *raft.InmemStore
 	leader string // that it knows; it does not change after the start
+	down   string // a peer that does not answer; it does not change after the start
 
 	mu       sync.Mutex
 	answer   *peerv1.ExchangeResponse // of each peer; nil if they are down
@@ -68,7 +69,7 @@ func (r *replica) exchange(_ context.Context, id string, _ *peers.Conn) (*peerv1
 	r.mu.Lock()
 	answer := r.answer
 	r.mu.Unlock()
-	if answer == nil {
+	if answer == nil || id == r.down {
 		return nil, errDown
 	}
 	r.Verify(id, answer.GetRemembered())

@@ -182,7 +182,7 @@ func (m *record) floor() *peerv1.Floor {
 func (m *record) newestEntry() storage.LogPoint {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	newest := pointOf(m.memory.GetFloor().GetLog())
+	var newest storage.LogPoint
 	for _, p := range m.memory.GetOthers() {
 		if held := (storage.LogPoint{Index: p.GetIndex(), Term: p.GetTerm()}); held.Compare(newest) > 0 {
 			newest = held

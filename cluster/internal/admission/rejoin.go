@@ -25,7 +25,14 @@ func protoOf(p storage.LogPoint) *peerv1.LogPoint {
 	return &peerv1.LogPoint{Index: p.Index, Term: p.Term}
 }
 
-// deadlock describes voters of which too few are intact to elect a leader.
+func later(p, q storage.LogPoint) storage.LogPoint {
+	if p.Compare(q) < 0 {
+		return q
+	}
+	return p
+}
+
+// deadlock describes voters that cannot elect a leader: too few are intact, or those refuse each other's logs.
 type deadlock struct {
 	silent   []string         // voters that did not answer, or have not verified their state yet
 	holder   string           // the voter with the newest log
@@ -34,10 +41,11 @@ type deadlock struct {
 	term     uint64           // the highest of any voter
 }
 
-// findDeadlock returns nil if a voter knows a leader, or if enough may be intact to elect one.
-func findDeadlock(voters []string, heard map[string]*peerv1.NodeStatus) *deadlock {
-	d, intact := &deadlock{}, len(voters)
-	for _, id := range voters {
+// findDeadlock returns nil if a voter knows a leader, or if the voters may be able to elect one. possible has the
+// voters, and those of the configuration before if theirs may be uncommitted. All of them have to answer.
+func findDeadlock(voters, possible []string, heard map[string]*peerv1.NodeStatus) *deadlock {
+	d := &deadlock{}
+	for _, id := range possible {
 		s := heard[id]
 		if s == nil || s.GetUnproven() {
 			d.silent = append(d.silent, id)
@@ -45,9 +53,6 @@ func findDeadlock(voters []string, heard map[string]*peerv1.NodeStatus) *deadloc
 		}
 		if s.GetLogEnd() == nil { // it knows a leader, or its release cannot say
 			return nil
-		}
-		if s.GetWaiting() || s.GetRefill() {
-			intact--
 		}
 		if end := pointOf(s.GetLogEnd()); end.Compare(d.end) > 0 {
 			d.holder, d.end = id, end
@@ -57,10 +62,38 @@ func findDeadlock(voters []string, heard map[string]*peerv1.NodeStatus) *deadloc
 		}
 		d.term = max(d.term, s.GetTerm())
 	}
-	if intact >= peers.Quorum(len(voters)) {
+	if canElect(voters, heard) {
 		return nil
 	}
 	return d
+}
+
+// canElect reports whether a majority of intact voters would vote for one of them. A silent voter may have any log.
+func canElect(voters []string, heard map[string]*peerv1.NodeStatus) bool {
+	var intact []*peerv1.NodeStatus
+	silent := 0
+	for _, id := range voters {
+		if s := heard[id]; s == nil || s.GetUnproven() {
+			silent++
+		} else if !s.GetWaiting() && !s.GetRefill() {
+			intact = append(intact, s)
+		}
+	}
+	if silent > 0 {
+		return silent+len(intact) >= peers.Quorum(len(voters))
+	}
+	return slices.ContainsFunc(intact, func(candidate *peerv1.NodeStatus) bool {
+		end, votes := pointOf(candidate.GetLogEnd()), 0
+		accepts := func(s *peerv1.NodeStatus) bool {
+			return end.Compare(later(pointOf(s.GetLogEnd()), pointOf(s.GetRequired()))) >= 0
+		}
+		for _, s := range intact {
+			if accepts(s) {
+				votes++
+			}
+		}
+		return accepts(candidate) && votes >= peers.Quorum(len(voters))
+	})
 }
 
 // resolvable reports whether all voters have answered, and one log has every entry that any of them knows of.
@@ -83,10 +116,15 @@ func (d *deadlock) remedy() string {
 
 // describeLog adds what findDeadlock needs to the status of a replica that knows no leader.
 func (g *Gate) describeLog(s *peerv1.NodeStatus) {
-	if g.raft.LeaderID() == "" {
-		recorded := slices.MaxFunc([]storage.LogPoint{g.record.newestEntry(), g.held()}, storage.LogPoint.Compare)
-		s.LogEnd, s.Recorded = protoOf(g.stores.End()), protoOf(recorded)
+	if g.raft.LeaderID() != "" {
+		return
 	}
+	required := later(g.held(), pointOf(g.record.floor().GetLog()))
+	recorded := later(required, g.record.newestEntry())
+	if r := g.resync.Load(); r != nil && r.Lost != nil {
+		recorded = later(recorded, *r.Lost)
+	}
+	s.LogEnd, s.Recorded, s.Required = protoOf(g.stores.End()), protoOf(recorded), protoOf(required)
 }
 
 // tryRejoin takes one round of answers for a replica that has lost a promise, and reports whether it has rejoined.
@@ -97,7 +135,7 @@ func (g *Gate) tryRejoin(answers map[string]*peerv1.ExchangeResponse) (bool, err
 	for id, resp := range answers {
 		heard[id], invited = resp.GetStatus(), max(invited, resp.GetRemembered().GetInvited())
 	}
-	d := findDeadlock(g.cfg.Peers.NewestVoters(), heard)
+	d := findDeadlock(g.cfg.Peers.NewestVoters(), g.cfg.Peers.PossibleVoters(own.GetPossibleVoters()), heard)
 	if d == nil || g.forked() {
 		g.remedy.Store(nil)
 		return false, nil

@@ -1,11 +1,16 @@
 package admission
 
 import (
+	"io"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
@@ -51,7 +56,8 @@ func TestARestoredMajorityRejoinsOnlyOnCommand(t *testing.T) {
 func TestASilentVoterPreventsARejoin(t *testing.T) {
 	waiting := restoredPeer(func(*peerv1.NodeStatus) {}).GetStatus()
 	for _, c := range []*peerv1.NodeStatus{nil, {Unproven: true, LogEnd: waiting.GetLogEnd()}} {
-		d := findDeadlock([]string{"a", "b", "c"}, map[string]*peerv1.NodeStatus{"a": waiting, "b": waiting, "c": c})
+		voters := []string{"a", "b", "c"}
+		d := findDeadlock(voters, voters, map[string]*peerv1.NodeStatus{"a": waiting, "b": waiting, "c": c})
 		if d.resolvable() || !strings.HasSuffix(d.remedy(), "start c") {
 			t.Errorf("with the status %v: resolvable: %t, remedy: %s", c, d.resolvable(), d.remedy())
 		}
@@ -90,4 +96,86 @@ func TestARejoinedReplicaKeepsItsFloor(t *testing.T) {
 			t.Error("it confirms a term below its floor")
 		}
 	})
+}
+
+// The holder of the newest log rejoins although the others are intact, if they demand entries that only it has.
+func TestTheHolderRejoinsIfTheOthersRefuseEachOther(t *testing.T) {
+	newest := storage.LogPoint{Term: term, Index: entries + 1}
+	for name, c := range map[string]struct {
+		prepare func(other *replica)
+		rejoins bool
+	}{
+		"no demand":      {func(*replica) {}, false},
+		"a recorded ack": {func(o *replica) { o.NoteLogEnd("a", term, newest.Index) }, false},
+		"a floor":        {func(o *replica) { must(o.record.resetRuns(1, &peerv1.Floor{Log: protoOf(newest)})) }, true},
+		"a damaged log":  {func(o *replica) { o.resync.Store(&storage.RefillRecord{Held: &newest}) }, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			other, status := newReplica(AwaitNever), &peerv1.NodeStatus{}
+			other.leader = ""
+			c.prepare(other)
+			other.start()
+			defer other.stop()
+			synctest.Wait()
+			other.Describe(status)
+			r := newReplica(AwaitNever)
+			r.commitUpTo(newest.Index)
+			r.leader, r.answer = "", &peerv1.ExchangeResponse{Status: status, Remembered: &peerv1.Promise{Runs: 2}}
+			r.start()
+			defer r.stop()
+			if time.Sleep(time.Minute); r.Excluded() == c.rejoins {
+				t.Errorf("%s: excluded: %t, problem: %s", name, r.Excluded(), r.Problem())
+			}
+		})
+	}
+}
+
+// A replica that lost its log to damage, and is an older copy too, still knows where that log ended.
+func TestADamagedLogsEndPreventsARejoin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newReplica(AwaitNever)
+		r.resync.Store(&storage.RefillRecord{Held: &storage.LogPoint{Term: term + 1, Index: 21}})
+		r.leader, r.answer = "", restoredPeer(func(*peerv1.NodeStatus) {})
+		r.start()
+		defer r.stop()
+		if time.Sleep(time.Minute); !r.Excluded() || !strings.Contains(r.Problem(), "entry 21 of term 6 is in no log") {
+			t.Errorf("excluded: %t, problem: %s", r.Excluded(), r.Problem())
+		}
+	})
+}
+
+// Replicas whose terms are below their floor elect a leader, and only in a term above it.
+func TestAnElectionClimbsAboveTheFloor(t *testing.T) {
+	const floor = term + 4
+	for _, termOfB := range []uint64{term, term + 1, floor} {
+		synctest.Test(t, func(t *testing.T) {
+			_, wireA := raft.NewInmemTransport("a")
+			_, wireB := raft.NewInmemTransport("b")
+			wireA.Connect("b", wireB)
+			wireB.Connect("a", wireA)
+			run := func(wire *raft.InmemTransport, current, last uint64) *raft.Raft {
+				r := newReplica(AwaitNever)
+				must(r.record.resetRuns(1, &peerv1.Floor{Term: floor, Log: &peerv1.LogPoint{Term: term, Index: 2}}))
+				r.unverified.Store(false)
+				store, cfg := raft.NewInmemStore(), raft.DefaultConfig()
+				cfg.LocalID, cfg.LogOutput = raft.ServerID(wire.LocalAddr()), io.Discard
+				voters := storage.Voters([]peers.Peer{{ID: "a", Addr: "a"}, {ID: "b", Addr: "b"}})
+				must(raft.BootstrapCluster(cfg, store, store, r.stores.Snapshots, wire, voters))
+				for i := uint64(2); i <= last; i++ {
+					must(store.StoreLog(&raft.Log{Index: i, Term: term, Type: raft.LogNoop}))
+				}
+				must(store.SetUint64([]byte("CurrentTerm"), current))
+				guarded := transport.NewGuarded(wire, r.Gate, 1)
+				node, err := raft.NewRaft(cfg, &raft.MockFSM{}, store, store, r.stores.Snapshots, guarded)
+				must(err)
+				t.Cleanup(func() { must(node.Shutdown().Error()) })
+				return node
+			}
+			holder := run(wireA, term, 2)
+			run(wireB, termOfB, 1)
+			if time.Sleep(time.Minute); holder.State() != raft.Leader || holder.CurrentTerm() <= floor {
+				t.Errorf("with b in term %d: a is %s in term %d", termOfB, holder.State(), holder.CurrentTerm())
+			}
+		})
+	}
 }

@@ -38,6 +38,9 @@ func (g *Gate) requestResync(reason string) {
 		return
 	}
 	r := g.currentResync(reason)
+	if r.Held != nil {
+		r.Lost = r.Held
+	}
 	r.Reason, r.Moved, r.Forgot, r.Since, r.Held = reason, true, true, 0, nil
 	g.resync.Store(r)
 	g.cfg.Logger.Error("this replica has forgotten something that it voted for or acknowledged: "+
@@ -69,7 +72,7 @@ func (g *Gate) requestDemotion() error {
 // acceptInvitation lets this replica take part. committed is the leader's commit index at the invitation.
 func (g *Gate) acceptInvitation(committed uint64) error {
 	r := g.currentResync("empty")
-	r.Since = committed
+	r.Since, r.Lost = committed, nil
 	if err := errors.Join(g.record.resetRuns(committed, nil), g.persistResync(r)); err != nil {
 		return err
 	}

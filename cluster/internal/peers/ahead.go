@@ -1,6 +1,8 @@
 package peers
 
 import (
+	"slices"
+
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
@@ -45,7 +47,7 @@ func (b *Book) Learn(s *peerv1.NodeStatus, own storage.LogPoint, beforeNews func
 	if news {
 		beforeNews()
 	}
-	b.ahead, b.aheadAt = servers, end
+	b.ahead, b.aheadAt, b.aheadVoters = servers, end, s.GetPossibleVoters()
 }
 
 // Follow takes the end of this replica's log, and whether a leader was in contact recently. It drops the members that
@@ -55,12 +57,26 @@ func (b *Book) Follow(own storage.LogPoint, led bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if own.Compare(b.aheadAt) >= 0 {
-		b.ahead, b.aheadAt = nil, storage.LogPoint{}
+		b.ahead, b.aheadAt, b.aheadVoters = nil, storage.LogPoint{}, nil
 	}
 }
 
 // Leaderless reports whether this replica has no leader to tell it of new members.
 func (b *Book) Leaderless() bool { return !b.led.Load() }
+
+// PossibleVoters returns NewestVoters, and those whose vote that log has taken by a change that may never be committed.
+// own are the possible voters of this replica's log (storage.ConfigWatch.PossibleVoters).
+func (b *Book) PossibleVoters(own []string) []string {
+	ids := b.NewestVoters()
+	b.mu.RLock()
+	defer b.mu.RUnlock()
+	if b.ahead != nil {
+		own = b.aheadVoters
+	}
+	ids = append(ids, own...)
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
 
 // NewestVoters returns the voters according to the newest log that this replica has heard of.
 func (b *Book) NewestVoters() (ids []string) {

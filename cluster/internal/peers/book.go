@@ -44,12 +44,13 @@ type Book struct {
 
 	led atomic.Bool // a leader was in contact recently
 
-	mu      sync.RWMutex      // guards the fields below
-	servers []raft.Server     // sorted by id
-	ahead   []raft.Server     // members according to the newest log heard of, while that is ahead of this replica's
-	aheadAt storage.LogPoint  // end of that log
-	moved   map[string]string // new addresses by id, until Raft's configuration has them
-	rpc     map[string]string // API addresses by id, as the replicas reported them
+	mu          sync.RWMutex      // guards the fields below
+	servers     []raft.Server     // sorted by id
+	ahead       []raft.Server     // members according to the newest log heard of, while that is ahead of this replica's
+	aheadAt     storage.LogPoint  // end of that log
+	aheadVoters []string          // possible voters according to that log
+	moved       map[string]string // new addresses by id, until Raft's configuration has them
+	rpc         map[string]string // API addresses by id, as the replicas reported them
 }
 
 // NewBook returns the book of replica self, which knows only the configured peers.

@@ -34,7 +34,8 @@
 //
 // What it learns only says whom to talk to. A removed replica's log is behind, so its members are not taken. Before it
 // votes, the replica asks the members that it has learned of for their records of it, as it does at its start
-// (admission.Gate.AskAgain): one of them may know that its disk is an older copy.
+// (admission.Gate.AskAgain): one of them may know that its disk is an older copy. A learned configuration may be
+// uncommitted, so a replica that must hear all voters also waits for the previous one's ([Book.PossibleVoters]).
 //
 // # When all members move
 //

@@ -3,6 +3,7 @@ package transport
 import (
 	"errors"
 	"io"
+	"math"
 	"sync"
 	"sync/atomic"
 
@@ -132,8 +133,8 @@ func (t *Guarded) admit(message any) error {
 		return errors.Join(t.guard.MayTake(q.Term, nil), t.guard.MayFollow(string(q.ID), false))
 	case *raft.InstallSnapshotRequest:
 		return errors.Join(t.guard.MayTake(q.Term, nil), t.guard.MayFollow(string(q.ID), true))
-	case *raft.RequestPreVoteRequest:
-		return t.guard.MayTake(q.Term, &storage.LogPoint{Index: q.LastLogIndex, Term: q.LastLogTerm})
+	case *raft.RequestPreVoteRequest: // in any term: it promises nothing, and a candidate's term rises only after one
+		return t.guard.MayTake(math.MaxUint64, &storage.LogPoint{Index: q.LastLogIndex, Term: q.LastLogTerm})
 	case *raft.RequestVoteRequest:
 		return t.guard.MayTake(q.Term, &storage.LogPoint{Index: q.LastLogIndex, Term: q.LastLogTerm})
 	}

@@ -598,12 +598,16 @@ type NodeStatus struct {
 	LogEnd *LogPoint `protobuf:"bytes,32,opt,name=log_end,json=logEnd,proto3" json:"log_end,omitempty"`
 	// The newest entry that it knows another replica to have held; absent while it knows a leader.
 	Recorded *LogPoint `protobuf:"bytes,33,opt,name=recorded,proto3" json:"recorded,omitempty"`
+	// It votes for no log that ends before this entry, whatever its own log holds; absent while it knows a leader.
+	Required *LogPoint `protobuf:"bytes,34,opt,name=required,proto3" json:"required,omitempty"`
 	// Term of the last entry in the log.
 	LastTerm uint64 `protobuf:"varint,40,opt,name=last_term,json=lastTerm,proto3" json:"last_term,omitempty"`
 	// The latest configuration in the log, committed or not.
-	Members       []*Member `protobuf:"bytes,41,rep,name=members,proto3" json:"members,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Members []*Member `protobuf:"bytes,41,rep,name=members,proto3" json:"members,omitempty"`
+	// The voters of that configuration, and of the one before it unless the replica knows the latest to be committed.
+	PossibleVoters []string `protobuf:"bytes,42,rep,name=possible_voters,json=possibleVoters,proto3" json:"possible_voters,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *NodeStatus) Reset() {
@@ -825,6 +829,13 @@ func (x *NodeStatus) GetRecorded() *LogPoint {
 	return nil
 }
 
+func (x *NodeStatus) GetRequired() *LogPoint {
+	if x != nil {
+		return x.Required
+	}
+	return nil
+}
+
 func (x *NodeStatus) GetLastTerm() uint64 {
 	if x != nil {
 		return x.LastTerm
@@ -835,6 +846,13 @@ func (x *NodeStatus) GetLastTerm() uint64 {
 func (x *NodeStatus) GetMembers() []*Member {
 	if x != nil {
 		return x.Members
+	}
+	return nil
+}
+
+func (x *NodeStatus) GetPossibleVoters() []string {
+	if x != nil {
+		return x.PossibleVoters
 	}
 	return nil
 }
@@ -1890,7 +1908,7 @@ const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
 	"\x12LeaderGoneResponse\x12\x12\n" +
 	"\x04gone\x18\x01 \x01(\bR\x04gone\x12\x1d\n" +
 	"\n" +
-	"last_index\x18\x02 \x01(\x04R\tlastIndex\"\x91\b\n" +
+	"last_index\x18\x02 \x01(\x04R\tlastIndex\"\xf2\b\n" +
 	"\n" +
 	"NodeStatus\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
@@ -1925,9 +1943,11 @@ const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
 	"\ahistory\x18\x1e \x03(\v2\x16.holdfast.peer.v1.SpanR\ahistory\x12!\n" +
 	"\fmemory_bytes\x18\x1f \x01(\x04R\vmemoryBytes\x123\n" +
 	"\alog_end\x18  \x01(\v2\x1a.holdfast.peer.v1.LogPointR\x06logEnd\x126\n" +
-	"\brecorded\x18! \x01(\v2\x1a.holdfast.peer.v1.LogPointR\brecorded\x12\x1b\n" +
+	"\brecorded\x18! \x01(\v2\x1a.holdfast.peer.v1.LogPointR\brecorded\x126\n" +
+	"\brequired\x18\" \x01(\v2\x1a.holdfast.peer.v1.LogPointR\brequired\x12\x1b\n" +
 	"\tlast_term\x18( \x01(\x04R\blastTerm\x122\n" +
-	"\amembers\x18) \x03(\v2\x18.holdfast.peer.v1.MemberR\amembers\"4\n" +
+	"\amembers\x18) \x03(\v2\x18.holdfast.peer.v1.MemberR\amembers\x12'\n" +
+	"\x0fpossible_voters\x18* \x03(\tR\x0epossibleVoters\"4\n" +
 	"\bLogPoint\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\"I\n" +
@@ -2064,37 +2084,38 @@ var file_holdfast_peer_v1_peer_proto_depIdxs = []int32{
 	13, // 4: holdfast.peer.v1.NodeStatus.history:type_name -> holdfast.peer.v1.Span
 	10, // 5: holdfast.peer.v1.NodeStatus.log_end:type_name -> holdfast.peer.v1.LogPoint
 	10, // 6: holdfast.peer.v1.NodeStatus.recorded:type_name -> holdfast.peer.v1.LogPoint
-	12, // 7: holdfast.peer.v1.NodeStatus.members:type_name -> holdfast.peer.v1.Member
-	10, // 8: holdfast.peer.v1.Floor.log:type_name -> holdfast.peer.v1.LogPoint
-	14, // 9: holdfast.peer.v1.Biography.latest:type_name -> holdfast.peer.v1.Run
-	14, // 10: holdfast.peer.v1.Promise.run:type_name -> holdfast.peer.v1.Run
-	15, // 11: holdfast.peer.v1.Memory.biography:type_name -> holdfast.peer.v1.Biography
-	24, // 12: holdfast.peer.v1.Memory.others:type_name -> holdfast.peer.v1.Memory.OthersEntry
-	13, // 13: holdfast.peer.v1.Memory.history:type_name -> holdfast.peer.v1.Span
-	11, // 14: holdfast.peer.v1.Memory.floor:type_name -> holdfast.peer.v1.Floor
-	9,  // 15: holdfast.peer.v1.ExchangeRequest.status:type_name -> holdfast.peer.v1.NodeStatus
-	16, // 16: holdfast.peer.v1.ExchangeRequest.remembered:type_name -> holdfast.peer.v1.Promise
-	9,  // 17: holdfast.peer.v1.ExchangeResponse.status:type_name -> holdfast.peer.v1.NodeStatus
-	16, // 18: holdfast.peer.v1.ExchangeResponse.remembered:type_name -> holdfast.peer.v1.Promise
-	22, // 19: holdfast.peer.v1.ExecuteResponse.execution:type_name -> holdfast.peer.v1.Execution
-	16, // 20: holdfast.peer.v1.Memory.OthersEntry.value:type_name -> holdfast.peer.v1.Promise
-	0,  // 21: holdfast.peer.v1.PeerService.ConfirmTerm:input_type -> holdfast.peer.v1.ConfirmTermRequest
-	2,  // 22: holdfast.peer.v1.PeerService.ReadIndex:input_type -> holdfast.peer.v1.ReadIndexRequest
-	5,  // 23: holdfast.peer.v1.PeerService.ReportRoot:input_type -> holdfast.peer.v1.ReportRootRequest
-	7,  // 24: holdfast.peer.v1.PeerService.LeaderGone:input_type -> holdfast.peer.v1.LeaderGoneRequest
-	19, // 25: holdfast.peer.v1.PeerService.Exchange:input_type -> holdfast.peer.v1.ExchangeRequest
-	21, // 26: holdfast.peer.v1.PeerService.Execute:input_type -> holdfast.peer.v1.ExecuteRequest
-	1,  // 27: holdfast.peer.v1.PeerService.ConfirmTerm:output_type -> holdfast.peer.v1.ConfirmTermResponse
-	3,  // 28: holdfast.peer.v1.PeerService.ReadIndex:output_type -> holdfast.peer.v1.ReadIndexResponse
-	6,  // 29: holdfast.peer.v1.PeerService.ReportRoot:output_type -> holdfast.peer.v1.ReportRootResponse
-	8,  // 30: holdfast.peer.v1.PeerService.LeaderGone:output_type -> holdfast.peer.v1.LeaderGoneResponse
-	20, // 31: holdfast.peer.v1.PeerService.Exchange:output_type -> holdfast.peer.v1.ExchangeResponse
-	23, // 32: holdfast.peer.v1.PeerService.Execute:output_type -> holdfast.peer.v1.ExecuteResponse
-	27, // [27:33] is the sub-list for method output_type
-	21, // [21:27] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	10, // 7: holdfast.peer.v1.NodeStatus.required:type_name -> holdfast.peer.v1.LogPoint
+	12, // 8: holdfast.peer.v1.NodeStatus.members:type_name -> holdfast.peer.v1.Member
+	10, // 9: holdfast.peer.v1.Floor.log:type_name -> holdfast.peer.v1.LogPoint
+	14, // 10: holdfast.peer.v1.Biography.latest:type_name -> holdfast.peer.v1.Run
+	14, // 11: holdfast.peer.v1.Promise.run:type_name -> holdfast.peer.v1.Run
+	15, // 12: holdfast.peer.v1.Memory.biography:type_name -> holdfast.peer.v1.Biography
+	24, // 13: holdfast.peer.v1.Memory.others:type_name -> holdfast.peer.v1.Memory.OthersEntry
+	13, // 14: holdfast.peer.v1.Memory.history:type_name -> holdfast.peer.v1.Span
+	11, // 15: holdfast.peer.v1.Memory.floor:type_name -> holdfast.peer.v1.Floor
+	9,  // 16: holdfast.peer.v1.ExchangeRequest.status:type_name -> holdfast.peer.v1.NodeStatus
+	16, // 17: holdfast.peer.v1.ExchangeRequest.remembered:type_name -> holdfast.peer.v1.Promise
+	9,  // 18: holdfast.peer.v1.ExchangeResponse.status:type_name -> holdfast.peer.v1.NodeStatus
+	16, // 19: holdfast.peer.v1.ExchangeResponse.remembered:type_name -> holdfast.peer.v1.Promise
+	22, // 20: holdfast.peer.v1.ExecuteResponse.execution:type_name -> holdfast.peer.v1.Execution
+	16, // 21: holdfast.peer.v1.Memory.OthersEntry.value:type_name -> holdfast.peer.v1.Promise
+	0,  // 22: holdfast.peer.v1.PeerService.ConfirmTerm:input_type -> holdfast.peer.v1.ConfirmTermRequest
+	2,  // 23: holdfast.peer.v1.PeerService.ReadIndex:input_type -> holdfast.peer.v1.ReadIndexRequest
+	5,  // 24: holdfast.peer.v1.PeerService.ReportRoot:input_type -> holdfast.peer.v1.ReportRootRequest
+	7,  // 25: holdfast.peer.v1.PeerService.LeaderGone:input_type -> holdfast.peer.v1.LeaderGoneRequest
+	19, // 26: holdfast.peer.v1.PeerService.Exchange:input_type -> holdfast.peer.v1.ExchangeRequest
+	21, // 27: holdfast.peer.v1.PeerService.Execute:input_type -> holdfast.peer.v1.ExecuteRequest
+	1,  // 28: holdfast.peer.v1.PeerService.ConfirmTerm:output_type -> holdfast.peer.v1.ConfirmTermResponse
+	3,  // 29: holdfast.peer.v1.PeerService.ReadIndex:output_type -> holdfast.peer.v1.ReadIndexResponse
+	6,  // 30: holdfast.peer.v1.PeerService.ReportRoot:output_type -> holdfast.peer.v1.ReportRootResponse
+	8,  // 31: holdfast.peer.v1.PeerService.LeaderGone:output_type -> holdfast.peer.v1.LeaderGoneResponse
+	20, // 32: holdfast.peer.v1.PeerService.Exchange:output_type -> holdfast.peer.v1.ExchangeResponse
+	23, // 33: holdfast.peer.v1.PeerService.Execute:output_type -> holdfast.peer.v1.ExecuteResponse
+	28, // [28:34] is the sub-list for method output_type
+	22, // [22:28] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_peer_v1_peer_proto_init() }
