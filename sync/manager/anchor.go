@@ -73,6 +73,7 @@ type Anchorer struct {
 		batch uint64
 		since time.Time
 	}
+	verifiedOnL1 uint64 // the contract's last verified batch at the last poll; 0 once verifyNext has acted on it
 
 	mailbox mailbox // of the anchor duty
 	costs   costs
@@ -196,7 +197,7 @@ func (a *Anchorer) anchorStep(ctx context.Context) (bool, error) {
 	if a.claimed != a.term.Load() || time.Since(a.maintained) >= a.l1.config.PollInterval {
 		seen, err := a.checkLineage(ctx)
 		if err == nil {
-			a.maintained = time.Time{}
+			a.maintained, a.verifiedOnL1 = time.Time{}, seen.State.LastVerified
 			err = a.claimEpoch(ctx, seen)
 		}
 		if err != nil {

@@ -30,13 +30,23 @@ func (r *replica) nextHeld(ctx context.Context, cur *cursor.Cursor, kind cursor.
 }
 
 // recordIfHeld handles the outcome of an anchor. If the contract refuses the anchor because it already holds the next batch,
-// recordIfHeld records that. An adopted batch has no anchor of its own by which the follower could find it. It records all
-// such batches at once: the rest of a range would need a new proof before the contract could refuse it.
+// recordIfHeld records that. An adopted batch has no anchor of its own by which the follower could find it.
 func (a *Anchorer) recordIfHeld(ctx context.Context, kind cursor.Kind, outcome error) (bool, error) {
 	if _, refused := errors.AsType[*layer1.RevertError](outcome); !refused {
 		return outcome == nil, outcome
 	}
-	for recorded := 0; recorded < cursor.MaxRange; recorded++ {
+	found, err := a.recordAllHeld(ctx, kind)
+	if !found {
+		err = errors.Join(outcome, err)
+	}
+	return found, err
+}
+
+// recordAllHeld records the next batches that L1 holds without an anchor of this cluster, and reports whether there are
+// any. It records all at once: the first one of a range drops the range's proof, and the rest would go to provers.
+func (a *Anchorer) recordAllHeld(ctx context.Context, kind cursor.Kind) (bool, error) {
+	found := false
+	for range cursor.MaxRange {
 		cur := a.parts.Machine.Cursor()
 		last := min(cur.Heads().Executed, cur.Heads().Published)
 		if kind == cursor.Verify {
@@ -44,13 +54,14 @@ func (a *Anchorer) recordIfHeld(ctx context.Context, kind cursor.Kind, outcome e
 		}
 		n, seen, done, err := a.nextHeld(ctx, cur, kind, last)
 		if next, _ := cur.NextAnchor(kind); err != nil || done || next != n { // or an anchor in flight brought it
-			return recorded > 0, errors.Join(outcome, err)
+			return found, err
 		}
-		if outcome = a.recordHeldBatch(ctx, kind, seen); outcome != nil {
-			break
+		found = true
+		if err := a.recordHeldBatch(ctx, kind, seen); err != nil {
+			return true, err
 		}
 	}
-	return true, outcome
+	return true, nil
 }
 
 // recordHeldBatch records the transaction and the block by which L1 took a batch.

@@ -4,7 +4,6 @@ package manager
 // and sent to L1 only after this leader has verified it.
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -67,13 +66,13 @@ type Prover struct {
 
 	mu        sync.Mutex            // guards the fields below
 	wrong     map[[32]byte][32]byte // digests of recorded proofs that do not hold, by header hash
-	selectors map[uint32][4]byte    // by program version: the first bytes of proofs that the contract's verifier takes, once known
+	selectors map[uint32][][4]byte  // by program version: the first bytes of proofs that the contract takes
 }
 
 func newProver(r *replica, config ProofsConfig) *Prover {
 	p := &Prover{
 		replica: r, proofs: config, slots: make(chan struct{}, maxVerifications), room: make(chan struct{}, 1),
-		selectors: map[uint32][4]byte{}, wrong: map[[32]byte][32]byte{},
+		selectors: map[uint32][][4]byte{}, wrong: map[[32]byte][32]byte{},
 	}
 	p.queue = queue.New(queue.Config{
 		Waiting: p.unproved, Lease: config.Lease, Grace: config.Grace, Overdue: config.Overdue, MaxLeases: queue.MaxParallel,
@@ -97,7 +96,7 @@ func (p *Prover) unproved() []queue.Job {
 			continue
 		}
 		job := jobOf(cur, r)
-		job.Ready = r.Last <= ready
+		job.Ready, job.Divisible = r.Last <= ready, r.First < r.Last && record.Proof == nil
 		jobs = append(jobs, job)
 	}
 	return jobs
@@ -227,7 +226,7 @@ func (p *Prover) SubmitProof(ctx context.Context, id queue.ID, submitted []byte)
 		return 0, false, ctx.Err()
 	}
 	began := time.Now()
-	s, err := p.check(lease.Job, submitted)
+	s, err := p.check(ctx, lease.Job, submitted)
 	if refused, ok := errors.AsType[*queue.RefusedError](err); ok {
 		outcome = refused.Outcome
 		p.log.WarnContext(ctx, "a proof is refused", slog.Uint64("batch", lease.Job.Batch), slog.String("prover", lease.Prover),
@@ -257,7 +256,7 @@ func (p *Prover) SubmitProof(ctx context.Context, id queue.ID, submitted []byte)
 
 // check verifies a proof of a job. The error is a *queue.RefusedError if the proof is at fault. A key that this replica
 // lacks is not the proof's fault.
-func (p *Prover) check(job queue.Job, submitted []byte) (proof.Statement, error) {
+func (p *Prover) check(ctx context.Context, job queue.Job, submitted []byte) (proof.Statement, error) {
 	if len(submitted) > cursor.MaxProof {
 		return proof.Statement{}, &queue.RefusedError{Outcome: queue.Malformed, Err: fmt.Errorf("%d bytes, no proof has more than %d", len(submitted), cursor.MaxProof)}
 	}
@@ -272,12 +271,10 @@ func (p *Prover) check(job queue.Job, submitted []byte) (proof.Statement, error)
 	if _, malformed := errors.AsType[*proof.MalformedError](err); malformed {
 		return s, &queue.RefusedError{Outcome: queue.Malformed, Err: err}
 	}
-	// The replicas may have the keys of several versions, the contract's verifier is of one.
-	if prefix, asked := p.selector(version); err == nil && asked && !bytes.HasPrefix(submitted, prefix[:]) {
-		return s, &queue.RefusedError{Outcome: queue.Invalid, Err: fmt.Errorf("it is of another version of %s than the contract verifies: it begins with %x, not %x",
-			p.proofs.System, submitted[:len(prefix)], prefix)}
+	if err != nil {
+		return s, err
 	}
-	return s, err
+	return s, p.checkSelector(ctx, version, submitted)
 }
 
 // statement returns the statement that a proof of a job must prove, and the batch's program version. The statement is: the
@@ -319,16 +316,20 @@ func (p *Prover) verifiedProof(ctx context.Context, cur *cursor.Cursor, r cursor
 	if !known || !kept.Of(p.proofs.System, program) {
 		return nil, nil
 	}
-	if err = p.checkProgram(ctx, version); err != nil {
-		return nil, err
+	if record, _ := cur.Batch(r.Last); p.replaces(record) != (cursor.Hash{}) {
+		return nil, nil // checking it again would ask L1 at every step
+	}
+	if p.knownSelectors(version) == nil {
+		if _, err = p.readSelectors(ctx, version); err != nil {
+			return nil, err
+		}
 	}
 	job := jobOf(cur, r)
-	_, err = p.check(job, kept.Proof)
+	_, err = p.check(ctx, job, kept.Proof)
 	if refused, ok := errors.AsType[*queue.RefusedError](err); ok {
-		if p.distrust(job.HeaderHash, kept.Digest()) {
-			p.log.ErrorContext(ctx, "a recorded proof does not hold; its batch waits for another one", slog.Uint64("batch", r.Last),
-				slog.String("prover", kept.Prover), slog.Any("error", refused.Err))
-		}
+		p.distrust(job.HeaderHash, kept.Digest())
+		p.log.ErrorContext(ctx, "a recorded proof does not hold; its batch waits for another one",
+			slog.Uint64("batch", r.Last), slog.String("prover", kept.Prover), slog.Any("error", refused.Err))
 		return nil, nil
 	}
 	if err != nil {
@@ -337,18 +338,14 @@ func (p *Prover) verifiedProof(ctx context.Context, cur *cursor.Cursor, r cursor
 	return kept.Proof, nil
 }
 
-// distrust notes a recorded proof that does not hold; it says whether that is new.
-func (p *Prover) distrust(headerHash, digest [32]byte) bool {
+// distrust notes a recorded proof that does not hold.
+func (p *Prover) distrust(headerHash, digest [32]byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.wrong[headerHash] == digest {
-		return false
-	}
 	if len(p.wrong) >= maxDistrusted {
 		clear(p.wrong)
 	}
 	p.wrong[headerHash] = digest
-	return true
 }
 
 // ProgramMismatchError says that the contract verifies the proofs of a program version otherwise than configured.
@@ -382,32 +379,5 @@ func (c *ProofsConfig) Check(scheduled layer1.Program) error {
 	case !c.Rehearsal && (scheduled.Kind != want || scheduled.Key != key):
 		return mismatch
 	}
-	return nil
-}
-
-// selector returns the bytes that a program version's proofs must begin with. asked is false until checkProgram has asked
-// the contract.
-func (p *Prover) selector(version uint32) (prefix [4]byte, asked bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	prefix, asked = p.selectors[version]
-	return prefix, asked
-}
-
-// checkProgram asks the contract once per version: a version's adapter never changes.
-func (p *Prover) checkProgram(ctx context.Context, version uint32) error {
-	if _, asked := p.selector(version); asked {
-		return nil
-	}
-	scheduled, err := p.l1.contract.Program(ctx, version)
-	if err != nil {
-		return err
-	}
-	if err := p.proofs.Check(scheduled); err != nil || p.proofs.Rehearsal {
-		return err // the adapter of a rehearsal has no selector
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.selectors[version] = scheduled.Selector
 	return nil
 }

@@ -27,9 +27,6 @@ type RangePolicy struct {
 // DefaultRangeTransitions is about 7 billion cycles in full batches.
 const DefaultRangeTransitions = 500_000
 
-// halveAfter is how often the proof of a range fails before it is halved. It may be too large for the provers.
-const halveAfter = 2
-
 // ErrNoRanges says that ranges are configured, and that the program or the contract cannot prove them.
 var ErrNoRanges = errors.New("zkvm.range_age needs program 2 and contract 2")
 
@@ -92,7 +89,7 @@ func (p *Prover) failingHalf(cur *cursor.Cursor) (cursor.Range, bool) {
 	}
 	for _, w := range p.queue.State().Waiting {
 		r, recorded := cur.ProofOf(w.Batch)
-		if w.Failures >= halveAfter && w.Lease == nil && w.Batches() > 1 && r.First == w.First && recorded == nil {
+		if w.Halve && r.First == w.First && recorded == nil {
 			return cursor.Range{First: r.First, Last: r.First + w.Batches()/2 - 1}, true
 		}
 	}

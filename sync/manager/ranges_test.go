@@ -8,9 +8,11 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/develop"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/queue"
 )
 
@@ -137,17 +139,53 @@ func TestExitRequestClosesTheRange(t *testing.T) {
 	b.proveAll()
 }
 
-// If L1 has verified a range without an anchor that the cursor knows, one refused verification is enough to learn that
-// of all its batches.
+// If L1 has verified a range without an anchor that the cursor knows, its batches are recorded without a proof, even if
+// the duty fails after each of them.
 func TestRangeThatL1HoldsAlready(t *testing.T) {
 	t.Parallel()
 	r := startRig(rangeRig(t, 4))
 	r.sealSingles(4)
-	x, a := r.leaseRange("a", 1, 1, 4)
+	_, a := r.leaseRange("a", 1, 1, 4)
+	r.failing.Store(new("held" + manager.Recorded))
 	r.verifyRangeElsewhere(4, r.makeProof(a))
-	r.followSomeBlocks()
-	r.submitProof(x, a)
 	r.awaitFinalAndConsistent()
+}
+
+// A running leader takes the proofs of a new spare, and replaces a recorded proof whose adapter was retired.
+func TestLeaderFollowsTheAdapters(t *testing.T) {
+	t.Parallel()
+	r := startRig(rangeRig(t, 1))
+	r.sealSingles(4)
+	r.submitProof(r.leaseRange("a", 1, 1, 1))
+	r.eventually("the first adapter verifies", func() bool { return r.heads().Proven == 1 })
+
+	ctx, c, owner := t.Context(), r.l1Contract(), r.signer(ownerKey)
+	circuits, err := develop.Key().OnChain()
+	r.check(err)
+	other := circuits[0]
+	other.Selector = [4]byte(otherSelector)
+	spare, err := layer1.DeployVerifier(ctx, r.client, owner, other, developmentProgram, [20]byte{})
+	r.check(err)
+	_, err = c.Send(ctx, owner, c.ScheduleVerifierOrder(2, spare.Adapter))
+	r.check(err)
+	proveForSpare := func(n uint64) {
+		x, a := r.leaseRange("a", 1, n, n)
+		_, _, failed := x.manager.Prover.SubmitProof(ctx, a.ID, slices.Concat(otherSelector, r.makeProof(a)[4:]))
+		r.check(failed)
+		r.eventually("the spare verifies", func() bool { return r.heads().Proven == n })
+	}
+	proveForSpare(2)
+
+	first, err := c.Program(ctx, 2)
+	r.check(err)
+	_, err = c.Send(ctx, owner, c.RetireVerifierOrder(2, first.Adapter))
+	r.check(err)
+	x, old := r.leaseRange("a", 1, 3, 3)
+	_, last := r.leaseRange("b", 2, 4, 4)
+	r.submitProof(x, old)
+	proveForSpare(3)
+	_, _, err = x.manager.Prover.SubmitProof(ctx, last.ID, r.makeProof(last))
+	refusedAs(t, err, queue.Invalid)
 }
 
 // With contract 1 the duty says why there are no ranges, and batches become final one by one.

@@ -4,18 +4,26 @@ package manager
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // verifyNext sends one verification of the next committed batches that have none in flight and may have one. Where
 // finality rests on the execution, proofs are empty. Only the contract's development adapter accepts that, and only on
-// development chains.
+// development chains. Batches that L1 has verified already are recorded instead, with or without a proof.
 func (a *Anchorer) verifyNext(ctx context.Context) (bool, error) {
 	cur := a.parts.Machine.Cursor()
 	first, limit := cur.NextAnchor(cursor.Verify)
+	if first == cur.Heads().Proven+1 && first <= a.verifiedOnL1 {
+		a.verifiedOnL1 = 0 // one attempt for each poll: the verification may not be at depth yet
+		if found, err := a.recordAllHeld(ctx, cursor.Verify); found || err != nil {
+			return found, err
+		}
+	}
 	last := min(cur.Heads().Committed, cur.Anchorable(), limit)
 	if first > last || a.verifies.Free() == 0 {
 		return false, nil
@@ -31,6 +39,9 @@ func (a *Anchorer) verifyNext(ctx context.Context) (bool, error) {
 		err = a.verifies.VerifyRange(ctx, cur.Epoch().Counter, headers, proofs[0])
 	} else {
 		err = a.verifies.Verify(ctx, cur.Epoch().Counter, headers, proofs)
+	}
+	if _, refused := errors.AsType[*layer1.RevertError](err); refused && a.prover != nil {
+		a.prover.forgetSelectors() // the owner may have retired the proof's adapter
 	}
 	return a.recordIfHeld(ctx, cursor.Verify, err)
 }

@@ -64,6 +64,9 @@ func (q *Queue) Assign(r Request) (Lease, error) {
 	case i < 0 && r.ResumeOnly:
 		return Lease{}, fmt.Errorf("batch %d: %w", r.Resume, ErrNoJob)
 	case now.Before(p.until):
+		if r.ResumeOnly {
+			q.awaitResume(jobs[i], p.until)
+		}
 		return Lease{}, &WaitError{After: p.until.Sub(now), Reason: "the prover's last leases brought no proof that holds"}
 	case held >= q.config.MaxLeases:
 		return Lease{}, &WaitError{After: idle, Reason: fmt.Sprintf("the prover holds %d batches already", held)}
@@ -77,7 +80,10 @@ func (q *Queue) Assign(r Request) (Lease, error) {
 func (q *Queue) choose(jobs []Job, r Request, now time.Time) int {
 	able := func(j Job) bool { return r.Ranges || j.Batches() == 1 }
 	free := func(j Job) bool { return j.Ready && able(j) && len(q.leases(j)) == 0 }
-	second := func(j Job) bool { return j.Ready && able(j) && len(q.leases(j)) == 1 && q.overdue(j, now) }
+	first := func(j Job) bool { return free(j) && !q.inherited[j.key()] && !q.failing(j) }
+	second := func(j Job) bool {
+		return j.Ready && able(j) && len(q.leases(j)) == 1 && q.overdue(j, now) && !q.failing(j)
+	}
 
 	resumed := slices.IndexFunc(jobs, func(j Job) bool { return j.Batch == r.Resume && able(j) })
 	if r.ResumeOnly || resumed >= 0 && free(jobs[resumed]) {
@@ -88,7 +94,7 @@ func (q *Queue) choose(jobs []Job, r Request, now time.Time) int {
 	if len(jobs) > 0 && second(jobs[0]) {
 		return 0
 	}
-	if i := slices.IndexFunc(jobs, func(j Job) bool { return free(j) && !q.inherited[j.key()] }); i >= 0 {
+	if i := slices.IndexFunc(jobs, first); i >= 0 {
 		return i
 	}
 	return slices.IndexFunc(jobs, second)
@@ -124,6 +130,13 @@ func (q *Queue) leases(j Job) []*Lease {
 // overdue reports whether a job has been held without a break for Config.Overdue.
 func (q *Queue) overdue(j Job, now time.Time) bool {
 	return q.config.Overdue > 0 && len(q.leases(j)) > 0 && now.Sub(q.attempts[j.key()].since) >= q.config.Overdue
+}
+
+// failing reports whether a job is to be halved when the work on it has ended. No worker begins it any more, because
+// with overlapping leases that work would never end.
+func (q *Queue) failing(j Job) bool {
+	a := q.attempts[j.key()]
+	return j.Divisible && a != nil && a.failures >= halveAfter
 }
 
 // known finds or adds a prover, and forgets one for it if there are too many.

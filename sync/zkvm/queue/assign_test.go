@@ -85,6 +85,91 @@ func TestGrace(t *testing.T) {
 	})
 }
 
+// After a restart no job is ready before the leader has found its inputs, but a worker may be proving it.
+func TestGraceCoversJobsThatAreNotReady(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBench(t, queue.Config{Grace: time.Minute}, 1)
+		b.jobs[0].Ready = false
+		b.Begin(8)
+		b.jobs[0].Ready = true
+		b.waits("idle", 1)
+		time.Sleep(time.Minute)
+		b.takes("idle", 1, 1)
+	})
+}
+
+func (b *bench) takesRange(name string, last uint64) queue.Lease {
+	b.t.Helper()
+	l := b.assign(queue.Request{Prover: name, Ranges: true})
+	if l.Job.Batch != last {
+		b.t.Fatalf("%s got %+v, want the job that ends with batch %d", name, l.Job, last)
+	}
+	return l
+}
+
+func (b *bench) fails(l queue.Lease) {
+	b.t.Helper()
+	if err := b.Fail(l.ID, "out of memory"); err != nil {
+		b.t.Fatal(err)
+	}
+}
+
+func (b *bench) halves(when string, want bool) {
+	b.t.Helper()
+	if w := b.State().Waiting[0]; w.Halve != want {
+		b.t.Fatalf("%s: %+v", when, w)
+	}
+}
+
+// Two workers whose leases overlap do not keep a failing range whole. One that cannot be halved is tried again.
+func TestFailingRangeGetsNoNewWorker(t *testing.T) {
+	for divisible, next := range map[bool][2]uint64{true: {5, 6}, false: {4, 4}} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newBench(t, queue.Config{Lease: time.Hour, Overdue: time.Minute})
+			b.jobs = []queue.Job{span(1, 4), job(5), job(6)}
+			b.jobs[0].Divisible = divisible
+			one := b.takesRange("a", 4)
+			time.Sleep(time.Minute)
+			two := b.takesRange("b", 4)
+			b.fails(one)
+			one = b.takesRange("a", 4)
+			b.fails(two)
+			b.takesRange("b", next[0])
+			b.halves("while a worker holds it", false)
+			b.fails(one)
+			b.takesRange("a", next[1])
+			b.halves("after the last lease", divisible)
+		})
+	}
+}
+
+// A worker whose lease has expired has time to resume, even after a long backoff. If it is dead, the range is halved.
+func TestExpiredRangeIsHalvedAfterAWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBench(t, queue.Config{Lease: time.Minute, FirstBackoff: 5 * time.Minute})
+		b.jobs = []queue.Job{span(1, 4)}
+		b.jobs[0].Divisible = true
+		for _, name := range []string{"a", "b"} {
+			b.takesRange(name, 4)
+			time.Sleep(time.Minute)
+			b.halves("at an expiry", false)
+		}
+		resume := queue.Request{Prover: "b", Ranges: true, Resume: 4, ResumeOnly: true}
+		_, err := b.Assign(resume)
+		wait, ok := errors.AsType[*queue.WaitError](err)
+		if !ok {
+			t.Fatalf("resuming during the backoff gives %v", err)
+		}
+		time.Sleep(wait.After)
+		b.halves("after the backoff", false)
+		b.assign(resume)
+		time.Sleep(time.Minute)
+		b.halves("at the third expiry", false)
+		time.Sleep(time.Minute)
+		b.halves("a lease time later", true)
+	})
+}
+
 // The oldest job gets a second worker before free jobs get their first, and other overdue jobs after that.
 func TestOverdue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

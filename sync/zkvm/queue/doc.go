@@ -19,13 +19,15 @@
 //   - The oldest job that no worker holds is handed out first. A range goes only to a worker that asks for ranges.
 //   - A job that has been held for [Config].Overdue goes to a second worker as well: at once if it is the oldest job,
 //     otherwise when no job is free. The first proof ends both leases.
+//   - A [Job].Divisible job that has failed twice goes only to workers that resume it. Once no worker holds it,
+//     [Waiting].Halve tells the caller to halve it. After an expired lease, its worker has [Config].Lease to resume.
 //   - A lease ends when it is released, when its proof was recorded, and when its batch no longer waits: after a rollback, or
 //     after a proof that came another way. It also ends when it was not extended for [Config].Lease. After [Config].MaxHold it
 //     ends however often it was extended, so that no worker keeps a batch for ever without proving it.
 //   - A worker holds one lease at most; asking again gives the same one, so that a lost answer costs nothing.
 //   - A lease names the leader's term. One of another term is refused as [Stale]. A worker that is proving the job, or has
 //     its proof, then asks the new leader for that job with [Request].ResumeOnly, and gets it even if another worker holds it.
-//     So that no other worker begins it again meanwhile, a new leader keeps its ready jobs back for [Config].Grace.
+//     So that no other worker begins it again meanwhile, a new leader keeps the waiting jobs back for [Config].Grace.
 //   - A proof that does not hold, or an expired lease, is a strike against the prover: it waits [Config].FirstBackoff, then
 //     twice as long for each further strike, up to [Config].MaxBackoff. A recorded proof ends that. Others get its batch
 //     at once.

@@ -28,6 +28,7 @@ const (
 	idle       = time.Second // how long to wait when there is nothing to prove
 	keptEnds   = 1 << 12     // ended leases of which the end is remembered
 	maxFailure = 200         // bytes that are kept of the reason for a failure
+	halveAfter = 2           // failures of a divisible job, which may be too large for the provers
 )
 
 // MaxParallel is how many jobs a cluster lets one prover hold.
@@ -43,6 +44,8 @@ type Job struct {
 	Ready bool
 	// First is the first batch of a range. For a job of one batch it is 0, or equal to Batch.
 	First uint64
+	// Divisible says that the caller can halve the job. See [Waiting].Halve.
+	Divisible bool
 }
 
 // Batches returns the number of batches in the job.
@@ -99,7 +102,7 @@ type Config struct {
 	MaxLeases                int // of one prover
 	MaxProvers               int
 
-	// Grace is how long after Begin the jobs that were ready then go only to workers that resume them; 0 for no time.
+	// Grace is how long after Begin the jobs that waited then go only to workers that resume them; 0 for no time.
 	Grace time.Duration
 	// Overdue is how long a job is held before a second worker gets it too; 0 for never.
 	Overdue time.Duration
@@ -129,6 +132,7 @@ type attempts struct {
 	since       time.Time // when the work of the present leases began
 	failures    uint32    // leases that ended without a proof
 	lastFailure string
+	resumeBy    time.Time // until when a worker that may still be proving has time to resume
 }
 
 // Queue hands out jobs. See the package comment.
@@ -166,9 +170,7 @@ func (q *Queue) Begin(term uint64) {
 		return
 	}
 	for _, j := range q.config.Waiting() {
-		if j.Ready {
-			q.inherited[j.key()] = true
-		}
+		q.inherited[j.key()] = true // even if it is not ready here: it may have been under the previous leader
 	}
 }
 
@@ -191,6 +193,7 @@ func (q *Queue) sweep(now time.Time) []Job {
 			q.count(l.Prover, func(c *Counts) { c.Expired++ })
 			q.strike(l.Prover, now)
 			q.fail(l, Expired, "the lease expired")
+			q.awaitResume(l.Job, now)
 		}
 	}
 	maps.DeleteFunc(q.attempts, func(k key, a *attempts) bool { return !waiting[k] && len(a.leases) == 0 })
@@ -212,6 +215,13 @@ func (q *Queue) fail(l *Lease, how End, reason string) {
 	a := q.attempts[l.Job.key()]
 	a.failures++
 	a.lastFailure = l.Prover + ": " + strings.ToValidUTF8(reason[:min(len(reason), maxFailure)], "")
+}
+
+// awaitResume keeps a job whole for one lease time from a moment on. A worker keeps proving when its lease expires.
+func (q *Queue) awaitResume(j Job, from time.Time) {
+	if a, by := q.attempts[j.key()], from.Add(q.config.Lease); a != nil && by.After(a.resumeBy) {
+		a.resumeBy = by
+	}
 }
 
 // strike makes a prover wait for its next job, twice as long as the last time.

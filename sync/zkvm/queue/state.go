@@ -24,6 +24,9 @@ type Waiting struct {
 	Failures    uint32 // leases on it that expired, failed, or ended with a refused proof
 	LastFailure string // the prover and the reason
 	Overdue     bool
+	// Halve says that the job is divisible, has failed twice, and that no worker is proving it. The caller must replace
+	// it by its halves, because it is not handed out again.
+	Halve bool
 }
 
 // Prover sums up a prover's work in this term.
@@ -62,6 +65,7 @@ func (q *Queue) State() State {
 		w := Waiting{Job: j, Overdue: q.overdue(j, now)}
 		if a := q.attempts[j.key()]; a != nil {
 			w.Failures, w.LastFailure = a.failures, a.lastFailure
+			w.Halve = q.failing(j) && len(a.leases) == 0 && !now.Before(a.resumeBy)
 		}
 		for i, l := range q.leases(j) {
 			if i == 0 {
