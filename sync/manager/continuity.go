@@ -7,16 +7,22 @@ package manager
 // archive can: the last high-water mark is ahead of the state, which a mark of this history never is, unless the state
 // was rolled back since. L1 can too, if it holds a batch above the newest one. Each replica looks once, when it starts,
 // so a failover waits for nothing. After an operator's resume, the next mark supersedes the one that was ahead.
+//
+// While the archive is away, an older copy takes orders and may pass the mark. Its batches then contradict the mark,
+// which every later leader can see (contradicts). Until the marks are read it puts nothing into the archive, and so
+// nothing on L1.
 
 import (
 	"context"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
@@ -29,6 +35,8 @@ const (
 	// firstMarkTimeout and firstL1Timeout bound how long a cluster that starts waits for its archive and for L1.
 	firstMarkTimeout = 3 * time.Second
 	firstL1Timeout   = time.Second
+	// markClockSlack is how far a mark's time may be behind the log's: 0.2.0 dates marks by the leader's wall clock.
+	markClockSlack = time.Second
 
 	olderCopy     = "the replicas run on older copies of their data"
 	olderCopyExit = "stop all replicas, and put back newer data directories, or catch up with `holdfast restore` or " +
@@ -48,6 +56,8 @@ type traces struct {
 type continuity struct {
 	*replica
 	first     sync.Once
+	patience  time.Duration // of the first look
+	begun     atomic.Bool   // begin has run once
 	found     atomic.Pointer[traces]
 	confirmed atomic.Bool // it is the end, or an operator has made it so; this never ends
 	behind    atomic.Bool // it is not, and no operator has decided
@@ -56,7 +66,7 @@ type continuity struct {
 
 // newContinuity returns a check that has passed if this replica writes no marks.
 func newContinuity(r *replica) *continuity {
-	c := &continuity{replica: r}
+	c := &continuity{replica: r, patience: firstMarkTimeout}
 	c.confirmed.Store(r.config.L1 == nil || r.parts.Snapshots == nil || r.config.SealOnly)
 	return c
 }
@@ -69,6 +79,9 @@ func (m *Manager) IntakeRefusal() string {
 		return ""
 	}
 	found, s := c.firstLook(context.Background()), c.parts.Machine.Status()
+	if found.markErr != nil && s.Open.Transitions > 0 && !c.begun.Load() {
+		return "the archive does not answer, and the open batch is being closed"
+	}
 	if s.IntakeHalted || !c.behind.Load() && !c.markAhead(found.mark, s.Heads.Applied) && !c.l1Ahead(found) {
 		return "" // during a halt, the receipt tells more
 	}
@@ -87,7 +100,7 @@ func (c *continuity) prepare(ctx context.Context) {
 
 // firstLook returns the newest traces, after it has waited for the first ones.
 func (c *continuity) firstLook(ctx context.Context) *traces {
-	c.first.Do(func() { c.look(context.WithoutCancel(ctx), firstMarkTimeout) })
+	c.first.Do(func() { c.look(context.WithoutCancel(ctx), c.patience) })
 	return c.found.Load()
 }
 
@@ -113,10 +126,55 @@ func (c *continuity) look(ctx context.Context, timeout time.Duration) *traces {
 	return found
 }
 
-// markAhead reports whether a mark counts more transitions than applied, and no rollback explains that.
+// markAhead reports whether a mark counts transitions that the state lacks, and no rollback explains that.
 func (c *continuity) markAhead(mark recovery.Mark, applied uint64) bool {
-	return mark.Sequence > applied && !slices.ContainsFunc(c.parts.Machine.Cursor().Rollbacks(),
+	return (mark.Sequence > applied || c.contradicts(mark)) && !slices.ContainsFunc(c.parts.Machine.Cursor().Rollbacks(),
 		func(r cursor.RollbackRecord) bool { return r.Index > mark.Index })
+}
+
+// contradicts reports whether the retained batches show that this history never was where the mark says.
+func (c *continuity) contradicts(mark recovery.Mark) bool {
+	s := c.parts.Machine.Status()
+	if mark.Sequence == 0 || mark.Sequence > s.Heads.Applied {
+		return false
+	}
+	// The mark's transition was accepted after the mark. A time in the future is that of a wrong clock, and says nothing.
+	late := func(firstMs int64) bool {
+		return firstMs > mark.TimeMs+markClockSlack.Milliseconds() && firstMs < time.Now().Add(time.Minute).UnixMilli()
+	}
+	if mark.Sequence > s.Heads.Applied-uint64(s.Open.Transitions) && late(s.Open.FirstTimeMs) {
+		return true
+	}
+	if b := c.batchWith(mark.Sequence); b != nil && late(b.Header.FirstTimeMs) {
+		return true
+	}
+	// A later transition came before the mark. This shows what times cannot, while the log's time is still catching up.
+	next := c.batchWith(mark.Sequence + 1)
+	return s.Heads.Applied > mark.Sequence && s.Index <= mark.Index ||
+		next != nil && (next.Index <= mark.Index || next.Header.Number <= mark.Batch)
+}
+
+// batchWith returns the sealed batch that holds a transition; nil if none is retained.
+func (c *continuity) batchWith(sequence uint64) *fsm.SealedBatch {
+	machine := c.parts.Machine
+	before := sort.Search(int(machine.Status().Batch), func(i int) bool {
+		b, err := machine.SealedHeader(uint64(i) + 1)
+		return err == nil && b.Header.LastSequence >= sequence
+	})
+	if b, err := machine.SealedHeader(uint64(before) + 1); err == nil && b.Header.FirstSequence <= sequence {
+		return b
+	}
+	return nil
+}
+
+// awaitsSeal reports whether the mark's transition is in a batch that is cut, and so cannot be compared with it yet.
+func (c *continuity) awaitsSeal(mark recovery.Mark) bool {
+	s := c.parts.Machine.Status()
+	if s.Cut.Number == 0 || mark.Sequence == 0 || mark.Sequence > s.Heads.Applied-uint64(s.Open.Transitions) {
+		return false
+	}
+	newest, err := c.parts.Machine.SealedHeader(s.Batch)
+	return err != nil || newest.Header.LastSequence < mark.Sequence
 }
 
 // l1Ahead reports whether L1 holds batches above the state's, and the strategy halts intake for that.
@@ -132,11 +190,31 @@ func (c *continuity) begin(ctx context.Context) {
 	}
 	c.began = c.parts.Machine.Status().Heads.Applied
 	found := c.firstLook(ctx)
-	if c.markAhead(found.mark, c.began) || c.l1Ahead(found) {
+	defer c.begun.Store(true)
+	undecided := c.awaitsSeal(found.mark)
+	switch {
+	case c.markAhead(found.mark, c.began) || c.l1Ahead(found):
 		c.behind.Store(true)
 		_ = c.step(ctx) // so that nothing is anchored meanwhile; the mark duty repeats it, and reports its error
-	} else if found.markErr == nil && !c.behind.Load() {
+	case found.markErr != nil:
+		c.closeOpenBatch(ctx)
+	case !undecided && !c.behind.Load():
 		c.confirmed.Store(true)
+	}
+}
+
+// closeOpenBatch makes the next transition begin a batch, whose header then says when it was accepted. It gives up at
+// an error: the seal duty meets the same one, and reports it.
+func (c *continuity) closeOpenBatch(ctx context.Context) {
+	s := c.parts.Machine.Status()
+	for ; s.Open.Transitions > 0 && s.Cut.Number != 0; s = c.parts.Machine.Status() {
+		if _, err := (&sealer{replica: c.replica}).seal(ctx, s.Cut.Number, s.Cut.ProgramVersion); err != nil {
+			return
+		}
+	}
+	if s.Open.Transitions > 0 {
+		cut := command.Cut{Number: s.Open.Number, TimeMs: c.parts.Cluster.TimeMs(), ProgramVersion: s.ProgramVersion}
+		_ = c.propose(ctx, command.TypeCut, cut.Append(nil))
 	}
 }
 
@@ -155,11 +233,16 @@ func (c *continuity) step(ctx context.Context) error {
 		c.found.Store(found)
 	}
 	resumed := resumedDespite(c.parts.Machine.Cursor(), found.mark)
+	undecided := c.awaitsSeal(found.mark)
 	const both = command.ScopeIntake | command.ScopeAnchoring
 	if m := found.mark; !resumed && c.markAhead(m, c.began) {
 		c.behind.Store(true)
-		return c.halt(ctx, both, fmt.Sprintf("%s: the state ends at transition %d, but %s had accepted %d "+
-			"transitions in %d batches at %s", olderCopy, c.began, m.Node, m.Sequence, m.Batch, markTime(m)), olderCopyExit)
+		state := fmt.Sprintf("the state ends at transition %d", c.began)
+		if m.Sequence <= c.began {
+			state = "the state has gone on with other transitions"
+		}
+		return c.halt(ctx, both, fmt.Sprintf("%s: %s, but %s had accepted %d transitions in %d batches at %s",
+			olderCopy, state, m.Node, m.Sequence, m.Batch, markTime(m)), olderCopyExit)
 	}
 	if c.l1Ahead(found) {
 		reason := fmt.Sprintf("L1 holds batches up to %d that this history does not", found.l1Batch)
@@ -171,7 +254,7 @@ func (c *continuity) step(ctx context.Context) error {
 	if found.markErr != nil && !resumed {
 		return fmt.Errorf("read the high-water marks: %w", found.markErr)
 	}
-	c.confirmed.Store(true)
+	c.confirmed.Store(resumed || !undecided)
 	return nil
 }
 
@@ -201,5 +284,23 @@ func (c *continuity) unlessBehind(step func(context.Context) (bool, error)) func
 			return false, nil
 		}
 		return step(ctx)
+	}
+}
+
+// onceConfirmed returns a step that writes to the archive only when the state is known to be the end of its history.
+// Every commit needs its batches in the archive, so an archive that is away stops nothing more this way. A
+// reconciliation does not wait: it follows L1, and needs the batches that it adopts in the archive.
+func (c *continuity) onceConfirmed(step func(context.Context) (bool, error)) func(context.Context) (bool, error) {
+	return func(ctx context.Context) (bool, error) {
+		if c.confirmed.Load() {
+			return step(ctx)
+		}
+		if _, active := c.parts.Machine.Cursor().Reconciling(); active {
+			return step(ctx)
+		}
+		if err := c.found.Load().markErr; err != nil {
+			return false, fmt.Errorf("read the high-water marks first: %w", err)
+		}
+		return false, nil
 	}
 }

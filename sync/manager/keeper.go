@@ -122,7 +122,7 @@ func (k *Keeper) duties() []duty.Loop {
 	}
 	ds := []duty.Loop{{
 		Name: "checkpoint", Idle: checkpointCheckInterval, MaxBackoff: maxCheckpointDelay, Long: true,
-		Step: k.checkpointStep,
+		Step: k.continuity.onceConfirmed(k.checkpointStep),
 	}}
 	if k.l1 != nil {
 		ds = append(ds, duty.Loop{Name: "mark", Idle: markInterval, Step: k.markStep})
@@ -138,7 +138,7 @@ func (k *Keeper) markStep(ctx context.Context) (bool, error) {
 	}
 	s, last := k.parts.Machine.Status(), k.marked.Load()
 	mark := recovery.Mark{
-		Lineage: s.Lineage, Term: k.term.Load(), Index: s.Index, Sequence: s.Heads.Applied, Batch: s.Batch,
+		Lineage: s.Lineage, Term: k.term.Load(), Index: s.Index, Sequence: s.Heads.Applied, Batch: s.Open.Number - 1,
 		TimeMs: k.parts.Cluster.TimeMs(), Node: k.config.NodeID,
 	}
 	if s.Heads.Applied == 0 || last.Term == mark.Term && last.Sequence == mark.Sequence && last.Batch == mark.Batch {

@@ -197,7 +197,7 @@ func (m *Manager) duties() []duty.Loop {
 	if m.config.SealOnly {
 		return ds[:1]
 	}
-	ds = append(ds, m.publisher.publishDuties()...)
+	ds = append(ds, m.publisher.publishDuties(m.continuity)...)
 	ds = append(ds, duty.Loop{Name: "trail", Idle: 100 * time.Millisecond, Step: (&trail{replica: m.replica}).step})
 	if m.parts.Memory != nil {
 		ds = append(ds, duty.Loop{Name: "records", Idle: time.Second, Step: m.recordLimitStep})

@@ -28,11 +28,10 @@ const (
 )
 
 // publishDuties returns the duties that publish batches in one leadership.
-func (p *publisher) publishDuties() []duty.Loop {
+func (p *publisher) publishDuties(c *continuity) []duty.Loop {
 	archived := &frontier{provider: da.ProviderArchive}
-	ds := []duty.Loop{{Name: "publish", Idle: 50 * time.Millisecond, Step: func(ctx context.Context) (bool, error) {
-		return p.publishStep(ctx, archived)
-	}}}
+	step := func(ctx context.Context) (bool, error) { return p.publishStep(ctx, archived) }
+	ds := []duty.Loop{{Name: "publish", Idle: 50 * time.Millisecond, Step: c.onceConfirmed(step)}}
 	if p.parts.DA == nil || p.parts.DA.PrimaryID() != da.ProviderAltDA {
 		return ds
 	}

@@ -114,7 +114,7 @@ func TestSlowAltDAKeepsUpAndIsPaidOnce(t *testing.T) {
 		var duties sync.WaitGroup
 		defer duties.Wait()
 		defer cancel()
-		for _, d := range m.publisher.publishDuties() {
+		for _, d := range m.publisher.publishDuties(m.continuity) {
 			duties.Go(func() { m.runner.Run(ctx, d) })
 		}
 		const batches = 100

@@ -329,6 +329,7 @@ func (r *rig) attach(on *inprocess.Replica) (detach func(), err error) {
 	if err != nil {
 		return nil, err
 	}
+	x.manager.AwaitMarks(patience)
 	x.node.RunDuties(x.manager.Duties, patience)
 	x.node.ServeExecutions(x.manager.Executions.Execute)
 	ctx, stop := context.WithCancel(context.Background())

@@ -1,0 +1,82 @@
+package manager
+
+import (
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+// accept applies one transition at a time of the log, and returns the mark that a leader would then write.
+func (l *loneLeader) accept(atMs int64) recovery.Mark {
+	l.t.Helper()
+	n := l.m.Status().Heads.Applied + 1
+	asset := command.Transition{
+		Kind: command.RegisterAsset, Asset: uint32(n), Decimals: 2, Address: command.Address{byte(n)},
+	}
+	l.apply(command.TypeEntry, batch.EncodeEntry(nil, &command.Entry{
+		TimeMs: atMs, Submissions: []command.Submission{{Session: l.session, Sequence: n, Transition: asset}},
+	}))
+	s := l.m.Status()
+	return recovery.Mark{Index: s.Index, Sequence: s.Heads.Applied, Batch: s.Open.Number - 1, TimeMs: atMs}
+}
+
+// restarted returns the manager of a new process on the same state, after its first look.
+func restarted(t *testing.T, m *Manager, found traces) *Manager {
+	t.Helper()
+	m = managerOf(t, m.config, m.parts)
+	m.continuity.confirmed.Store(false)
+	m.continuity.first.Do(func() { m.continuity.found.Store(&found) })
+	return m
+}
+
+// An older copy that has passed the mark while the archive was away publishes nothing, and a later process sees that
+// the mark is of another history. Every mark of its own history passes, however old.
+func TestAnOlderCopyThatPassedTheMarkIsFound(t *testing.T) {
+	l, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"}, fsm.Version)
+	l.seal(1)
+	own := []recovery.Mark{l.accept(1000)}
+	l.aheadMs = 10_000 - l.TimeMs()
+	m = restarted(t, m, traces{markErr: da.ErrUnreachable})
+	if m.IntakeRefusal() == "" {
+		t.Error("an order may enter the open batch of the copy")
+	}
+	if m.continuity.begin(t.Context()); m.IntakeRefusal() != "" {
+		t.Errorf("without the archive: %s", m.IntakeRefusal())
+	}
+	publish := m.publisher.publishDuties(m.continuity)[0]
+	if _, err := publish.Step(t.Context()); err == nil || l.m.Status().Heads.Published > 0 {
+		t.Errorf("published before the marks were read: %v", err)
+	}
+	if !m.continuity.awaitsSeal(own[0]) {
+		t.Fatal("the open batch was not cut")
+	}
+	l.apply(command.TypeSeal, command.Seal{Number: 2, ProgramVersion: 1}.Append(nil))
+	own = append(own, l.accept(60_000), l.accept(61_000), l.accept(70_000))
+	index := own[1].Index
+	for _, stage := range []string{"open", "sealed"} {
+		for name, mark := range map[string]recovery.Mark{
+			"earlier":         {Sequence: 3, Batch: 1, Index: index, TimeMs: 2000},
+			"of a longer log": {Sequence: 3, Batch: 2, Index: index + 100, TimeMs: 90_000},
+		} {
+			if next := restarted(t, m, traces{mark: mark}); next.IntakeRefusal() == "" {
+				t.Errorf("%s batch: a foreign mark passes: %s", stage, name)
+			}
+		}
+		for _, mark := range own {
+			next := restarted(t, m, traces{mark: mark})
+			if next.continuity.begin(t.Context()); !next.continuity.confirmed.Load() {
+				t.Errorf("%s batch: its own mark %+v is refused", stage, mark)
+			}
+		}
+		if stage == "open" {
+			l.apply(command.TypeSeal, command.Seal{Number: 3, ProgramVersion: 1}.Append(nil))
+		}
+	}
+	if !m.continuity.markAhead(recovery.Mark{Sequence: 3, Batch: 3, Index: index, TimeMs: 90_000}, 5) {
+		t.Error("a mark with other batches passes")
+	}
+}
