@@ -27,6 +27,7 @@ const checkpointTimeout = time.Hour
 
 func newBackup(a *app) *cobra.Command {
 	var file, to string
+	var repair bool
 	c := &cobra.Command{
 		Use: "backup", Short: "Back a running cluster up, to a file or a bucket", Args: noArgs,
 		Long: `Backup has the leader make a checkpoint, which holds every transition that was acknowledged
@@ -35,7 +36,8 @@ back, and builds the state from the copy. The cluster keeps trading meanwhile.
 
 --to is a new tar file, a directory that exists, or a bucket's URL as in da.archive. A
 directory or a bucket gets only what it lacks, so use the same one each time. Its last
-backup stays valid until the next is complete.
+backup stays valid until the next is complete. The payloads that it holds already are
+read only with --repair, which copies the damaged ones again.
 
 If the archive has a damaged payload, the backup is made without it, and the command
 exits with status 5. deploy/backups.md has more.`,
@@ -43,16 +45,17 @@ exits with status 5. deploy/backups.md has more.`,
 			if file == "" || to == "" {
 				return usage("--config must name a replica's configuration, and --to a file, a directory or a bucket")
 			}
-			return backupError(runBackup(cmd.Context(), a, file, to))
+			return backupError(runBackup(cmd.Context(), a, file, to, repair))
 		},
 	}
 	c.Flags().StringVar(&file, "config", "", "a replica's configuration, whose archive is read")
 	c.Flags().StringVar(&to, "to", "", "new file, directory, or URL of a bucket")
+	c.Flags().BoolVar(&repair, "repair", false, "also verify the payloads that --to holds, and replace damaged ones")
 	c.AddCommand(newBackupVerify(a))
 	return c
 }
 
-func runBackup(ctx context.Context, a *app, file, to string) (err error) {
+func runBackup(ctx context.Context, a *app, file, to string, repair bool) (err error) {
 	cfg, err := a.loadConfig(file, nil)
 	if err != nil {
 		return err
@@ -70,7 +73,7 @@ func runBackup(ctx context.Context, a *app, file, to string) (err error) {
 			return failed
 		}
 		a.progress("checkpoint %s is made; copying it and the payloads", m.Name())
-		made, copied, failed = recovery.MakeBackup(ctx, set.Archive(), store, m, machineConfig())
+		made, copied, failed = recovery.MakeBackup(ctx, set.Archive(), store, m, machineConfig(), repair)
 		return failed
 	})
 	if err != nil {
@@ -82,7 +85,7 @@ func runBackup(ctx context.Context, a *app, file, to string) (err error) {
 	if err = printBackup(a, made, &copied); err != nil || len(copied.Damaged) == 0 {
 		return err
 	}
-	return inconsistent("the backup lacks %d payloads that are damaged in the archive: "+
+	return inconsistent("the backup lacks %d payloads of which the archive has no intact copy: "+
 		"see deploy/runbooks/HoldfastDataMissing.md", len(copied.Damaged))
 }
 
@@ -139,13 +142,16 @@ func printBackup(a *app, b *recovery.Backup, copied *recovery.Copied) error {
 		"checkpoint": m.Name(), "lineage": m.Lineage, "made_ms": m.MadeMs, "sequence": m.Sequence, "batch": m.Batch,
 		"root": m.Root, "state_bytes": m.Bytes, "payloads": b.Payloads,
 	}
-	payloads := fmt.Sprint(b.Payloads)
+	payloads, verified := fmt.Sprint(b.Payloads), "verified"
 	if copied != nil {
 		doc["copied_payloads"], doc["damaged_payloads"] = copied.Payloads, len(copied.Damaged)
 		payloads += fmt.Sprintf(", of which %d are new", copied.Payloads)
+		if doc["unread_payloads"] = copied.Unread; copied.Unread > 0 {
+			verified = fmt.Sprintf("read back except for %d earlier payloads, which --repair reads", copied.Unread)
+		}
 	}
 	return a.print(doc, func(w io.Writer) {
-		row(w, "backup", "of "+time.UnixMilli(m.MadeMs).UTC().Format(time.RFC3339)+", verified")
+		row(w, "backup", "of "+time.UnixMilli(m.MadeMs).UTC().Format(time.RFC3339)+", "+verified)
 		row(w, "lineage", m.Lineage)
 		row(w, "sequence", m.Sequence)
 		row(w, "batch", fmt.Sprintf("%d, root %x", m.Batch, m.Root[:]))

@@ -57,7 +57,8 @@ type Backup struct {
 
 // Copied says what a backup took from the archive.
 type Copied struct {
-	Payloads int       // that the backup did not hold yet
+	Payloads int       // that the backup did not hold yet, or held damaged
+	Unread   int       // that it held already, and that were not verified again
 	Damaged  []Refusal // payloads of which the archive has no intact copy
 }
 
@@ -86,9 +87,10 @@ func OpenBackup(ctx context.Context, store *da.Archive) (*Backup, error) {
 
 // MakeBackup copies a checkpoint and the payloads of an archive into a store. It copies only what the store lacks, so
 // it resumes after an interruption, and the store's earlier backup stays valid until the new one is complete. It reads
-// everything back that it wrote, and builds the checkpoint's state from the copy.
+// everything back that it wrote, and builds the checkpoint's state from the copy. With repair it also reads the
+// payloads that the store holds already, and copies the damaged ones again.
 func MakeBackup(
-	ctx context.Context, archive, store *da.Archive, m *Manifest, config fsm.Config,
+	ctx context.Context, archive, store *da.Archive, m *Manifest, config fsm.Config, repair bool,
 ) (*Backup, Copied, error) {
 	if err := checkDistinct(ctx, archive, store, m); err != nil {
 		return nil, Copied{}, err
@@ -99,7 +101,7 @@ func MakeBackup(
 	if _, err := NewCheckpoints(store).Verify(ctx, m, config); err != nil {
 		return nil, Copied{}, err
 	}
-	held, copied, err := copyObjects(ctx, archive, store)
+	held, copied, err := copyObjects(ctx, archive, store, repair)
 	if err != nil {
 		return nil, copied, err
 	}
@@ -177,7 +179,8 @@ func copyCheckpoints(ctx context.Context, from, to *da.Archive, m *Manifest) err
 }
 
 // copyObjects copies the payloads and the other objects that the target lacks. held is how many payloads it has then.
-func copyObjects(ctx context.Context, from, to *da.Archive) (held int, copied Copied, err error) {
+// With repair, a payload that the target cannot give back intact counts as lacking.
+func copyObjects(ctx context.Context, from, to *da.Archive, repair bool) (held int, copied Copied, err error) {
 	have, haveOthers, err := listObjects(ctx, to)
 	if err != nil {
 		return 0, copied, err
@@ -185,6 +188,16 @@ func copyObjects(ctx context.Context, from, to *da.Archive) (held int, copied Co
 	lacking, others, err := listObjects(ctx, from)
 	if err != nil {
 		return 0, copied, err
+	}
+	var unusable [][32]byte
+	if !repair {
+		copied.Unread = len(have)
+	} else if unusable, err = unusablePayloads(ctx, to, have); err != nil {
+		return 0, copied, err
+	}
+	for _, hash := range unusable {
+		delete(have, hash)
+		lacking[hash] = true // if the source lacks it too, it is reported as damaged
 	}
 	for hash := range have {
 		delete(lacking, hash)
@@ -207,6 +220,22 @@ func copyObjects(ctx context.Context, from, to *da.Archive) (held int, copied Co
 		}
 	}
 	return len(have) + copied.Payloads, copied, nil
+}
+
+// unusablePayloads returns those of the payloads that are damaged, or that the store refuses to read.
+func unusablePayloads(ctx context.Context, store *da.Archive, hashes map[[32]byte]bool) ([][32]byte, error) {
+	var mu sync.Mutex // guards unusable
+	var unusable [][32]byte
+	err := eachHash(ctx, hashes, func(ctx context.Context, hash [32]byte) error {
+		if _, failed := store.Load(ctx, hash); failed == nil || errors.Is(failed, da.ErrUnreachable) {
+			return failed
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		unusable = append(unusable, hash)
+		return nil
+	})
+	return unusable, err
 }
 
 // listObjects returns the header hashes of a store's payloads, and the names of its objects under copiedPrefixes.
@@ -238,29 +267,35 @@ func eachPayload(
 	ctx context.Context, store *da.Archive, hashes map[[32]byte]bool, fn func(context.Context, da.Object) error,
 ) (damaged []Refusal, _ error) {
 	var mu sync.Mutex // guards damaged
-	loads, running := errgroup.WithContext(ctx)
-	loads.SetLimit(copyConcurrency)
+	err := eachHash(ctx, hashes, func(ctx context.Context, hash [32]byte) error {
+		object, failed := store.Load(ctx, hash)
+		switch {
+		case failed == nil:
+			return fn(ctx, object)
+		case !errors.Is(failed, da.ErrAbsent):
+			return failed
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		damaged = append(damaged, Refusal{What: da.ObjectName(hash), Why: failed.Error()})
+		return nil
+	})
+	slices.SortFunc(damaged, func(a, b Refusal) int { return strings.Compare(a.What, b.What) })
+	return damaged, err
+}
+
+// eachHash calls fn concurrently for each hash, until a call fails.
+func eachHash(ctx context.Context, hashes map[[32]byte]bool, fn func(context.Context, [32]byte) error) error {
+	calls, running := errgroup.WithContext(ctx)
+	calls.SetLimit(copyConcurrency)
 	for hash := range hashes {
 		if running.Err() != nil {
 			break
 		}
-		loads.Go(func() error {
-			object, err := store.Load(running, hash)
-			switch {
-			case err == nil:
-				return fn(running, object)
-			case !errors.Is(err, da.ErrAbsent):
-				return err
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			damaged = append(damaged, Refusal{What: da.ObjectName(hash), Why: err.Error()})
-			return nil
-		})
+		calls.Go(func() error { return fn(running, hash) })
 	}
-	if err := loads.Wait(); err != nil {
-		return nil, err
+	if err := calls.Wait(); err != nil {
+		return err
 	}
-	slices.SortFunc(damaged, func(a, b Refusal) int { return strings.Compare(a.What, b.What) })
-	return damaged, context.Cause(ctx)
+	return context.Cause(ctx)
 }

@@ -203,6 +203,13 @@ func TestTheEmptyBookNeedsNoCheckpoint(t *testing.T) {
 	list, err := recovery.NewCheckpoints(w.set.Archive()).List(t.Context())
 	w.check(err)
 	w.check(w.set.Archive().Remove(t.Context(), "checkpoints/"+list[0].Name+".json"))
+	probed, err := recovery.Probe{
+		Set: w.set, Last: 1, Genesis: sealed.Header.PreRoot,
+		After: func(uint64) ([]recovery.Wanted, error) { return []recovery.Wanted{{Number: 1}}, nil },
+	}.Start(t.Context())
+	if err != nil || probed.Name != "genesis" || len(probed.Needed) != 1 {
+		t.Errorf("a probe starts at %+v, %v", probed, err)
+	}
 	r, _, err := w.run("latest", "", func(c *recovery.Config) { c.TakeOver = nil })
 	w.check(err)
 	if r.From != "genesis" || r.Root != hex.EncodeToString(sealed.Header.PostRoot[:]) {

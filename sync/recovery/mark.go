@@ -23,7 +23,7 @@ type Mark struct {
 	Term     uint64 // in which the writer led
 	Index    uint64 // newest applied Raft index
 	Sequence uint64 // newest accepted transition
-	Batch    uint64 // newest sealed
+	Batch    uint64 // newest that is cut or sealed
 	TimeMs   int64  // by the writer's clock
 	Node     string
 }

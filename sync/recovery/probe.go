@@ -24,7 +24,7 @@ type Probe struct {
 
 // ProbedStart is the start that a recovery would choose.
 type ProbedStart struct {
-	Name    string   // as in [Report.From]; empty if the history began with a book and no checkpoint is intact
+	Name    string   // as in [Report.From]; empty if the history needs its book and no checkpoint is intact
 	Needed  []Wanted // the batches after it
 	Damaged []string // the checkpoints that it would try first, each with the cause
 }
@@ -62,7 +62,7 @@ func (p Probe) Start(ctx context.Context) (s ProbedStart, err error) {
 			return s, err
 		}
 	}
-	if p.Genesis != ([32]byte{}) {
+	if !startsAtGenesis(p.Genesis, p.Last) {
 		return s, nil
 	}
 	s.Name = "genesis"

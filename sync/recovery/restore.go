@@ -128,10 +128,10 @@ func (r *RestorePlan) readL1(ctx context.Context) error {
 	return nil
 }
 
-// reverted reports whether a transition that was accepted by a time had been rolled back when the last mark was
+// reverted reports whether a transition or a batch that existed at a time had been rolled back when the last mark was
 // written.
-func (r *RestorePlan) reverted(sequence uint64, byMs int64) bool {
-	return r.latest.TimeMs > byMs+markLag.Milliseconds() && r.latest.Sequence < sequence
+func (r *RestorePlan) reverted(sequence, number uint64, atMs int64) bool {
+	return r.latest.TimeMs > atMs+markLag.Milliseconds() && (r.latest.Sequence < sequence || r.latest.Batch < number)
 }
 
 // laterBatches returns the headers of the intact batches above the chain's end that no rollback is known to have
@@ -170,7 +170,8 @@ func (r *RestorePlan) laterBatches(ctx context.Context) (map[[32]byte]batch.Head
 	}
 	maps.DeleteFunc(later, func(_ [32]byte, h batch.Header) bool {
 		beforeBackup := h.SealTimeMs < r.held.ClockMs && h.LastSequence > r.held.Heads.Applied
-		return beforeBackup || r.reverted(h.LastSequence, h.SealTimeMs) || !slices.Contains(r.lineages, h.Lineage)
+		return beforeBackup || r.reverted(h.LastSequence, h.Number, h.SealTimeMs) ||
+			!slices.Contains(r.lineages, h.Lineage)
 	})
 	return later, nil
 }
@@ -209,15 +210,32 @@ func (r *RestorePlan) followArchive(ctx context.Context) (stranded *batch.Header
 		stranded = &newest
 	}
 	var path []Wanted
+	chosen := map[[32]byte]batch.Header{} // by parent
 	for h, ok := tip, tip.Number > 0; ok; h, ok = later[h.ParentHash] {
-		path = append(path, archived(h))
+		path, chosen[h.ParentHash] = append(path, archived(h)), h
 	}
+	r.reportForks(headers, chosen)
 	if slices.Reverse(path); len(path) > 0 {
 		hash := tip.Hash()
 		p.chain.wanted, r.sequence = append(p.chain.wanted, path...), tip.LastSequence
 		p.Report.Batch, p.Report.HeaderHash, p.Report.Root = tip.Number, hexOf(hash[:]), hexOf(tip.PostRoot[:])
 	}
 	return stranded, nil
+}
+
+// reportForks reports each batch that has the same parent as a chosen one, unless a leader wrote a mark after it had
+// sealed the chosen one. Without such a mark, nothing tells a rollback from replicas that ran on older copies.
+func (r *RestorePlan) reportForks(headers []batch.Header, chosen map[[32]byte]batch.Header) {
+	for _, h := range headers {
+		c, ok := chosen[h.ParentHash]
+		if !ok || c.Hash() == h.Hash() || r.latest.TimeMs > c.SealTimeMs && r.latest.Batch >= c.Number {
+			continue
+		}
+		r.plan.Report.refuse(fmt.Sprintf("batch %d, header %x, and its successors", h.Number, h.Hash()),
+			fmt.Errorf("the history forks: another batch %d was sealed later, and no mark confirms it. That is right "+
+				"after a rollback; if replicas sealed it on older copies of their data, move %s out of the archive "+
+				"and restore again", c.Number, da.ObjectName(c.Hash())))
+	}
 }
 
 // chooseStart decides between the backup's whole state and a replay.
@@ -228,7 +246,7 @@ func (r *RestorePlan) chooseStart(ctx context.Context) error {
 	empty := m.Batch == 0 && m.Root == (Digest{}) && p.chain.genesis == ([32]byte{})
 	p.Report.OldLineage = hexOf(p.lineage[:])
 	if (unfit == nil || empty) && p.Report.L1Last <= m.Batch && r.sequence <= applied &&
-		p.lineage == r.held.Lineage && !r.reverted(applied, r.held.ClockMs) {
+		p.lineage == r.held.Lineage && !r.reverted(applied, r.held.Batch, r.held.ClockMs) {
 		p.Report.Batch, p.Report.HeaderHash, p.Report.Root = m.Batch, hexOf(m.HeaderHash[:]), hexOf(m.Root[:])
 		p.Report.From, p.Report.FromBatch, r.sequence = own.name, m.Batch, applied
 		p.estimateLoss(ctx)
@@ -299,7 +317,7 @@ func (r *RestorePlan) DryRun() *Report {
 	return &report
 }
 
-// Run puts back what the archive lacks of the backup, and then makes the data directory as [Plan.Run] does.
+// Run puts back what is missing or damaged in the archive, and then makes the data directory as [Plan.Run] does.
 func (r *RestorePlan) Run(ctx context.Context) (*Report, error) {
 	p, archive := r.plan, r.plan.config.Set.Archive()
 	if err := storage.Vacant(p.config.Directory); err != nil {
@@ -309,7 +327,7 @@ func (r *RestorePlan) Run(ctx context.Context) (*Report, error) {
 	if err := copyCheckpoints(ctx, r.backup.store, archive, r.backup.Manifest); err != nil {
 		return nil, fmt.Errorf("recovery: refill the archive: %w", err)
 	}
-	_, copied, err := copyObjects(ctx, r.backup.store, archive)
+	_, copied, err := copyObjects(ctx, r.backup.store, archive, true)
 	if err != nil {
 		return nil, fmt.Errorf("recovery: refill the archive: %w", err)
 	}

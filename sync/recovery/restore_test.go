@@ -2,6 +2,7 @@ package recovery_test
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -22,9 +23,10 @@ func (w *world) store(dir string) *da.Archive {
 	return store
 }
 
-func (w *world) backUp(dir string) (*recovery.Backup, recovery.Copied) {
+func (w *world) backUp(dir string, repair bool) (*recovery.Backup, recovery.Copied) {
 	w.t.Helper()
-	_, copied, err := recovery.MakeBackup(w.t.Context(), w.set.Archive(), w.store(dir), w.checkpoint(), fsm.Config{})
+	m := w.checkpoint()
+	_, copied, err := recovery.MakeBackup(w.t.Context(), w.set.Archive(), w.store(dir), m, fsm.Config{}, repair)
 	w.check(err)
 	b, err := recovery.OpenBackup(w.t.Context(), w.store(dir))
 	w.check(err)
@@ -57,6 +59,7 @@ func TestRestore(t *testing.T) {
 		noL1  bool
 		basis string
 		lost  bool
+		fork  bool // is reported
 	}{
 		"the open batch, without an archive": {basis: "none", after: func(w *world, here func()) {
 			here()
@@ -74,7 +77,7 @@ func TestRestore(t *testing.T) {
 			w.mark()
 		}},
 		"without an L1": {noL1: true, basis: "none", after: func(w *world, here func()) { w.batch(9); w.batch(9); here() }},
-		"a rollback and its replacement": {basis: "none", after: func(w *world, here func()) {
+		"a rollback and its replacement": {basis: "none", fork: true, after: func(w *world, here func()) {
 			w.batch(9)
 			w.batch(30)
 			w.batch(30)
@@ -88,6 +91,30 @@ func TestRestore(t *testing.T) {
 			w.rollBack(1)
 			here()
 			w.mark()
+		}},
+		"a replacement that a mark confirms": {basis: "mark", after: func(w *world, here func()) {
+			w.batch(9)
+			w.batch(9)
+			w.rollBack(3)
+			w.anchored = 1
+			w.batch(30)
+			here()
+			w.mark()
+		}},
+		"a rollback and more transitions": {basis: "mark", lost: true, after: func(w *world, here func()) {
+			w.batch(9)
+			here()
+			w.batch(9)
+			w.rollBack(3)
+			w.anchored = 1
+			w.trade(30)
+			w.mark()
+		}},
+		"a damaged payload that the backup has": {basis: "none", after: func(w *world, here func()) {
+			here()
+			first, err := w.m.SealedHeader(1)
+			w.check(err)
+			damage(w.t, w.objectOf(first))
 		}},
 		"a missing batch": {basis: "archive", lost: true, after: func(w *world, here func()) {
 			w.batch(9)
@@ -103,7 +130,7 @@ func TestRestore(t *testing.T) {
 			w.batch(20)
 			w.anchor(1)
 			w.trade(10)
-			b, _ := w.backUp(t.TempDir())
+			b, _ := w.backUp(t.TempDir(), false)
 			var want fsm.Status
 			c.after(w, func() { want = w.m.Status() })
 			config := w.config(filepath.Join(t.TempDir(), "data"))
@@ -133,6 +160,9 @@ func TestRestore(t *testing.T) {
 				dry.Lost != r.Lost {
 				t.Errorf("sequence %d, lost %+v, planned %+v; want %d lost by %s", r.Sequence, r.Lost, dry.Lost, lost, c.basis)
 			}
+			if strings.Contains(fmt.Sprint(dry.Refused), "the history forks") != c.fork {
+				t.Errorf("refused %v; want a fork: %t", dry.Refused, c.fork)
+			}
 			if _, err = w.set.Archive().Load(t.Context(), first.Hash); err != nil {
 				t.Errorf("the archive after the restore: %v", err)
 			}
@@ -145,7 +175,7 @@ func TestRestoreRefuses(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(20)
-	b, _ := w.backUp(t.TempDir())
+	b, _ := w.backUp(t.TempDir(), false)
 	w.batch(20)
 	w.anchor(2)
 	w.loseArchive()
@@ -167,10 +197,10 @@ func TestBackup(t *testing.T) {
 	t.Parallel()
 	w, dir := newWorld(t, da.ProviderArchive, batch.PayloadTransitions), t.TempDir()
 	w.batch(20)
-	w.backUp(dir)
+	w.backUp(dir, false)
 	w.batch(20)
 	damage(t, filepath.Join(w.archive, da.ObjectName(w.batch(20).Hash)))
-	b, copied := w.backUp(dir)
+	b, copied := w.backUp(dir, false)
 	if copied.Payloads != 1 || len(copied.Damaged) != 1 || b.Payloads != 2 || b.Manifest.Batch != 3 {
 		t.Fatalf("copied %+v into %+v", copied, b)
 	}
@@ -189,8 +219,27 @@ func TestBackup(t *testing.T) {
 		}
 		w.check(os.WriteFile(path, intact, 0o600))
 	}
-	_, _, err := recovery.MakeBackup(t.Context(), w.set.Archive(), w.store(w.archive), w.checkpoint(), fsm.Config{})
+	m := w.checkpoint()
+	_, _, err := recovery.MakeBackup(t.Context(), w.set.Archive(), w.store(w.archive), m, fsm.Config{}, false)
 	if !errors.Is(err, recovery.ErrOwnArchive) {
 		t.Errorf("a backup into the archive: %v", err)
 	}
+}
+
+// A backup counts the payloads that it did not read, and replaces the damaged ones if it is asked to.
+func TestBackupRepairs(t *testing.T) {
+	t.Parallel()
+	w, dir := newWorld(t, da.ProviderArchive, batch.PayloadTransitions), t.TempDir()
+	first := w.batch(20)
+	w.batch(20)
+	w.backUp(dir, false)
+	damage(t, filepath.Join(dir, da.ObjectName(first.Hash)))
+	if _, copied := w.backUp(dir, false); copied.Unread != 2 || copied.Payloads != 0 {
+		t.Errorf("an incremental backup: %+v", copied)
+	}
+	b, copied := w.backUp(dir, true)
+	if copied.Unread != 0 || copied.Payloads != 1 || b.Payloads != 2 {
+		t.Errorf("a repair: %+v into %+v", copied, b)
+	}
+	w.check(b.Verify(t.Context(), fsm.Config{}))
 }

@@ -57,8 +57,7 @@ func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 			p.starts = append(p.starts, start{name: "checkpoint " + l.Name, batch: l.Manifest.Batch, manifest: l.Manifest})
 		}
 	}
-	// Without a batch, only the book's checkpoint says with which program the history began.
-	if !named && (!book || !needsBook(p.chain.genesis) && len(p.chain.wanted) > 0) {
+	if !named && startsAtGenesis(p.chain.genesis, uint64(len(p.chain.wanted))) {
 		p.starts = append(p.starts, start{name: "genesis"})
 	}
 	slices.SortStableFunc(p.starts, func(a, b start) int { return cmp.Compare(b.batch, a.batch) }) // a checkpoint may be nearer than the saved state
