@@ -52,6 +52,9 @@ func (c *Contract) CommitOf(ctx context.Context, seen Inspection) (CommitEvent, 
 		return CommitEvent{}, fmt.Errorf("commit of batch %d: L1 is at %d", seen.Number, seen.State.LastCommitted)
 	}
 	m := markReader{of: func(state contract.InspectOutput) mark { return mark{hash: state.HeaderHash} }}
+	if seen.Number > seen.State.LastCommitted { // a commit and its revert leave the state as it was before them
+		m.of = nil
+	}
 	m.withoutState = func(ctx context.Context, q query, scan scanFunc) (bool, error) { return c.nearSeal(ctx, seen, q, scan) }
 	return searchBackwards(ctx, c, seen, "commit", ofBatch(seen.Number), m, func(logs []types.Log) (CommitEvent, bool, error) {
 		events, err := c.commitsIn(logs)

@@ -22,7 +22,7 @@ type mark struct {
 // markReader takes the mark out of the contract's state, which is read by an inspection of one batch.
 type markReader struct {
 	batch uint64
-	of    func(contract.InspectOutput) mark
+	of    func(contract.InspectOutput) mark // nil if the events leave no mark: all logs are read then
 	// withoutState reads the blocks whose states no endpoint keeps; nil scans them all.
 	withoutState func(context.Context, query, scanFunc) (done bool, err error)
 }
@@ -42,7 +42,7 @@ type search struct {
 
 // search passes the logs of a query to visit, like scan, but may leave out blocks in which the mark does not change.
 func (c *Contract) search(ctx context.Context, q query, m markReader, visit visitor) error {
-	if q.empty() || q.to-q.from < c.client.router.logSpan() {
+	if m.of == nil || q.empty() || q.to-q.from < c.client.router.logSpan() {
 		return c.scan(ctx, q, visit)
 	}
 	s := search{c, m, visit}

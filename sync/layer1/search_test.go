@@ -247,6 +247,23 @@ func TestHistoryOfALongChain(t *testing.T) {
 	})
 }
 
+// A commit that the guardian has reverted is found too, although no state shows it. Otherwise it would pass for one that a
+// reorganization has removed, and be sent again.
+func TestRevertedCommitIsFound(t *testing.T) {
+	t.Parallel()
+	c := newLongChain(t, 3000, 0)
+	c.commits, c.deposits, c.reverted = []uint64{100}, nil, map[uint64]uint64{2700: 2}
+	r := c.reader()
+	seen, err := r.Inspect(t.Context(), 2, layer1.Latest)
+	if err != nil {
+		t.Fatal(err)
+	}
+	seen.HeaderHash = word(^uint64(2))
+	if e, err := r.CommitOf(t.Context(), seen); err != nil || e.Block != 2700 {
+		t.Errorf("%+v, %v", e, err)
+	}
+}
+
 // A hint that leads past a commit costs time but changes no result, even if a reverted commit of that number was read.
 func TestWrongHints(t *testing.T) {
 	t.Parallel()
