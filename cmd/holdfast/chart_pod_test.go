@@ -74,8 +74,10 @@ func newNamespace(t *testing.T) *namespace {
 // issue makes a secret with credentials. Its files are also in the directory of its name.
 func (n *namespace) issue(secret string, flags ...string) {
 	out := filepath.Join(n.dir, secret)
-	args := append([]string{"tls", "issue", "--authority", filepath.Join(n.dir, "ca"),
-		"--cluster", "book", "--out", out}, flags...)
+	args := append([]string{
+		"tls", "issue", "--authority", filepath.Join(n.dir, "ca"),
+		"--cluster", "book", "--out", out,
+	}, flags...)
 	if status := run(n.t.Context(), args, io.Discard, n.t.Output()); status != exitOK {
 		n.t.Fatalf("%s: status %d", args, status)
 	}

@@ -70,8 +70,10 @@ func TestChartElectsALeader(t *testing.T) {
 	}{
 		"own keys":     {3, []string{"{archive: {url: 's3://book?region=eu-west-1'}, tls: {ownKeyOnly: true}}"}},
 		"cert-manager": {3, []string{onAVolume, chartExample(t, "cert-manager")}},
-		"released values": {3, []string{onAVolume, releasedValues,
-			"{serviceMonitor: {enabled: true}, config: {batches: {max_age: 2s}}}"}},
+		"released values": {3, []string{
+			onAVolume, releasedValues,
+			"{serviceMonitor: {enabled: true}, config: {batches: {max_age: 2s}}}",
+		}},
 		"one":           {1, []string{onAVolume, "replicas: 1"}},
 		"one and two":   {1, []string{onAVolume, "initialReplicas: 1"}},
 		"three and two": {3, []string{onAVolume, "{replicas: 5, tls: {enabled: false}}"}},
@@ -88,8 +90,10 @@ func TestChartAnchorsOnARealChain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	chain := startChain(t, embedded.Config{ChainID: 11155111, Interval: 100 * time.Millisecond,
-		SafeDepth: 2, FinalizedDepth: 4})
+	chain := startChain(t, embedded.Config{
+		ChainID: 11155111, Interval: 100 * time.Millisecond,
+		SafeDepth: 2, FinalizedDepth: 4,
+	})
 	x := initReplica(t, chain, "--chain-id", "11155111", "--proofs", "sp1", "--proof-key", key, "--program", program)
 	n := newNamespace(t)
 	n.objects["book-l1-keys"] = map[string]string{"submitter": n.read(x.keys[0]), "prover": n.read(x.keys[1])}
@@ -97,8 +101,10 @@ func TestChartAnchorsOnARealChain(t *testing.T) {
 	n.issue("sequencer", "--client", "sequencer", "--role", "sequencer")
 	flags := n.form(mustRender(t, chartExample(t, "real-chain"),
 		fmt.Sprintf("l1: {endpoints: [%q], contract: %q}", chain.URL(), x.contract)), 3)
-	mustRun(t, slices.Concat([]string{"asset", "register", "--asset", "1", "--token", "eth",
-		"--decimals", "9", "--wait", "committed"},
+	mustRun(t, slices.Concat([]string{
+		"asset", "register", "--asset", "1", "--token", "eth",
+		"--decimals", "9", "--wait", "committed",
+	},
 		flags, []string{"--credentials", n.dir + "/sequencer"})...)
 }
 
@@ -150,14 +156,20 @@ func TestChartPassesValuesOn(t *testing.T) {
 		{"serviceAccountName: book", "StatefulSet", pod + ".spec.serviceAccountName", "book"},
 		{"podLabels: {team: a}", "StatefulSet", pod + ".metadata.labels.team", "a"},
 		{"sidecars: [{name: da, image: da}]", "StatefulSet", pod + ".spec.containers[*].name", "[holdfast da]"},
-		{"serviceMonitor: {enabled: true, job: a}", "ServiceMonitor",
-			"$.spec.endpoints[0].relabelings", "[map[replacement:a targetLabel:job]]"},
+		{
+			"serviceMonitor: {enabled: true, job: a}", "ServiceMonitor",
+			"$.spec.endpoints[0].relabelings", "[map[replacement:a targetLabel:job]]",
+		},
 		{"tls: {enabled: true}", "NetworkPolicy", metrics, "map[namespaceSelector:map[]]"},
-		{"tls: {enabled: false}", "NetworkPolicy", metrics + ".podSelector.matchExpressions[0].values",
-			"[prometheus prometheus-agent]"},
+		{
+			"tls: {enabled: false}", "NetworkPolicy", metrics + ".podSelector.matchExpressions[0].values",
+			"[prometheus prometheus-agent]",
+		},
 		{"tls: {enabled: false}", "NetworkPolicy", "$.spec.ingress[1].ports[*].port", "[rpc http]"},
-		{"{tls: {enabled: false}, networkPolicy: {monitoring: [{podSelector: {}}]}}",
-			"NetworkPolicy", metrics, "map[podSelector:map[]]"},
+		{
+			"{tls: {enabled: false}, networkPolicy: {monitoring: [{podSelector: {}}]}}",
+			"NetworkPolicy", metrics, "map[podSelector:map[]]",
+		},
 	} {
 		var got any
 		path, err := yaml.PathString(c.path)

@@ -76,14 +76,14 @@ func readLog(dir string, from, to uint64, entries bool) (doc *logDoc, err error)
 		to = last
 	}
 	for index := max(first, from, 1); index <= to; index++ {
-		record, err := o.Record(index)
-		if err != nil {
-			doc.Damaged = append(doc.Damaged, err.Error())
+		record, damage := o.Record(index)
+		if damage != nil {
+			doc.Damaged = append(doc.Damaged, damage.Error())
 			continue
 		}
-		kind, err := recordKind(record)
-		if err != nil {
-			doc.Damaged = append(doc.Damaged, err.Error())
+		kind, damage := recordKind(record)
+		if damage != nil {
+			doc.Damaged = append(doc.Damaged, damage.Error())
 		}
 		doc.Records++
 		doc.Bytes += uint64(len(record.Data))

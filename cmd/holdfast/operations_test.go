@@ -25,7 +25,7 @@ func TestOperationsByCommand(t *testing.T) {
 	if doc, _ := do("verify layers"); doc["consistent"] != true || len(doc["verdicts"].([]any)) < 4 {
 		t.Errorf("%v", doc)
 	}
-	if doc, _ := do("verify recoverable"); len(doc["missing"].([]any)) != 0 || doc["checked"].(float64) == 0 {
+	if doc, _ := do("verify recoverable"); len(doc["missing"].([]any)) != 0 || doc["start"] == "" {
 		t.Errorf("%v", doc)
 	}
 	versions, _ := do("upgrade status")

@@ -100,7 +100,7 @@ func (l *l1) judgeFailure(r *chain.Receipt) error {
 		return fmt.Errorf("invariant 7: L1 holds less than it owes: %+v", reason)
 	case !isAnchor(r.Tx):
 		return nil
-	case reason == nil && !l.sim.carriesValidRange(r.Tx.Data):
+	case reason == nil && !l.sim.carriesValidRange(r.Data):
 		return fmt.Errorf("the verifier on L1 refuses the proofs at nonce %d: %x", r.Nonce, r.Revert())
 	case !errors.Is(r.Err, chain.ErrReverted), r.From == submitter.Address() && !l.sim.earlyCredit:
 		return fmt.Errorf("invariant 5: the anchor at nonce %d was sent for nothing or twice: %T%+[2]v", r.Nonce, reason)

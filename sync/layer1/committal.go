@@ -80,8 +80,8 @@ func (c *Contract) VerificationOf(ctx context.Context, seen Inspection) (VerifyE
 	}}
 	log, err := searchBackwards(ctx, c, seen, "verification", topics, m, func(logs []types.Log) (types.Log, bool, error) {
 		for i := range slices.Backward(logs) {
-			if found, err := c.verifies(&logs[i], seen); found || err != nil {
-				return logs[i], found, err
+			if found, failed := c.verifies(&logs[i], seen); found || failed != nil {
+				return logs[i], found, failed
 			}
 		}
 		return types.Log{}, false, nil

@@ -227,8 +227,8 @@ func startChain(t *testing.T, cfg embedded.Config) counterpart.Chain {
 		}
 	})
 	if cfg.AmsterdamBlock == 1 { // a deployment is estimated on the block before its own
-		if _, err = chain.Mine(1); err != nil {
-			t.Fatal(err)
+		if _, failed := chain.Mine(1); failed != nil {
+			t.Fatal(failed)
 		}
 	}
 	return skippingChain{chain, t}

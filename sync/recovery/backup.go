@@ -116,7 +116,7 @@ func MakeBackup(
 // the archive; an object that is then written to it shows whether it is.
 func checkDistinct(ctx context.Context, archive, store *da.Archive, m *Manifest) (err error) {
 	if _, err = NewCheckpoints(store).Load(ctx, m.Name()); err != nil {
-		return nil //nolint:nilerr // the copy reports a store that fails
+		return nil // the copy reports a store that fails
 	}
 	name := "backup-probe-" + rand.Text()
 	if err = store.Put(ctx, name, []byte("probe\n")); err != nil {

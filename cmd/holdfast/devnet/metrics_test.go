@@ -75,7 +75,9 @@ func (e exports) missing(expr string) (out []string) {
 	for _, pattern := range []*regexp.Regexp{grouping, naming} {
 		for _, g := range pattern.FindAllStringSubmatch(expr, -1) {
 			for label := range strings.SplitSeq(g[1], ",") {
-				want("." + strings.TrimSpace(label))
+				if label != "" { // "on ()" names none
+					want("." + strings.TrimSpace(label))
+				}
 			}
 		}
 	}

@@ -63,7 +63,10 @@ func (o ProveOptions) Validate() error {
 		name  string
 		price float64
 	}{
-		{"price", o.Price}, {"request-price", o.RequestPrice}, {"gas-price", o.GasPrice}, {"blob-price", o.BlobPrice},
+		{"price", o.Price},
+		{"request-price", o.RequestPrice},
+		{"gas-price", o.GasPrice},
+		{"blob-price", o.BlobPrice},
 		{"ether-price", o.EtherPrice},
 	} {
 		if math.IsNaN(p.price) || p.price < 0 || p.price > 1e9 {
@@ -119,12 +122,12 @@ func Prove(ctx context.Context, o ProveOptions, progress Progress) (_ *ProveRepo
 	r := &ProveReport{Flow: o.Flow, Rate: o.Rate, Price: o.Price}
 	for _, n := range o.Batches {
 		progress("running a batch of %d transitions", n)
-		row, input, err := b.prove(ctx, program, take(flow, n))
-		if err == nil {
-			err = o.write(fmt.Sprintf("%d.input", n), input)
+		row, input, failed := b.prove(ctx, program, take(flow, n))
+		if failed == nil {
+			failed = o.write(fmt.Sprintf("%d.input", n), input)
 		}
-		if err != nil {
-			return nil, err
+		if failed != nil {
+			return nil, failed
 		}
 		row.CyclesPerTransition = float64(row.Cycles) / float64(row.Transitions)
 		row.DayBillions = row.CyclesPerTransition * o.Rate * secondsPerDay / 1e9

@@ -226,10 +226,12 @@ func (n node) estimateGas(q Request) (any, error) {
 	if _, err := n.execute(b, q, gas); err != nil {
 		return nil, err
 	}
-	for ; gas > 1<<15; gas /= 2 {
-		if _, err := n.execute(b, q, gas/2); err != nil {
-			break
-		}
+	enough := func(gas uint64) bool {
+		_, err := n.execute(b, q, gas)
+		return err == nil
+	}
+	for gas > 1<<15 && enough(gas/2) {
+		gas /= 2
 	}
 	return hexutil.Uint64(gas), nil
 }
