@@ -51,18 +51,38 @@ func (m *Manager) RecoverStatus(ctx context.Context, progress Progress) (Recover
 	total := uint64(len(start.Needed))
 	err = probe.Fetch(ctx, start.Needed, func(w recovery.Wanted, header *batch.Header) {
 		out.Checked++
-		newest := total-out.Checked < aloneWindow
-		switch {
-		case header == nil && len(out.Missing) < maxMissing:
+		if header == nil && len(out.Missing) < maxMissing {
 			out.Missing = append(out.Missing, w.Number)
-		case header != nil && newest && m.parts.DA.Reader.Census(ctx, *header, withArchive(*header, w.Ref)).Alone():
-			out.Alone = append(out.Alone, w.Number)
 		}
-		if newest || out.Checked%aloneWindow == 0 {
+		if total-out.Checked < aloneWindow || out.Checked%aloneWindow == 0 {
 			progress.tell("recover_status", out.Checked, total, "batch %d", w.Number)
 		}
 	})
+	if err == nil {
+		out.Alone, err = m.alone(ctx, heads.Committed)
+	}
 	return out, err
+}
+
+// alone returns those of the newest committed batches that only one provider has. Claims need them even if a
+// checkpoint covers them.
+func (m *Manager) alone(ctx context.Context, committed uint64) (numbers []uint64, err error) {
+	for n := committed - min(committed, aloneWindow) + 1; n <= committed; n++ {
+		sealed, released := m.parts.Machine.SealedHeader(n)
+		if released != nil {
+			continue
+		}
+		refs := []cursor.Ref{da.ArchiveRef(sealed.Header)}
+		if m.l1 != nil {
+			if refs, err = m.l1.places(ctx, sealed.Header); err != nil {
+				return nil, fmt.Errorf("batch %d: %w", n, err)
+			}
+		}
+		if m.parts.DA.Reader.Census(ctx, sealed.Header, refs).Alone() {
+			numbers = append(numbers, n)
+		}
+	}
+	return numbers, ctx.Err()
 }
 
 // newProbe returns a probe of the history as L1 holds it.
