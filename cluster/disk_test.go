@@ -163,7 +163,9 @@ func TestSlowDiskHandsOver(t *testing.T) {
 				delays := map[string]*atomic.Int64{}
 				g := newMeshGroup(t, 3, func(c *Config) {
 					slowLogs(delays)(c)
-					c.HeartbeatTimeout = 3 * time.Second // here a write delays heartbeats
+					if all {
+						c.HeartbeatTimeout = 3 * time.Second // here a follower's write delays heartbeats
+					}
 				})
 				first := g.leader()
 				c := &client{g: g, session: 1}
@@ -173,10 +175,20 @@ func TestSlowDiskHandsOver(t *testing.T) {
 						d.Store(int64(1200 * time.Millisecond))
 					}
 				}
-				ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+				limit := 10 * time.Second // enough for one attempt only
+				if all {
+					limit = 30 * time.Second
+				}
+				ctx, cancel := context.WithTimeout(t.Context(), limit)
 				defer cancel()
 				for first.node.IsLeader() && ctx.Err() == nil {
-					_, _ = c.next(ctx)
+					if all { // the followers need pauses for their heartbeats
+						_, _ = c.next(ctx)
+						continue
+					}
+					c.sequence++ // without a wait for the outcome, so that entries are always pending
+					_ = first.node.SubmitAsync(ctx, []command.Submission{submission(1, c.sequence)}, nil, func(Outcome) {})
+					time.Sleep(50 * time.Millisecond)
 				}
 				if moved := !first.node.IsLeader(); moved == all {
 					t.Errorf("leadership moved: %v", moved)

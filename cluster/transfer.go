@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // Raft's own transfer refuses every write until the follower has answered, and a dead follower never answers. This
@@ -56,6 +57,7 @@ type handover struct {
 	peers           *peers.Set
 	health          *membership.Health
 	replication     Wire
+	durable         func() storage.LogPoint // the end of the log on the disk
 	ownStatus       func() *peerv1.NodeStatus
 	receiveStatus   func(*peerv1.NodeStatus)
 	tasks           *task.Group
@@ -126,7 +128,7 @@ func (ho *handover) successors(ctx context.Context) (able []string, unable map[s
 				ho.receiveStatus(s)
 				why = ho.health.Absence(id)
 			}
-			if end := ho.raft.LastIndex(); why == "" && s.GetLastIndex()+maxLag < end {
+			if end := ho.durable().Index; why == "" && s.GetLastIndex()+maxLag < end {
 				why = fmt.Sprintf("is %d entries behind", end-s.GetLastIndex())
 			}
 			mu.Lock()
@@ -178,9 +180,10 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 	return nil
 }
 
-// awaitLogEnd waits until a follower has this leader's whole log. For half of the timeout it also waits until that
-// log is committed, so that no caller's outcome stays unknown. Raft's last index lacks an entry that is still being
-// written, so the entries in flight count too.
+// awaitLogEnd waits until a follower has this leader's whole log, and that log is committed, so that no caller's outcome
+// stays unknown. Raft's last index may lack an entry that is still being written, so the entries in flight count too.
+// After half of the timeout the entries on this leader's disk are enough: while that disk is slow, the follower's
+// acks are held back, and it is sent no more.
 func (ho *handover) awaitLogEnd(ctx context.Context, id string) error {
 	timeout := ho.electionTimeout
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -189,8 +192,8 @@ func (ho *handover) awaitLogEnd(ctx context.Context, id string) error {
 		s, err := ho.askNow(ctx, id, timeout)
 		idle := ho.writes.idle()
 		end := ho.raft.LastIndex()
-		if err == nil && s.GetLastIndex() >= end &&
-			(idle && ho.raft.CommitIndex() >= end || time.Since(began) > timeout/2) {
+		settled := idle && ho.raft.CommitIndex() >= end && s.GetLastIndex() >= end
+		if err == nil && (settled || time.Since(began) > timeout/2 && s.GetLastIndex() >= ho.durable().Index) {
 			return nil
 		}
 		if task.Sleep(ctx, probePause); ctx.Err() != nil {

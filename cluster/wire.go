@@ -31,7 +31,7 @@ func (n *Node) wire() {
 	n.handover = &handover{
 		self: n.self(), electionTimeout: cfg.ElectionTimeout, raft: n.raft, writes: n.writes, peers: n.peers,
 		health: n.health, replication: n.replication, ownStatus: n.ownStatus, receiveStatus: n.receiveStatus,
-		tasks: n.tasks,
+		durable: n.stores.End, tasks: n.tasks,
 	}
 	n.diskWatch = diskwatch.New(diskwatch.Config{
 		Self: cfg.NodeID, SlowLimit: cfg.DiskSlowLimit, StallLimit: cfg.StallLimit, Disk: n.disk,
