@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
-	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/transport" //nolint:depguard // one test runs Raft behind both
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )

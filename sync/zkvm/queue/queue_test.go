@@ -366,8 +366,10 @@ func TestQueueProperties(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		steps := rapid.SliceOfN(rapid.Custom(drawStep), 1, 120).Draw(rt, "steps")
 		synctest.Test(t, func(t *testing.T) { // draws nothing: its goroutine is not rapid's
-			x := &trial{bench: newBench(t, queue.Config{Lease: time.Minute, MaxHold: 10 * time.Minute, MaxLeases: 2, MaxProvers: 4,
-				Grace: time.Minute, Overdue: 2 * time.Minute}, 1, 2, 3), next: 4, term: 7}
+			x := &trial{bench: newBench(t, queue.Config{
+				Lease: time.Minute, MaxHold: 10 * time.Minute, MaxLeases: 2, MaxProvers: 4,
+				Grace: time.Minute, Overdue: 2 * time.Minute,
+			}, 1, 2, 3), next: 4, term: 7}
 			for _, s := range steps {
 				x.do(s)
 				x.holds()
