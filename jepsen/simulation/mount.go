@@ -14,8 +14,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// When the power goes, the disk keeps the writes that were synced until then. The process learns nothing: its later writes
-// to the stores seem to succeed and reach no disk. Its network ends at the same moment, so no other replica hears of them.
+// When the power goes, the disk keeps the writes that were synced until then. Later writes of the process reach no disk, and
+// its network ends at the same moment. Its writes to the log fail from then on. Otherwise a leader would commit, without
+// power, the entries for which it already holds its followers' acks.
 
 // mount is a disk as one process has it. It is the node's log store and stable store.
 type mount struct {
@@ -168,7 +169,7 @@ func (m *mount) StoreLogs(entries []*raft.Log) error {
 		return ails.refuses
 	}
 	m.write(logKey, func(d *disk) { d.store(entries) })
-	if ails.failsLate {
+	if ails.failsLate || m.process.isOff() {
 		return errIO
 	}
 	return nil
