@@ -22,6 +22,14 @@ func TestReleasedProgramsArePinned(t *testing.T) {
 			commit:    "9ea16e78b4d1e2e89ffdd75929d009fcb22589ad",
 			goVersion: "go1.26.8",
 		},
+		2: {
+			wasm:      "20e2f73c52b56c7f42f17c5e9d883c199abf89466751276a5bd0f0bedb116a00",
+			id:        "4bc257e23723e82d27b1fd09d31178aaa857344ac0138999220bc59ea1f02dc0",
+			sp1:       "c6f559f9e3145e9ca48d40bb7ea380f86f04b14766f536ea1ebbf69c7c90d02b",
+			key:       "0x001550bdf1f4ef4d29c98e2b5aba90307cd8d4a641b47656272776b6527d31d8",
+			commit:    "ca332b3a85d81a150308c5994854015fb50a3893",
+			goVersion: "go1.26.8",
+		},
 	}
 	for _, version := range zkvm.Versions() {
 		wasm, sp1 := must(zkvm.Wasm.ReadManifest(version)), must(zkvm.SP1.ReadManifest(version))
