@@ -28,14 +28,14 @@ type termsFlags struct {
 func (f *termsFlags) add(c *cobra.Command) {
 	addRollupFlags(c, &f.rollup, &f.deadline)
 	c.Flags().StringVar(&f.treasury, "treasury", "",
-		"with --program 2: address that gets the fees after a freeze; it cannot be changed later (default: the owner)")
+		"address that gets the fees after a freeze; it cannot be changed later (default: the owner)")
 }
 
 func addRollupFlags(c *cobra.Command, rollup *bool, deadline *time.Duration) {
 	c.Flags().BoolVar(rollup, "rollup", false,
-		"with --program 2: the contract refuses batches whose data is not on L1, in blobs or call data")
+		"the contract refuses batches whose data is not on L1, in blobs or call data")
 	c.Flags().DurationVar(deadline, "exit-deadline", 0,
-		"with --program 2: time to serve an exit request, after which anybody may freeze the contract "+
+		"time to serve an exit request, after which anybody may freeze the contract "+
 			"(default: 10 minutes on development chains, elsewhere 14 days)")
 }
 
@@ -78,7 +78,7 @@ func parseProgramVersion(text string) (uint32, error) {
 }
 
 // programVersionFor returns the program version of a deployment: the one that --program names, or else the one that a
-// verifier's key belongs to, or else the default. It refuses a key of another version than the named one.
+// verifier's key belongs to, or else the first. It refuses a key of another version than the named one.
 func programVersionFor(named uint32, key [32]byte) (uint32, error) {
 	for _, v := range zkvm.Versions() {
 		id, err := zkvm.ID(v)
@@ -97,5 +97,5 @@ func programVersionFor(named uint32, key [32]byte) (uint32, error) {
 		}
 		return v, nil
 	}
-	return cmp.Or(named, zkvm.ProgramVersion), nil
+	return cmp.Or(named, zkvm.FirstVersion), nil
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,7 +17,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/devnet"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
-	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
 // The live view goes to standard error. Standard output gets the summary alone.
@@ -75,9 +73,9 @@ says where.`,
 	}
 	addDevnetFlags(c, &o)
 	f := c.Flags()
-	f.StringVar(&program, "program", "", "program version: 1 (the default), or 2 on version 2 of the contract, which has exits")
+	f.StringVar(&program, "program", "", "program version: 2 (the default), or 1 on version 1 of the contract, which has no exits")
 	f.BoolVar(&production, "production-settings", false,
-		"use the production settings in compressed time, with program 2 and development proofs")
+		"use the production settings in compressed time, with development proofs")
 	f.IntVar(&o.ProductionRate, "rate", 100, "with --production-settings: transitions per second that the run stands for")
 	f.StringVar(&book, "book", "", "file with the order book to begin with, whose markets and accounts the flow trades on")
 	f.StringVar(&speed, "speed", "", "transitions per second, or max (default: "+strconv.Itoa(defaultSpeed)+" for the generator, max for a recording)")
@@ -109,7 +107,6 @@ func setProduction(cmd *cobra.Command, o *devnet.Options, on bool) error {
 	if !changed("proofs") {
 		o.Proofs = config.ProofsDevelopment
 	}
-	o.Program = cmp.Or(o.Program, zkvm.NewestVersion)
 	return nil
 }
 

@@ -73,16 +73,16 @@ only if the verifier gets as far as its pairing check. Outside development chain
 or a circuit of SP1 that this build cannot prove needs --custom-prover. The replicas check
 each proof with the same key and program before they send it.
 
---program 2 begins with program version 2, on version 2 of the contract: users can then get
-their money out without the operator. With --rollup that contract refuses batches whose
-data is not on L1, and the replicas publish in call data, or with --beacon in cheaper blobs.
+A new contract is of version 2, from which users can get their money out without the
+operator. With --rollup it refuses batches whose data is not on L1, and the replicas publish
+in call data, or with --beacon in cheaper blobs.
 
 With --book the cluster begins with an existing order book, in the form that
 ` + "`holdfast book check --help`" + ` describes. Init writes the book to each replica's data directory
 and creates the contract with its root. The archive keeps the book as the checkpoint of
 batch 0. Without this checkpoint a cluster cannot be recovered from L1.
 
---production makes --tls, --proofs sp1 and --program 2 the defaults, closes imports, and
+--production makes --tls and --proofs sp1 the defaults, closes imports, and
 writes ranges, batches, confirmations and tolerances for 12-second blocks. It needs --owner,
 --guardian, signers other than plain keys, and --rollup or --off-chain-data. It lists what
 is unsafe, and then deploys nothing. deploy/production.md leads through it.`,

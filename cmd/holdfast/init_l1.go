@@ -179,11 +179,15 @@ func followTerms(ctx context.Context, contract *layer1.Contract, policy *policyF
 		base.DA.Primary = da.ProviderCalldata.String()
 	}
 	if !policy.versionNamed {
-		if terms.Version > layer1.ContractVersionFor(policy.programVersion) {
-			base.ZKVM.GenesisVersion = uint32(state.Version2)
+		version := uint32(state.Version2)
+		if terms.Version == layer1.ContractVersion1 {
+			version = zkvm.FirstVersion
+		}
+		if policy.program == "" || version > policy.programVersion {
+			base.ZKVM.GenesisVersion = version
 			for i := range base.ZKVM.Program {
 				p := &base.ZKVM.Program[i]
-				if p.Version = base.ZKVM.GenesisVersion; policy.program == "" {
+				if p.Version = version; policy.program == "" {
 					p.Key, err = policy.ownKey(p.Version)
 				}
 			}

@@ -26,7 +26,7 @@ func (f *initFlags) takeProductionDefaults(c *cobra.Command) {
 	if !c.Flags().Changed("proofs") {
 		f.proofs.system = string(proof.SP1)
 	}
-	f.proofs.program = cmp.Or(f.proofs.program, strconv.Itoa(int(zkvm.NewestVersion)))
+	f.proofs.program = cmp.Or(f.proofs.program, strconv.Itoa(zkvm.ProgramVersion)) // named, so that a contract of version 1 is refused
 }
 
 // validateProduction demands the choices that have no safe default.

@@ -42,7 +42,7 @@ func (f *policyFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.system, "proofs", config.ProofsExecution, "proofs that finality needs: execution (none) or development, on development chains, or proofs by sp1, risc0 or ziren")
 	c.Flags().StringSliceVar(&f.keys, "proof-key", nil, "files with the proof system's published verifying keys; the contract verifies by the first")
 	c.Flags().StringVar(&f.version, "proof-version", "", "version of the proof system, if the first key belongs to several (default: the newest released one)")
-	c.Flags().StringVar(&f.program, "program", "", "the guest program: its version (default 1; with 2 a new contract is of version 2), or its key, or VERSION:KEY. "+
+	c.Flags().StringVar(&f.program, "program", "", "the guest program: its version (default 2; with 1 a new contract is of version 1), or its key, or VERSION:KEY. "+
 		"A key is 0x and 64 hexadecimal digits: the hash of the verifying key (sp1, ziren) or the image id (risc0). "+
 		"For sp1 it defaults to this build's key")
 	c.Flags().BoolVar(&f.custom, "custom-prover", false,
@@ -99,13 +99,17 @@ func (f *policyFlags) parseProgram() error {
 	if err != nil {
 		key = number
 	}
+	f.versionNamed = named != 0
+	if key == "" {
+		named = cmp.Or(named, zkvm.ProgramVersion)
+	}
 	if key == "" && f.real() {
-		if key, err = f.ownKey(cmp.Or(named, zkvm.ProgramVersion)); err != nil {
+		if key, err = f.ownKey(named); err != nil {
 			return err
 		}
 	}
 	hash, _ := (config.Program{Key: key}).Hash() // validate reports a malformed key
-	f.programKey, f.versionNamed = key, named != 0
+	f.programKey = key
 	f.programVersion, err = programVersionFor(named, hash)
 	return err
 }
@@ -146,10 +150,7 @@ func (f *policyFlags) checkProver(out *output, chainID uint64, strict bool) erro
 // configure writes the keys and the program into the section zkvm of a configuration. It refuses keys that the replicas
 // would refuse.
 func (f *policyFlags) configure(z *config.ZKVM, chainID uint64) error {
-	z.Proofs = f.system
-	if f.programVersion != zkvm.ProgramVersion {
-		z.GenesisVersion = f.programVersion
-	}
+	z.Proofs, z.GenesisVersion = f.system, f.programVersion
 	if !f.real() {
 		return nil
 	}

@@ -53,7 +53,7 @@
 //  3. Run `go generate ./sync/zkvm`. Until the release, repeat this after each change to the guest's packages.
 //  4. To release it, run `make prover` and generate again, because only SP1 derives the key. Add "commit" to both
 //     manifests, with the full hash of a commit on the main branch that has these programs. Add a row to
-//     TestReleasedProgramsArePinned, and raise [ProgramVersion], so that new clusters begin with it.
+//     TestReleasedProgramsArePinned, and raise [ProgramVersion], so that `holdfast init` takes it.
 //
 // # Executor
 //

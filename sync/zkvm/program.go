@@ -22,8 +22,11 @@ import (
 
 //go:generate go run ./build
 
-// ProgramVersion is the newest released program version, which new clusters begin with by default; headers name it.
-const ProgramVersion = 1
+// ProgramVersion is the newest released program version, which `holdfast init` gives a new cluster; headers name it.
+const ProgramVersion = 2
+
+// FirstVersion is the version of a configuration or a program key that names none: they date from when it was the only one.
+const FirstVersion = 1
 
 // NewestVersion is the version of the newest embedded guest, which may be unreleased.
 const NewestVersion = guest.ProgramVersion

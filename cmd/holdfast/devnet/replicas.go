@@ -108,7 +108,7 @@ func newReplicas(ctx context.Context, o Options, dir string, chain *l1, log *slo
 			c.ZKVM.CacheDir = zkvm.SharedCache(ctx)
 		}
 		c.ZKVM.Proofs, c.Core = cmp.Or(o.Proofs, c.ZKVM.Proofs), o.core
-		c.ZKVM.GenesisVersion = o.Program
+		c.ZKVM.GenesisVersion = o.program()
 		c.ZKVM.Lease = 3 * time.Second // a new leader keeps its waiting batches from the prover for so long
 		if o.ProductionRate > 0 {
 			o.configureProduction(&c)

@@ -24,7 +24,7 @@ var ErrOtherAnchor = errors.New("the cluster anchors on another contract than th
 func Genesis(cfg *config.Config) command.Genesis {
 	return command.Genesis{
 		ChainID: cfg.L1.ChainID, Contract: cfg.ContractAddress(),
-		ProgramVersion: cmp.Or(cfg.ZKVM.GenesisVersion, zkvm.ProgramVersion),
+		ProgramVersion: cmp.Or(cfg.ZKVM.GenesisVersion, zkvm.FirstVersion),
 		PayloadKind:    uint8(batch.PayloadTransitions),
 		Limits: command.Limits{
 			SessionInFlight: uint32(cfg.Sessions.MaxInFlight), Sessions: uint32(cfg.Sessions.MaxSessions),

@@ -99,11 +99,15 @@ func TestArtifactAndBindingsAgree(t *testing.T) {
 	}
 }
 
-// Version 1 is released: its code stays that of the commit that the artifact names.
-func TestVersion1IsUnchanged(t *testing.T) {
-	const released = "f2523a927c3309f27cdc522176609d41c6803c35a4af37a6b470054d60a24705"
-	if got := fmt.Sprintf("%x", sha256.Sum256([]byte(contract.HoldfastMetaData.Bin))); got != released {
-		t.Errorf("the creation code of version 1 has the hash %s", got)
+// A released version's code never changes. Other code needs a new version.
+func TestReleasedContractsArePinned(t *testing.T) {
+	for released, meta := range map[string]*bind.MetaData{
+		"f2523a927c3309f27cdc522176609d41c6803c35a4af37a6b470054d60a24705": &contract.HoldfastMetaData,
+		"91c0d1aaa075c05cf8e69ada6afa7f5620efab2377acca5135e428cd0b90ae32": &contract.Holdfast2MetaData,
+	} {
+		if got := fmt.Sprintf("%x", sha256.Sum256([]byte(meta.Bin))); got != released {
+			t.Errorf("the creation code of %s has the hash %s, released was %s", meta.ID, got, released)
+		}
 	}
 }
 
