@@ -1,7 +1,7 @@
 import tseslint from 'typescript-eslint'
 
 export default tseslint.config(
-  { ignores: ['console/dist/', 'examples/typescript/gen/'] },
+  { ignores: ['console/dist/', 'typescript/dist/', 'typescript/src/gen/'] },
   { files: ['**/*.{js,mjs}'], extends: [tseslint.configs.recommended] },
   {
     files: ['**/*.{ts,tsx}'],

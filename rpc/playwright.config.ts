@@ -9,7 +9,7 @@ export default defineConfig({
   maxFailures: 1,
   timeout: 600_000,
   expect: { timeout: 180_000 },
-  projects: ['verifier', 'examples', 'console'].map(name => ({ name, testDir: name })),
+  projects: ['typescript', 'examples', 'console'].map(name => ({ name, testDir: name })),
   use: {
     screenshot: 'only-on-failure',
     launchOptions: {

@@ -20,4 +20,5 @@
 package console
 
 //go:generate npm install --prefix .. --silent --no-save --no-audit
+//go:generate npm run --prefix .. --silent generate
 //go:generate node build.mjs

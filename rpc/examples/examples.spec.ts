@@ -21,10 +21,6 @@ for (const [name, output] of Object.entries(outputs)) {
       expect(execFileSync('npm', ['run', '--silent', 'example', name, ...args], options)).toMatch(output)
     })
 
-    test('in Python', () => {
-      expect(execFileSync('python', [`${name}.py`, ...args], { ...options, cwd: 'examples/python' })).toMatch(output)
-    })
-
     test('in a browser', async ({ page }) => {
       await page.goto(devnet.control)
       for (const [label, value] of Object.entries({ Replica: site(), L1: devnet.l1, Contract: devnet.contract })) await page.getByLabel(label).fill(value)

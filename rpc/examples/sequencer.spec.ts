@@ -4,7 +4,7 @@ import type { MessageInitShape } from '@bufbuild/protobuf'
 import { create } from '@bufbuild/protobuf'
 import { expect, test } from '@playwright/test'
 import { readFileSync } from 'node:fs'
-import { TransitionSchema } from './typescript/gen/holdfast/v1/types_pb'
+import { TransitionSchema } from '@holdfast-rollup/client'
 import { weight, wrap } from './typescript/sequencer/core'
 import { Engine } from './typescript/sequencer/engine'
 

@@ -1,10 +1,10 @@
 import type { Transport } from '@connectrpc/connect'
 import { createClient } from '@connectrpc/connect'
-import type { Prover } from '../../verifier/balance'
-import { verifyBalance } from '../../verifier/balance'
-import type { L1 } from '../../verifier/l1'
-import { Head } from './gen/holdfast/v1/types_pb'
-import { VerifyService } from './gen/holdfast/v1/verify_pb'
+import type { Prover } from '@holdfast-rollup/client'
+import { verifyBalance } from '@holdfast-rollup/client'
+import type { L1 } from '@holdfast-rollup/client'
+import { Head } from '@holdfast-rollup/client'
+import { VerifyService } from '@holdfast-rollup/client'
 import { retry } from './retry'
 
 /** Reads account 1's balance of asset 1 without trusting the replica. */

@@ -1,8 +1,8 @@
 // The examples place orders that no trader asked for. So before they write, they check that no real money is at stake.
 import type { Transport } from '@connectrpc/connect'
 import { createClient } from '@connectrpc/connect'
-import { AdminService } from './gen/holdfast/v1/admin_pb'
-import { StateService } from './gen/holdfast/v1/state_pb'
+import { AdminService } from '@holdfast-rollup/client'
+import { StateService } from '@holdfast-rollup/client'
 
 /** The address that a devnet's order flow derives for account 1. Nobody has its key. */
 const generated = /^ac000000.{16}0{15}1$/

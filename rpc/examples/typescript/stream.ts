@@ -2,7 +2,7 @@ import type { Transport } from '@connectrpc/connect'
 import { createClient } from '@connectrpc/connect'
 import { createAsyncIterable } from '@connectrpc/connect/protocol'
 import { checkDevnet } from './devnet'
-import { SequencerService } from './gen/holdfast/v1/sequencer_pb'
+import { SequencerService } from '@holdfast-rollup/client'
 import { retry } from './retry'
 import { bid, outcome } from './submit'
 

@@ -1,9 +1,9 @@
 import type { Transport } from '@connectrpc/connect'
 import { createClient } from '@connectrpc/connect'
 import { checkDevnet } from './devnet'
-import { SequencerService } from './gen/holdfast/v1/sequencer_pb'
-import type { Receipt } from './gen/holdfast/v1/types_pb'
-import { OrderType, ReceiptStatus, Side, TimeInForce } from './gen/holdfast/v1/types_pb'
+import { SequencerService } from '@holdfast-rollup/client'
+import type { Receipt } from '@holdfast-rollup/client'
+import { OrderType, ReceiptStatus, Side, TimeInForce } from '@holdfast-rollup/client'
 import { retry } from './retry'
 
 /** A bid for one lot on a devnet's first market, too low to trade. */

@@ -1,8 +1,8 @@
 import type { Transport } from '@connectrpc/connect'
 import { createClient } from '@connectrpc/connect'
 import crc32 from 'crc-32'
-import type { BookMark, WatchBookResponse } from './gen/holdfast/v1/sequencer_pb'
-import { BookUpdate, SequencerService } from './gen/holdfast/v1/sequencer_pb'
+import type { BookMark, WatchBookResponse } from '@holdfast-rollup/client'
+import { BookUpdate, SequencerService } from '@holdfast-rollup/client'
 import { retry } from './retry'
 
 /** Sizes by price. */

@@ -2,7 +2,7 @@
 // which the engine differs from Holdfast, and keeps the checksum.
 import type { LimitOrderOptions } from 'nodejs-order-book'
 import { OrderBook, SelfTradePreventionMode as Expire, Side as EngineSide } from 'nodejs-order-book'
-import { SelfTradePrevention as STP, Side, TimeInForce } from '../gen/holdfast/v1/types_pb'
+import { SelfTradePrevention as STP, Side, TimeInForce } from '@holdfast-rollup/client'
 import { Rejection, weight, wrap } from './core'
 
 /** `remaining` is the size to enter, and from then on the size that rests. A market order has the price 0. */

@@ -1,6 +1,6 @@
 // What the protocol's loop needs from a trading core. To use another engine, implement Core as engine.ts does.
-import type { Records } from '../gen/holdfast/v1/stream_pb'
-import type { Deposit, Receipt, Transition } from '../gen/holdfast/v1/types_pb'
+import type { Records } from '@holdfast-rollup/client'
+import type { Deposit, Receipt, Transition } from '@holdfast-rollup/client'
 
 /** A core without a ledger leaves out `funds`. */
 export interface Sums { orders: bigint, funds?: bigint }

@@ -3,9 +3,9 @@
 //
 // There is no ledger, so the core states the checksum `orders` alone, and cannot know that an account lacks funds. In
 // checked mode Holdfast disputes such an order, which ends the lease. A real sequencer checks funds before it matches.
-import type { Records } from '../gen/holdfast/v1/stream_pb'
-import type { Amend, Cancel, CancelAll, Deposit, Place, Receipt, Transition } from '../gen/holdfast/v1/types_pb'
-import { Cause, MarketStatus, SelfTradePrevention as STP, Side, TimeInForce } from '../gen/holdfast/v1/types_pb'
+import type { Records } from '@holdfast-rollup/client'
+import type { Amend, Cancel, CancelAll, Deposit, Place, Receipt, Transition } from '@holdfast-rollup/client'
+import { Cause, MarketStatus, SelfTradePrevention as STP, Side, TimeInForce } from '@holdfast-rollup/client'
 import type { Order } from './book'
 import { Book } from './book'
 import type { Core } from './core'

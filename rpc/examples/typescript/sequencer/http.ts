@@ -3,10 +3,10 @@ import { fromJsonString, toJson } from '@bufbuild/protobuf'
 import type { IncomingMessage } from 'node:http'
 import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
-import type { Transition } from '../gen/holdfast/v1/types_pb'
+import type { Transition } from '@holdfast-rollup/client'
 import {
   OrderType, ReceiptSchema, SelfTradePrevention, Side, TimeInForce, TransitionSchema,
-} from '../gen/holdfast/v1/types_pb'
+} from '@holdfast-rollup/client'
 import { Rejection } from './core'
 import { NotExecuted } from './lease'
 import type { Sequencer } from './sequencer'

@@ -1,15 +1,15 @@
-// A balance that rests on L1 alone. The console and the TypeScript examples both check it here.
+// A balance that rests on L1 alone.
 import { hexToBytes } from '@noble/hashes/utils.js'
-import type { Anchor, L1 } from './l1'
-import { anchorOf, number } from './l1'
-import type { Shown } from './proof'
-import { verifyKeys } from './proof'
+import type { VerifiedAnchor, L1 } from './l1.js'
+import { anchorOf, number } from './l1.js'
+import type { Shown } from './proof.js'
+import { verifyKeys } from './proof.js'
 
 /** Calls VerifyService.Prove for raw keys at the finalized head. Nothing in its answer is trusted. */
 export type Prover = (keys: Uint8Array[]) => Promise<{ header: Uint8Array, proof: Uint8Array }>
 
 /** Amounts are in smallest units, of which 10^decimals are one. */
-export interface VerifiedBalance { available: bigint, locked: bigint, decimals: number, anchor: Anchor, record: Shown, proof: Uint8Array }
+export interface VerifiedBalance { available: bigint, locked: bigint, decimals: number, anchor: VerifiedAnchor, record: Shown, proof: Uint8Array }
 
 function field(name: string, value: bigint, bytes: number): string {
   if (BigInt.asUintN(8 * bytes, value) !== value) throw new RangeError(`the ${name} is ${value}; must be from 0 to 2^${8 * bytes} - 1`)

@@ -1,13 +1,13 @@
 // Gets a batch's root from L1 by plain JSON-RPC, by the sections "Header" and "L1" of fsm/FORMATS.md.
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
-import { Refuted } from './proof'
+import { Refuted } from './proof.js'
 
 /** The two things that the user trusts: a JSON-RPC endpoint, and the contract's address. */
 export interface L1 { url: string, contract: string }
 
 /** A batch that is verified in a finalized block. `newest` is the last one of these: a replica may offer an older one. */
-export interface Anchor { chainId: bigint, batch: bigint, newest: bigint, headerHash: string, root: Uint8Array }
+export interface VerifiedAnchor { chainId: bigint, batch: bigint, newest: bigint, headerHash: string, root: Uint8Array }
 
 const inspect = '0xd1089980'
 const headerBytes = 274
@@ -29,7 +29,7 @@ async function ask(url: string, method: string, params: unknown[]): Promise<stri
 }
 
 /** Checks a header, from any source, against the hash that the contract holds. */
-export async function anchorOf(l1: L1, header: Uint8Array): Promise<Anchor> {
+export async function anchorOf(l1: L1, header: Uint8Array): Promise<VerifiedAnchor> {
   if (header.length !== headerBytes) throw new Error(`the header has ${header.length} bytes; must have ${headerBytes}`)
   const digits = header.subarray(17, 25), batch = number(digits)
   const [chainId, answer] = await Promise.all([

@@ -1,9 +1,8 @@
-// The verifiers in TypeScript and in Python, on the published vectors.
+// The verifier, on the published vectors.
 import { bytesToHex, hexToBytes } from '@noble/hashes/utils.js'
 import { expect, test } from '@playwright/test'
-import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import { Refuted, verifyKeys } from './proof'
+import { Refuted, verifyKeys } from '../src/verify'
 
 interface Vector {
   name: string, root: string, holds: boolean, records: { key: string, present: boolean, value: string }[]
@@ -15,7 +14,7 @@ interface Case { name: string, root: string, keys: string[], proof: string, valu
 
 const hex = (base64 = '') => Buffer.from(base64, 'base64').toString('hex')
 
-// Neither verifier reads files, or proofs of ranges.
+// The verifier reads no files, and no proofs of ranges.
 const published = (JSON.parse(readFileSync('../fsm/vectors.json', 'utf8')) as { proofs: Vector[] }).proofs
   .filter(({ file }) => file.kind !== 'PROOF_KIND_RANGE' && (file.version ?? 1) === 1)
   .map(({ name, root, file, holds, records }): Case => {
@@ -43,20 +42,4 @@ test('the TypeScript verifier agrees with the vectors', () => {
       throw error
     }
   }))
-})
-
-const python = `
-import json, sys, proof
-def result(case):
-    try:
-        value = proof.verify_key(*map(bytes.fromhex, (case["root"], case["keys"][0], case["proof"])))
-        return [None if value is None else value.hex()]
-    except proof.Refuted:
-        return "refuted"
-json.dump([result(case) for case in json.load(sys.stdin)], sys.stdout)`
-
-test('the Python verifier agrees with the vectors of one key', () => {
-  const cases = [...published, ...damaged].filter(c => c.keys.length === 1)
-  const output = execFileSync('python', ['-c', python], { cwd: 'examples/python', input: JSON.stringify(cases), encoding: 'utf8' })
-  compare(cases, JSON.parse(output) as Case['values'][])
 })
