@@ -303,9 +303,12 @@ func (a *applier) applyCursor(ev cursor.Event, result *Result) error {
 		return nil //nolint:nilerr // the refusal stands in the result
 	}
 	before, halts := r.cursor.Heads(), r.cursor.Halts()
-	if attested, ok := ev.(cursor.Attested); ok {
-		a.applyAttested(attested, result)
-	} else {
+	switch ev := ev.(type) {
+	case cursor.Attested:
+		a.applyAttested(ev, result)
+	case cursor.Named:
+		result.Err = r.applyNamed(ev)
+	default:
 		result.Err = r.cursor.Apply(ev, r.at())
 	}
 	if result.Err != nil {

@@ -44,19 +44,26 @@ func ExportBook(config Config, snapshot io.Reader, heir uint64, out io.Writer) (
 		return at, err
 	}
 	defer v.Close()
-	if err := writeBook(v, r.store, heir, out); err != nil {
+	if err := writeBook(v, r, heir, out); err != nil {
 		return at, fmt.Errorf("export the book of batch %d: %w", at.Batch, err)
 	}
 	return at, nil
 }
 
 // writeBook writes the records of a state. Each comes after the records that it refers to.
-func writeBook(v *tree.View, store *state.Native, heir uint64, out io.Writer) error {
+func writeBook(v *tree.View, r *replica, heir uint64, out io.Writer) error {
 	w := book.NewWriter(out)
 	var failed error
 	write := func(supply uint64, t command.Transition) bool {
+		record := book.Record{Transition: t, Supply: supply}
+		if t.Kind == command.RegisterAsset {
+			record.Symbol = r.cursor.Symbol(cursor.Listing{ID: t.Asset})
+		}
+		if t.Kind == command.CreateMarket {
+			record.Symbol = r.cursor.Symbol(cursor.Listing{Market: true, ID: t.Market})
+		}
 		if failed == nil {
-			failed = w.Write(book.Record{Transition: t, Supply: supply})
+			failed = w.Write(record)
 		}
 		return failed == nil
 	}
@@ -90,7 +97,7 @@ func writeBook(v *tree.View, store *state.Native, heir uint64, out io.Writer) er
 	}
 	err = errors.Join(err, feesErr, balances(state.FeeAccount, heir))
 	err = errors.Join(err, state.AscendOrders(v, func(k state.OrderKey, o state.Order) bool {
-		if named, _ := store.ClientOrder(o.Account, o.ClientID); named != k.ID {
+		if named, _ := r.store.ClientOrder(o.Account, o.ClientID); named != k.ID {
 			o.ClientID = 0 // a replayed batch may repeat a client id, but an import may not
 		}
 		return write(0, command.Transition{

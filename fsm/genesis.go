@@ -69,6 +69,7 @@ func (p *Replayer) WriteGenesis(w io.Writer, genesis command.Genesis) error {
 		return err
 	}
 	out.cursor.SetApplied(p.Sequence())
+	out.keepSymbols(p.r.cursor)
 	c, err := out.capture()
 	if err != nil {
 		return err
@@ -88,13 +89,17 @@ type Imported struct {
 	Markets  uint64
 	Orders   uint64
 	Assets   []ImportedAsset // in the book's order
+	// Warnings name the symbols that were left out. They are not part of the root, so they do not fail an import.
+	Warnings []string
 }
 
 // ImportedAsset is an asset of a book.
 type ImportedAsset struct {
-	ID     uint32
-	Token  command.Address
-	Supply uint64
+	ID       uint32
+	Token    command.Address
+	Supply   uint64
+	Decimals uint8
+	Symbol   string
 
 	line uint64
 }
@@ -150,8 +155,12 @@ func (i *importer) add(record *book.Record) error {
 		if record.Supply > MaxImportedSupply {
 			return wrong("asset %d has a supply of %d, at most %d is taken", t.Asset, record.Supply, uint64(MaxImportedSupply))
 		}
-		i.out.Assets = append(i.out.Assets, ImportedAsset{ID: t.Asset, Token: t.Address, Supply: record.Supply, line: record.Line})
+		i.out.Assets = append(i.out.Assets, ImportedAsset{
+			ID: t.Asset, Token: t.Address, Supply: record.Supply, Decimals: t.Decimals,
+			Symbol: i.name(cursor.Listing{ID: t.Asset}, record), line: record.Line,
+		})
 	case command.CreateMarket:
+		i.name(cursor.Listing{Market: true, ID: t.Market}, record)
 		i.out.Markets++
 	case command.ImportAccount:
 		i.out.Accounts++
@@ -162,6 +171,19 @@ func (i *importer) add(record *book.Record) error {
 		return i.flush()
 	}
 	return nil
+}
+
+// name gives an asset or a market the symbol of its record, and returns the symbol that it has then.
+func (i *importer) name(l cursor.Listing, record *book.Record) string {
+	if record.Symbol == "" {
+		return ""
+	}
+	err := i.r.cursor.Apply(cursor.Named{Listing: l, Symbol: record.Symbol}, cursor.Context{})
+	if refused, ok := errors.AsType[*cursor.IllegalError](err); ok {
+		warning := fmt.Sprintf("line %d: %s gets no symbol: %v", record.Line, l, refused.Reason)
+		i.out.Warnings = append(i.out.Warnings, warning)
+	}
+	return i.r.cursor.Symbol(l)
 }
 
 func (i *importer) apply(t *command.Transition) error {

@@ -103,6 +103,7 @@ func (r *replica) renew(s Standing) error {
 	if r.minVersion < Cores { // the new cluster's, which may be lower than that of a checkpoint
 		r.lease = Lease{}
 	}
+	r.keepSymbols(r.cursor)
 	r.historyReplaced(0, EndRecovery, "the cluster was recovered under a new lineage")
 	r.followLease()
 	if s.KeepSessions {

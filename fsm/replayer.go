@@ -48,6 +48,7 @@ func ReplayFrom(config Config, snapshot io.Reader) (*Replayer, error) {
 	if err = r.reload(); err != nil {
 		return nil, fmt.Errorf("replay: %w", err)
 	}
+	r.keepSymbols(r.cursor) // the batches that follow may register other assets than the open batch did
 	return p, nil
 }
 
@@ -204,6 +205,7 @@ func (p *Replayer) WriteSnapshot(w io.Writer, h Handover) error {
 	}
 	out.cursor = cursor.New()
 	out.cursor.SetCoreDefaults(h.Genesis.CoreRequired, h.Genesis.CoreName)
+	out.keepSymbols(p.r.cursor)
 	out.sealed = slices.Clone(out.sealed)
 	for i, b := range out.sealed { // the new log's batches of the same numbers are newer
 		moved := *b

@@ -64,6 +64,7 @@ func (a *applier) rollBack(c command.Rollback) (refusal, err error) {
 	if r.minVersion >= TrimmedRollbacks {
 		r.cursor.TrimRollbacks()
 	}
+	r.keepSymbols(r.cursor)
 	r.cursor.RewindInbox(r.base.inbox.Next, r.base.inbox.Hash)
 	r.historyReplaced(record.AppliedTo, EndRollback, fmt.Sprintf("the state was rolled back to batch %d", c.ToBatch))
 	a.announceRollback(record)

@@ -41,6 +41,7 @@ type Record struct {
 	Line       uint64 // line at which the record begins in its file, from 1
 	Transition command.Transition
 	Supply     uint64 // for an asset: the sum of its balances in the book
+	Symbol     string // of an asset or a market; may be empty, and is not checked if a line of column names names it
 }
 
 // kind is a kind of record: its name, and its columns in the order of a book without column names.
@@ -50,6 +51,9 @@ type kind struct {
 }
 
 const endKind = "end"
+
+// hasSymbol reports whether a record may have a symbol after its columns.
+func (k kind) hasSymbol() bool { return k.name == "asset" || k.name == "market" }
 
 func kinds() []kind {
 	return []kind{

@@ -64,17 +64,17 @@ func TestRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []book.Record{
-		{1, 2, command.Transition{Kind: command.RegisterAsset, Asset: 1, Decimals: 2}, 100},
-		{2, 3, command.Transition{Kind: command.RegisterAsset, Asset: 2, Decimals: 2, Address: command.Address{19: 0xff}}, 1<<64 - 1},
+		{1, 2, command.Transition{Kind: command.RegisterAsset, Asset: 1, Decimals: 2}, 100, ""},
+		{2, 3, command.Transition{Kind: command.RegisterAsset, Asset: 2, Decimals: 2, Address: command.Address{19: 0xff}}, 1<<64 - 1, ""},
 		{3, 4, command.Transition{
 			Kind: command.CreateMarket, Market: 7, Asset: 1, Quote: 2, Tick: 10, Lot: 20, MakerFee: 30, TakerFee: 65535, Status: command.CancelOnly,
-		}, 0},
+		}, 0, ""},
 		{4, 5, command.Transition{
 			Kind: command.ImportAccount, Account: 9, Address: command.Address{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20},
-		}, 0},
-		{5, 6, command.Transition{Kind: command.ImportBalance, Account: 9, Asset: 1, Amount: 100}, 0},
-		{6, 7, command.Transition{Kind: command.ImportOrder, Market: 7, Account: 9, Side: command.Ask, Price: 10, Size: 20}, 0},
-		{7, 8, command.Transition{Kind: command.ImportOrder, Market: 7, Account: 9, Side: command.Bid, Price: 10, Size: 20, ClientID: 5}, 0},
+		}, 0, ""},
+		{5, 6, command.Transition{Kind: command.ImportBalance, Account: 9, Asset: 1, Amount: 100}, 0, ""},
+		{6, 7, command.Transition{Kind: command.ImportOrder, Market: 7, Account: 9, Side: command.Ask, Price: 10, Size: 20}, 0, ""},
+		{7, 8, command.Transition{Kind: command.ImportOrder, Market: 7, Account: 9, Side: command.Bid, Price: 10, Size: 20, ClientID: 5}, 0, ""},
 	}
 	if len(got) != len(want) {
 		t.Fatalf("%d records, want %d", len(got), len(want))
@@ -214,7 +214,7 @@ func TestMalformed(t *testing.T) {
 		{"fee of 17 bits", "65535", "65536", 4, 8, "taker fee"},
 		{"decimals of 9 bits", "asset,1,2", "asset,1,256", 2, 3, "above 255"},
 		{"status", "cancel_only", "closed", 4, 9, "open, halted, cancel_only"},
-		{"side", "bid", "buy", 8, 4, "bid, ask"},
+		{"side", "bid", "long", 8, 4, "bid, ask"},
 		{"short address", "1314\n", "13\n", 5, 3, "40 hexadecimal"},
 		{"long address", "1314\n", "131415\n", 5, 3, "40 hexadecimal"},
 		{"column names with one missing", "balance,9,1", "balance,account,asset\nbalance,9,1", 6, 0, `no "amount"`},

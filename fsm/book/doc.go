@@ -20,8 +20,8 @@
 // address is 0x and 40 hexadecimal digits in lower case. So a book has one form: the same records give the same bytes.
 //
 //	holdfast book 1
-//	asset,ID,DECIMALS,TOKEN,SUPPLY
-//	market,ID,BASE,QUOTE,TICK,LOT,MAKER FEE,TAKER FEE,STATUS
+//	asset,ID,DECIMALS,TOKEN,SUPPLY[,SYMBOL]
+//	market,ID,BASE,QUOTE,TICK,LOT,MAKER FEE,TAKER FEE,STATUS[,SYMBOL]
 //	account,ID,ADDRESS
 //	balance,ACCOUNT,ASSET,AMOUNT
 //	order,MARKET,ACCOUNT,SIDE,PRICE,SIZE,CLIENT ID
@@ -29,7 +29,7 @@
 //
 // STATUS is open, halted or cancel_only, SIDE is bid or ask, and a CLIENT ID of 0 means none. Units are those of package
 // state: amounts and sizes in an asset's smallest listed unit, prices in quote units for a whole base unit, fees in
-// millionths.
+// millionths. A SYMBOL follows cursor.CheckSymbol, and is not part of the root.
 //
 // A balance is everything that an account holds of an asset, including the part that its orders lock: the import of each
 // order locks its part. SUPPLY is the sum of the asset's balances, and the import compares it.
@@ -49,6 +49,7 @@
 //   - blank lines, rows of separators alone, empty cells at the end of a row, lines above the title;
 //   - a line of column names, such as order,PRICE,SIZE,SIDE,…: the columns of that kind then have that order, and columns
 //     with other names are not read;
+//   - buy and sell for bid and ask, and eth for the zero address as a TOKEN;
 //   - numbers with marks between thousands, a fraction of zeros, an exponent, a plus sign or an apostrophe before them.
 //
 // A number with two possible meanings (1,234 is 1234 or 1.234) is an error, and so is one that a spreadsheet may have

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 )
 
@@ -32,6 +33,9 @@ func (f *fields) record(layouts []layout) (r Record) {
 		f.fail(0, "%q is none of asset, market, account, balance, order, end", clip(f.row[0]))
 		return r
 	}
+	if f.layout.hasSymbol() {
+		r.Symbol = f.symbol()
+	}
 	if extra := f.layout.width; len(f.row) > extra {
 		f.fail(extra, "%q follows the last column of %s: remove it, or put a number in quotes that has the separator within", clip(f.row[extra]), f.layout.name)
 		return r
@@ -40,7 +44,7 @@ func (f *fields) record(layouts []layout) (r Record) {
 	case "asset":
 		t.Kind = command.RegisterAsset
 		t.Asset, t.Decimals = uint32(f.number(32)), uint8(f.number(8))
-		t.Address, r.Supply = f.address(), f.number(64)
+		t.Address, r.Supply = f.token(), f.number(64)
 	case "market":
 		t.Kind = command.CreateMarket
 		t.Market, t.Asset, t.Quote = uint32(f.number(32)), uint32(f.number(32)), uint32(f.number(32))
@@ -56,12 +60,30 @@ func (f *fields) record(layouts []layout) (r Record) {
 	case "order":
 		t.Kind = command.ImportOrder
 		t.Market, t.Account = uint32(f.number(32)), f.number(64)
-		t.Side = command.Side(f.oneOf(sides()))
+		t.Side = f.side()
 		t.Price, t.Size, t.ClientID = f.number(64), f.number(64), f.number(64)
 	case endKind:
 		r.Number = f.number(64)
 	}
 	return r
+}
+
+// symbol reads the optional symbol. Without column names it is the cell after the last column, which it removes from
+// the row. A cell there that begins like a number stays, because it may be the rest of a number with separators.
+func (f *fields) symbol() string {
+	if at := f.layout.symbol; at >= 0 && at < len(f.row) {
+		return f.row[at]
+	}
+	last := f.layout.width
+	if f.layout.named || len(f.row) != last+1 || strings.Trim(f.row[last], "0123456789.") == "" {
+		return ""
+	}
+	text := f.row[last]
+	if err := cursor.CheckSymbol(text); err != nil {
+		f.fail(last, "symbol %q %v", clip(text), err)
+	}
+	f.row = f.row[:last]
+	return text
 }
 
 // fail records the first error, at a cell that is counted from 0.
@@ -89,6 +111,33 @@ func (f *fields) number(bits int) uint64 {
 		return 0
 	}
 	return n
+}
+
+// skip passes the next column if its text is this word, in any letter case.
+func (f *fields) skip(word string) bool {
+	if text, _, _ := f.next(); strings.EqualFold(text, word) {
+		return true
+	}
+	f.read--
+	return false
+}
+
+// token reads a token's address, or eth for the zero address.
+func (f *fields) token() command.Address {
+	if f.skip("eth") {
+		return command.Address{}
+	}
+	return f.address()
+}
+
+func (f *fields) side() command.Side {
+	switch {
+	case f.skip("buy"):
+		return command.Bid
+	case f.skip("sell"):
+		return command.Ask
+	}
+	return command.Side(f.oneOf(sides()))
 }
 
 func (f *fields) address() command.Address {

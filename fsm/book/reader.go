@@ -30,13 +30,15 @@ type layout struct {
 	word    int   // cell of the kind's name
 	columns []int // cells of the kind's columns
 	width   int   // a cell at or after this one is an error
+	symbol  int   // cell of the symbol, if a line of column names has one; otherwise -1
+	named   bool  // by a line of column names
 }
 
 // NewReader reads a book from in.
 func NewReader(in io.Reader) *Reader {
 	r := &Reader{in: in}
 	for _, k := range kinds() {
-		l := layout{kind: k, width: len(k.columns) + 1}
+		l := layout{kind: k, width: len(k.columns) + 1, symbol: -1}
 		for i := range k.columns {
 			l.columns = append(l.columns, i+1)
 		}
@@ -169,6 +171,7 @@ func (r *Reader) header() (bool, error) {
 		if l.word < 0 {
 			continue
 		}
+		l.symbol, l.named = slices.Index(names, "symbol"), true
 		missing := ""
 		for _, column := range l.kind.columns {
 			at := slices.Index(names, columnName(column))

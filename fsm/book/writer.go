@@ -55,6 +55,9 @@ func (w *Writer) Write(r Record) error {
 	default:
 		return fmt.Errorf("%w: %s is no record of a book", ErrMalformed, t.Kind)
 	}
+	if r.Symbol != "" {
+		b = append(append(b, ','), r.Symbol...)
+	}
 	w.records++
 	w.line(b)
 	return w.err

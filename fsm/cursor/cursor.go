@@ -75,6 +75,7 @@ type Cursor struct {
 	contract       Contract
 	payloadLimit   PayloadLimit
 	recordLimit    RecordLimit
+	symbols        []Named // assets, then markets, by id
 
 	shared bool // a clone shares the slices above: copy them before a write
 }
@@ -135,6 +136,7 @@ func (c *Cursor) unshare() {
 	c.audit = slices.Clone(c.audit)
 	c.inbox = slices.Clone(c.inbox)
 	c.outflows = slices.Clone(c.outflows)
+	c.symbols = slices.Clone(c.symbols)
 	c.shared = false
 }
 

@@ -57,7 +57,7 @@
 //   - the newest [Reconciliation]: its plan and its last step;
 //   - the newest statement of each trading core, and which core counts (core.go);
 //   - the terms of the [Contract] and whether it is frozen, the [PayloadLimit] and the [RecordLimit];
-//   - the values that operators gave to a [Setting].
+//   - the values that operators gave to a [Setting], and the symbols of assets and markets ([Named]).
 //
 // # Why not ask the layers
 //

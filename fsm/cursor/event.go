@@ -52,6 +52,7 @@ var eventTypes = []eventType{
 	row[PayloadLimit](80, "payload_limit", 3, nil),
 	row[RecordLimit](81, "record_limit", 3, nil),
 	row[AuditHeld](82, "audit_held", 3, nil),
+	row[Named](83, "named", 3, nil),
 	row(84, "range_closed", 3, func(e RangeClosed) (batch, nonce uint64) { return e.Last, 0 }),
 	row(85, "range_proved", 3, func(e RangeProved) (batch, nonce uint64) { return e.Batch, 0 }),
 }

@@ -185,6 +185,7 @@ func (c *codec) additions(x *Cursor) {
 		{func() bool { return len(x.ranges) == 0 }, func() { list(c, &x.ranges, maxBatches, 2, (*codec).batchRange) }},
 		{func() bool { return x.recordLimit == RecordLimit{} }, func() { x.recordLimit.fields(c) }},
 		{func() bool { return x.auditHeld == 0 }, func() { c.uint(&x.auditHeld) }},
+		{func() bool { return len(x.symbols) == 0 }, func() { c.symbols(&x.symbols) }},
 	}
 	if c.w != nil {
 		for len(sections) > 0 && sections[len(sections)-1].empty() {

@@ -60,7 +60,7 @@ type Standing struct {
 }
 
 // Renew moves the cursor to a new lineage. The audit trail, halts, quarantines,
-// rollbacks, settings, withdrawal limits and the records of cores and of the
+// rollbacks, settings, symbols, withdrawal limits and the records of cores and of the
 // contract stay. Anchors, verdicts, the follow point, recorded deposits, the
 // limits of payloads and records, the ranges and the reconciliation are removed; a dispute with
 // the trading core is the one verdict that stays.
@@ -73,6 +73,7 @@ func (c *Cursor) Renew(s Standing, at Context) error {
 		auditTrail: c.auditTrail, illegal: c.illegal, revertedAck: c.revertedAck, settings: c.settings, core: c.core,
 		outflows:     c.outflows,
 		contract:     c.contract,
+		symbols:      c.symbols,
 		depositQueue: depositQueue{inboxFrom: s.InboxNext, inboxHash: s.InboxHash},
 		heads: Heads{
 			Applied: s.Applied, Executed: s.Committed, Published: s.Committed, Committed: s.Committed,

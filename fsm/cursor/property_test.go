@@ -397,6 +397,7 @@ func events() []cursor.Event {
 		cursor.AuditHeld{From: 129},
 		closed(2, 3),
 		cursor.RangeProved{First: 2, Proved: cursor.Proved{Batch: 3, System: cursor.ProofSP1, Prover: "p", Proof: []byte{1}}},
+		cursor.Named{Listing: cursor.Listing{Market: true, ID: 2}, Symbol: "ETH-USDC"},
 	}
 }
 

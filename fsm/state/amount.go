@@ -3,7 +3,11 @@ package state
 // Amounts are unsigned 64-bit numbers, and products have 128 bits. Nothing here
 // wraps around: each function reports a result that does not fit.
 
-import "math/bits"
+import (
+	"math/bits"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+)
 
 // MaxDecimals is the most decimals that an asset may have. In practice tokens
 // have at most 18, and 10^18 fits into 64 bits.
@@ -74,6 +78,13 @@ func (m *Market) bidLock(price, size uint64, feeCap uint16) (amount uint64, ok b
 		return 0, false
 	}
 	return mul(each, size/m.Lot)
+}
+
+// Funds returns the asset and the amount that a new limit order needs available. Price and size fit tick and lot. ok is
+// false if the amount exceeds 64 bits.
+func (m *Market) Funds(side command.Side, price, size uint64) (asset uint32, amount uint64, ok bool) {
+	amount, ok = m.lock(OrderKey{Side: side, Price: price}, &Order{FeeCap: m.feeCap()}, size)
+	return m.lockedAsset(side), amount, ok
 }
 
 // quote returns the quote amount of size at price, exactly.

@@ -106,6 +106,7 @@ func sentinelReason(err error) (wire.Reason, bool) {
 		{fsm.ErrFenced, wire.ReasonFenced},
 		{session.ErrTooManySessions, wire.ReasonSessionLimit},
 		{session.ErrUnknown, wire.ReasonNotFound},
+		{fsm.ErrNotListed, wire.ReasonNotFound},
 	} {
 		if errors.Is(err, row.target) {
 			return row.reason, true

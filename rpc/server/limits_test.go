@@ -72,6 +72,17 @@ func tryCores(t *testing.T, n int) string {
 	return ""
 }
 
+func trySymbols(_ *testing.T, n int) string {
+	c := cursor.New()
+	for id := range uint32(n) {
+		named := cursor.Named{Listing: cursor.Listing{ID: id + 1}, Symbol: fmt.Sprint("T", id)}
+		if err := c.Apply(named, cursor.Context{}); err != nil {
+			return reason(refused(err))
+		}
+	}
+	return ""
+}
+
 func limitsOf(t *testing.T) []limitRow {
 	t.Helper()
 	s, err := New(Config{NodeID: "n1", Cluster: followerOnly{}, Machine: fsm.New(fsm.Config{NodeID: "n1"})})
@@ -110,6 +121,7 @@ func limitsOf(t *testing.T) []limitRow {
 			return reason(err)
 		}},
 		{"Cores whose newest attestation is kept", cursor.MaxCores, "", "", true, "the oldest go", false, tryCores},
+		{"Symbols of assets and markets", cursor.MaxSymbols, "", "", true, string(wire.ReasonRefused), false, trySymbols},
 		{"Records that one proof names", wire.MaxProofKeys, "", "", false, "INVALID", false, func(t *testing.T, n int) string {
 			t.Helper()
 			req := &pb.ProveRequest{}

@@ -36,6 +36,9 @@ func (a *adminService) ChangeSetting(ctx context.Context, req *pb.ChangeSettingR
 	if strings.HasPrefix(req.GetName(), WithdrawalLimitKey) {
 		return a.changeWithdrawalLimit(ctx, req)
 	}
+	if strings.HasPrefix(req.GetName(), symbolKey) {
+		return a.changeSymbol(ctx, req)
+	}
 	change, err := parseSettingChange(req)
 	if err != nil {
 		return nil, err

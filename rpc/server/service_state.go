@@ -45,7 +45,7 @@ func (s *stateService) GetAsset(ctx context.Context, req *pb.GetAssetRequest) (*
 			return err
 		}
 		if ok {
-			resp.Asset = assetProto(req.GetAsset(), a)
+			resp.Asset = s.assetProto(req.GetAsset(), a)
 		}
 		raw := state.AppendAssetKey(nil, req.GetAsset())
 		resp.Position, resp.Proof, err = src.evidence(raw, ok, "there is no asset %d", uint64(req.GetAsset()))
@@ -62,7 +62,7 @@ func (s *stateService) GetMarket(ctx context.Context, req *pb.GetMarketRequest) 
 			return err
 		}
 		if ok {
-			resp.Market = marketProto(req.GetMarket(), m)
+			resp.Market = s.marketProto(req.GetMarket(), m)
 		}
 		raw := state.AppendMarketKey(nil, req.GetMarket())
 		resp.Position, resp.Proof, err = src.evidence(raw, ok, "there is no market %d", uint64(req.GetMarket()))

@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -48,7 +49,7 @@ func list[T any](
 func (s *stateService) ListAssets(ctx context.Context, req *pb.ListAssetsRequest) (*pb.ListAssetsResponse, error) {
 	p, at, err := list(ctx, s.reader, req.GetLimit(), req.GetRead(), func(src source, p *page[*pb.Asset]) error {
 		return state.AscendAssets(src.state, func(id uint32, a state.Asset) bool {
-			return id <= req.GetAfter() || p.add(assetProto(id, a))
+			return id <= req.GetAfter() || p.add(s.assetProto(id, a))
 		})
 	})
 	if err != nil {
@@ -60,7 +61,7 @@ func (s *stateService) ListAssets(ctx context.Context, req *pb.ListAssetsRequest
 func (s *stateService) ListMarkets(ctx context.Context, req *pb.ListMarketsRequest) (*pb.ListMarketsResponse, error) {
 	p, at, err := list(ctx, s.reader, req.GetLimit(), req.GetRead(), func(src source, p *page[*pb.Market]) error {
 		return state.AscendMarkets(src.state, func(id uint32, m state.Market) bool {
-			return id <= req.GetAfter() || p.add(marketProto(id, m))
+			return id <= req.GetAfter() || p.add(s.marketProto(id, m))
 		})
 	})
 	if err != nil {
@@ -91,13 +92,17 @@ func (s *stateService) ListOrders(ctx context.Context, req *pb.ListOrdersRequest
 	return resp, nil
 }
 
-func assetProto(id uint32, a state.Asset) *pb.Asset {
-	return &pb.Asset{Id: id, Decimals: uint32(a.Decimals), Token: bytes.Clone(a.Token[:]), Supply: a.Supply}
+func (s *stateService) assetProto(id uint32, a state.Asset) *pb.Asset {
+	return &pb.Asset{
+		Id: id, Decimals: uint32(a.Decimals), Token: bytes.Clone(a.Token[:]), Supply: a.Supply,
+		Symbol: s.cfg.Machine.Cursor().Symbol(cursor.Listing{ID: id}),
+	}
 }
 
-func marketProto(id uint32, m state.Market) *pb.Market {
+func (s *stateService) marketProto(id uint32, m state.Market) *pb.Market {
 	return &pb.Market{
 		Id: id, Base: m.Base, Quote: m.Quote, Tick: m.Tick, Lot: m.Lot,
 		MakerFee: uint32(m.MakerFee), TakerFee: uint32(m.TakerFee), Status: wire.StatusProto(m.Status),
+		Symbol: s.cfg.Machine.Cursor().Symbol(cursor.Listing{Market: true, ID: id}),
 	}
 }

@@ -1114,7 +1114,7 @@ func (x *SubmitOnceRequest) GetWaitMs() int64 {
 	return 0
 }
 
-// SubmitOnceResponse is its receipt. The fields are those of SubmitOneResponse.
+// SubmitOnceResponse is its receipt. The first four fields are those of SubmitOneResponse.
 type SubmitOnceResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Result of the transition.
@@ -1124,7 +1124,10 @@ type SubmitOnceResponse struct {
 	// Name of the leader that handled the call.
 	Leader string `protobuf:"bytes,3,opt,name=leader,proto3" json:"leader,omitempty"`
 	// The head that the transition has reached; set only if the request waits for a head.
-	Finality      *Finality `protobuf:"bytes,4,opt,name=finality,proto3" json:"finality,omitempty"`
+	Finality *Finality `protobuf:"bytes,4,opt,name=finality,proto3" json:"finality,omitempty"`
+	// For people: what to change in a rejected transition, such as the lot, the tick or the missing amount, in base
+	// units. It describes the state at the time of this answer, and may be empty.
+	Advice        string `protobuf:"bytes,15,opt,name=advice,proto3" json:"advice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1185,6 +1188,13 @@ func (x *SubmitOnceResponse) GetFinality() *Finality {
 		return x.Finality
 	}
 	return nil
+}
+
+func (x *SubmitOnceResponse) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
 }
 
 // WatchFillsRequest names the trades to follow.
@@ -2566,12 +2576,13 @@ const file_holdfast_v1_sequencer_proto_rawDesc = "" +
 	"transition\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12,\n" +
 	"\bwait_for\x18\x03 \x01(\x0e2\x11.holdfast.v1.HeadR\awaitFor\x12\x17\n" +
-	"\await_ms\x18\x04 \x01(\x03R\x06waitMs\"\xc2\x01\n" +
+	"\await_ms\x18\x04 \x01(\x03R\x06waitMs\"\xda\x01\n" +
 	"\x12SubmitOnceResponse\x12.\n" +
 	"\areceipt\x18\x01 \x01(\v2\x14.holdfast.v1.ReceiptR\areceipt\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12\x16\n" +
 	"\x06leader\x18\x03 \x01(\tR\x06leader\x121\n" +
-	"\bfinality\x18\x04 \x01(\v2\x15.holdfast.v1.FinalityR\bfinality\"Z\n" +
+	"\bfinality\x18\x04 \x01(\v2\x15.holdfast.v1.FinalityR\bfinality\x12\x16\n" +
+	"\x06advice\x18\x0f \x01(\tR\x06advice\"Z\n" +
 	"\x11WatchFillsRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12+\n" +
 	"\x05after\x18\x02 \x01(\v2\x15.holdfast.v1.FillMarkR\x05after\"R\n" +

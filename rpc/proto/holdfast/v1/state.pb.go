@@ -31,7 +31,9 @@ type Asset struct {
 	// L1 token address, 20 bytes.
 	Token []byte `protobuf:"bytes,3,opt,name=token,proto3" json:"token,omitempty"`
 	// Total deposited or imported, less withdrawals; equals the sum of all balances.
-	Supply        uint64 `protobuf:"varint,4,opt,name=supply,proto3" json:"supply,omitempty"`
+	Supply uint64 `protobuf:"varint,4,opt,name=supply,proto3" json:"supply,omitempty"`
+	// Its symbol, such as "ETH"; empty if it has none. No proof covers it, and a read at a batch has the current one.
+	Symbol        string `protobuf:"bytes,5,opt,name=symbol,proto3" json:"symbol,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -94,6 +96,13 @@ func (x *Asset) GetSupply() uint64 {
 	return 0
 }
 
+func (x *Asset) GetSymbol() string {
+	if x != nil {
+		return x.Symbol
+	}
+	return ""
+}
+
 // Market is a pair of assets with its trading rules.
 type Market struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -112,7 +121,9 @@ type Market struct {
 	// Fee of the incoming side, in hundredths of a basis point.
 	TakerFee uint32 `protobuf:"varint,7,opt,name=taker_fee,json=takerFee,proto3" json:"taker_fee,omitempty"`
 	// The transitions that the market accepts.
-	Status        MarketStatus `protobuf:"varint,8,opt,name=status,proto3,enum=holdfast.v1.MarketStatus" json:"status,omitempty"`
+	Status MarketStatus `protobuf:"varint,8,opt,name=status,proto3,enum=holdfast.v1.MarketStatus" json:"status,omitempty"`
+	// Its symbol, such as "ETH-USDC"; empty if it has none. No proof covers it, and a read at a batch has the current one.
+	Symbol        string `protobuf:"bytes,9,opt,name=symbol,proto3" json:"symbol,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -201,6 +212,13 @@ func (x *Market) GetStatus() MarketStatus {
 		return x.Status
 	}
 	return MarketStatus_MARKET_STATUS_UNSPECIFIED
+}
+
+func (x *Market) GetSymbol() string {
+	if x != nil {
+		return x.Symbol
+	}
+	return ""
 }
 
 // Account owns balances and orders.
@@ -2527,12 +2545,13 @@ var File_holdfast_v1_state_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_state_proto_rawDesc = "" +
 	"\n" +
-	"\x17holdfast/v1/state.proto\x12\vholdfast.v1\x1a\x17holdfast/v1/types.proto\"a\n" +
+	"\x17holdfast/v1/state.proto\x12\vholdfast.v1\x1a\x17holdfast/v1/types.proto\"y\n" +
 	"\x05Asset\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x1a\n" +
 	"\bdecimals\x18\x02 \x01(\rR\bdecimals\x12\x14\n" +
 	"\x05token\x18\x03 \x01(\fR\x05token\x12\x16\n" +
-	"\x06supply\x18\x04 \x01(\x04R\x06supply\"\xd5\x01\n" +
+	"\x06supply\x18\x04 \x01(\x04R\x06supply\x12\x16\n" +
+	"\x06symbol\x18\x05 \x01(\tR\x06symbol\"\xed\x01\n" +
 	"\x06Market\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
 	"\x04base\x18\x02 \x01(\rR\x04base\x12\x14\n" +
@@ -2541,7 +2560,8 @@ const file_holdfast_v1_state_proto_rawDesc = "" +
 	"\x03lot\x18\x05 \x01(\x04R\x03lot\x12\x1b\n" +
 	"\tmaker_fee\x18\x06 \x01(\rR\bmakerFee\x12\x1b\n" +
 	"\ttaker_fee\x18\a \x01(\rR\btakerFee\x121\n" +
-	"\x06status\x18\b \x01(\x0e2\x19.holdfast.v1.MarketStatusR\x06status\"3\n" +
+	"\x06status\x18\b \x01(\x0e2\x19.holdfast.v1.MarketStatusR\x06status\x12\x16\n" +
+	"\x06symbol\x18\t \x01(\tR\x06symbol\"3\n" +
 	"\aAccount\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\fR\aaddress\"U\n" +

@@ -1,0 +1,110 @@
+package fsm_test
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+)
+
+func named(asset uint32, symbol string) cursor.Named {
+	return cursor.Named{Listing: cursor.Listing{ID: asset}, Symbol: symbol}
+}
+
+func TestSymbolsNeedMinimumVersion3(t *testing.T) {
+	h := newHarness(t, testConfig())
+	h.minVersion = fsm.Settings
+	h.begin(batch.PayloadTransitions)
+	if r := h.event(named(1, "ETH")); r.Err == nil {
+		t.Error("a symbol is accepted at minimum version 2")
+	}
+}
+
+// A symbol lasts as long as its asset: through a restart and a recovery, but not through the asset's rollback.
+func TestSymbolsFollowTheirAssets(t *testing.T) {
+	h := newHarness(t, testConfig())
+	h.minVersion = fsm.Cores
+	f := h.begin(batch.PayloadTransitions)
+	h.seal()
+	if r := h.event(named(77, "NEW")); !errors.Is(r.Err, fsm.ErrNotListed) {
+		t.Errorf("a symbol for an unknown asset: %v", r.Err)
+	}
+	expectCode(h, f, state.Accepted, command.Transition{Kind: command.RegisterAsset, Asset: 77, Address: command.Address{7}})
+	h.must(command.TypeCursor, cursor.Append(nil, named(1, "ETH")))
+	h.must(command.TypeCursor, cursor.Append(nil, named(77, "NEW")))
+	expect := func(when string, m *fsm.Machine, want string) {
+		t.Helper()
+		if got := m.Cursor().Symbol(cursor.Listing{ID: 1}) + "," + m.Cursor().Symbol(cursor.Listing{ID: 77}); got != want {
+			t.Errorf("after %s the symbols are %s, want %s", when, got, want)
+		}
+	}
+	expect("a restart", h.restart(testConfig()).m, "ETH,NEW")
+
+	for version, want := range map[uint32]string{fsm.Cores: "ETH,", fsm.Settings: ","} {
+		p, err := fsm.ReplayFrom(testConfig(), bytes.NewReader(h.snapshot()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		genesis := h.m.Status().Genesis
+		genesis.Lineage, genesis.MinVersion = [16]byte{9}, version
+		var out bytes.Buffer
+		standing := fsm.Standing{Lineage: genesis.Lineage, FirstSession: 100}
+		if err = p.WriteSnapshot(&out, fsm.Handover{Genesis: genesis, Index: 1, Standing: standing}); err != nil {
+			t.Fatal(err)
+		}
+		expect("a recovery", machineFrom(t, &out), want)
+	}
+
+	if r := h.rollback(1); r.Err != nil {
+		t.Fatal(r.Err)
+	}
+	expect("a rollback", h.m, "ETH,")
+}
+
+func machineFrom(t *testing.T, snapshot *bytes.Buffer) *fsm.Machine {
+	t.Helper()
+	m := fsm.New(testConfig())
+	if err := m.Restore(io.NopCloser(snapshot)); err != nil {
+		t.Fatal(err)
+	}
+	return m
+}
+
+func TestABookHasSymbolsOutsideItsRoot(t *testing.T) {
+	const usdc, other = "0x00000000000000000000000000000000000000aa", "0x00000000000000000000000000000000000000bb"
+	const rest = "account,1," + other + "\nbalance,1,1,5\norder,1,1,Sell,10,5,0\nend,7\n"
+	_, plain, err := fsm.ImportBook(testConfig(), strings.NewReader("holdfast book 1\nasset,1,0,eth,5\n"+
+		"asset,2,0,"+usdc+",0\nasset,3,0,"+other+",0\nmarket,1,1,2,1,1,0,0,open\n"+rest))
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, got, err := fsm.ImportBook(testConfig(), strings.NewReader("holdfast book 1\nasset,1,0,ETH,5,ETH\n"+
+		"asset,symbol,id,decimals,token,supply\nasset,eth,2,0,"+usdc+",0\nasset,1INCH,3,0,"+other+",0\n"+
+		"market,1,1,2,1,1,0,0,open,ETH-USDC\n"+rest))
+	if err != nil || got.Root != plain.Root || len(got.Warnings) != 2 {
+		t.Fatalf("root %x, want %x; warnings %q; %v", got.Root, plain.Root, got.Warnings, err)
+	}
+	genesis := command.Genesis{
+		Lineage: [16]byte{1}, PayloadKind: uint8(batch.PayloadTransitions), Limits: command.DefaultLimits(),
+		MinVersion: fsm.Cores,
+	}
+	var snapshot, exported bytes.Buffer
+	if err = p.WriteGenesis(&snapshot, genesis); err != nil {
+		t.Fatal(err)
+	}
+	if _, err = fsm.ExportBook(testConfig(), &snapshot, 0, &exported); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"00,5,ETH\n", "aa,0\n", "bb,0\n", "open,ETH-USDC\n", ",ask,10,5,0\n"} {
+		if !strings.Contains(exported.String(), want) {
+			t.Errorf("the exported book lacks %q:\n%s", want, &exported)
+		}
+	}
+}
