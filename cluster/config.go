@@ -47,6 +47,8 @@ type Config struct {
 	// other members dial; it must equal this node's address in Peers.
 	Bind      string
 	Advertise string
+	// HTTPAddr is where the replica serves its console. The node only tells the other members.
+	HTTPAddr string
 	// Peers is the bootstrap configuration, this node included: 1, 3 or 5. With Join it is
 	// this node and the members that may invite it.
 	Peers []Peer

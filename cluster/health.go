@@ -16,6 +16,7 @@ type Member struct {
 	Healthy    bool   // counts towards a majority; otherwise Problem says why not
 	Installing bool   // receiving or restoring a snapshot
 	Version    uint32 // of its state machine; 0 if not heard of
+	HTTPAddr   string // its Config.HTTPAddr; empty if not heard of
 }
 
 // Membership is the configuration, as this node sees it.
@@ -71,13 +72,13 @@ func (n *Node) member(s raft.Server, leader string) Member {
 		m.Heard, m.Term = true, n.raft.CurrentTerm()
 		m.LastIndex, m.AppliedIndex = n.raft.LastIndex(), n.machine.AppliedIndex()
 		m.LastWrite = time.Duration(n.stores.Writes.LastUs.Load()) * time.Microsecond
-		m.Installing, m.Version = n.stores.Config.Installing(), n.cfg.Seams.Version
+		m.Installing, m.Version, m.HTTPAddr = n.stores.Config.Installing(), n.cfg.Seams.Version, n.cfg.HTTPAddr
 	} else if h, ok := n.peers.Last(p.ID); ok {
 		m.Heard, m.SinceContact = true, time.Since(h.At)
 		m.Term, m.LastIndex, m.AppliedIndex = h.Status.GetTerm(), h.Status.GetLastIndex(), h.Status.GetAppliedIndex()
 		m.Lag = h.Lag()
 		m.LastWrite = time.Duration(h.Status.GetLastWriteUs()) * time.Microsecond
-		m.Installing, m.Version = h.Status.GetInstalling(), h.Status.GetVersion()
+		m.Installing, m.Version, m.HTTPAddr = h.Status.GetInstalling(), h.Status.GetVersion(), h.Status.GetHttpAddress()
 	}
 	m.Problem = n.health.Problem(p.ID)
 	if h, waits := n.gate.Waits(p.ID); waits { // it counts as absent, but the operator must not take it for dead

@@ -29,6 +29,7 @@ func (n *Node) ownStatus() *peerv1.NodeStatus {
 		LastWriteUs:    n.stores.Writes.LastUs.Load(),
 		Audit:          n.audit.Load().proto(),
 		RpcAddress:     n.self().RPCAddr,
+		HttpAddress:    n.cfg.HTTPAddr,
 		Installing:     n.stores.Config.Installing(),
 		Version:        n.cfg.Seams.Version,
 		DiskRefuses:    n.disk.Refuses(),

@@ -7,30 +7,33 @@ import (
 	"encoding/hex"
 	"net/http"
 	"path"
+	"strings"
 	"time"
 )
 
 //go:embed dist
 var dist embed.FS
 
-// policy lets the page run its own script and style, and ask its replica and the L1 endpoint that its user names.
+// policy lets the page run its own script and style, and ask the replicas and the L1 endpoint that its user names.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self' http: https:; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 
 // contentTypes do not depend on the host, whose own table package mime reads.
 var contentTypes = map[string]string{
-	".css": "text/css; charset=utf-8", ".html": "text/html; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".svg": "image/svg+xml",
+	".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".svg": "image/svg+xml",
+	".html": "text/html; charset=utf-8", ".md": "text/html; charset=utf-8",
 }
 
-// Handler serves the page at / and its files beside it; every other path is not found. Browsers keep the files, and ask
-// each time whether they are still the same, so that a replica's new version shows its own page.
+// Handler serves the page at /, its files next to it, and the runbooks under /runbooks/; every other path is not found.
+// Browsers keep the files, and ask each time whether they are still the same, so that a replica's new version shows its
+// own page.
 func Handler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name := r.URL.Path
 		if name == "/" {
 			name = "/index.html"
 		}
-		content, err := dist.ReadFile("dist" + name)
+		content, err := read(name)
 		if err != nil {
 			http.NotFound(w, r)
 			return
@@ -44,4 +47,11 @@ func Handler() http.Handler {
 		h.Set("ETag", `"`+hex.EncodeToString(sum[:16])+`"`)
 		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(content))
 	})
+}
+
+func read(name string) ([]byte, error) {
+	if runbook, ok := strings.CutPrefix(name, "/runbooks/"); ok {
+		return renderRunbook(runbook)
+	}
+	return dist.ReadFile("dist" + name) //nolint:wrapcheck // the caller only answers "not found"
 }

@@ -60,7 +60,7 @@ func TestPageIsServedWhole(t *testing.T) {
 }
 
 func TestOtherPathsAreNotFound(t *testing.T) {
-	for _, path := range []string{"/dist/index.html", "/console.go", "/markets/1", "/..%2fconsole.go", "//"} {
+	for _, path := range []string{"/dist/index.html", "/console.go", "/markets/1", "/..%2fconsole.go", "//", "/runbooks/"} {
 		if w := get(t, path, ""); w.Code != http.StatusNotFound {
 			t.Errorf("%s: status %d", path, w.Code)
 		}

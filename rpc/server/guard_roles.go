@@ -251,6 +251,7 @@ func readerMethods() []string {
 		pb.UpgradeService_Versions_FullMethodName,
 
 		pb.AlertService_ListAlerts_FullMethodName,
+		pb.AlertService_GetJournal_FullMethodName,
 
 		pb.AdminService_Status_FullMethodName, pb.AdminService_SubmitLatency_FullMethodName,
 		pb.AdminService_ListAnchors_FullMethodName,

@@ -20,6 +20,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/journal"
 	"github.com/holdfast-rollup/holdfast/rpc/internal/meter"
 	"github.com/holdfast-rollup/holdfast/rpc/internal/share"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -57,6 +58,7 @@ type Server struct {
 	books            *bookLog
 	stream           *streamService
 	withdrawals      *withdrawalIndex
+	journal          *journal.Journal
 	fetches          chan struct{} // has an element for each input that is being sent to a prover
 	lastExpirySearch atomic.Int64  // when the sessions were last searched for expired ones (submit_once.go), in log time
 }
@@ -109,6 +111,7 @@ func New(cfg Config) (*Server, error) {
 		heads:       newHeadLog(headHistory),
 		books:       newBookLog(),
 		withdrawals: noted,
+		journal:     journal.New(cfg.NodeID, time.Now()),
 		fetches:     make(chan struct{}, maxFetches),
 	}
 	s.stream = newStreamService(s)
@@ -204,6 +207,7 @@ func (s *Server) Run(ctx context.Context) error {
 	g.Go(func() error { return s.readiness.run(ctx) })
 	g.Go(func() error { return s.meter.Run(ctx) })
 	g.Go(func() error { return s.withdrawals.run(ctx, s.cfg.Machine, s.log) })
+	g.Go(func() error { return s.keepJournal(ctx) })
 	err := g.Wait()
 	s.readiness.set(false)
 	return errors.Join(err, s.forwarder.close(), s.withdrawals.close())

@@ -6,11 +6,15 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/rpc/internal/alert"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/journal"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
 // membersTimeout is how long ListAlerts waits for the leader's view of the members.
 const membersTimeout = 2 * time.Second
+
+// journalInterval is the time between two observations for the journal.
+const journalInterval = 500 * time.Millisecond
 
 type alertService struct {
 	pb.UnimplementedAlertServiceServer
@@ -44,4 +48,26 @@ func (a *alertService) members(ctx context.Context) *pb.ListMembersResponse {
 	own := a.cfg.Cluster.Membership()
 	own.Leader = ""
 	return membershipProto(own)
+}
+
+// GetJournal implements pb.AlertServiceServer.
+func (a *alertService) GetJournal(context.Context, *pb.GetJournalRequest) (*pb.GetJournalResponse, error) {
+	return a.journal.Read(), nil
+}
+
+// keepJournal feeds the journal until ctx ends. It asks no other replica, so it continues without a leader.
+func (s *Server) keepJournal(ctx context.Context) error {
+	tick := time.NewTicker(journalInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-tick.C:
+		}
+		s.journal.Observe(&journal.Observation{
+			Time: time.Now(), Current: s.Ready(ctx), Cluster: s.cfg.Cluster.Status(),
+			Heads: s.cfg.Machine.Status().Heads, Verdicts: s.cfg.Machine.Cursor().Verdicts(),
+		})
+	}
 }

@@ -71,6 +71,7 @@ func memberProto(s *cluster.Member) *pb.Member {
 		Id: s.ID, Address: s.Addr, RpcAddress: s.RPCAddr, Voter: s.Voter, Leader: s.Leader, Healthy: s.Healthy, Problem: s.Problem,
 		LastContactMs: -1, Term: s.Term, LastIndex: s.LastIndex, AppliedIndex: s.AppliedIndex, Lag: s.Lag,
 		LastWriteUs: uint64(s.LastWrite / time.Microsecond), Installing: s.Installing, Version: s.Version,
+		HttpAddress: s.HTTPAddr,
 	}
 	if s.Heard {
 		m.LastContactMs = s.SinceContact.Milliseconds()

@@ -234,7 +234,25 @@ func (s *stateService) GetBatch(ctx context.Context, req *pb.GetBatchRequest) (*
 		return nil, err
 	}
 	resp.Batch, err = s.batch(newest)
+	if req.GetArchived() && errors.Is(err, fsm.ErrVersionReleased) {
+		resp.Batch, err = s.releasedBatch(ctx, newest)
+	}
 	return resp, err
+}
+
+// releasedBatch describes batch n by its header in the archive.
+func (s *stateService) releasedBatch(ctx context.Context, n uint64) (b *pb.Batch, err error) {
+	slots := s.externalReads[pb.VerifyService_VerifyAnchor_FullMethodName] // a retained batch needs none
+	err = slots.Do(ctx, turnKey(ctx), func() error {
+		header, _, failed := s.archivedBatch(ctx, n)
+		if failed != nil {
+			return failed
+		}
+		b = wire.BatchProto(&header, header.Hash())
+		b.Head = furthestHead(s.cfg.Machine.Cursor().ValidHeads(), n)
+		return nil
+	})
+	return b, err
 }
 
 // batch describes batch n and the furthest head that has reached it.

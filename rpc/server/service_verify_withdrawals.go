@@ -141,22 +141,33 @@ func (v *verifyService) withdrawalsOf(ctx context.Context, index, n uint64) (bat
 	if err != nil && !errors.Is(err, fsm.ErrVersionReleased) {
 		return batch.Header{}, nil, err
 	}
-	if v.cfg.L1 == nil || v.cfg.Archive == nil {
-		return batch.Header{}, nil, fail(wire.ReasonVersionReleased, "batch %d is no longer kept here, and this replica has no L1 and archive to read it from", n)
+	header, payload, err := v.archivedBatch(ctx, n)
+	if err != nil {
+		return batch.Header{}, nil, err
 	}
-	anchored, err := v.cfg.L1.Anchored(ctx, n)
+	ws, err := v.archivedWithdrawals(ctx, &header, payload, index)
+	return header, ws, err
+}
+
+// archivedBatch reads the header and the payload of batch n from the archive, by the header hash that L1 has.
+func (s *Server) archivedBatch(ctx context.Context, n uint64) (batch.Header, []byte, error) {
+	if s.cfg.L1 == nil || s.cfg.Archive == nil {
+		return batch.Header{}, nil, fail(wire.ReasonVersionReleased,
+			"batch %d is no longer kept here, and this replica has no L1 and archive to read it from", n)
+	}
+	anchored, err := s.cfg.L1.Anchored(ctx, n)
 	if err != nil {
 		return batch.Header{}, nil, fail(wire.ReasonUnavailableL1, "L1 could not be asked for batch %d: %v", n, err)
 	}
 	if !anchored.Committed {
 		return batch.Header{}, nil, fail(wire.ReasonNotFound, "L1 does not hold batch %d", n)
 	}
-	header, payload, err := v.cfg.Archive.Archived(ctx, anchored.HeaderHash)
+	header, payload, err := s.cfg.Archive.Archived(ctx, anchored.HeaderHash)
 	if err != nil {
-		return batch.Header{}, nil, fail(wire.ReasonVersionReleased, "batch %d could not be read from the archive: %v", n, err)
+		return batch.Header{}, nil, fail(wire.ReasonVersionReleased,
+			"batch %d could not be read from the archive: %v", n, err)
 	}
-	ws, err := v.archivedWithdrawals(ctx, &header, payload, index)
-	return header, ws, err
+	return header, payload, nil
 }
 
 // archivedWithdrawals finds the indices of the withdrawals in an archived batch, with the help of the state's record of

@@ -33,7 +33,7 @@ var watcherMethods = []string{
 	pb.SequencerService_WatchHeads_FullMethodName,
 	pb.AdminService_Status_FullMethodName,
 	pb.AuditService_Audit_FullMethodName,
-	pb.AlertService_ListAlerts_FullMethodName,
+	"/" + pb.AlertService_ServiceDesc.ServiceName + "/",
 	"/grpc.", // health and reflection
 }
 

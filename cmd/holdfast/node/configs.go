@@ -30,6 +30,9 @@ func clusterConfig(cfg *config.Config, s *sockets, credentials *mtls.Store, feed
 		Genesis: Genesis(cfg), SlowRate: cfg.Intake.SlowRate,
 		MemoryBytes: stateMemory(), MaxBacklogBytes: cfg.Intake.MaxBacklogBytes,
 	}
+	if s.http != nil {
+		c.HTTPAddr = s.http.Addr().String()
+	}
 	if cfg.ZKVM.Executor == config.ExecutorRun {
 		c.MaxUnexecuted = cfg.Intake.MaxUnexecuted
 	}

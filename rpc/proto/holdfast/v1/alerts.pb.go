@@ -21,6 +21,87 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// JournalEventKind says what happened.
+type JournalEventKind int32
+
+const (
+	// No replica returns this value.
+	JournalEventKind_JOURNAL_EVENT_KIND_UNSPECIFIED JournalEventKind = 0
+	// The subject, which is the replica that answers, started.
+	JournalEventKind_JOURNAL_EVENT_KIND_STARTED JournalEventKind = 1
+	// The subject leads in a new term.
+	JournalEventKind_JOURNAL_EVENT_KIND_LEADER_ELECTED JournalEventKind = 2
+	// The subject, which is the replica that answers, has known no leader for longer than an election takes.
+	JournalEventKind_JOURNAL_EVENT_KIND_LEADER_LOST JournalEventKind = 3
+	// The subject, a member, stopped answering.
+	JournalEventKind_JOURNAL_EVENT_KIND_REPLICA_LOST JournalEventKind = 4
+	// It answers again.
+	JournalEventKind_JOURNAL_EVENT_KIND_REPLICA_BACK JournalEventKind = 5
+	// The subject became a member.
+	JournalEventKind_JOURNAL_EVENT_KIND_REPLICA_ADDED JournalEventKind = 6
+	// The subject is no longer a member.
+	JournalEventKind_JOURNAL_EVENT_KIND_REPLICA_REMOVED JournalEventKind = 7
+	// The subject, "l1" or "da", cannot be read.
+	JournalEventKind_JOURNAL_EVENT_KIND_LAYER_LOST JournalEventKind = 8
+	// It can be read again.
+	JournalEventKind_JOURNAL_EVENT_KIND_LAYER_BACK JournalEventKind = 9
+)
+
+// Enum value maps for JournalEventKind.
+var (
+	JournalEventKind_name = map[int32]string{
+		0: "JOURNAL_EVENT_KIND_UNSPECIFIED",
+		1: "JOURNAL_EVENT_KIND_STARTED",
+		2: "JOURNAL_EVENT_KIND_LEADER_ELECTED",
+		3: "JOURNAL_EVENT_KIND_LEADER_LOST",
+		4: "JOURNAL_EVENT_KIND_REPLICA_LOST",
+		5: "JOURNAL_EVENT_KIND_REPLICA_BACK",
+		6: "JOURNAL_EVENT_KIND_REPLICA_ADDED",
+		7: "JOURNAL_EVENT_KIND_REPLICA_REMOVED",
+		8: "JOURNAL_EVENT_KIND_LAYER_LOST",
+		9: "JOURNAL_EVENT_KIND_LAYER_BACK",
+	}
+	JournalEventKind_value = map[string]int32{
+		"JOURNAL_EVENT_KIND_UNSPECIFIED":     0,
+		"JOURNAL_EVENT_KIND_STARTED":         1,
+		"JOURNAL_EVENT_KIND_LEADER_ELECTED":  2,
+		"JOURNAL_EVENT_KIND_LEADER_LOST":     3,
+		"JOURNAL_EVENT_KIND_REPLICA_LOST":    4,
+		"JOURNAL_EVENT_KIND_REPLICA_BACK":    5,
+		"JOURNAL_EVENT_KIND_REPLICA_ADDED":   6,
+		"JOURNAL_EVENT_KIND_REPLICA_REMOVED": 7,
+		"JOURNAL_EVENT_KIND_LAYER_LOST":      8,
+		"JOURNAL_EVENT_KIND_LAYER_BACK":      9,
+	}
+)
+
+func (x JournalEventKind) Enum() *JournalEventKind {
+	p := new(JournalEventKind)
+	*p = x
+	return p
+}
+
+func (x JournalEventKind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (JournalEventKind) Descriptor() protoreflect.EnumDescriptor {
+	return file_holdfast_v1_alerts_proto_enumTypes[0].Descriptor()
+}
+
+func (JournalEventKind) Type() protoreflect.EnumType {
+	return &file_holdfast_v1_alerts_proto_enumTypes[0]
+}
+
+func (x JournalEventKind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use JournalEventKind.Descriptor instead.
+func (JournalEventKind) EnumDescriptor() ([]byte, []int) {
+	return file_holdfast_v1_alerts_proto_rawDescGZIP(), []int{0}
+}
+
 // ListAlertsRequest has no options.
 type ListAlertsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -188,6 +269,253 @@ func (x *Alert) GetLocal() bool {
 	return false
 }
 
+// GetJournalRequest has no options.
+type GetJournalRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetJournalRequest) Reset() {
+	*x = GetJournalRequest{}
+	mi := &file_holdfast_v1_alerts_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetJournalRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetJournalRequest) ProtoMessage() {}
+
+func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_alerts_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetJournalRequest.ProtoReflect.Descriptor instead.
+func (*GetJournalRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_alerts_proto_rawDescGZIP(), []int{3}
+}
+
+// GetJournalResponse is the recent past, as one replica saw it.
+type GetJournalResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The newest 100 events, in the order in which the replica noticed them.
+	Events []*JournalEvent `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"`
+	// A sample every 10 seconds for the last hour, oldest first.
+	Samples       []*JournalSample `protobuf:"bytes,2,rep,name=samples,proto3" json:"samples,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetJournalResponse) Reset() {
+	*x = GetJournalResponse{}
+	mi := &file_holdfast_v1_alerts_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetJournalResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetJournalResponse) ProtoMessage() {}
+
+func (x *GetJournalResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_alerts_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetJournalResponse.ProtoReflect.Descriptor instead.
+func (*GetJournalResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_alerts_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *GetJournalResponse) GetEvents() []*JournalEvent {
+	if x != nil {
+		return x.Events
+	}
+	return nil
+}
+
+func (x *GetJournalResponse) GetSamples() []*JournalSample {
+	if x != nil {
+		return x.Samples
+	}
+	return nil
+}
+
+// JournalEvent is a change that a replica noticed.
+type JournalEvent struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// What happened.
+	Kind JournalEventKind `protobuf:"varint,1,opt,name=kind,proto3,enum=holdfast.v1.JournalEventKind" json:"kind,omitempty"`
+	// When it happened, in Unix milliseconds.
+	TimeMs int64 `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	// The replica or the layer that it happened to.
+	Subject string `protobuf:"bytes,3,opt,name=subject,proto3" json:"subject,omitempty"`
+	// For LEADER_ELECTED and LEADER_LOST: the leader before; empty if this replica knew none.
+	Previous string `protobuf:"bytes,4,opt,name=previous,proto3" json:"previous,omitempty"`
+	// For an event that ends an outage: how long the outage lasted.
+	OutageMs int64 `protobuf:"varint,5,opt,name=outage_ms,json=outageMs,proto3" json:"outage_ms,omitempty"`
+	// For LAYER_LOST: the error.
+	Error         string `protobuf:"bytes,6,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JournalEvent) Reset() {
+	*x = JournalEvent{}
+	mi := &file_holdfast_v1_alerts_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JournalEvent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JournalEvent) ProtoMessage() {}
+
+func (x *JournalEvent) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_alerts_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JournalEvent.ProtoReflect.Descriptor instead.
+func (*JournalEvent) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_alerts_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *JournalEvent) GetKind() JournalEventKind {
+	if x != nil {
+		return x.Kind
+	}
+	return JournalEventKind_JOURNAL_EVENT_KIND_UNSPECIFIED
+}
+
+func (x *JournalEvent) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *JournalEvent) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *JournalEvent) GetPrevious() string {
+	if x != nil {
+		return x.Previous
+	}
+	return ""
+}
+
+func (x *JournalEvent) GetOutageMs() int64 {
+	if x != nil {
+		return x.OutageMs
+	}
+	return 0
+}
+
+func (x *JournalEvent) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+// JournalSample is the progress at one moment.
+type JournalSample struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The moment, in Unix milliseconds.
+	TimeMs int64 `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	// Number of the newest accepted transition.
+	Applied uint64 `protobuf:"varint,2,opt,name=applied,proto3" json:"applied,omitempty"`
+	// Sealed batches that are not final.
+	NotFinal      uint64 `protobuf:"varint,3,opt,name=not_final,json=notFinal,proto3" json:"not_final,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JournalSample) Reset() {
+	*x = JournalSample{}
+	mi := &file_holdfast_v1_alerts_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JournalSample) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JournalSample) ProtoMessage() {}
+
+func (x *JournalSample) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_alerts_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JournalSample.ProtoReflect.Descriptor instead.
+func (*JournalSample) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_alerts_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *JournalSample) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *JournalSample) GetApplied() uint64 {
+	if x != nil {
+		return x.Applied
+	}
+	return 0
+}
+
+func (x *JournalSample) GetNotFinal() uint64 {
+	if x != nil {
+		return x.NotFinal
+	}
+	return 0
+}
+
 var File_holdfast_v1_alerts_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_alerts_proto_rawDesc = "" +
@@ -201,10 +529,38 @@ const file_holdfast_v1_alerts_proto_rawDesc = "" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x18\n" +
 	"\acommand\x18\x04 \x01(\tR\acommand\x12\x14\n" +
-	"\x05local\x18\x05 \x01(\bR\x05local2]\n" +
+	"\x05local\x18\x05 \x01(\bR\x05local\"\x13\n" +
+	"\x11GetJournalRequest\"}\n" +
+	"\x12GetJournalResponse\x121\n" +
+	"\x06events\x18\x01 \x03(\v2\x19.holdfast.v1.JournalEventR\x06events\x124\n" +
+	"\asamples\x18\x02 \x03(\v2\x1a.holdfast.v1.JournalSampleR\asamples\"\xc3\x01\n" +
+	"\fJournalEvent\x121\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x1d.holdfast.v1.JournalEventKindR\x04kind\x12\x17\n" +
+	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x18\n" +
+	"\asubject\x18\x03 \x01(\tR\asubject\x12\x1a\n" +
+	"\bprevious\x18\x04 \x01(\tR\bprevious\x12\x1b\n" +
+	"\toutage_ms\x18\x05 \x01(\x03R\boutageMs\x12\x14\n" +
+	"\x05error\x18\x06 \x01(\tR\x05error\"_\n" +
+	"\rJournalSample\x12\x17\n" +
+	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x18\n" +
+	"\aapplied\x18\x02 \x01(\x04R\aapplied\x12\x1b\n" +
+	"\tnot_final\x18\x03 \x01(\x04R\bnotFinal*\xff\x02\n" +
+	"\x10JournalEventKind\x12\"\n" +
+	"\x1eJOURNAL_EVENT_KIND_UNSPECIFIED\x10\x00\x12\x1e\n" +
+	"\x1aJOURNAL_EVENT_KIND_STARTED\x10\x01\x12%\n" +
+	"!JOURNAL_EVENT_KIND_LEADER_ELECTED\x10\x02\x12\"\n" +
+	"\x1eJOURNAL_EVENT_KIND_LEADER_LOST\x10\x03\x12#\n" +
+	"\x1fJOURNAL_EVENT_KIND_REPLICA_LOST\x10\x04\x12#\n" +
+	"\x1fJOURNAL_EVENT_KIND_REPLICA_BACK\x10\x05\x12$\n" +
+	" JOURNAL_EVENT_KIND_REPLICA_ADDED\x10\x06\x12&\n" +
+	"\"JOURNAL_EVENT_KIND_REPLICA_REMOVED\x10\a\x12!\n" +
+	"\x1dJOURNAL_EVENT_KIND_LAYER_LOST\x10\b\x12!\n" +
+	"\x1dJOURNAL_EVENT_KIND_LAYER_BACK\x10\t2\xac\x01\n" +
 	"\fAlertService\x12M\n" +
 	"\n" +
-	"ListAlerts\x12\x1e.holdfast.v1.ListAlertsRequest\x1a\x1f.holdfast.v1.ListAlertsResponseBFZDgithub.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1;holdfastv1b\x06proto3"
+	"ListAlerts\x12\x1e.holdfast.v1.ListAlertsRequest\x1a\x1f.holdfast.v1.ListAlertsResponse\x12M\n" +
+	"\n" +
+	"GetJournal\x12\x1e.holdfast.v1.GetJournalRequest\x1a\x1f.holdfast.v1.GetJournalResponseBFZDgithub.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1;holdfastv1b\x06proto3"
 
 var (
 	file_holdfast_v1_alerts_proto_rawDescOnce sync.Once
@@ -218,21 +574,32 @@ func file_holdfast_v1_alerts_proto_rawDescGZIP() []byte {
 	return file_holdfast_v1_alerts_proto_rawDescData
 }
 
-var file_holdfast_v1_alerts_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_holdfast_v1_alerts_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_holdfast_v1_alerts_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_holdfast_v1_alerts_proto_goTypes = []any{
-	(*ListAlertsRequest)(nil),  // 0: holdfast.v1.ListAlertsRequest
-	(*ListAlertsResponse)(nil), // 1: holdfast.v1.ListAlertsResponse
-	(*Alert)(nil),              // 2: holdfast.v1.Alert
+	(JournalEventKind)(0),      // 0: holdfast.v1.JournalEventKind
+	(*ListAlertsRequest)(nil),  // 1: holdfast.v1.ListAlertsRequest
+	(*ListAlertsResponse)(nil), // 2: holdfast.v1.ListAlertsResponse
+	(*Alert)(nil),              // 3: holdfast.v1.Alert
+	(*GetJournalRequest)(nil),  // 4: holdfast.v1.GetJournalRequest
+	(*GetJournalResponse)(nil), // 5: holdfast.v1.GetJournalResponse
+	(*JournalEvent)(nil),       // 6: holdfast.v1.JournalEvent
+	(*JournalSample)(nil),      // 7: holdfast.v1.JournalSample
 }
 var file_holdfast_v1_alerts_proto_depIdxs = []int32{
-	2, // 0: holdfast.v1.ListAlertsResponse.alerts:type_name -> holdfast.v1.Alert
-	0, // 1: holdfast.v1.AlertService.ListAlerts:input_type -> holdfast.v1.ListAlertsRequest
-	1, // 2: holdfast.v1.AlertService.ListAlerts:output_type -> holdfast.v1.ListAlertsResponse
-	2, // [2:3] is the sub-list for method output_type
-	1, // [1:2] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	3, // 0: holdfast.v1.ListAlertsResponse.alerts:type_name -> holdfast.v1.Alert
+	6, // 1: holdfast.v1.GetJournalResponse.events:type_name -> holdfast.v1.JournalEvent
+	7, // 2: holdfast.v1.GetJournalResponse.samples:type_name -> holdfast.v1.JournalSample
+	0, // 3: holdfast.v1.JournalEvent.kind:type_name -> holdfast.v1.JournalEventKind
+	1, // 4: holdfast.v1.AlertService.ListAlerts:input_type -> holdfast.v1.ListAlertsRequest
+	4, // 5: holdfast.v1.AlertService.GetJournal:input_type -> holdfast.v1.GetJournalRequest
+	2, // 6: holdfast.v1.AlertService.ListAlerts:output_type -> holdfast.v1.ListAlertsResponse
+	5, // 7: holdfast.v1.AlertService.GetJournal:output_type -> holdfast.v1.GetJournalResponse
+	6, // [6:8] is the sub-list for method output_type
+	4, // [4:6] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_alerts_proto_init() }
@@ -245,13 +612,14 @@ func file_holdfast_v1_alerts_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_alerts_proto_rawDesc), len(file_holdfast_v1_alerts_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   3,
+			NumEnums:      1,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
 		GoTypes:           file_holdfast_v1_alerts_proto_goTypes,
 		DependencyIndexes: file_holdfast_v1_alerts_proto_depIdxs,
+		EnumInfos:         file_holdfast_v1_alerts_proto_enumTypes,
 		MessageInfos:      file_holdfast_v1_alerts_proto_msgTypes,
 	}.Build()
 	File_holdfast_v1_alerts_proto = out.File

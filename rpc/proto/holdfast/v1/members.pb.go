@@ -53,7 +53,9 @@ type Member struct {
 	// Whether it is receiving or restoring a snapshot.
 	Installing bool `protobuf:"varint,14,opt,name=installing,proto3" json:"installing,omitempty"`
 	// Version of its state machine; 0 until the member has reported it.
-	Version       uint32 `protobuf:"varint,15,opt,name=version,proto3" json:"version,omitempty"`
+	Version uint32 `protobuf:"varint,15,opt,name=version,proto3" json:"version,omitempty"`
+	// Address that its HTTP listener is bound to; empty if it has none, or has not reported it.
+	HttpAddress   string `protobuf:"bytes,20,opt,name=http_address,json=httpAddress,proto3" json:"http_address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -191,6 +193,13 @@ func (x *Member) GetVersion() uint32 {
 		return x.Version
 	}
 	return 0
+}
+
+func (x *Member) GetHttpAddress() string {
+	if x != nil {
+		return x.HttpAddress
+	}
+	return ""
 }
 
 // ListMembersRequest has no options.
@@ -1011,7 +1020,7 @@ var File_holdfast_v1_members_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_members_proto_rawDesc = "" +
 	"\n" +
-	"\x19holdfast/v1/members.proto\x12\vholdfast.v1\"\xa5\x03\n" +
+	"\x19holdfast/v1/members.proto\x12\vholdfast.v1\"\xc8\x03\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x1f\n" +
@@ -1032,7 +1041,8 @@ const file_holdfast_v1_members_proto_rawDesc = "" +
 	"\n" +
 	"installing\x18\x0e \x01(\bR\n" +
 	"installing\x12\x18\n" +
-	"\aversion\x18\x0f \x01(\rR\aversion\"\x14\n" +
+	"\aversion\x18\x0f \x01(\rR\aversion\x12!\n" +
+	"\fhttp_address\x18\x14 \x01(\tR\vhttpAddress\"\x14\n" +
 	"\x12ListMembersRequest\"\xcc\x02\n" +
 	"\x13ListMembersResponse\x12-\n" +
 	"\amembers\x18\x01 \x03(\v2\x13.holdfast.v1.MemberR\amembers\x12/\n" +

@@ -2199,7 +2199,10 @@ type GetBatchRequest struct {
 	// The batch's number; 0 for the newest sealed.
 	Number uint64 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
 	// The state to read; not ANCHORED.
-	Read          *ReadOptions `protobuf:"bytes,2,opt,name=read,proto3" json:"read,omitempty"`
+	Read *ReadOptions `protobuf:"bytes,2,opt,name=read,proto3" json:"read,omitempty"`
+	// If the replica has released the batch, it reads the header from the archive, by the hash that L1 holds. The batch
+	// then has only the header's fields and its head.
+	Archived      bool `protobuf:"varint,3,opt,name=archived,proto3" json:"archived,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2246,6 +2249,13 @@ func (x *GetBatchRequest) GetRead() *ReadOptions {
 		return x.Read
 	}
 	return nil
+}
+
+func (x *GetBatchRequest) GetArchived() bool {
+	if x != nil {
+		return x.Archived
+	}
+	return false
 }
 
 // GetBatchResponse is the batch.
@@ -2705,10 +2715,11 @@ const file_holdfast_v1_state_proto_rawDesc = "" +
 	"\x11verify_block_hash\x18\x13 \x01(\fR\x0fverifyBlockHash\x12\x1f\n" +
 	"\vreported_by\x18\x14 \x03(\tR\n" +
 	"reportedBy\x12-\n" +
-	"\x05proof\x18\x15 \x01(\v2\x17.holdfast.v1.BatchProofR\x05proof\"W\n" +
+	"\x05proof\x18\x15 \x01(\v2\x17.holdfast.v1.BatchProofR\x05proof\"s\n" +
 	"\x0fGetBatchRequest\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12,\n" +
-	"\x04read\x18\x02 \x01(\v2\x18.holdfast.v1.ReadOptionsR\x04read\"o\n" +
+	"\x04read\x18\x02 \x01(\v2\x18.holdfast.v1.ReadOptionsR\x04read\x12\x1a\n" +
+	"\barchived\x18\x03 \x01(\bR\barchived\"o\n" +
 	"\x10GetBatchResponse\x12(\n" +
 	"\x05batch\x18\x01 \x01(\v2\x12.holdfast.v1.BatchR\x05batch\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.holdfast.v1.PositionR\bposition\"p\n" +
