@@ -31,7 +31,7 @@ func newBridgeFixture(t *testing.T) *bridgeFixture {
 	t.Helper()
 	chain := startChain(t, embedded.Config{Interval: 100 * time.Millisecond, SafeDepth: 20, FinalizedDepth: 40})
 	x := &bridgeFixture{
-		anchoredReplica: initReplica(t, chain, "--owner", addressText(embedded.DevAddress(ownerKey))),
+		anchoredReplica: initReplica(t, chain, "--program", "1", "--owner", addressText(embedded.DevAddress(ownerKey))),
 		owner:           writeKey(t, embedded.DevKey(ownerKey)), trader: writeKey(t, embedded.DevKey(traderKey)),
 	}
 	x.editConfig(t, func(c *config.Config) { c.Risk.ShallowDeposits, c.Risk.DepositDepth, c.Versions.Recent = true, 1, 1 })

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
@@ -92,9 +93,9 @@ func TestInitOfVersion2(t *testing.T) {
 		}
 		return report, cfg
 	}
-	mustRefuse(t, exitUsage, "need --program 2", initialize("--rollup")...)
+	mustRefuse(t, exitUsage, "need --program 2", initialize("--rollup", "--program", "1")...)
 	mustRefuse(t, exitOK, "warning: the owner is a key that the replicas hold", initialize()...)
-	report, deployed := configured("--program", "2", "--rollup", "--owner", devAddress(2), "--guardian", devAddress(3))
+	report, deployed := configured("--rollup", "--owner", devAddress(2), "--guardian", devAddress(3))
 	address := report["contract"].(string)
 	_, joined := configured("--contract", address)
 	for _, cfg := range []*config.Config{deployed, joined} {
@@ -108,6 +109,18 @@ func TestInitOfVersion2(t *testing.T) {
 	}
 	mustRefuse(t, exitUsage, "no verifier for program version 1", initialize("--contract", address, "--program", "1")...)
 	mustRefuse(t, exitUsage, "without --contract", initialize("--contract", address, "--rollup")...)
+
+	t.Run("version 1 keeps working", func(t *testing.T) {
+		first, _ := configured("--program", "1")
+		_, cfg := configured("--contract", first["contract"].(string))
+		if got := node.Genesis(cfg).ProgramVersion; got != 1 {
+			t.Errorf("a cluster that joins contract 1 begins with program %d", got)
+		}
+		cfg.ZKVM.GenesisVersion = 0 // as a release wrote it
+		if got := node.Genesis(cfg).ProgramVersion; got != 1 {
+			t.Errorf("a configuration without a version begins with program %d", got)
+		}
+	})
 
 	t.Run("a gateway gets a spare", func(t *testing.T) {
 		all := specimen.All(t)

@@ -85,7 +85,7 @@ func TestRevertWithoutReplicas(t *testing.T) {
 	for n := uint64(1); n <= 3; n++ {
 		h := batch.Header{
 			Lineage: [16]byte{1}, Number: n, ParentHash: parent, PreRoot: root, PostRoot: [32]byte{byte(n)}, PayloadKind: batch.PayloadTransitions,
-			Transitions: 1, FirstSequence: n, LastSequence: n, ProgramVersion: zkvm.ProgramVersion,
+			Transitions: 1, FirstSequence: n, LastSequence: n, ProgramVersion: zkvm.FirstVersion,
 		}
 		parent, root = h.Hash(), h.PostRoot
 		data := contract.NewHoldfast().PackCommitBatches(1, [][]byte{h.Append(nil)}, []contract.DaRef{{Provider: 1}})

@@ -53,7 +53,7 @@ func TestUnprovableDeploymentsAreRefused(t *testing.T) {
 		}, l1, args)
 	}
 	configOf := func(report map[string]any) string { return report["configs"].([]any)[0].(string) }
-	own, err := zkvm.SP1Key(1)
+	own, err := zkvm.SP1Key(zkvm.ProgramVersion)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,8 +64,8 @@ func TestUnprovableDeploymentsAreRefused(t *testing.T) {
 
 	mistyped := append(slices.Clip(sp1), "--program", own[:len(own)-2]+"zz")
 	mustRefuse(t, exitUsage, "64 hex digits", initialize(mistyped...)...)
-	mistyped[len(mistyped)-1] = "0x01" + own[4:]
-	mustRefuse(t, exitUsage, "this build's key of version 1 is "+own, initialize(mistyped...)...)
+	mistyped[len(mistyped)-1] = "2:0x01" + own[4:]
+	mustRefuse(t, exitUsage, "this build's key of version 2 is "+own, initialize(mistyped...)...)
 	mustRefuse(t, exitUsage, "circuit v5", initialize("--proofs", "sp1", "--proof-key", sp1KeyFile(t, "v5.0.0"))...)
 	custom := configOf(mustRun(t, initialize(append(mistyped, "--custom-prover")...)...))
 	if got := findings(t, "verifiers", "wrong", "--config", custom); !strings.Contains(got, "cannot prove") {
@@ -78,7 +78,7 @@ func TestUnprovableDeploymentsAreRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	routed := append(slices.Clip(sp1), "--verifier", addressText(gateway.Contract))
+	routed := append(slices.Clip(sp1), "--program", "1", "--verifier", addressText(gateway.Contract))
 	report := mustRun(t, initialize(routed...)...)
 	file, adapter := configOf(report), report["verifier"].(map[string]any)["adapter"].(string)
 	if got := findings(t, "verifiers", "good", "--config", file); !strings.Contains(got, adapter) {

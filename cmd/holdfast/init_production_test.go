@@ -81,7 +81,7 @@ func TestInitForProduction(t *testing.T) {
 		}
 	}
 
-	report = mustRun(t, plain("--proofs", "sp1",
+	report = mustRun(t, plain("--proofs", "sp1", "--program", "1",
 		"--submitter-key", writeKey(t, embedded.DevKey(0)), "--prover-key", writeKey(t, embedded.DevKey(1)))...)
 	file := report["configs"].([]any)[0].(string)
 	defer runNode(t, file, filepath.Join(t.TempDir(), "data"))()

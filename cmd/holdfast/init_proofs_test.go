@@ -55,7 +55,7 @@ func TestInitDeploysVerifiers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, err := layer1.NewContract(client, cfg.ContractAddress()).Program(t.Context(), zkvm.ProgramVersion)
+		p, err := layer1.NewContract(client, cfg.ContractAddress()).Program(t.Context(), zkvm.FirstVersion)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -38,7 +38,7 @@ func TestOperationsByCommand(t *testing.T) {
 	if doc, _ := do("upgrade status"); doc["minimum_version"] != 3.0 || len(doc["activations"].([]any)) != 1 {
 		t.Errorf("after the activation: %v", doc)
 	}
-	do("upgrade activate --program 1 --at-batch 5000")
+	do("upgrade activate --program 2 --at-batch 5000")
 	if doc, _ := do("upgrade activate"); doc["activation"].(map[string]any)["at_batch"] != 5000.0 { // the scheduled activation stays
 		t.Errorf("%v", doc)
 	}
