@@ -40,7 +40,7 @@ func (l *backlogLimit) describe(s *fsm.Status) string {
 	text += fmt.Sprintf("; sealed %d, executed %d, published %d, committed %d, proven %d, finalized %d",
 		h.Sealed, h.Executed, h.Published, h.Committed, h.Proven, h.Finalized)
 	if b.Reverted > 0 {
-		text += fmt.Sprintf("; %d bytes are of rollbacks, until `holdfast reverted ack`", b.Reverted)
+		text += fmt.Sprintf("; %d bytes are of rollbacks, until `holdfast recover reverted ack`", b.Reverted)
 	}
 	return text
 }

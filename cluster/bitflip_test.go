@@ -66,7 +66,7 @@ func (files image) flip(name string, random *rand.Rand) (image, string) {
 	return flipped, fmt.Sprintf("bit %d of byte %d of %s", bit, at, name)
 }
 
-// verifies reports whether `holdfast log verify` would pass.
+// verifies reports whether `holdfast debug log verify` would pass.
 func verifies(t *testing.T, dir string) bool {
 	t.Helper()
 	o, err := storage.OpenOffline(dir)

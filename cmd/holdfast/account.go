@@ -34,7 +34,8 @@ func listBalances(ctx context.Context, rem *remote, account uint64) (*pb.ListBal
 
 func newAccount(a *app) *cobra.Command {
 	c := &cobra.Command{
-		Use: "account ID|ADDRESS", Short: "Show an account's id, L1 address and balances", Args: exactArgs("ID|ADDRESS"),
+		Use: "account ID|ADDRESS", Short: "Show or open an account, or transfer between accounts",
+		Long: "Account shows an account's id, L1 address and balances.", Args: exactArgs("ID|ADDRESS"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			found, err := findAccount(cmd.Context(), a.remote, args[0])
 			if err != nil {
@@ -54,7 +55,7 @@ func newAccount(a *app) *cobra.Command {
 			})
 		},
 	}
-	c.AddCommand(newAccountOpen(a))
+	c.AddCommand(newAccountOpen(a), newBalances(a), newTransfer(a))
 	return c
 }
 

@@ -90,7 +90,7 @@ func anchorArgs(args []string) (pb.AnchorKind, uint64, error) {
 	}
 	nonce, err := strconv.ParseUint(args[1], 10, 64)
 	if err != nil {
-		return 0, 0, usage("NONCE is %q; must be a number, as `holdfast anchor list` shows it", args[1])
+		return 0, 0, usage("NONCE is %q; must be a number, as `holdfast batch anchor list` shows it", args[1])
 	}
 	return pb.AnchorKind(value), nonce, nil
 }
@@ -109,7 +109,7 @@ func newAnchorShow(a *app) *cobra.Command {
 			}
 			i := slices.IndexFunc(resp.GetAnchors(), func(x *pb.InFlightAnchor) bool { return x.GetKind() == kind && x.GetNonce() == nonce })
 			if i < 0 {
-				return notFound("no %s anchor in flight has nonce %d: it is final already or never existed; see `holdfast anchor list`", args[0], nonce)
+				return notFound("no %s anchor in flight has nonce %d: it is final already or never existed; see `holdfast batch anchor list`", args[0], nonce)
 			}
 			return printAnchor(a.output, resp.GetAnchors()[i])
 		},

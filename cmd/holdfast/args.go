@@ -139,7 +139,7 @@ func layerFlag(text string) (pb.Head, bool) {
 func waitHead(name string) (pb.Head, error) {
 	head, ok := headNamed(name)
 	if !ok {
-		return 0, usage("--wait is %q; must be applied, %s", name, batchHeadsText())
+		return 0, usage("--until is %q; must be applied, %s", name, batchHeadsText())
 	}
 	return head, nil
 }

@@ -143,7 +143,7 @@ func TestRequiredCoreHoldsBackAnchoring(t *testing.T) {
 	mustTrade(t, x.endpoint, false)
 	core.attest(0)
 	mustRefuse(t, exitInconsistent, "the layers differ", at("consistency")...)
-	mustRefuse(t, exitInconsistent, "holdfast core diff", at("verify", "layers")...)
+	mustRefuse(t, exitInconsistent, "holdfast cluster core diff", at("verify", "layers")...)
 	for _, head := range []string{"attested", "committed"} {
 		mustRefuse(t, exitFailed, "local_core divergent", at("synchronize", "--until", head)...)
 	}

@@ -29,12 +29,12 @@ func newBackup(a *app) *cobra.Command {
 	var file, to string
 	var repair bool
 	c := &cobra.Command{
-		Use: "backup", Short: "Back a running cluster up, to a file or a bucket", Args: noArgs,
+		Use: "backup", Short: "Back a running cluster up, restore it, or manage checkpoints", Args: noArgs,
 		Long: `Backup has the leader make a checkpoint, which holds every transition that was acknowledged
-before the command began. It copies that and the archive's payloads to --to, reads them
+before the command began. It copies that and the archive's payloads to --out, reads them
 back, and builds the state from the copy. The cluster keeps trading meanwhile.
 
---to is a new tar file, a directory that exists, or a bucket's URL as in da.archive. A
+--out is a new tar file, a directory that exists, or a bucket's URL as in da.archive. A
 directory or a bucket gets only what it lacks, so use the same one each time. Its last
 backup stays valid until the next is complete. The payloads that it holds already are
 read only with --repair, which copies the damaged ones again.
@@ -43,15 +43,15 @@ If the archive has a damaged payload, the backup is made without it, and the com
 exits with status 5. deploy/backups.md has more.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if file == "" || to == "" {
-				return usage("--config must name a replica's configuration, and --to a file, a directory or a bucket")
+				return usage("--config must name a replica's configuration, and --out a file, a directory or a bucket")
 			}
 			return backupError(runBackup(cmd.Context(), a, file, to, repair))
 		},
 	}
 	c.Flags().StringVar(&file, "config", "", "a replica's configuration, whose archive is read")
-	c.Flags().StringVar(&to, "to", "", "new file, directory, or URL of a bucket")
-	c.Flags().BoolVar(&repair, "repair", false, "also verify the payloads that --to holds, and replace damaged ones")
-	c.AddCommand(newBackupVerify(a))
+	c.Flags().StringVar(&to, "out", "", "new file, directory, or URL of a bucket")
+	c.Flags().BoolVar(&repair, "repair", false, "also verify the payloads that --out holds, and replace damaged ones")
+	c.AddCommand(newBackupVerify(a), newRestore(a), newCheckpoint(a))
 	return c
 }
 
@@ -203,10 +203,10 @@ func writeBackupStore(ctx context.Context, place string, fill func(*da.Archive) 
 		return errors.Join(fill(store), store.Close())
 	}
 	if _, err = os.Lstat(place); err == nil {
-		return usage("--to: %s exists, and a backup replaces no file: name another one", place)
+		return usage("--out: %s exists, and a backup replaces no file: name another one", place)
 	}
 	if _, err = os.Stat(filepath.Dir(place)); err != nil {
-		return usage("--to: %v", err)
+		return usage("--out: %v", err)
 	}
 	return tarstore.Write(place, func(b *blob.Bucket) error { return fill(da.NewArchive(b, da.ArchiveOptions{})) })
 }

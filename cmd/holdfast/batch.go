@@ -16,7 +16,8 @@ import (
 )
 
 func newBatch(a *app) *cobra.Command {
-	return group("batch", "List batches or show one", newBatchList(a), newBatchShow(a))
+	return group("batch", "Show batches, their finality, L1 transactions and data",
+		newBatchList(a), newBatchShow(a), newFinality(a), newSynchronize(a), newAnchor(a), newDA(a))
 }
 
 func newBatchList(a *app) *cobra.Command {

@@ -40,7 +40,7 @@ without the time of seals. Both stores must reach the same roots.`,
 	f := c.Flags()
 	f.IntVar(&o.Rounds, "rounds", o.Rounds, "measured rounds, after one that fills the book")
 	f.IntVar(&o.Transitions, "transitions", o.Transitions, "transitions per round")
-	f.IntVar(&o.Batch, "batch", o.Batch, "transitions between two seals")
+	f.IntVar(&o.Batch, "batch-size", o.Batch, "transitions between two seals")
 	f.IntVar(&o.Accounts, "accounts", o.Accounts, "accounts that trade")
 	f.IntVar(&o.Markets, "markets", o.Markets, "markets")
 	f.Uint64Var(&o.Seed, "seed", o.Seed, "seed of the flow")
@@ -97,7 +97,7 @@ transition, compared with rows of 96 bytes. The times of the codecs do not inclu
 	}
 	f := c.Flags()
 	f.IntVar(&o.Rounds, "rounds", o.Rounds, "measured rounds")
-	f.IntVar(&o.Batch, "batch", o.Batch, "most transitions in the batch")
+	f.IntVar(&o.Batch, "batch-size", o.Batch, "most transitions in the batch")
 	f.StringVar(&o.Flow, "flow", o.Flow, "order flow: market (seeded generator) or bitstamp:FILE (recorded events, CSV or CSV.xz)")
 	f.IntVar(&o.Accounts, "accounts", o.Accounts, "accounts of the generator")
 	f.IntVar(&o.Markets, "markets", o.Markets, "markets of the generator")
@@ -111,7 +111,7 @@ func newBenchProve(a *app) *cobra.Command {
 		Use: "prove", Short: "Estimate the daily cost of proofs, gas and blobs", Args: noArgs,
 		Long: `Prove runs batches through the program that the SP1 zkVM proves, in an interpreter, and
 counts cycles: the instructions, and SP1's charge for SHA-256. It prints the cycles per
-accepted transition, and for a day of the flow in batches of that size. With --price it
+accepted transition, and for a day of the flow in batches of that size. With --cycle-price it
 also prints the cost of the day. It makes no proof. Larger batches are cheaper, because
 each run has a fixed part.
 
@@ -120,18 +120,18 @@ proving work, L1 gas at Osaka's gas schedule, and blobs, each at the prices that
 For that it runs program 2 over a range of two batches of the size that the rate gives.
 
 --out writes the program as sp1.elf, and each batch's input as N.input, where N is the
-batch's size in --batch. It writes the range as range.elf and range.input.
+batch's size in --batch-size. It writes the range as range.elf and range.input.
 prover-sp1 executes and proves these files.`,
 		RunE: figure(a, figures.Prove, &o),
 	}
 	f := c.Flags()
-	f.IntSliceVar(&o.Batches, "batch", o.Batches, "submitted transitions in each batch")
+	f.IntSliceVar(&o.Batches, "batch-size", o.Batches, "submitted transitions in each batch")
 	f.StringVar(&o.Out, "out", o.Out, "directory to write the program and the batches' inputs to")
-	f.Float64Var(&o.Price, "price", o.Price, "price of a billion cycles, in any currency")
+	f.Float64Var(&o.Price, "cycle-price", o.Price, "price of a billion cycles, in any currency")
 	f.Float64Var(&o.RequestPrice, "request-price", 0, "price of one proof request, in that currency")
 	f.Float64Var(&o.GasPrice, "gas-price", 0, "price of a gas on L1, in gwei")
 	f.Float64Var(&o.BlobPrice, "blob-price", 0, "price of a blob gas, in gwei")
-	f.Float64Var(&o.EtherPrice, "ether-price", 0, "price of an ether, in the currency of --price")
+	f.Float64Var(&o.EtherPrice, "ether-price", 0, "price of an ether, in the currency of --cycle-price")
 	f.Float64Var(&o.Rate, "rate", o.Rate, "accepted transitions per second of the day")
 	f.IntVar(&o.Before, "before", o.Before, "transitions that fill the book before the first batch")
 	f.StringVar(&o.Flow, "flow", o.Flow, "order flow: market (seeded generator) or bitstamp:FILE (recorded events, CSV or CSV.xz)")

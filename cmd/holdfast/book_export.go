@@ -30,7 +30,7 @@ func newBookExport(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "export", Short: "Write the order book of a snapshot as a file that a new cluster can begin with", Args: noArgs,
 		Long: `Export writes the order book of a snapshot's newest batch to a file, with all balances
-and open orders. (` + "`holdfast checkpoint export`" + ` writes a snapshot to a file.) It verifies the
+and open orders. (` + "`holdfast backup checkpoint export`" + ` writes a snapshot to a file.) It verifies the
 snapshot first, and then imports the book again to show its root. It refuses a snapshot
 with transitions that are not sealed: halt intake and synchronize before you make the
 checkpoint. Orders get new ids in the same priority. Sessions, withdrawals and the L1
@@ -48,7 +48,7 @@ how much the contract holds beyond the book: withdrawals that nobody has claimed
 			}
 			at, err := exportBook(from, to, heir)
 			if errors.Is(err, fsm.ErrUnsealed) {
-				return fmt.Errorf("%w: run `holdfast halt` and `holdfast synchronize --until finalized`, then make another checkpoint", err)
+				return fmt.Errorf("%w: run `holdfast cluster halt` and `holdfast batch synchronize --until finalized`, then make another checkpoint", err)
 			}
 			if errors.Is(err, fsm.ErrFees) {
 				return usage("%v: name one with --fees-to", err)
@@ -69,7 +69,7 @@ how much the contract holds beyond the book: withdrawals that nobody has claimed
 			})
 		},
 	}
-	c.Flags().StringVar(&from, "file", "", "snapshot to export, from holdfast checkpoint export")
+	c.Flags().StringVar(&from, "file", "", "snapshot to export, from holdfast backup checkpoint export")
 	c.Flags().StringVar(&to, "out", "", "book to write; must not exist")
 	c.Flags().Uint64Var(&heir, "fees-to", 0, "account that gets the collected fees")
 	chain.add(c, true)

@@ -11,12 +11,12 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// addBookView makes `holdfast book MARKET` show that market's book, beside the subcommands of book.
+// addBookView makes `holdfast market book MARKET` show that market's book, beside the subcommands of book.
 func addBookView(a *app, c *cobra.Command) *cobra.Command {
 	var limit uint32
 	var byOrder bool
 	c.Long = "Book shows the best price levels of a market, or its best orders. Its subcommands work on files with all books."
-	c.Example = "  holdfast book 1 --by-order --limit 5"
+	c.Example = "  holdfast market book 1 --by-order --limit 5"
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 || !numeric(args[0]) {
 			return usage("%v; or give a market's id", needsCommand(cmd, args))

@@ -81,7 +81,7 @@ func TestBeginWithABook(t *testing.T) {
 		t.Fatal(err)
 	}
 	command := []string{"recover", "l1", "--config", file, "--dir", filepath.Join(t.TempDir(), "new"), "--dry-run"}
-	if _, code, errs := runJSON(t, command...); code != exitNotFound || !strings.Contains(errs, "holdfast book archive") {
+	if _, code, errs := runJSON(t, command...); code != exitNotFound || !strings.Contains(errs, "holdfast market book archive") {
 		t.Errorf("without the book: status %d, %s", code, errs)
 	}
 	if _, code, _ := runJSON(t, "book", "archive", writeBook(t, 49), "--config", file); code != exitInconsistent {

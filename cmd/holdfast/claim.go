@@ -18,7 +18,7 @@ func newClaim(a *app) *cobra.Command {
 	var f payerFlags
 	var batch uint64
 	c := &cobra.Command{
-		Use: "claim WITHDRAWAL|all", Short: "Have the contract pay a withdrawal of a verified batch",
+		Use: "claim WITHDRAWAL|all", Short: "Have the contract pay a withdrawal; list or prove withdrawals",
 		Args: exactArgs("WITHDRAWAL"),
 		Long: `Claim gets the proof of the withdrawal with this index, checks it, and sends it to the contract.
 "all" claims every unpaid withdrawal to the signer's address, or to --address.
@@ -45,6 +45,7 @@ one batch that --batch names from L1 and its data, or without --batch rebuilds t
 		},
 	}
 	f.add(c)
+	c.AddCommand(newWithdrawalsList(a), newWithdrawalsProve(a))
 	f.addPayee(c)
 	f.history.addFallback(c)
 	c.Flags().Uint64Var(&batch, "batch", 0, batchOfWithdrawalHelp)

@@ -37,8 +37,8 @@ func completions(a *app) map[string]cobra.CompletionFunc {
 	targets := cobra.FixedCompletions([]string{"latest", "finalized", "batch ", "block ", "root 0x"}, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace)
 	out := map[string]cobra.CompletionFunc{
 		"--output": words("table", "json"), "--scope": words("intake", "anchoring", "all"),
-		"--until": words(layers...), "--at": words(layers...), "--drain": words(append([]string{"auto", "none"}, layers...)...),
-		"--wait": words(append([]string{"applied"}, layers...)...), "--level": words("latest", "safe", "finalized"),
+		"batch synchronize --until": words(layers...), "--at": words(layers...), "--drain": words(append([]string{"auto", "none"}, layers...)...),
+		"--until": words(append([]string{"applied"}, layers...)...), "--level": words("latest", "safe", "finalized"),
 		"--log-store": words("boltdb", "wal"), "--log-level": words("debug", "info", "warn", "error"), "--mode": words("stream", "unary"),
 		"--da": words("archive", "blob", "calldata", "altda"), "--provider": words("archive", "blob", "calldata", "altda"),
 		"--proofs": words(config.ProofsExecution, config.ProofsDevelopment), "--prover": words("development"),
@@ -46,27 +46,33 @@ func completions(a *app) map[string]cobra.CompletionFunc {
 		"--executor": words("run", "paused", "none"), "--role": words(roles...),
 		"contract deploy --prover": words(), "contract roles --prover": words(), // addresses
 		"--config":        cobra.FixedCompletions([]string{"yaml", "yml"}, cobra.ShellCompDirectiveFilterFileExt),
-		"recover l1 --to": targets, "recover checkpoint --to": targets, "leader transfer --to": a.completeMembers,
+		"recover l1 --to": targets, "recover checkpoint --to": targets,
+		"--store": words("boltdb", "wal"), "--member": a.completeMembers,
 	}
 	for _, flag := range []string{"--dir", "--data-dir", "--credentials", "--survivor", "--evidence", "--authority", "--cache", "--profile"} {
 		out[flag] = cobra.FixedCompletions(nil, cobra.ShellCompDirectiveFilterDirs)
 	}
-	for _, command := range []string{"tls authority", "tls inspect", "tls rotate", "tls trust"} {
-		out[command] = cobra.FixedCompletions(nil, cobra.ShellCompDirectiveFilterDirs)
+	for _, command := range []string{"authority", "inspect", "rotate", "trust"} {
+		out["cluster tls "+command] = cobra.FixedCompletions(nil, cobra.ShellCompDirectiveFilterDirs)
 	}
-	for _, command := range []string{"verify proof", "evidence list", "evidence show", "evidence replay", "book check", "book archive"} {
+	for _, command := range []string{
+		"verify file", "debug evidence list", "debug evidence show", "debug evidence replay", "market book check",
+		"market book archive",
+	} {
 		out[command] = cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault)
 	}
-	for _, command := range []string{"members promote", "members demote", "members remove", "members replace"} {
-		out[command] = a.completeMembers
+	for _, command := range []string{"promote", "demote", "remove", "replace"} {
+		out["cluster members "+command] = a.completeMembers
 	}
-	for _, command := range []string{"checkpoint inspect", "checkpoint verify", "checkpoint export", "recover checkpoint"} {
+	for _, command := range []string{
+		"backup checkpoint inspect", "backup checkpoint verify", "backup checkpoint export", "recover checkpoint",
+	} {
 		out[command] = a.completeCheckpoints
 	}
 	records := cobra.FixedCompletions([]string{"asset/", "market/", "account/", "balance/", "order/", "raw/"}, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace)
 	out["config set"], out["config unset"] = words(cursor.SettingKeys()...), words(cursor.SettingKeys()...)
-	out["prove"], out["verify record"] = records, records
-	out["finality"] = cobra.FixedCompletions([]string{"submission/", "transition/", "batch/"}, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace)
+	out["verify fetch"], out["verify record"] = records, records
+	out["batch finality"] = cobra.FixedCompletions([]string{"submission/", "transition/", "batch/"}, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace)
 	return out
 }
 

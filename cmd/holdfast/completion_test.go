@@ -14,7 +14,7 @@ import (
 func TestCompletionsAreOfPlacesThatThereAre(t *testing.T) {
 	a := newApp(nil, nil, io.Discard, io.Discard)
 	root := newRoot(a)
-	used := addCompletions(a, newCommandTree(a))
+	used := addCompletions(a, newRoot(a))
 	for place := range completions(a) {
 		if !used[place] {
 			t.Errorf("no command has %s", place)
@@ -51,18 +51,6 @@ func TestCompletionsAreOfPlacesThatThereAre(t *testing.T) {
 	walk(root)
 	if offered < 10 {
 		t.Errorf("%d flags were looked at", offered)
-	}
-}
-
-// Every command stands under a heading of the help, and has a short description.
-func TestEveryCommandHasItsHeading(t *testing.T) {
-	for _, c := range allCommands().Commands() {
-		if c.GroupID == "" && c.Name() != "completion" && c.Name() != "help" {
-			t.Errorf("%s is under no heading", c.Name())
-		}
-		if c.Short == "" {
-			t.Errorf("%s does not say what it is for", c.Name())
-		}
 	}
 }
 

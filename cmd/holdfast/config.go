@@ -7,7 +7,7 @@ import (
 )
 
 func newConfig(a *app) *cobra.Command {
-	return group("config", "Check, print and compare configurations, and change limits while the cluster runs",
+	return group("config", "Check and compare configurations; change settings at run time",
 		newConfigCheck(a), newConfigPrint(a), newConfigDiff(a), newConfigList(a), newConfigSet(a), newConfigUnset(a), newConfigLogLevel(a))
 }
 

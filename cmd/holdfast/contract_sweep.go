@@ -49,7 +49,7 @@ interrupted, run it again.`,
 	}
 	chain.add(c, true)
 	sign.add(c)
-	c.Flags().StringVar(&path, "book", "", "book that holdfast book export wrote of this cluster")
+	c.Flags().StringVar(&path, "book", "", "book that holdfast market book export wrote of this cluster")
 	return c
 }
 

@@ -27,7 +27,7 @@ func newContractListToken(a *app) *cobra.Command {
 		Long: `List-token lists a token under the id of an asset. This cannot be undone. Users can then
 deposit the token and claim it. The owner signs. One unit of the asset is 10^--scale of
 the token's smallest units, so --scale is the token's decimals less the asset's. The
-replicas of --endpoints must have the asset with this token (` + "`holdfast asset register`" + `):
+replicas of --endpoints must have the asset with this token (` + "`holdfast market asset register`" + `):
 a deposit that they cannot credit would hold up all later ones.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {
@@ -120,7 +120,7 @@ func checkListing(ctx context.Context, rem *remote, x *wallet, id uint32, token 
 func registeredAsset(ctx context.Context, rem *remote, id uint32) (*pb.Asset, error) {
 	resp, err := ask(ctx, rem, pb.NewStateServiceClient, pb.StateServiceClient.GetAsset, &pb.GetAssetRequest{Asset: id})
 	if status.Code(err) == codes.NotFound {
-		return nil, notFound("the cluster has no asset %d: register it first with `holdfast asset register`", id)
+		return nil, notFound("the cluster has no asset %d: register it first with `holdfast market asset register`", id)
 	}
 	if err != nil {
 		return nil, err

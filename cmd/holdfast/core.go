@@ -23,7 +23,7 @@ func newCoreStatus(a *app) *cobra.Command {
 		Use: "status", Short: "Show who may trade, and the checksums of the state", Args: noArgs,
 		Long: `Status shows the lease: its epoch, its holder and terms, and why it has ended if it has.
 The checksums are those that a trading core must have at the accepted sequence shown.
-` + "`holdfast audit` lists earlier leases.",
+` + "`holdfast cluster audit` lists earlier leases.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			resp, err := ask(cmd.Context(), a.remote, pb.NewCoreServiceClient, pb.CoreServiceClient.GetLease,
 				&pb.GetLeaseRequest{})

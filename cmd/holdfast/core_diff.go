@@ -32,7 +32,7 @@ func newCoreDiff(a *app) *cobra.Command {
 		Long: `Diff compares the core's state with Holdfast's at the end of a sealed batch, and exits with status 5 if they differ.
 FILE is in the text form of a book, with the orders of each price in the order in which they trade; balances may include
 account 0. Orders are always compared. Assets, markets, accounts and balances are each compared if FILE has any.`,
-		Example: "  holdfast core diff core-41.book --batch 41",
+		Example: "  holdfast cluster core diff core-41.book --batch 41",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("batch") && batch == 0 {
 				return usage("--batch is 0; the first batch is 1")

@@ -127,18 +127,18 @@ from every provider of the configuration, and compares it with the header. The e
 status is 5 if no provider has a batch.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if to != 0 && from > to {
-				return usage("--from %d is above --to %d", from, to)
+				return usage("--first %d is above --last %d", from, to)
 			}
 			return runDACheck(cmd.Context(), a, file, from, to)
 		},
 	}
 	c.Flags().StringVar(&file, "config", "", "a replica's configuration, whose sections l1 and da are used")
-	c.Flags().Uint64Var(&from, "from", 0, "first batch (default: the last 10)")
-	c.Flags().Uint64Var(&to, "to", 0, "last batch (default: the last that L1 holds)")
+	c.Flags().Uint64Var(&from, "first", 0, "first batch (default: the last 10)")
+	c.Flags().Uint64Var(&to, "last", 0, "last batch (default: the last that L1 holds)")
 	return c
 }
 
-// checkedByDefault is how many batches the command checks without --from.
+// checkedByDefault is how many batches the command checks without --first.
 const checkedByDefault = 10
 
 func runDACheck(ctx context.Context, a *app, file string, from, to uint64) error {

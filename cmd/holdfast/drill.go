@@ -54,7 +54,7 @@ The exit status is 5 if an invariant broke.`,
 
 func runDrill(ctx context.Context, out *output, o devnet.DrillOptions, logLevel string) error {
 	if err := o.Validate(); err != nil {
-		return usage("%v; see `holdfast drill --help`", err)
+		return usage("%v; see `holdfast debug drill --help`", err)
 	}
 	log, err := optionalLogger(out, logLevel)
 	if err != nil {

@@ -71,7 +71,7 @@ func (a *app) exit(err error) int {
 			msg = "no answer came in time; a longer --timeout (or --wait) waits longer"
 		}
 	}
-	_, _ = fmt.Fprintf(a.stderr, "holdfast: %s\n", textfile.PrintableLines(msg)) // the message may quote text from elsewhere
+	_, _ = fmt.Fprintf(a.stderr, "holdfast: %s\n", textfile.PrintableLines(withCurrentNames(msg)))
 	if hint := nextStep(a.remote, err, code); hint != "" {
 		_, _ = fmt.Fprintf(a.stderr, "  %s\n", textfile.PrintableLines(hint))
 	}
@@ -127,13 +127,13 @@ func nextStep(rem *remote, err error, code int) string {
 	case wire.ReasonVersionReleased:
 		return "replicas keep only the newest batches: `holdfast batch list` shows them"
 	case wire.ReasonDenied:
-		return "`holdfast tls inspect` shows your identity; `holdfast tls issue --client NAME --role ROLE`, or tls.roles of the replicas, gives it a role"
+		return "`holdfast cluster tls inspect` shows your identity; `holdfast cluster tls issue --client NAME --role ROLE`, or tls.roles of the replicas, gives it a role"
 	case wire.ReasonUnauthenticated:
-		return "use --credentials with a client certificate of the cluster's authority; `holdfast tls inspect` shows a certificate"
+		return "use --credentials with a client certificate of the cluster's authority; `holdfast cluster tls inspect` shows a certificate"
 	case wire.ReasonDiskFull:
 		return "free disk space, or raise disk.budget_bytes; the cluster then takes transitions again by itself (deploy/runbooks/HoldfastDiskFull.md)"
 	case wire.ReasonSessionLimit:
-		return "`holdfast sessions list` shows their owners, and `holdfast sessions end --idle 1h` ends unused ones; `holdfast config set sessions.max_sessions N` raises the limit"
+		return "`holdfast cluster sessions list` shows their owners, and `holdfast cluster sessions end --idle 1h` ends unused ones; `holdfast config set sessions.max_sessions N` raises the limit"
 	case wire.ReasonBroken:
 		return "the replica's log says why; restart it, and see `holdfast status` of the others"
 	case wire.ReasonUnavailableL1:
@@ -157,7 +157,7 @@ func nextStep(rem *remote, err error, code int) string {
 	case code == exitUnknown:
 		return "check the state before you try again"
 	case errors.Is(err, client.ErrProofFailed):
-		return "`holdfast consistency` shows the difference and what to do"
+		return "`holdfast verify consistency` shows the difference and what to do"
 	default:
 		return ""
 	}

@@ -17,7 +17,7 @@ import (
 
 func newExit(a *app) *cobra.Command {
 	c := group("exit", "Get your money out without the operator",
-		newExitStatus(a), newExitRequest(a), newExitFreeze(a), newExitWithdraw(a), newExitRefund(a))
+		newExitStatus(a), newExitRequest(a), newExitFreeze(a), newExitWithdraw(a), newExitRefund(a), newWatcher(a))
 	c.Long = "Begin with `holdfast exit status ADDRESS`, which shows your money and the next step."
 	return c
 }
@@ -60,7 +60,7 @@ type balanceFilter struct {
 
 func (f *balanceFilter) add(c *cobra.Command) {
 	c.Flags().Uint32Var(&f.asset, "asset", 0, "only this asset")
-	c.Flags().Uint64Var(&f.account, "account-id", 0, "only this account, if the address has several")
+	c.Flags().Uint64Var(&f.account, "account", 0, "only this account, if the address has several")
 }
 
 // keep returns the selected balances that the contract can pay.
@@ -87,7 +87,7 @@ func newExitRequest(a *app) *cobra.Command {
 cancel the account's orders and withdraw the whole balance to that address; ` + "`holdfast claim all`" + `
 then pays it. If no verified batch has done so by the deadline, anybody can freeze the contract.
 
-With both --account-id and --asset the command needs no state, and does not check the account.`,
+With both --account and --asset the command needs no state, and does not check the account.`,
 	}, func(ctx context.Context, p *payer) ([]payment, error) { return findRequests(ctx, p, only) })
 	only.add(c)
 	f.history.addFallback(c)

@@ -32,7 +32,7 @@ func eventuallyHolds(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-// startWatcher runs `holdfast watcher` until the test ends, and returns its addresses once it is ready.
+// startWatcher runs `holdfast exit watcher` until the test ends, and returns its addresses once it is ready.
 func startWatcher(t *testing.T, args ...string) (rpc, site string) {
 	t.Helper()
 	rpc, site = freeAddress(t), freeAddress(t)
@@ -40,7 +40,7 @@ func startWatcher(t *testing.T, args ...string) (rpc, site string) {
 	var log bytes.Buffer
 	ended := make(chan int)
 	go func() {
-		ended <- run(ctx, append([]string{"watcher", "--rpc", rpc, "--http", site, "--poll", "50ms"}, args...),
+		ended <- run(ctx, append([]string{"exit", "watcher", "--rpc", rpc, "--http", site, "--poll", "50ms"}, args...),
 			io.Discard, &log)
 	}()
 	t.Cleanup(func() {
@@ -111,7 +111,7 @@ func TestExitWithoutAnyBatch(t *testing.T) {
 	}
 
 	mustRefuse(t, exitUsage, "--book",
-		on("watcher", "--dir", t.TempDir(), "--rpc", freeAddress(t), "--http", freeAddress(t))...)
+		on("exit", "watcher", "--dir", t.TempDir(), "--rpc", freeAddress(t), "--http", freeAddress(t))...)
 	mustRefuse(t, exitFailed, "not frozen", by(holder, "exit", "withdraw")...)
 	mustRefuse(t, exitNotFound, "no exit request is pending", by(holder, "exit", "freeze")...)
 	mustRefuse(t, exitNotFound, "no such balance", by(payee, "exit", "request", "--book", book)...)
@@ -123,7 +123,7 @@ func TestExitWithoutAnyBatch(t *testing.T) {
 	dir := t.TempDir()
 	rpc, site := startWatcher(t, on("--dir", dir, "--book", book)...)
 	mustRefuse(t, exitFailed, "another process uses",
-		on("watcher", "--dir", dir, "--rpc", freeAddress(t), "--http", freeAddress(t))...)
+		on("exit", "watcher", "--dir", dir, "--rpc", freeAddress(t), "--http", freeAddress(t))...)
 	l1[len(l1)-1] = "--endpoints=" + rpc
 	for _, write := range [][]string{
 		{"withdraw", "1", "--account", "7", "--asset", "1"}, {"halt", "--scope", "intake", "--reason", "x"},
@@ -152,7 +152,7 @@ func TestExitWithoutAnyBatch(t *testing.T) {
 		by(operator, "exit", "withdraw", "--address", address(holder), "--to", address(payee))...)
 	mustRefuse(t, exitUsage, "would be lost", by(holder, "exit", "withdraw", "--to", addressText(d.Contract))...)
 	checkExitNamesItsOwner(t, contract, rpc, embedded.DevAddress(payee))
-	unsigned := orders(on("exit", "withdraw", "--account", address(holder), "--account-id", "9", "--to", address(payee),
+	unsigned := orders(on("exit", "withdraw", "--signer-address", address(holder), "--account", "9", "--to", address(payee),
 		"--dry-run"))
 	data, _ := hex.DecodeString(unsigned[0].(map[string]any)["call_data"].(string)[2:])
 	if _, err = layer1.Transact(t.Context(), client, signerOf(t, holder), &d.Contract, nil, data); err != nil ||

@@ -23,7 +23,7 @@ func newFinality(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "finality SUBJECT", Short: "Show which head a transition or a batch has reached, or wait for one", Args: exactArgs("SUBJECT, the name of a transition or batch"),
 		Long: subjectHelp + `
-With --wait the command returns when that head is reached. It exits with status 1 if a
+With --until the command returns when that head is reached. It exits with status 1 if a
 rollback has removed the subject, or after --timeout.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			of, err := subjectNamed(args[0])
@@ -40,7 +40,7 @@ rollback has removed the subject, or after --timeout.`,
 			})
 		},
 	}
-	c.Flags().StringVar(&wait, "wait", "applied", "head to wait for: applied, "+batchHeadsText())
+	c.Flags().StringVar(&wait, "until", "applied", "head to wait for: applied, "+batchHeadsText())
 	return c
 }
 

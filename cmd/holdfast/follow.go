@@ -24,18 +24,18 @@ func newFollow(a *app) *cobra.Command {
 		Long: `Follow begins with a snapshot, unless a flag names another start. If a replica fails,
 it continues at another one without a gap. It ends with ^C, or after --timeout if that
 is given. A line is a FollowResponse in protobuf's JSON, which omits fields that are 0.
-To continue later, pass the mark of the last line to --after. A line with rolledBack
+To continue later, pass the mark of the last line to --after-mark. A line with rolledBack
 voids the transitions after its toSequence.`,
-		Example: "  holdfast follow --from-time 24h --receipts | jq -c '.transitions.accepted[]?.receipt.fills[]?'\n" +
-			"  holdfast follow --after \"$(tail -n 1 history.jsonl | jq -c .mark)\" >> history.jsonl",
+		Example: "  holdfast cluster follow --from-time 24h --receipts | jq -c '.transitions.accepted[]?.receipt.fills[]?'\n" +
+			"  holdfast cluster follow --after-mark \"$(tail -n 1 history.jsonl | jq -c .mark)\" >> history.jsonl",
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			given := cmd.Flags().Changed
 			switch {
-			case countGiven(given("after"), given("from-sequence"), given("from-time")) > 1:
-				return usage("give only one of --after, --from-sequence and --from-time")
+			case countGiven(given("after-mark"), given("from-sequence"), given("from-time")) > 1:
+				return usage("give only one of --after-mark, --from-sequence and --from-time")
 			case given("from-sequence") && req.GetFromSequence() == 0:
 				return usage("--from-sequence is 0; the first transition has sequence 1")
-			case given("after"):
+			case given("after-mark"):
 				req.After, err = parseStreamMark(after)
 			case given("from-time"):
 				req.FromTimeMs, err = parseStartTime(fromTime)
@@ -53,7 +53,7 @@ voids the transitions after its toSequence.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&after, "after", "", "continue after this mark, in JSON as a line has it")
+	f.StringVar(&after, "after-mark", "", "continue after this mark, in JSON as a line has it")
 	f.Uint64Var(&req.FromSequence, "from-sequence", 0, "begin with the transition of this accepted sequence")
 	f.StringVar(&fromTime, "from-time", "",
 		"begin with the batches sealed since this time: 2026-01-02T15:04:05Z, milliseconds, or an age such as 24h")
@@ -65,7 +65,7 @@ voids the transitions after its toSequence.`,
 func parseStreamMark(text string) (*pb.StreamMark, error) {
 	mark := &pb.StreamMark{}
 	if err := protojson.Unmarshal([]byte(text), mark); err != nil || len(mark.GetLineage()) == 0 {
-		return nil, usage("--after is %.200q; must be the value of \"mark\" in a line that follow printed", text)
+		return nil, usage("--after-mark is %.200q; must be the value of \"mark\" in a line that follow printed", text)
 	}
 	return mark, nil
 }

@@ -44,7 +44,7 @@ func newHalt(a *app) *cobra.Command {
 deposits wait. Then it drains: it waits until all accepted transitions have reached the
 layer of --drain. With --scope all it then stops anchoring as well, and the cluster sends
 nothing more to L1. The replicas keep serving reads. An interrupt ends only the wait,
-not the halt. ` + "`holdfast resume`" + ` ends the halt.`,
+not the halt. ` + "`holdfast cluster resume`" + ` ends the halt.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			which, err := parseScopes(scope)
 			if err != nil {
@@ -97,7 +97,7 @@ func runHalt(ctx context.Context, a *app, which []pb.HaltScope, reason string, u
 		if scope == pb.HaltScope_HALT_SCOPE_INTAKE && until != drainNone {
 			heads, err := drainLayers(ctx, a, until, wait)
 			if err != nil {
-				return fmt.Errorf("intake is halted, but the drain has not finished: %w; the replicas keep draining: run the same command to wait again, or `holdfast resume --scope intake --reason WHY` to end the halt", err)
+				return fmt.Errorf("intake is halted, but the drain has not finished: %w; the replicas keep draining: run the same command to wait again, or `holdfast cluster resume --scope intake --reason WHY` to end the halt", err)
 			}
 			r.Heads = document(heads)
 		}

@@ -78,7 +78,7 @@ operator. With --rollup it refuses batches whose data is not on L1, and the repl
 in call data, or with --beacon in cheaper blobs.
 
 With --book the cluster begins with an existing order book, in the form that
-` + "`holdfast book check --help`" + ` describes. Init writes the book to each replica's data directory
+` + "`holdfast market book check --help`" + ` describes. Init writes the book to each replica's data directory
 and creates the contract with its root. The archive keeps the book as the checkpoint of
 batch 0. Without this checkpoint a cluster cannot be recovered from L1.
 

@@ -145,8 +145,8 @@ func newLogInspect(a *app) *cobra.Command {
 		},
 	}
 	dataDirFlag(c, &dir)
-	c.Flags().Uint64Var(&from, "from", 0, "first index")
-	c.Flags().Uint64Var(&to, "to", 0, "last index; 0 for the log's end")
+	c.Flags().Uint64Var(&from, "first", 0, "first index")
+	c.Flags().Uint64Var(&to, "last", 0, "last index; 0 for the log's end")
 	return c
 }
 
@@ -171,7 +171,7 @@ The stores are wal, which commits faster, and boltdb. Replicas of one cluster ma
 configuration names raft.log_store, change it there as well.`,
 		RunE: func(*cobra.Command, []string) error {
 			if to != storage.StoreWAL && to != storage.StoreBoltDB {
-				return usage("--to is %q; must be wal or boltdb", to)
+				return usage("--store is %q; must be wal or boltdb", to)
 			}
 			if err := storage.MoveLog(dir, to); err != nil {
 				return recoveryError(err)
@@ -180,6 +180,6 @@ configuration names raft.log_store, change it there as well.`,
 		},
 	}
 	dataDirFlag(c, &dir)
-	c.Flags().StringVar(&to, "to", storage.StoreWAL, "wal or boltdb")
+	c.Flags().StringVar(&to, "store", storage.StoreWAL, "wal or boltdb")
 	return c
 }

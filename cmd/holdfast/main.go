@@ -24,11 +24,11 @@
 //
 // # Layout
 //
-// Each command has a file of its name: `holdfast halt` is in halt.go. Large subcommands have their own, such as
+// Each command has a file of its last name or two: `holdfast cluster halt` is in halt.go. Large subcommands have their own, such as
 // contract_fund.go. A function newHalt defines the help and the flags. The work is in its RunE, or in runHalt if it is long.
 // These files are shared:
 //
-//	root.go        the global flags, and the list of all commands
+//	root.go        the global flags, and the top-level commands; former.go keeps released names working
 //	app.go         app, which every command gets: an output, a remote, and loadConfig for a replica's configuration
 //	output.go      output: tables, JSON and progress; format.go formats cells, painter.go repaints a terminal
 //	remote.go      remote: the cluster of --endpoints; ask makes one call, withClient several
@@ -41,7 +41,7 @@
 //
 // Work that needs no command line is in the packages below: config reads configurations, node wires a replica together, traces
 // exports its traces, prover is the worker that makes proofs, doctor checks a machine, and devnet runs a whole cluster.
-// For `holdfast bench`, figures measures the parts and bench puts load on a cluster, with the help of floor and latency.
+// For `holdfast debug bench`, figures measures the parts and bench puts load on a cluster, with the help of floor and latency.
 //
 // # Adding a command
 //
@@ -49,7 +49,8 @@
 //     asks, prints, and returns an error with an exit status.
 //  2. Check arguments and flags before the first call, and refuse them with usage. Print results only with print and row,
 //     because they serve -o json and escape control characters.
-//  3. Add the command to helpSections in root.go, or to its group. Add the values of its flags to completion.go.
+//  3. Add the command to the group of its noun, and the values of its flags to completion.go. A flag that other
+//     commands have must mean the same: see TestEachFlagHasOneMeaning.
 //  4. Test it in a script of testdata/script, and run `go generate ./cmd/holdfast` to write cmd/README.md.
 package main
 

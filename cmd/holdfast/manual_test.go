@@ -116,7 +116,8 @@ func TestPagesNameCommandsThatExist(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, line := range commandLine.FindAllStringSubmatch(string(text), -1) {
+		current, _, _ := strings.Cut(string(text), "\n## 0.") // the changelog's releases keep the names of their time
+		for _, line := range commandLine.FindAllStringSubmatch(current, -1) {
 			seen++
 			if problem := unknownPart(commands, strings.Fields(strings.ReplaceAll(line[1], "\\\n", " "))); problem != "" {
 				t.Errorf("%s: `holdfast %s`: %s", page, strings.TrimSpace(line[1]), problem)
@@ -126,7 +127,10 @@ func TestPagesNameCommandsThatExist(t *testing.T) {
 	if seen < 30 {
 		t.Errorf("found only %d command lines: the pattern misses them", seen)
 	}
-	for _, wrong := range []string{"nonsense", "status --nonsense", "verify nonsense", "batch show 1 --l1 x"} {
+	for _, wrong := range []string{
+		"nonsense", "status --nonsense", "verify nonsense", "batch show 1 --l1 x",
+		"members list", "withdraw 1 --wait=sealed",
+	} {
 		if unknownPart(commands, strings.Fields(wrong)) == "" {
 			t.Errorf("%q passes", wrong)
 		}
@@ -139,7 +143,13 @@ func unknownPart(commands *cobra.Command, args []string) string {
 	if err != nil {
 		return err.Error()
 	}
-	if c.HasSubCommands() && len(rest) > 0 && !strings.HasPrefix(rest[0], "-") && c.Name() != "help" {
+	for p := c; p != nil; p = p.Parent() {
+		if p.Hidden && p.Name() != "executor" {
+			return "a former name"
+		}
+	}
+	takesArguments := strings.Contains(c.Use, " ")
+	if c.HasSubCommands() && len(rest) > 0 && !strings.HasPrefix(rest[0], "-") && !takesArguments {
 		return "no command " + rest[0]
 	}
 	for _, arg := range rest {
@@ -150,6 +160,8 @@ func unknownPart(commands *cobra.Command, args []string) string {
 		case long && c.Flag(name) == nil && name != "help",
 			dashed && len(short) == 1 && c.InheritedFlags().ShorthandLookup(short) == nil:
 			return "no flag " + arg
+		case long && c.Flag(name) != nil && isFormer(c.Flag(name)):
+			return "a former flag " + arg
 		}
 	}
 	return ""

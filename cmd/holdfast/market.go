@@ -12,7 +12,9 @@ import (
 )
 
 func newMarket(a *app) *cobra.Command {
-	return group("market", "Create, change, list or show markets", newMarketCreate(a), newMarketUpdate(a), newMarketList(a), newMarketShow(a), newMarketCandles(a))
+	return group("market", "Manage markets and assets; show books, trades and candles",
+		newMarketCreate(a), newMarketUpdate(a), newMarketList(a), newMarketShow(a), newMarketCandles(a),
+		newAsset(a), newBook(a), newTrades(a))
 }
 
 func marketFlags(c *cobra.Command, t *command.Transition) {

@@ -248,12 +248,12 @@ func newMembersReplace(a *app) *cobra.Command {
 		Use: "replace NAME", Short: "Replace a member by a replica with an empty disk", Args: exactArgs("NAME"),
 		Long: `Replace takes NAME's vote and membership, invites the new replica, waits until it has caught up,
 and gives it the vote. The new replica is NAME itself with an empty data directory. With --with and
---address it is another replica, which votes before NAME is removed. Start the new replica with
-raft.join: true. With --address alone NAME itself has moved to that address, and may have kept its
+--raft-address it is another replica, which votes before NAME is removed. Start the new replica with
+raft.join: true. With --raft-address alone NAME itself has moved to that address, and may have kept its
 data. After an interruption run the same command again: it resumes where it stopped.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if f.id != "" && f.address == "" {
-				return usage("--with needs --address: the Raft address of the replica that replaces %s", args[0])
+				return usage("--with needs --raft-address: the Raft address of the replica that replaces %s", args[0])
 			}
 			return changeMember(cmd.Context(), a, &f, args[0]+" is replaced", func(ctx context.Context, c *client.Client, seen uint64) (index uint64, err error) {
 				err = c.ReplaceMember(ctx, &pb.ReplaceMemberRequest{
@@ -270,7 +270,7 @@ data. After an interruption run the same command again: it resumes where it stop
 	f.add(c)
 	f.addWait(c)
 	c.Flags().StringVar(&f.id, "with", "", "name of the new replica (default: the same name)")
-	c.Flags().StringVar(&f.address, "address", "", "Raft address of the new replica, host:port")
+	c.Flags().StringVar(&f.address, "raft-address", "", "Raft address of the new replica, host:port")
 	return c
 }
 
@@ -281,7 +281,7 @@ func newMembersReaddress(a *app) *cobra.Command {
 		Long: `Readdress is for a cluster that has moved as a whole, so that no member finds another. Stop every
 replica, put the new addresses into raft.peers of every configuration, and run this command for
 each replica. Then start them: they elect a leader, which commits the new addresses. Log, lineage
-and votes stay as they are. If only one member has moved, use members replace --address while the others run.`,
+and votes stay as they are. If only one member has moved, use members replace --raft-address while the others run.`,
 		RunE: func(*cobra.Command, []string) error {
 			if file == "" {
 				return usage("--config must name the configuration of the stopped replica")

@@ -138,7 +138,7 @@ func newOrderList(a *app) *cobra.Command {
 		Use: "list", Short: "List an account's resting orders, oldest first", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if account == "" {
-				return usage("--account must name the owner; `holdfast book MARKET --by-order` shows a market's orders")
+				return usage("--account must name the owner; `holdfast market book MARKET --by-order` shows a market's orders")
 			}
 			found, err := findAccount(cmd.Context(), a.remote, account)
 			if err != nil {

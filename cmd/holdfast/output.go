@@ -48,7 +48,7 @@ func (out *output) documents() *json.Encoder { return json.NewEncoder(textfile.E
 func row(w io.Writer, cells ...any) {
 	text := make([]string, len(cells))
 	for i, c := range cells {
-		text[i] = textfile.Printable(fmt.Sprint(c))
+		text[i] = textfile.Printable(withCurrentNames(fmt.Sprint(c)))
 	}
 	_, _ = fmt.Fprintln(w, strings.Join(text, "\t"))
 }

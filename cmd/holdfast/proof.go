@@ -20,8 +20,8 @@ import (
 )
 
 func newProof(a *app) *cobra.Command {
-	return group("proof", "Verify proofs of zkVMs, and show the batches that wait for one",
-		newProofVerify(a), newProofQueue(a), newProofRevoke(a))
+	return group("proof", "Make and verify zkVM proofs; show the batches that wait for one",
+		newProofVerify(a), newProofQueue(a), newProofRevoke(a), newProveWorker(a))
 }
 
 const proofVerifyHelp = `Verify checks a Groth16 proof of SP1 (v4 to v6.4), RISC Zero (V2_1 to V3_0, V5_0) or Ziren (v1.1 to v1.2) in this process.

@@ -30,7 +30,7 @@ type workerFlags struct {
 func newProveWorker(a *app) *cobra.Command {
 	var f workerFlags
 	c := &cobra.Command{
-		Use: "prove-worker", Short: "Prove batches: lease, prove, submit, until interrupted", Args: noArgs,
+		Use: "worker", Short: "Prove batches: lease, prove, submit, until interrupted", Args: noArgs,
 		Long: `Prove-worker takes jobs from the cluster's prover queue, the oldest first.
 A job is one batch, or a range of batches.
 
@@ -86,7 +86,7 @@ func (f workerFlags) make(out *output) (prover.Prover, error) {
 		path, err := prover.FindSP1()
 		return prover.SP1{Path: path, Flags: strings.Fields(f.sp1Flags), Stderr: out.stderr, ExecuteOnly: f.dry}, err
 	case f.sp1 || (f.prover == "") == (f.exec == ""):
-		return nil, usage("give one of --prover and --exec, or --sp1 alone; see `holdfast prove-worker --help`")
+		return nil, usage("give one of --prover and --exec, or --sp1 alone; see `holdfast proof worker --help`")
 	case f.dry || f.sp1Flags != "":
 		return nil, usage("--dry-run and --sp1-flags need --sp1")
 	case f.exec != "":

@@ -4,12 +4,16 @@ import (
 	"bytes"
 	"flag"
 	"fmt"
+	"io"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 //go:generate go test -count=1 -run TestCommandsPage . -update
@@ -38,39 +42,95 @@ const commandsPageHead = "# Command line\n\n" +
 	"| 7 | a devnet is not final yet, and nothing is lost |\n\n" +
 	"## Overview\n\n```\n"
 
+// flagSet is a set of flags that many commands have. The page lists it once.
+type flagSet struct {
+	name  string
+	flags *pflag.FlagSet
+}
+
+func sharedFlagSets() (sets []flagSet) {
+	for _, s := range []struct {
+		name string
+		add  func(*cobra.Command)
+	}{
+		{"L1", func(c *cobra.Command) { new(chainFlags).add(c, true) }},
+		{"L1", func(c *cobra.Command) { new(chainFlags).add(c, false) }}, // of a command that makes the contract
+		{"signer", new(signerFlags).add},
+		{"history", new(historyFlags).addFallback},
+		{"trusted L1", new(trustedL1Flags).add},
+		{"submission", new(submission).add},
+	} {
+		c := &cobra.Command{}
+		s.add(c)
+		sets = append(sets, flagSet{s.name, c.Flags()})
+	}
+	return sets
+}
+
+// synopsis returns a command's usage line, and the flags that are neither former nor in a shared set.
+func synopsis(c *cobra.Command, sets []flagSet) string {
+	line, own := strings.TrimSuffix(c.UseLine(), " [flags]"), map[string]*pflag.Flag{}
+	c.LocalFlags().VisitAll(func(f *pflag.Flag) { own[f.Name] = f })
+	for _, set := range sets {
+		whole := true
+		set.flags.VisitAll(func(f *pflag.Flag) { whole = whole && own[f.Name] != nil && own[f.Name].Usage == f.Usage })
+		if whole {
+			line += " [" + set.name + " flags]"
+			set.flags.VisitAll(func(f *pflag.Flag) { delete(own, f.Name) })
+		}
+	}
+	rest := pflag.NewFlagSet("", pflag.ContinueOnError)
+	for _, f := range own {
+		if !isFormer(f) {
+			rest.AddFlag(f)
+		}
+	}
+	return line + "\n" + rest.FlagUsages()
+}
+
+func writeFormerNames(page io.Writer) {
+	fmt.Fprint(page, "\n## Former names\n\nEvery released command and flag keeps working under its former name.\n\n",
+		"| former | now |\n| --- | --- |\n")
+	moved := map[string][]string{}
+	for former, now := range formerCommands() {
+		if parent, name, _ := strings.Cut(now, " "); name == former {
+			now = parent + " NAME"
+		}
+		moved[now] = append(moved[now], former)
+	}
+	for _, now := range slices.Sorted(maps.Keys(moved)) {
+		slices.Sort(moved[now])
+		fmt.Fprintf(page, "| `%s` | `%s` |\n", strings.Join(moved[now], "`, `"), now)
+	}
+	for _, f := range formerFlags() {
+		fmt.Fprintf(page, "| `--%s` of %s | `--%s` |\n", f.former, f.commands, f.now)
+	}
+}
+
 // cmd/README.md is the program's own help.
 func TestCommandsPage(t *testing.T) {
 	var page bytes.Buffer
-	program := allCommands()
-	page.WriteString(commandsPageHead + strings.TrimSpace(program.UsageString()) + "\n```\n")
-	var describe func(c *cobra.Command)
-	describe = func(c *cobra.Command) {
-		if c.Hidden {
-			return
-		}
-		if !c.HasSubCommands() || c.Long != "" {
-			about := c.Long
-			if about == "" {
-				about = c.Short
-			}
-			fmt.Fprintf(&page, "\n### %s\n\n```\n%s\n", c.CommandPath(), strings.TrimSpace(about))
-			if c.Runnable() {
-				fmt.Fprintf(&page, "\n%s\n%s", c.UseLine(), c.LocalNonPersistentFlags().FlagUsages())
-			}
-			page.WriteString("```\n")
-		}
-		for _, sub := range c.Commands() {
-			describe(sub)
-		}
+	program, sets := allCommands(), sharedFlagSets()
+	page.WriteString(commandsPageHead + program.UsageString() + "```\n\n## Flags that commands share\n\n```\n")
+	for _, set := range slices.CompactFunc(slices.Clone(sets), func(x, y flagSet) bool { return x.name == y.name }) {
+		fmt.Fprintf(&page, "[%s flags]\n%s", set.name, set.flags.FlagUsages())
 	}
+	page.WriteString("```\n")
 	for _, group := range program.Groups() {
 		fmt.Fprintf(&page, "\n## %s\n", strings.TrimSuffix(group.Title, ":"))
-		for _, c := range program.Commands() {
-			if c.GroupID == group.ID {
-				describe(c)
+		for _, top := range program.Commands() {
+			if top.GroupID != group.ID {
+				continue
+			}
+			for _, c := range listed(top) {
+				if !c.HasSubCommands() || c.Long != "" {
+					fmt.Fprintf(&page, "\n### %s\n\n```\n%s\n\n%s```\n",
+						c.CommandPath(), strings.TrimSpace(about(c)), synopsis(c, sets))
+				}
 			}
 		}
 	}
+	writeFormerNames(&page)
 	path := filepath.Join(root, "cmd", "README.md")
 	if *update {
 		if err := os.WriteFile(path, page.Bytes(), 0o644); err != nil { //nolint:gosec // a page for everybody

@@ -26,12 +26,12 @@ func (f *reconcileFlags) request() (*pb.ReconcileRequest, error) {
 	req := &pb.ReconcileRequest{DryRun: f.dryRun, AcceptForeign: f.acceptForeign, Reanchor: f.reanchor, Reason: f.reason}
 	chosen := countGiven(f.acceptForeign, f.reanchor, f.to != "")
 	if chosen > 1 {
-		return nil, usage("--accept-foreign, --re-anchor and --to exclude each other: give one of them")
+		return nil, usage("--accept-foreign, --re-anchor and --batch exclude each other: give one of them")
 	}
 	if f.to != "" {
 		n, err := strconv.ParseUint(f.to, 10, 64)
 		if err != nil {
-			return nil, usage("--to: %q is not a batch's number", f.to)
+			return nil, usage("--batch: %q is not a batch's number", f.to)
 		}
 		req.To = &n
 	}
@@ -51,8 +51,8 @@ func newReconcile(a *app) *cobra.Command {
 			"verified it by a proof and an account of consistency.accepted_submitters submitted it. Instead an operator may choose:\n" +
 			"  --accept-foreign  adopt other batches too; a batch whose execution does not give its root is still refused\n" +
 			"  --re-anchor       send the batches unchanged again that the contract's guardian reverted\n" +
-			"  --to BATCH        roll the state back to this batch, which must not be older than L1's newest\n\n" +
-			"`holdfast reverted watch` shows the removed transitions until they are acknowledged. Reconcile exits with status 5 if the\ndivergence is still there.",
+			"  --batch BATCH     roll the state back to this batch, which must not be older than L1's newest\n\n" +
+			"`holdfast recover reverted watch` shows the removed transitions until they are acknowledged. Reconcile exits with status 5 if the\ndivergence is still there.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			req, err := f.request()
 			if err != nil {
@@ -76,7 +76,7 @@ func newReconcile(a *app) *cobra.Command {
 	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "print the plan and change nothing")
 	c.Flags().BoolVar(&f.acceptForeign, "accept-foreign", false, "adopt batches from L1 that neither this cluster sealed nor an accepted submitter sent")
 	c.Flags().BoolVar(&f.reanchor, "re-anchor", false, "send the batches again that the contract's guardian reverted")
-	c.Flags().StringVar(&f.to, "to", "", "roll the state back to this batch")
+	c.Flags().StringVar(&f.to, "batch", "", "roll the state back to this batch")
 	c.Flags().StringVar(&f.reason, "reason", "", "why; kept in the audit trail")
 	c.Flags().DurationVar(&f.wait, "wait", 10*time.Minute, "how long to wait for the result")
 	return c

@@ -38,8 +38,9 @@ stopped. It makes one new data directory. Give each voter a copy of it, and star
 them all.`
 
 func newRecover(a *app) *cobra.Command {
-	c := group("recover", "Recover a lost cluster, or read a period of time from L1 and DA",
-		newRecoverL1(a), newRecoverCheckpoint(a), newRecoverDA(a), newRecoverQuorum(a), newRecoverRange(a))
+	c := group("recover", "Recover a lost cluster, or remove a divergence from L1",
+		newRecoverL1(a), newRecoverCheckpoint(a), newRecoverDA(a), newRecoverQuorum(a), newRecoverRange(a),
+		newReconcile(a), newReverted(a))
 	c.Long = "Recover restores a lost cluster, or reads a period of time without a cluster.\n\n" + recoverHelp
 	return c
 }
@@ -250,7 +251,7 @@ func newRecoverCheckpoint(a *app) *cobra.Command {
 	return addRecoveryFromL1(a, &cobra.Command{
 		Use: "checkpoint NAME", Short: "Recover a lost cluster from one checkpoint, completed from DA", Args: exactArgs("NAME"),
 		Long: `Checkpoint works like recover l1, but always begins at the named checkpoint.
-` + "`holdfast checkpoint list`" + ` shows the names.
+` + "`holdfast backup checkpoint list`" + ` shows the names.
 
 ` + recoverHelp + takeOverHelp,
 	})

@@ -39,7 +39,7 @@ func newRevertedWatch(a *app) *cobra.Command {
 			return err
 		},
 	}
-	c.Flags().Uint64Var(&rollback, "from", 0,
+	c.Flags().Uint64Var(&rollback, "first", 0,
 		"first rollback to print; of an acknowledged one only its first entry is left")
 	return c
 }
@@ -54,7 +54,7 @@ func newRevertedAck(a *app) *cobra.Command {
 			}
 			err = a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error { return c.AcknowledgeReverted(ctx, n) })
 			if wire.ErrorDetails(err).Reason == wire.ReasonRefused {
-				return notFound("there was no rollback %d: `holdfast reverted watch` prints the rollbacks to acknowledge", n)
+				return notFound("there was no rollback %d: `holdfast recover reverted watch` prints the rollbacks to acknowledge", n)
 			}
 			if err != nil {
 				return err

@@ -1,6 +1,9 @@
 package main
 
 import (
+	"cmp"
+	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -8,16 +11,21 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// newRoot returns the whole command line: the commands, their help and their completions.
+// newRoot returns the whole command line: the commands under their names and their former names, their help, and their
+// completions.
 func newRoot(a *app) *cobra.Command {
-	root := newCommandTree(a)
+	root, spare := newProgram(a), &cobra.Command{}
+	for _, tree := range []*cobra.Command{root, spare} {
+		addCommands(a, tree)
+		addCompletions(a, tree)
+	}
+	addFormerNames(root, spare)
 	strictDefaults(root)
-	addCompletions(a, root)
 	return root
 }
 
-// newCommandTree returns all commands with the global flags, without the help and completion commands that cobra adds.
-func newCommandTree(a *app) *cobra.Command {
+// newProgram returns the root command with the global flags.
+func newProgram(a *app) *cobra.Command {
 	root := &cobra.Command{
 		Use:           "holdfast",
 		Short:         "Keep an order book, its zkVM execution and its L1 anchors the same",
@@ -39,9 +47,23 @@ func newCommandTree(a *app) *cobra.Command {
 	root.SetVersionTemplate("{{.Name}} {{.Version}}\n")
 	f := root.PersistentFlags()
 	f.StringVarP(&a.format, "output", "o", "table", "how to print: table or json")
-	f.StringSliceVar(&a.endpoints, "endpoints", defaultEndpoints(a.env), "RPC addresses of replicas (or HOLDFAST_ENDPOINTS)")
-	f.StringVar(&a.credentials, "credentials", environmentValue(a.env, "HOLDFAST_CREDENTIALS"), "directory with tls.crt, tls.key and ca.crt, for replicas with TLS (or HOLDFAST_CREDENTIALS)")
+	f.StringSliceVar(&a.endpoints, "endpoints", defaultEndpoints(a.env), "replicas, or HOLDFAST_ENDPOINTS")
+	f.StringVar(&a.credentials, "credentials", environmentValue(a.env, "HOLDFAST_CREDENTIALS"),
+		"directory with tls.crt, tls.key and ca.crt, or HOLDFAST_CREDENTIALS")
 	f.DurationVar(&a.timeout, "timeout", 10*time.Second, "limit for a whole call, retries included")
+	standard := root.UsageFunc()
+	root.SetUsageFunc(func(c *cobra.Command) error {
+		if c != root {
+			return standard(c)
+		}
+		_, err := io.WriteString(c.OutOrStderr(), overview(root))
+		return err
+	})
+	return root
+}
+
+// addCommands adds all commands under today's names.
+func addCommands(a *app, root *cobra.Command) {
 	for _, section := range helpSections(a) {
 		root.AddGroup(&cobra.Group{ID: section.title, Title: section.title + ":"})
 		for _, c := range section.commands {
@@ -49,8 +71,26 @@ func newCommandTree(a *app) *cobra.Command {
 			root.AddCommand(c)
 		}
 	}
-	return root
+	root.AddCommand(newVersion(a), newExecutor(a))
 }
+
+// overview is the help of the root command. It is denser than cobra's, to fit one screen.
+func overview(root *cobra.Command) string {
+	var b strings.Builder
+	b.WriteString("Usage:\n  holdfast COMMAND [flags]   (also: help COMMAND, version, completion SHELL)\n")
+	for _, section := range root.Groups() {
+		b.WriteString(section.Title + "\n")
+		for _, c := range root.Commands() {
+			if c.GroupID == section.ID {
+				fmt.Fprintf(&b, "  %-9s %s\n", c.Name(), c.Short)
+			}
+		}
+	}
+	return b.String() + "Flags:\n" + root.LocalFlags().FlagUsages()
+}
+
+// about returns the text with which a command's help begins.
+func about(c *cobra.Command) string { return cmp.Or(c.Long, c.Short) }
 
 // helpSection is a heading of the help, with its commands.
 type helpSection struct {
@@ -58,30 +98,23 @@ type helpSection struct {
 	commands []*cobra.Command
 }
 
-// helpSections returns all commands, in the order of the help.
+// helpSections returns the commands that the help lists.
 func helpSections(a *app) []helpSection {
 	return []helpSection{
-		{"Run a cluster", []*cobra.Command{
-			newInit(a), newConfig(a), newTLS(a), newNode(a), newExecutor(a), newProveWorker(a), newDevnet(a),
-		}},
-		{"See how it is", []*cobra.Command{
-			newStatus(a), newTop(a), newDoctor(a), newConsistency(a), newVerify(a), newProve(a), newFinality(a), newBatch(a), newAudit(a), newVersion(a),
-		}},
+		{"Set up", []*cobra.Command{newDevnet(a), newInit(a), newConfig(a), newDoctor(a), newNode(a)}},
 		{"Trade", []*cobra.Command{
-			newMarket(a), newOrder(a), newBook(a), newTrades(a), newFollow(a), newAccount(a), newBalances(a), newWithdraw(a),
-			newTransfer(a),
+			newAccount(a), newMarket(a), newOrder(a), newDeposit(a), newWithdraw(a), newClaim(a), newExit(a),
 		}},
-		{"Operate it", []*cobra.Command{
-			newMembers(a), newLeader(a), newSessions(a), newCore(a), newUpgrade(a), newHalt(a), newResume(a),
-			newSynchronize(a), newReconcile(a), newDrill(a), newBench(a),
+		{"Operate", []*cobra.Command{
+			newStatus(a), newBatch(a), newVerify(a), newProof(a), newContract(a),
+			group("cluster", "Manage members, leader, sessions, TLS, upgrades and halts",
+				newMembers(a), newLeader(a), newSessions(a), newCore(a), newTLS(a), newUpgrade(a), newHalt(a),
+				newResume(a), newTop(a), newAudit(a), newFollow(a)),
 		}},
-		{"Layers, assets and L1", []*cobra.Command{
-			newAnchor(a), newContract(a), newDA(a), newProof(a), newEvidence(a), newAsset(a), newDeposit(a),
-			newReverted(a),
-		}},
-		{"Get money out", []*cobra.Command{newWithdrawals(a), newClaim(a), newExit(a), newWatcher(a)}},
-		{"Bring it back", []*cobra.Command{
-			newBackup(a), newRestore(a), newRecover(a), newCheckpoint(a), newSnapshot(a), newLog(a),
+		{"Repair", []*cobra.Command{
+			newBackup(a), newRecover(a),
+			group("debug", "Run benchmarks and fault drills; inspect a replica's files",
+				newBench(a), newDrill(a), newEvidence(a), newLog(a), newSnapshot(a)),
 		}},
 	}
 }
@@ -98,11 +131,11 @@ func strictDefaults(root *cobra.Command) {
 			c.Args, c.RunE = cobra.ArbitraryArgs, needsCommand
 		case "help":
 			c.Run, c.RunE = nil, func(_ *cobra.Command, args []string) error {
-				about, rest, err := root.Find(args)
+				c, rest, err := root.Find(args)
 				if err != nil || len(rest) > 0 {
 					return usage("there is no command %q; see `%s --help`", strings.Join(args, " "), root.Name())
 				}
-				return about.Help()
+				return c.Help()
 			}
 		}
 	}
@@ -121,7 +154,9 @@ func group(use, short string, subs ...*cobra.Command) *cobra.Command {
 func needsCommand(c *cobra.Command, args []string) error {
 	var names []string
 	for _, s := range c.Commands() {
-		names = append(names, s.Name())
+		if !s.Hidden {
+			names = append(names, s.Name())
+		}
 	}
 	if len(args) > 0 {
 		return usage("%s has no command %q; it has %s", c.CommandPath(), args[0], strings.Join(names, ", "))

@@ -93,7 +93,7 @@ has an unknown outcome for it.`,
 			}
 			if len(args) == 1 {
 				if filter.Session, err = strconv.ParseUint(args[0], 10, 64); err != nil || filter.GetSession() == 0 {
-					return usage("%q is not a session's number: `holdfast sessions list` shows them", args[0])
+					return usage("%q is not a session's number: `holdfast cluster sessions list` shows them", args[0])
 				}
 			}
 			if filter.GetSession() == 0 && f.owner == "" && f.idle == 0 {

@@ -46,7 +46,7 @@ func TestFullSessionTableIsCleared(t *testing.T) {
 		}
 	}
 	_, code, said := runJSON(t, "market", "create", "7", "--base", "1", "--quote", "2", "--endpoints", endpoint)
-	if code != exitFailed || !strings.Contains(said, "holdfast sessions end --idle") {
+	if code != exitFailed || !strings.Contains(said, "holdfast cluster sessions end --idle") {
 		t.Errorf("a transition without a spare session: status %d: %s", code, said)
 	}
 	do("config set sessions.max_sessions 100")

@@ -33,9 +33,9 @@ func (f *signerFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.key.File, "key-file", "", "development key: a file of 64 hexadecimal digits that only you can read")
 	c.Flags().StringVar(&f.key.Keystore, "keystore", "", "encrypted key (Web3 Secret Storage), with --passphrase-file")
 	c.Flags().StringVar(&f.key.Passphrase, "passphrase-file", "", "file with the passphrase of --keystore")
-	c.Flags().StringVar((*string)(&f.key.Web3Signer), "web3signer", "", "URL of a Web3Signer (URL, env:NAME or file:PATH), with --account")
-	c.Flags().StringVar((*string)(&f.key.Clef), "clef", "", "URL of a clef (URL, env:NAME or file:PATH), with --account")
-	c.Flags().StringVar(&f.key.Account, "account", "", "account that the external signer signs for, 0x and 40 hex digits")
+	c.Flags().StringVar((*string)(&f.key.Web3Signer), "web3signer", "", "URL of a Web3Signer (URL, env:NAME or file:PATH), with --signer-address")
+	c.Flags().StringVar((*string)(&f.key.Clef), "clef", "", "URL of a clef (URL, env:NAME or file:PATH), with --signer-address")
+	c.Flags().StringVar(&f.key.Account, "signer-address", "", "L1 address that the external signer signs for")
 	c.Flags().StringVar(&f.key.TLS, "signer-tls", "",
 		"directory with tls.crt, tls.key and ca.crt for the external signer")
 }
@@ -51,11 +51,11 @@ func checkNotAKey(flag, value string) error {
 func (f *signerFlags) open() (layer1.Signer, error) {
 	if f.dry && f.key.Account != "" && f.key == (config.Key{Account: f.key.Account}) {
 		var account [20]byte
-		err := addressFlag("--account", f.key.Account, &account)
+		err := addressFlag("--signer-address", f.key.Account, &account)
 		return keyless(account), err
 	}
 	if !f.key.Given() {
-		return nil, usage("name the signer: --key-file, --keystore with --passphrase-file, or --web3signer or --clef with --account")
+		return nil, usage("name the signer: --key-file, --keystore with --passphrase-file, or --web3signer or --clef with --signer-address")
 	}
 	if err := checkNotAKey("--key-file", f.key.File); err != nil {
 		return nil, err

@@ -26,7 +26,7 @@ type snapshotFlags struct{ dir, file string }
 
 func (f *snapshotFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.dir, "data-dir", "", "data directory of a stopped replica, to read all its snapshots")
-	c.Flags().StringVar(&f.file, "file", "", "file with a snapshot, from holdfast checkpoint export")
+	c.Flags().StringVar(&f.file, "file", "", "file with a snapshot, from holdfast backup checkpoint export")
 }
 
 // snapshotDoc describes one snapshot.

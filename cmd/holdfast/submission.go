@@ -26,7 +26,7 @@ type submission struct {
 }
 
 func (s *submission) add(c *cobra.Command) {
-	c.Flags().StringVar(&s.wait, "wait", "applied", "head to wait for: applied, "+batchHeadsText())
+	c.Flags().StringVar(&s.wait, "until", "applied", "head to wait for: applied, "+batchHeadsText())
 }
 
 // run submits t and calls show with the receipt.
@@ -68,7 +68,7 @@ func (s *submission) submit(ctx context.Context, c *client.Client, t command.Tra
 	r, _, err := session.SubmitAndWait(ctx, t, head)
 	if r == nil && errors.Is(err, client.ErrUnknownOutcome) {
 		at := session.State()
-		return nil, fmt.Errorf("%w; `holdfast finality submission/%d/%d` shows the outcome", err, at.ID, at.Next)
+		return nil, fmt.Errorf("%w; `holdfast batch finality submission/%d/%d` shows the outcome", err, at.ID, at.Next)
 	}
 	closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
@@ -80,12 +80,12 @@ func (s *submission) submit(ctx context.Context, c *client.Client, t command.Tra
 	case r != nil && !client.Accepted(r) && r.GetOrderId() != 0:
 		return nil, fmt.Errorf("the cluster rejected %s: %s; order %d has used the id", s.what, r.GetCodeName(), r.GetOrderId())
 	case r.GetCode() == uint32(state.LeaseRequired):
-		return nil, fmt.Errorf("the cluster rejected %s: %s; `holdfast core status` shows who may trade",
+		return nil, fmt.Errorf("the cluster rejected %s: %s; `holdfast cluster core status` shows who may trade",
 			s.what, r.GetCodeName())
 	case r != nil && !client.Accepted(r):
 		return nil, fmt.Errorf("the cluster rejected %s: %s", s.what, r.GetCodeName())
 	case r != nil && err != nil:
-		return nil, &exitError{exitFailed, fmt.Errorf("%s is accepted, but has not reached %s: %w; `holdfast finality transition/%d --wait %s` waits longer",
+		return nil, &exitError{exitFailed, fmt.Errorf("%s is accepted, but has not reached %s: %w; `holdfast batch finality transition/%d --until %s` waits longer",
 			s.what, nameOf(head), err, r.GetAcceptedSequence(), nameOf(head))}
 	}
 	return r, err

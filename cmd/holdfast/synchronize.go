@@ -40,7 +40,7 @@ func newSynchronize(a *app) *cobra.Command {
 			return a.print(document(heads), func(w io.Writer) { printHeads(w, heads) })
 		},
 	}
-	c.Flags().StringVar(&until, "until", "committed", "layer to wait for: "+batchHeadsText())
+	c.Flags().StringVar(&until, "until", "committed", "head to wait for: "+batchHeadsText())
 	c.Flags().DurationVar(&wait, "wait", 5*time.Minute, "how long to wait in all")
 	return c
 }

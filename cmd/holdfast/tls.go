@@ -148,7 +148,7 @@ func runTLSIssue(out *output, f issueFlags) error {
 // issueTo writes new credentials to dir. It overwrites none.
 func issueTo(authority *mtls.Authority, r mtls.Request, dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, mtls.KeyFile)); !errors.Is(err, fs.ErrNotExist) {
-		return usage("%s holds credentials already: `holdfast tls rotate` renews them", dir)
+		return usage("%s holds credentials already: `holdfast cluster tls rotate` renews them", dir)
 	}
 	cert, key, err := authority.Issue(r)
 	if err != nil {
@@ -202,13 +202,13 @@ func printCredentials(out *output, dirs []string) error {
 		for _, r := range reports {
 			note := r.Problem
 			if note == "" && r.DaysLeft < doctor.FewDays {
-				note = "expires soon: `holdfast tls rotate`"
+				note = "expires soon: `holdfast cluster tls rotate`"
 			}
 			row(w, r.Directory, r.Identity, strings.Join(r.Roles, ","), r.DaysLeft, len(r.Authorities), note)
 		}
 	})
 	if err == nil && len(bad) > 0 {
-		err = inconsistent("not usable: %s; issue new credentials with `holdfast tls issue`", strings.Join(bad, ", "))
+		err = inconsistent("not usable: %s; issue new credentials with `holdfast cluster tls issue`", strings.Join(bad, ", "))
 	}
 	return err
 }
@@ -237,7 +237,7 @@ func newTLSRotate(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "rotate DIR...", Short: "Give directories new keys and certificates of the same identities", Args: someArgs,
 		Long: "Rotate replaces tls.key and tls.crt of each DIR. Running replicas load them within tls.reload_interval, without a\n" +
-			"restart. Every ca.crt must have the authority already: see `holdfast tls trust`.",
+			"restart. Every ca.crt must have the authority already: see `holdfast cluster tls trust`.",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if from == "" {
 				return usage("--authority must be given")

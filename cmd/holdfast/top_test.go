@@ -29,7 +29,7 @@ func healthySample() *topSample {
 
 // Top shows each alert once, ignores old news, and reports a replica whose alerts it does not know.
 func TestTopMergesAlerts(t *testing.T) {
-	halt := &pb.Alert{Name: "Halted", Text: "run:", Command: "holdfast resume"}
+	halt := &pb.Alert{Name: "Halted", Text: "run:", Command: "holdfast cluster resume"}
 	lag := func(text string) *pb.Alert { return &pb.Alert{Name: "Lagging", Subject: "executed", Text: text} }
 	disk := func(id string) *pb.Alert { return &pb.Alert{Name: "Disk", Subject: id, Text: id, Local: true} }
 	down := func(id string) *pb.Alert { return &pb.Alert{Name: replicaDown, Subject: id, Text: id} }
@@ -40,7 +40,7 @@ func TestTopMergesAlerts(t *testing.T) {
 	}{
 		"none":            {want: []alert{}},
 		"the same":        {alerts: [3][]*pb.Alert{{lag("31s")}, {lag("32s")}}, want: []alert{{"Lagging", "31s"}}},
-		"a newer release": {alerts: [3][]*pb.Alert{1: {halt}}, want: []alert{{"Halted", "run: `holdfast resume`"}}},
+		"a newer release": {alerts: [3][]*pb.Alert{1: {halt}}, want: []alert{{"Halted", "run: `holdfast cluster resume`"}}},
 		"old news": {
 			alerts: [3][]*pb.Alert{{disk("node1")}, 2: {halt, disk("node3")}},
 			want:   []alert{{"Disk", "node1"}, {"Disk", "node3"}},

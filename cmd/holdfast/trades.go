@@ -13,7 +13,7 @@ func newTrades(a *app) *cobra.Command {
 	var account string
 	c := &cobra.Command{
 		Use: "trades", Short: "Show the recent trades of a market or an account, newest first", Args: noArgs,
-		Example: "  holdfast trades --market 1",
+		Example: "  holdfast market trades --market 1",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := checkLimit(req.GetLimit()); err != nil {
 				return err

@@ -17,7 +17,7 @@ func newUpgrade(a *app) *cobra.Command {
 func newUpgradeStatus(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "status", Short: "Show the versions in use", Args: noArgs,
-		Long: "Status shows the versions in use, and those that the program of the answering replica has. `holdfast members list` shows the\n" +
+		Long: "Status shows the versions in use, and those that the program of the answering replica has. `holdfast cluster members list` shows the\n" +
 			"version of every member.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			resp, err := ask(cmd.Context(), a.remote, pb.NewUpgradeServiceClient, pb.UpgradeServiceClient.Versions, &pb.VersionsRequest{})

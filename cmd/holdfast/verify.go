@@ -79,8 +79,9 @@ func (f *trustedL1Flags) check(
 }
 
 func newVerify(a *app) *cobra.Command {
-	return group("verify", "Check a replica's answers against an L1 that you trust, or have it compare its layers",
-		newVerifyRecord(a), newVerifyProof(a), newVerifyBatch(a), newVerifyLayers(a), newVerifyRecoverable(a))
+	return group("verify", "Check records and batches against L1, and the layers against each other",
+		newVerifyRecord(a), newProve(a), newVerifyProof(a), newVerifyBatch(a),
+		newConsistency(a), newVerifyLayers(a), newVerifyRecoverable(a))
 }
 
 func newVerifyRecord(a *app) *cobra.Command {
@@ -126,7 +127,7 @@ const maxProofFile = 64 << 20
 func newVerifyProof(a *app) *cobra.Command {
 	var l1 trustedL1Flags
 	c := &cobra.Command{
-		Use: "proof FILE", Short: "Check a proof from a file against L1, without a replica", Args: exactArgs("FILE"),
+		Use: "file FILE", Short: "Check a proof from a file against L1, without a replica", Args: exactArgs("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b, err := textfile.Read(args[0], maxProofFile)
 			if err != nil {
@@ -134,7 +135,7 @@ func newVerifyProof(a *app) *cobra.Command {
 			}
 			p := &pb.Proof{}
 			if err = protojson.Unmarshal(b, p); err != nil {
-				return usage("%s is not a proof that `holdfast prove --proof-out` wrote: %v", args[0], err)
+				return usage("%s is not a proof that `holdfast verify fetch --proof-out` wrote: %v", args[0], err)
 			}
 			if p.GetVersion() > wire.ProofVersion {
 				return usage("%s has version %d, and this program reads version %d; use a newer holdfast", args[0], p.GetVersion(), wire.ProofVersion)

@@ -23,7 +23,7 @@ func newVerifyLayers(a *app) *cobra.Command {
 		Long: "Layers compares, on the replica that answers, its state with the zkVM's, with DA, with L1,\n" +
 			"with the other replicas' and with the attestations of the trading core. It also counts\n" +
 			"again what the rollup owes, and compares that with what the contract can pay.\n" +
-			"It exits with status 5 where `holdfast consistency` would; lag is no inconsistency.",
+			"It exits with status 5 where `holdfast verify consistency` would; lag is no inconsistency.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			result, err := awaitResult(cmd.Context(), a, wait, (*client.Client).Verify)
 			if err != nil {
@@ -54,10 +54,10 @@ func newVerifyLayers(a *app) *cobra.Command {
 func whereToLook(verdicts []*pb.Verdict) string {
 	for _, v := range verdicts {
 		if cursor.Finding(v.GetKind()).Stops() && v.GetLayers() != cursor.LocalCore.String() {
-			return "`holdfast reconcile --dry-run` shows what to do"
+			return "`holdfast recover reconcile --dry-run` shows what to do"
 		}
 	}
-	return "`holdfast core diff` shows the records in which the trading core differs"
+	return "`holdfast cluster core diff` shows the records in which the trading core differs"
 }
 
 func newVerifyRecoverable(a *app) *cobra.Command {
@@ -85,7 +85,7 @@ func newVerifyRecoverable(a *app) *cobra.Command {
 					row(w, "last reconciliation", result.GetReconciliation(), result.GetOutcome(), result.GetDetail())
 				}
 			})
-			const remedy = "restore the archive from a copy, or run `holdfast checkpoint create` and check again " +
+			const remedy = "restore the archive from a copy, or run `holdfast backup checkpoint create` and check again " +
 				"when its batch is committed"
 			switch {
 			case err != nil:

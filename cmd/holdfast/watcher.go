@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
-// watcherFlags are the flags of `holdfast watcher`.
+// watcherFlags are the flags of `holdfast exit watcher`.
 type watcherFlags struct {
 	chain     chainFlags
 	history   historyFlags

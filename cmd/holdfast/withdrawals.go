@@ -12,10 +12,6 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-func newWithdrawals(a *app) *cobra.Command {
-	return group("withdrawals", "List withdrawals, or prove one for a claim on L1", newWithdrawalsList(a), newWithdrawalsProve(a))
-}
-
 func newWithdrawalsList(a *app) *cobra.Command {
 	var address string
 	var first uint64

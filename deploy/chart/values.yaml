@@ -2,7 +2,7 @@
 
 # How many replicas run: 1, 3 or 5.
 replicas: 3
-# How many of them begin the cluster. The others wait for `holdfast members add`; raise this only after they have joined.
+# How many of them begin the cluster. The others wait for `holdfast cluster members add`; raise this only after they have joined.
 initialReplicas: 3
 
 image:

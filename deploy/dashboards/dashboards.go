@@ -18,7 +18,7 @@ func moneyPanels() []panel {
 	return []panel{
 		{
 			title: "Assets with a shortfall", kind: stat, bad: ">=1", words: none, queries: found("shortfall"),
-			about: "The contract cannot pay all that is owed. `holdfast consistency` shows the amount and the cause.",
+			about: "The contract cannot pay all that is owed. `holdfast verify consistency` shows the amount and the cause.",
 		},
 		{
 			title: "Assets that do not match L1", kind: stat, bad: ">=1", words: none,
@@ -32,7 +32,7 @@ func moneyPanels() []panel {
 		},
 		{
 			title: "Roles or programs changed in block", kind: stat, bad: ">=1", words: none,
-			about:   "The newest recent change that nobody has reviewed. `holdfast top` shows it.",
+			about:   "The newest recent change that nobody has reviewed. `holdfast cluster top` shows it.",
 			queries: []query{{`max(holdfast_contract_change_block{job="$job"})`, ""}},
 		},
 	}
@@ -47,7 +47,7 @@ func safety() dashboard {
 			{
 				{
 					title: "Layers that contradict each other", kind: stat, bad: ">=1", words: map[int]string{0: "none"},
-					about:   "`holdfast consistency` names the batch, and what ends it.",
+					about:   "`holdfast verify consistency` names the batch, and what ends it.",
 					queries: []query{{`max(holdfast_divergences{job="$job"})`, ""}},
 				},
 				{
@@ -68,7 +68,7 @@ func safety() dashboard {
 					queries: []query{{`max(holdfast_da_single_copy_batches{job="$job"})`, ""}},
 				},
 				{
-					title: "Rollbacks nobody has read", kind: stat, bad: ">=1", words: map[int]string{0: "none"}, about: "`holdfast reverted watch` shows the orders that they removed.",
+					title: "Rollbacks nobody has read", kind: stat, bad: ">=1", words: map[int]string{0: "none"}, about: "`holdfast recover reverted watch` shows the orders that they removed.",
 					queries: []query{{`max(holdfast_rollbacks_unread{job="$job"})`, ""}},
 				},
 			},

@@ -1,5 +1,5 @@
 # As prometheus.yml, for replicas with http.tls. Copy clients/reader of `holdfast init --tls` next to this file.
-# Each target must be a host that its certificate names: `init --host`, or `holdfast tls issue --host`.
+# Each target must be a host that its certificate names: `init --host`, or `holdfast cluster tls issue --host`.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s

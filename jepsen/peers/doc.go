@@ -14,7 +14,7 @@
 // embedded, and its own client), a store on hashicorp/raft and boltdb, and one on dragonboat. The last two are this
 // package's, as small as they can be: a map behind the log and a gRPC method before it (package comment of store.go). A
 // put carries a key of 16 bytes and as its value one transition of the generated flow in the row encoding, 96 bytes.
-// Holdfast runs as `holdfast bench submit --replicas 3` starts it: it matches orders, keeps balances and receipts, and
+// Holdfast runs as `holdfast debug bench submit --replicas 3` starts it: it matches orders, keeps balances and receipts, and
 // hashes the state at each seal, where the peers set a key. Its executor is paused for these figures, but not for the
 // sustained one, which is `holdfast devnet --processes` with the L1, the archive and the executor on.
 //

@@ -14,7 +14,7 @@ import (
 	"strings"
 )
 
-// holdfastLoad is the output of `holdfast bench submit -o json`.
+// holdfastLoad is the output of `holdfast debug bench submit -o json`.
 type holdfastLoad struct {
 	PerSecond float64 `json:"transitions_per_second"`
 	Latency   struct {

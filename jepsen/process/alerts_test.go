@@ -28,7 +28,7 @@ import (
 
 var causeAlerts = flag.Bool("alerts", false, "run TestAlerts, which needs root, prometheus, prometheus-alertmanager and strace")
 
-// Each alert fires through a fault, and ends with it. Meanwhile `holdfast top` says the same as the rules.
+// Each alert fires through a fault, and ends with it. Meanwhile `holdfast cluster top` says the same as the rules.
 func TestAlerts(t *testing.T) {
 	if !*causeAlerts {
 		t.Skip("`make test-alerts` runs it")
@@ -254,7 +254,7 @@ func (c *cluster) background(program string, args ...string) (stop func()) {
 	return stop
 }
 
-// awaitTop waits until `holdfast top` names no alert that does not fire, and each of these alerts that it knows. It knows
+// awaitTop waits until `holdfast cluster top` names no alert that does not fire, and each of these alerts that it knows. It knows
 // HoldfastHeadLagging only by the limits that are not shortened.
 func (w *watched) awaitTop(alerts []string) {
 	w.t.Helper()

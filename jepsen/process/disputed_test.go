@@ -26,7 +26,7 @@ func TestDisputedRoots(t *testing.T) {
 	w.write(t) // the balance is now a number that nothing else has
 	c.awaitDrained()
 	if c.awaitLeader() == c.replicas[0] {
-		c.runBlock([]string{"holdfast leader transfer --to node2 --endpoints 127.0.0.1:7101"})
+		c.runBlock([]string{"holdfast cluster leader transfer --member node2 --endpoints 127.0.0.1:7101"})
 	}
 	for i, r := range c.replicas[1:] {
 		r.flipInMemory(t, c.probeBalance(r), 2<<i)

@@ -62,13 +62,13 @@ func TestReplaceByAnother(t *testing.T) {
 	victim, other := c.followersOf(leader)[0], c.followersOf(leader)[1]
 	replacement, address := c.replacementFor(victim)
 	c.start(replacement)
-	c.runBlock([]string{"holdfast members replace " + victim.id + " --with node4 --address " + address + " --endpoints " + other.rpc + " --wait 5m"})
+	c.runBlock([]string{"holdfast cluster members replace " + victim.id + " --with node4 --raft-address " + address + " --endpoints " + other.rpc + " --wait 5m"})
 	c.stop(victim)
 	l.mu.Lock()
 	c.replicas = append(c.followersOf(victim), replacement) // all but the victim
 	l.mu.Unlock()
 	l.awaitProgress()
-	c.runBlock([]string{"holdfast members list --wait 5m --endpoints " + other.rpc})
+	c.runBlock([]string{"holdfast cluster members list --wait 5m --endpoints " + other.rpc})
 	killed(c, l, other, 0) // the load goes on with the new one's vote
 	c.conclude(l)
 }

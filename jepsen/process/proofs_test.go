@@ -53,7 +53,7 @@ func TestProofsAndBack(t *testing.T) {
 
 	reconfigure("zkvm: {proofs: development, rehearsal: true, lease: 2s}\n")
 	stuck := c.awaitUnproved(w)
-	c.runBlock([]string{"holdfast prove-worker --prover development --jobs 1 --endpoints " + c.awaitLeader().rpc})
+	c.runBlock([]string{"holdfast proof worker --prover development --jobs 1 --endpoints " + c.awaitLeader().rpc})
 	await(t, "the proved batch to be verified on L1", func(ctx context.Context) error {
 		s, failed := c.status(ctx, c.replicas[0])
 		if proven := s.GetHeads().GetProven(); failed == nil && proven != stuck+1 {

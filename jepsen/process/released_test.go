@@ -61,7 +61,7 @@ func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	first := c.followersOf(leader)[0]
 	c.restart(l, first, binary(t))
 	lead(first)
-	if out, err := c.runLine("holdfast upgrade activate --minimum 3 --endpoints " + first.rpc); err == nil || !strings.Contains(out, "version 2") {
+	if out, err := c.runLine("holdfast cluster upgrade activate --minimum 3 --endpoints " + first.rpc); err == nil || !strings.Contains(out, "version 2") {
 		t.Errorf("a minimum that two members do not have: %v\n%s", err, out)
 	}
 	killed(c, l, first, 0)
@@ -70,7 +70,7 @@ func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	lead(first)
 
 	c.restartEach(l, first, handOver, healthy, binary(t))
-	early := c.commandLine("transfer 1 --from 1 --to 2 --asset 1")
+	early := c.commandLine("account transfer 1 --from 1 --to 2 --asset 1")
 	if out, err := c.runLine(early); err == nil || !strings.Contains(out, "needs program version 2") {
 		t.Errorf("a transfer before the activation: %v\n%s", err, out)
 	}

@@ -246,7 +246,7 @@ func (c *cluster) depositAndWithdraw(l *load) (payee func() (int64, error)) {
 	c.key("trader", 3)
 	c.key("treasury", 4)
 	c.runBlock([]string{
-		"holdfast asset register --asset 100 --token eth --decimals 9 --endpoints 127.0.0.1:7101",
+		"holdfast market asset register --asset 100 --token eth --decimals 9 --endpoints 127.0.0.1:7101",
 		"holdfast contract list-token --asset 100 --token eth --scale 9 --key-file keys/owner" + at,
 		"holdfast deposit 1000 --asset 100 --key-file keys/trader --wait-account 2m" + at,
 		"holdfast contract deposits close --asset 100 --key-file keys/owner" + at,
@@ -288,7 +288,7 @@ func TestContractMigration(t *testing.T) {
 	exchange := checkModel(t, c.anchoredChain(), l.histories())
 	payee := c.depositAndWithdraw(l)
 	c.runBlock(halt)
-	out, err := c.runLine("holdfast checkpoint list -o json --config cluster/node1/holdfast.yaml")
+	out, err := c.runLine("holdfast backup checkpoint list -o json --config cluster/node1/holdfast.yaml")
 	must(t, err)
 	c.runBlock(adapted(c.replicas[0], export, "CHECKPOINT", regexp.MustCompile(`"name": "([^"]+)"`).FindStringSubmatch(out)[1]))
 	c.expectOutput(strings.Replace(export[1], "book.txt", "again.txt", 1), "5 units of asset 100 are unclaimed")

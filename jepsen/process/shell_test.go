@@ -66,7 +66,7 @@ func adapted(r *replica, commands []string, names ...string) []string {
 func (c *cluster) runBlock(commands []string) {
 	c.t.Helper()
 	for _, command := range commands {
-		if strings.HasPrefix(command, "holdfast leader transfer ") { // the leader refuses it while the successor is busy
+		if strings.HasPrefix(command, "holdfast cluster leader transfer ") { // the leader refuses it while the successor is busy
 			c.repeat(command)
 		} else if out, err := c.runLine(command); err != nil {
 			c.t.Fatalf("%s: %v\n%s", command, err, out)

@@ -62,7 +62,7 @@ func TestStolenKeys(t *testing.T) {
 				t.Parallel()
 				x := newTheft(t, version)
 				steal(x)
-				x.do("withdraw 1000 --wait finalized" + x.funds + as("sequencer"))
+				x.do("withdraw 1000 --until finalized" + x.funds + as("sequencer"))
 				x.checkConsistent()
 				if token, err := x.contract.Token(t.Context(), 1, layer1.Latest); err != nil || token.Held != 1000 {
 					t.Errorf("the contract holds %d of the 1000 deposited units, %v", token.Held, err)

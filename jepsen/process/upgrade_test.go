@@ -110,7 +110,7 @@ func TestRollingUpgrade(t *testing.T) {
 	first := c.followersOf(leader)[0]
 	c.restart(l, first, next)
 	c.runBlock(adapted(leader, healthy))
-	raise := fmt.Sprintf("holdfast upgrade activate --minimum %d --endpoints %s", fsm.Version+1, leader.rpc)
+	raise := fmt.Sprintf("holdfast cluster upgrade activate --minimum %d --endpoints %s", fsm.Version+1, leader.rpc)
 	if out, err := c.runLine(raise); err == nil || !strings.Contains(out, fmt.Sprint("version ", fsm.Version)) {
 		t.Errorf("a minimum that two members do not have: %v\n%s", err, out)
 	}
@@ -128,7 +128,7 @@ func TestRollingUpgrade(t *testing.T) {
 // activate brings a program version into use by the runbook's commands, after checking that L1 must know it first.
 func (c *cluster) activate(r *replica, commands []string, version uint32) {
 	c.t.Helper()
-	early := fmt.Sprintf("holdfast upgrade activate --program %d --endpoints %s", version, r.rpc)
+	early := fmt.Sprintf("holdfast cluster upgrade activate --program %d --endpoints %s", version, r.rpc)
 	out, err := c.runLine(early)
 	if err == nil || !strings.Contains(out, fmt.Sprint("no verifier of version ", version)) {
 		c.t.Errorf("a program version that L1 does not verify: %v\n%s", err, out)

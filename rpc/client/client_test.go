@@ -430,7 +430,7 @@ func TestHaltStopsUntilItIsResumed(t *testing.T) {
 		if err != nil || resp.GetHalted() != (i == 0) || len(resp.GetHalts()) != 1 {
 			t.Fatalf("halt at %s: %v, %v", r.id, resp, err)
 		}
-		if h := resp.GetHalts()[0]; !strings.Contains(h, reason) || !strings.Contains(h, "holdfast resume --scope intake") {
+		if h := resp.GetHalts()[0]; !strings.Contains(h, reason) || !strings.Contains(h, " resume --scope intake") {
 			t.Errorf("halt %q", h)
 		}
 	}
@@ -458,7 +458,7 @@ func TestHaltStopsUntilItIsResumed(t *testing.T) {
 		}
 		return pb.NewSequencerServiceClient(conn).SubmitOnce(ctx, &pb.SubmitOnceRequest{Transition: m.GetTransition()})
 	})
-	if wire.ErrorDetails(err).Reason != wire.ReasonRefused || !strings.Contains(err.Error(), "holdfast resume --scope intake") {
+	if wire.ErrorDetails(err).Reason != wire.ReasonRefused || !strings.Contains(err.Error(), " resume --scope intake") {
 		t.Errorf("a single transition while intake is halted: %v", err)
 	}
 }

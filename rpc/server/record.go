@@ -21,7 +21,7 @@ func record(ctx context.Context, c Cluster, m Machine, ev cursor.Event) (*fsm.Re
 func requireVersionOf(ev cursor.Event, m Machine) error {
 	if status := m.Status(); !status.Allows(ev) {
 		return fail(wire.ReasonRefused, "this is possible from the minimum version %d on, and the "+
-			"cluster's is %d; upgrade every replica, then run `holdfast upgrade activate`",
+			"cluster's is %d; upgrade every replica, then run `holdfast cluster upgrade activate`",
 			cursor.Since(ev), status.MinVersion)
 	}
 	return nil

@@ -110,7 +110,7 @@ func (a *adminService) Halt(ctx context.Context, req *pb.HaltRequest) (*pb.HaltR
 		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.Halt, req)
 	}
 	halt := command.Halt{
-		Scope: scope, Reason: operatorReason + req.GetReason(), Exit: "`holdfast resume --scope " + scopeName(scope) + " --reason WHY`", TimeMs: a.cfg.Cluster.TimeMs(),
+		Scope: scope, Reason: operatorReason + req.GetReason(), Exit: "`holdfast cluster resume --scope " + scopeName(scope) + " --reason WHY`", TimeMs: a.cfg.Cluster.TimeMs(),
 	}
 	r, err := propose(ctx, a.cfg.Cluster, command.TypeHalt, halt.Append(nil))
 	if err != nil {

@@ -133,7 +133,7 @@ func (c *coreService) proposeLease(ctx context.Context, t command.Type, body []b
 func checkLeaseVersion(minVersion uint32) error {
 	if minVersion < fsm.Cores {
 		return fail(wire.ReasonRefused,
-			"leases need the minimum version %d, and the cluster's is %d; see `holdfast upgrade`", fsm.Cores,
+			"leases need the minimum version %d, and the cluster's is %d; see `holdfast cluster upgrade`", fsm.Cores,
 			minVersion)
 	}
 	return nil

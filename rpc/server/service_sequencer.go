@@ -103,7 +103,7 @@ func (s *Server) sessionInfo(reference uint64) (info session.Info, at fsm.Positi
 func (q *sequencerService) checkStopVersion(wanted bool) error {
 	if v := q.cfg.Machine.Status().MinVersion; wanted && v < fsm.Cores {
 		return fail(wire.ReasonRefused, "sessions stop on a rollback from the minimum version %d on, "+
-			"and the cluster's is %d; see `holdfast upgrade`", fsm.Cores, v)
+			"and the cluster's is %d; see `holdfast cluster upgrade`", fsm.Cores, v)
 	}
 	return nil
 }
@@ -131,7 +131,7 @@ func checkRefusal(ms int64) error {
 // checkRefusalVersion refuses the option refuse_used_ids_ms while a replica could still be too old to read it in the log.
 func (q *sequencerService) checkRefusalVersion(ms int64) error {
 	if v := q.cfg.Machine.Status().MinVersion; ms > 0 && v < fsm.SessionOwners {
-		return fail(wire.ReasonRefused, "used client ids are refused from the minimum version %d on, and the cluster's is %d; see `holdfast upgrade`", fsm.SessionOwners, v)
+		return fail(wire.ReasonRefused, "used client ids are refused from the minimum version %d on, and the cluster's is %d; see `holdfast cluster upgrade`", fsm.SessionOwners, v)
 	}
 	return nil
 }

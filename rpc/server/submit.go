@@ -174,7 +174,7 @@ func checkActive(s *fsm.Status, kind command.Kind) error {
 	for !needed.Allows(kind) && needed < zkvm.NewestVersion {
 		needed++
 	}
-	remedy := fmt.Sprintf("an operator activates it with `holdfast upgrade activate --program %d`", needed)
+	remedy := fmt.Sprintf("an operator activates it with `holdfast cluster upgrade activate --program %d`", needed)
 	for _, a := range slices.Backward(s.Activations) {
 		if state.Rules(a.ProgramVersion) >= needed {
 			remedy = fmt.Sprintf("it is active from batch %d", a.AtBatch)

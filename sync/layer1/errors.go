@@ -37,13 +37,13 @@ var (
 
 // ReorgExit tells an operator how to end a halt for [ErrFinalityReorg] or [ErrDeepReorg].
 const ReorgExit = "compare the finalized block with sources that you trust; if an endpoint lies, take it out of l1.endpoints " +
-	"and `holdfast resume --scope all --reason WHY`; if the chain itself went back, stop the cluster " +
+	"and `holdfast cluster resume --scope all --reason WHY`; if the chain itself went back, stop the cluster " +
 	"and recover it from L1 as a new lineage (`holdfast recover l1`)"
 
 // AnotherChainExit tells an operator how to end a halt for an [AnotherChainError].
 const AnotherChainExit = "if the endpoint is the wrong one, correct l1.endpoints and restart the replicas: anchoring resumes by itself; " +
 	"if a development chain lost its data, restore that; if it is gone for good, carry the book to a new contract: " +
-	"`holdfast book export`, then `holdfast init --book`"
+	"`holdfast market book export`, then `holdfast init --book`"
 
 // AnotherChainError says that the endpoints serve another chain than the follower followed: the chain was reset, another
 // network answers, or the contract is gone.

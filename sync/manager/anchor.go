@@ -140,7 +140,7 @@ func (a *Anchorer) followStep(ctx context.Context) (bool, error) {
 	if is { // a reconciliation ends the halt once the endpoints serve the chain again
 		exit := layer1.AnotherChainExit
 		if a.config.Strategy == consistency.Halt || a.config.Strategy == consistency.AlertOnly { // no duty ends it
-			exit = strings.Replace(exit, ": anchoring resumes by itself", ", then run `holdfast reconcile`", 1)
+			exit = strings.Replace(exit, ": anchoring resumes by itself", ", then run `holdfast recover reconcile`", 1)
 		}
 		return false, errors.Join(err, a.halt(ctx, command.ScopeAnchoring, cursor.L1Differs.Mark(another.Error()), exit))
 	}

@@ -247,7 +247,7 @@ func (p *people) exit(x *replica, h cursor.HaltRecord) {
 	c := p.c
 	c.note("the operator reads: %s", h.Exit)
 	switch {
-	case strings.Contains(h.Exit, "holdfast reconcile"):
+	case strings.Contains(h.Exit, " reconcile"):
 		order := reconcile.Order{Who: "operator", Reanchor: strings.Contains(h.Exit, "--re-anchor")}
 		if last := max(setup, c.onL1(0).State.LastCommitted); order.Reanchor && p.random.IntN(3) == 0 {
 			order = reconcile.Order{Who: "operator", To: &last}
@@ -257,7 +257,7 @@ func (p *people) exit(x *replica, h cursor.HaltRecord) {
 			_, err := x.manager.Reconcile(ctx, order, false, nil)
 			return err
 		})
-	case strings.Contains(h.Exit, "holdfast resume"):
+	case strings.Contains(h.Exit, " resume"):
 		ctx, cancel := context.WithTimeout(c.t.Context(), 20*poll)
 		defer cancel()
 		_, _ = x.node.Propose(ctx, command.TypeResume, command.Resume{Scope: h.Scope, Reason: "mended", TimeMs: now()}.Append(nil))

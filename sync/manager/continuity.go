@@ -39,10 +39,10 @@ const (
 	markClockSlack = time.Second
 
 	olderCopy     = "the replicas run on older copies of their data"
-	olderCopyExit = "stop all replicas, and put back newer data directories, or catch up with `holdfast restore` or " +
-		"`holdfast recover l1`; to continue from this state instead, run `holdfast reconcile --accept-foreign " +
-		"--reason WHY` and then `holdfast resume --scope all --reason WHY` (deploy/backups.md)"
-	behindL1Exit = "`holdfast reconcile --dry-run` says what can be done"
+	olderCopyExit = "stop all replicas, and put back newer data directories, or catch up with `holdfast backup restore` or " +
+		"`holdfast recover l1`; to continue from this state instead, run `holdfast recover reconcile --accept-foreign " +
+		"--reason WHY` and then `holdfast cluster resume --scope all --reason WHY` (deploy/backups.md)"
+	behindL1Exit = "`holdfast recover reconcile --dry-run` says what can be done"
 )
 
 // traces are the signs of how far the history had come.

@@ -104,7 +104,7 @@ func (r *reconciler) resume(ctx context.Context, cur *cursor.Cursor, scopes comm
 }
 
 // planExit is the exit of the halts that a plan makes.
-const planExit = "it ends with the reconciliation; should that stop, `holdfast reconcile --dry-run` says why and what can be done"
+const planExit = "it ends with the reconciliation; should that stop, `holdfast recover reconcile --dry-run` says why and what can be done"
 
 // advancePlan does the next step of the plan under way.
 func (r *reconciler) advancePlan(ctx context.Context, cur *cursor.Cursor, plan cursor.Plan) (bool, error) {

@@ -43,7 +43,7 @@ func (a *Anchorer) checkOnL1(ctx context.Context, cur *cursor.Cursor, first batc
 		return CheckRollupMode(limit, first.PayloadKind)
 	case rollup:
 		return fmt.Errorf("%w: batch %d is too large for one transaction: restore the DA settings under which it was "+
-			"sealed, or roll it back with `holdfast reconcile --to %d`", ErrRollupMode, first.Number, first.Number-1)
+			"sealed, or roll it back with `holdfast recover reconcile --batch %d`", ErrRollupMode, first.Number, first.Number-1)
 	case limit > 0 && a.offChain != first.Number:
 		a.offChain = first.Number
 		a.alarms.Add(1)

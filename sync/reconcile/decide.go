@@ -93,13 +93,13 @@ type Decision struct {
 
 // Exits of the decisions that a duty may not make.
 const (
-	exitAccept  = "`holdfast reconcile --accept-foreign --reason WHY`"
+	exitAccept  = "`holdfast recover reconcile --accept-foreign --reason WHY`"
 	exitRecover = "stop the cluster and recover it from L1 (`holdfast recover l1`)"
 	exitRefused = "if this release lacks the batch's program, upgrade it; otherwise no cluster can continue on this contract, " +
-		"so carry the book to a new one: `holdfast book export`, then `holdfast init --book`"
-	exitPassed   = "`holdfast reconcile --to %d --reason WHY`: what was accepted since is in `holdfast reverted watch`, and goes out again when it is submitted again"
-	exitReverted = "`holdfast reconcile --re-anchor --reason WHY` sends the same batches again, `holdfast reconcile --to BATCH --reason WHY` rolls the state back to one that L1 holds or a later one"
-	exitChoose   = "`holdfast reconcile --dry-run` shows the plan, `holdfast reconcile` carries it out"
+		"so carry the book to a new one: `holdfast market book export`, then `holdfast init --book`"
+	exitPassed   = "`holdfast recover reconcile --batch %d --reason WHY`: what was accepted since is in `holdfast recover reverted watch`, and goes out again when it is submitted again"
+	exitReverted = "`holdfast recover reconcile --re-anchor --reason WHY` sends the same batches again, `holdfast recover reconcile --batch BATCH --reason WHY` rolls the state back to one that L1 holds or a later one"
+	exitChoose   = "`holdfast recover reconcile --dry-run` shows the plan, `holdfast recover reconcile` carries it out"
 	exitFinal    = "L1 contradicts what it had finalized: " + exitRecover
 	exitMissing  = "make the payload readable again (archive, blobs or the alt-DA server)"
 )
@@ -111,7 +111,7 @@ func (in *Input) revertOr(n uint64, other string) string {
 		return fmt.Sprintf("L1 has verified batch %d, so it cannot be reverted; what is left: %s", n, other)
 	}
 	return fmt.Sprintf("unless L1 verifies it first, have the contract's guardian revert it "+
-		"(`holdfast contract revert --from %d`), then run `holdfast reconcile`; or else: %s", n, other)
+		"(`holdfast contract revert --from %d`), then run `holdfast recover reconcile`; or else: %s", n, other)
 }
 
 func (in *Input) verified(n uint64) bool {

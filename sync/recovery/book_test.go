@@ -188,7 +188,7 @@ func TestTheBookIsNeeded(t *testing.T) {
 	_, _, err = c.Create(t.Context(), recovery.Source{Snapshot: &snapshot, Term: 1, Node: "init", NowMs: w.ms})
 	w.check(err)
 	_, _, err = w.run("latest", "genesis", nil)
-	if !errors.Is(err, recovery.ErrNoBook) || !strings.Contains(err.Error(), "holdfast book archive") {
+	if !errors.Is(err, recovery.ErrNoBook) || !strings.Contains(err.Error(), "holdfast market book archive") {
 		t.Errorf("without the book: %v", err)
 	}
 }

@@ -86,7 +86,7 @@ func (b *Book) loadMoves() error {
 		err = json.Unmarshal(raw, &b.moved)
 	}
 	if err != nil {
-		return fmt.Errorf("cluster: read %s: %w; remove the file and run `holdfast members readdress` again",
+		return fmt.Errorf("cluster: read %s: %w; remove the file and run `holdfast cluster members readdress` again",
 			addressesFile, err)
 	}
 	for i, p := range b.stored {
@@ -110,7 +110,7 @@ func (b *Book) checkOwnAddress() error {
 		if m.ID != self.ID && m.Addr == self.Addr {
 			return fmt.Errorf("cluster: raft.peers has %s at %s, where the stored configuration has %s; "+
 				"if the members have moved, stop all of them and run "+
-				"`holdfast members readdress --config FILE` for each",
+				"`holdfast cluster members readdress --config FILE` for each",
 				self.ID, self.Addr, m.ID)
 		}
 	}
@@ -128,8 +128,8 @@ func (b *Book) ReportMismatch(ctx context.Context, logger *slog.Logger, leaderID
 	for _, m := range changed {
 		stored, configured = append(stored, m.ID+"="+m.From), append(configured, m.ID+"="+m.To)
 	}
-	const next = "if all members have moved, stop them and run `holdfast members readdress --config FILE` for each; " +
-		"if one has, `holdfast members replace NAME --address HOST:PORT`; if none has, correct raft.peers"
+	const next = "if all members have moved, stop them and run `holdfast cluster members readdress --config FILE` for each; " +
+		"if one has, `holdfast cluster members replace NAME --raft-address HOST:PORT`; if none has, correct raft.peers"
 	for ctx.Err() == nil {
 		logger.Error("raft.peers has other addresses than the stored configuration, which takes precedence",
 			slog.String("raft_peers", strings.Join(configured, ",")), slog.String("stored", strings.Join(stored, ",")),

@@ -1,9 +1,9 @@
 // Package bench puts load on a cluster through its API, and measures what the clients see. Each load is a command:
 //
-//	holdfast bench submit --replicas 3   # Submit: throughput and latency of a generated order flow
-//	holdfast bench duties                # Duties: the same with and without the leader's duties
-//	holdfast bench beside                # Beside: one writer's latency under background load
-//	holdfast bench careless              # Careless: the replicas' memory while clients misbehave
+//	holdfast debug bench submit --replicas 3   # Submit: throughput and latency of a generated order flow
+//	holdfast debug bench duties                # Duties: the same with and without the leader's duties
+//	holdfast debug bench beside                # Beside: one writer's latency under background load
+//	holdfast debug bench careless              # Careless: the replicas' memory while clients misbehave
 //
 // Package figures measures the parts below the API.
 //

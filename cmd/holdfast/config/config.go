@@ -57,7 +57,7 @@ type Raft struct {
 	LogStore string `yaml:"log_store"`
 	// Peers are all replicas of the first start, including this one; empty for a single replica.
 	Peers []Peer `yaml:"peers"`
-	// Join makes a replica with an empty data directory wait until `holdfast members` invites it, instead of beginning a
+	// Join makes a replica with an empty data directory wait until `holdfast cluster members` invites it, instead of beginning a
 	// cluster with its peers. It has no effect on a replica that has a state.
 	Join bool `yaml:"join"`
 	// AwaitVoters says when a starting replica takes no part until the other voters have said what they remember of it:
@@ -299,7 +299,7 @@ type L1 struct {
 	BatchesPerAnchor int `yaml:"batches_per_anchor"`
 	// CommitWait is how long after its seal a batch waits for others to share its commit, which saves gas; 0 for no wait.
 	// It waits as long again for later batches that are sealed and not executed yet. The wait ends with BatchesPerAnchor
-	// batches, an exit request, a half-full inbox, or `holdfast synchronize`.
+	// batches, an exit request, a half-full inbox, or `holdfast batch synchronize`.
 	CommitWait time.Duration `yaml:"commit_wait,omitempty"`
 	// AnchorsInFlight bounds the number of transactions of one kind that wait for a block.
 	AnchorsInFlight int `yaml:"anchors_in_flight"`
@@ -376,7 +376,7 @@ type ZKVM struct {
 	// same programs.
 	Program []Program `yaml:"program"`
 	// GenesisVersion is the program version that a new cluster begins with; 0 for 1. `holdfast init` writes 2. A
-	// running cluster changes its version with `holdfast upgrade activate`.
+	// running cluster changes its version with `holdfast cluster upgrade activate`.
 	GenesisVersion uint32 `yaml:"genesis_version,omitempty"`
 	// Rehearsal makes batches wait for proofs although the contract takes them without. The leader verifies each proof, and L1
 	// gets none. It is for trying provers on a development chain whose cluster began with "execution".

@@ -2,8 +2,8 @@
 // and an audit of the result.
 //
 //	holdfast devnet --duration 20s        Run: an order flow, then the audit
-//	holdfast drill leader-kill            Drill: the same under a repeated fault
-//	holdfast bench submit --replicas 3    StartCluster: only the replicas, for a load of the caller's
+//	holdfast debug drill leader-kill            Drill: the same under a repeated fault
+//	holdfast debug bench submit --replicas 3    StartCluster: only the replicas, for a load of the caller's
 //
 // The replicas are those of production (package node), in this process or in processes of their own, with real TCP and real
 // disks. The flow uses rpc/client, so the client handles failover and retries. The L1 is an Ethereum chain in this process
@@ -53,7 +53,7 @@
 //	cluster-loss     every replica is killed and every data directory removed. `holdfast recover l1` restores the state from L1
 //	                 and the archive, with the guardian's key, and the replicas start on copies of it
 //	backup-restore   `holdfast backup` runs under load. Once L1 is ahead of the backup, the cluster is lost, with the
-//	                 archive's checkpoints and older payloads. `holdfast restore` brings it back
+//	                 archive's checkpoints and older payloads. `holdfast backup restore` brings it back
 //	sequencer-kill   the holder of the lease loses all its connections for good, so it does not resign. When the standby
 //	                 trades, an order arrives late in the dead one's session, and must be fenced
 //	core-drift       the holder's core charges one unit too much for an order. In checked mode the order is undone. In

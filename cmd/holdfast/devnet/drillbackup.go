@@ -21,7 +21,7 @@ func backUp(ctx context.Context, d *drill, leader *member) (err error) {
 	if d.backedUp, err = filepath.Glob(filepath.Join(leader.config.ArchiveDirectory(), "*", "*.batch")); err != nil {
 		return fmt.Errorf("list the archive: %w", err)
 	}
-	out, err := d.command(ctx, "backup", "--config", leader.path, "--to", d.backupFile(),
+	out, err := d.command(ctx, "backup", "--config", leader.path, "--out", d.backupFile(),
 		"--endpoints", leader.config.RPC.Bind, "-o", "json")
 	if err != nil {
 		return err
@@ -47,7 +47,7 @@ func backUp(ctx context.Context, d *drill, leader *member) (err error) {
 // loseAllButBackup loses the cluster. The archive loses its checkpoints and the payloads from before the backup, so
 // that only the backup and the archive together are enough.
 func loseAllButBackup(ctx context.Context, d *drill, leader *member) (heal func() error, what string, err error) {
-	if heal, err = d.loseReplicas(ctx, "restore", d.backupFile()); err != nil {
+	if heal, err = d.loseReplicas(ctx, "backup", "restore", d.backupFile()); err != nil {
 		return nil, "", err
 	}
 	archive := leader.config.ArchiveDirectory()

@@ -103,7 +103,7 @@ func (d *drill) decide(ctx context.Context) error {
 	endpoints := "--endpoints=" + strings.Join(d.replicas.endpoints(), ",")
 	out, failed := d.command(ctx, "consistency", endpoints) // its exit status says that layers differ
 	if failed == nil || !bytes.Contains(out, []byte(verdict.GetLayers())) {
-		return errors.Join(fmt.Errorf("`holdfast consistency` does not report the divergence: %s", out), failed)
+		return errors.Join(fmt.Errorf("`holdfast verify consistency` does not report the divergence: %s", out), failed)
 	}
 	block, err := d.awaitBlocks(ctx, temptBlocks)
 	if err != nil {

@@ -100,7 +100,7 @@ func (g *goneDrill) startWatcher(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("open the watcher's log: %w", err)
 	}
-	process := exec.Command(g.o.Executable, g.onL1("watcher", "--dir", dir,
+	process := exec.Command(g.o.Executable, g.onL1("exit", "watcher", "--dir", dir,
 		"--rpc", first.RPC.Bind, "--http", first.HTTP.Bind, "--poll", g.o.BlockTime.String())...)
 	process.Stdout, process.Stderr, process.SysProcAttr = log, log, ownGroup()
 	ended := make(chan error, 1)

@@ -87,7 +87,7 @@ func drillKinds() []drillKind {
 		},
 		{
 			name: "core-drift", short: "a bug makes the sequencer's trading core differ", modes: modes, drifts: true,
-			healed: "the operator's `holdfast resume` ended the halt", inject: driftCore,
+			healed: "the operator's `holdfast cluster resume` ended the halt", inject: driftCore,
 		},
 		{
 			name: "operator-gone", whole: operatorGone,

@@ -55,7 +55,7 @@ func DrillNamed(ctx context.Context, o NamedOptions) (_ *DrillReport, err error)
 	asking, cancel := context.WithTimeout(ctx, o.Settle)
 	defer cancel()
 	if err = CheckDevelopment(asking, c); err != nil {
-		return nil, fmt.Errorf("%w; `holdfast leader transfer` moves its leadership", err)
+		return nil, fmt.Errorf("%w; `holdfast cluster leader transfer` moves its leadership", err)
 	}
 	if d.session, err = c.OpenSession(ctx, "drill"); err != nil {
 		return nil, fmt.Errorf("open a session: %w", err)

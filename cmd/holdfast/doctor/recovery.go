@@ -71,7 +71,7 @@ func (x *examination) listCheckpoints(ctx context.Context) ([]recovery.Listed, e
 func checkpointAge(m *recovery.Manifest, policy manager.CheckpointPolicy, s *pb.StatusResponse, now time.Time) Finding {
 	if m == nil {
 		return note(checkpointsKey, "there is none, so a recovery executes every batch; "+
-			"`holdfast checkpoint create` makes one")
+			"`holdfast backup checkpoint create` makes one")
 	}
 	age, sealed := now.Sub(time.UnixMilli(m.MadeMs)).Round(time.Second), s.GetHeads().GetSealed()
 	if age > checkpointDelay && policy.Due(m, sealed, now.Add(-checkpointDelay).UnixMilli()) {

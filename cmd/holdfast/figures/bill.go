@@ -182,7 +182,7 @@ func (x *Bill) writeTable(w io.Writer) {
 	line(w)
 	line(w, "with the production settings", "a day", "cost")
 	line(w, "proof requests", fmt.Sprintf("%.0f", x.Proofs), priced(x.RequestCost, "--request-price"))
-	line(w, "proving work", fmt.Sprintf("%.1f billion cycles", x.BillionCycles), priced(x.WorkCost, "--price"))
+	line(w, "proving work", fmt.Sprintf("%.1f billion cycles", x.BillionCycles), priced(x.WorkCost, "--cycle-price"))
 	line(w, "L1 gas", fmt.Sprintf("%.3f billion%s", x.Gas/1e9, ether(x.GasEther)),
 		priced(x.GasCost, "--gas-price and --ether-price"))
 	line(w, "blobs", fmt.Sprintf("%.0f%s", x.Blobs, ether(x.BlobEther)),

@@ -26,7 +26,7 @@ type CodecOptions struct {
 	Seed     uint64
 }
 
-// DefaultCodec returns the options of `holdfast bench codec` without flags.
+// DefaultCodec returns the options of `holdfast debug bench codec` without flags.
 func DefaultCodec() CodecOptions {
 	return CodecOptions{Rounds: 5, Batch: 20_000, Flow: workload.FlowMarket, Accounts: 10_000, Markets: 4, Seed: 1}
 }

@@ -1,5 +1,5 @@
 // Package figures measures the parts of Holdfast on this machine: the state-transition function, the tree, the codecs,
-// replication. `holdfast bench` prints its reports. Package bench measures a cluster through its API.
+// replication. `holdfast debug bench` prints its reports. Package bench measures a cluster through its API.
 //
 //	o := figures.DefaultCodec()
 //	o.Rounds, o.Batch, o.Accounts = 1, 200, 20

@@ -38,7 +38,7 @@ type ProveOptions struct {
 	EtherPrice          float64 // in the currency of the other prices
 }
 
-// DefaultProve returns the options of `holdfast bench prove` without flags.
+// DefaultProve returns the options of `holdfast debug bench prove` without flags.
 func DefaultProve() ProveOptions {
 	return ProveOptions{
 		Batches: []int{1, 100, 1000}, Before: 20_000, Rate: 100, Flow: workload.FlowMarket, Accounts: 10_000, Markets: 4, Seed: 1,
@@ -261,7 +261,7 @@ func (b *testedStore) nextBatch(
 func (r *ProveReport) WriteTable(w io.Writer) {
 	cost := "cost"
 	if r.Price == 0 {
-		cost = "cost (give --price)"
+		cost = "cost (give --cycle-price)"
 	}
 	line(w, "transitions", "trades", "instructions", "SHA-256 calls", "cycles", "per transition", "a day, billions", cost)
 	for _, b := range r.Batches {

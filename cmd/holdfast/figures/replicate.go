@@ -28,7 +28,7 @@ type ReplicateOptions struct {
 	Seed      uint64
 }
 
-// DefaultReplicate returns the options of `holdfast bench replicate` without flags.
+// DefaultReplicate returns the options of `holdfast debug bench replicate` without flags.
 func DefaultReplicate() ReplicateOptions {
 	return ReplicateOptions{
 		Rounds: 5, Replicas: 3, LogStores: []string{storage.StoreBoltDB, storage.StoreWAL}, Callers: []int{1, 64, 1024},

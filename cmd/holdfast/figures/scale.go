@@ -34,7 +34,7 @@ type ScaleOptions struct {
 	Seed    uint64
 }
 
-// DefaultScale returns the options of `holdfast bench scale` without flags.
+// DefaultScale returns the options of `holdfast debug bench scale` without flags.
 func DefaultScale() ScaleOptions {
 	return ScaleOptions{Records: 1_000_000, Batches: 16, Changes: 20_000, Seed: 1}
 }

@@ -32,7 +32,7 @@ type StallsOptions struct {
 	Seed     uint64
 }
 
-// DefaultStalls returns the options of `holdfast bench stalls` without flags.
+// DefaultStalls returns the options of `holdfast debug bench stalls` without flags.
 func DefaultStalls() StallsOptions {
 	return StallsOptions{
 		Replicas: 3, LogStore: storage.StoreWAL, Callers: 1024, Duration: 10 * time.Minute, Stall: 200 * time.Millisecond, Every: 2 * time.Second, Seed: 1,

@@ -26,7 +26,7 @@ type StateOptions struct {
 	Seed        uint64
 }
 
-// DefaultState returns the options of `holdfast bench state` without flags.
+// DefaultState returns the options of `holdfast debug bench state` without flags.
 func DefaultState() StateOptions {
 	return StateOptions{Rounds: 5, Transitions: 200_000, Batch: 10_000, Accounts: 10_000, Markets: 4, Seed: 1}
 }

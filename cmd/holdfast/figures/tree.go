@@ -24,7 +24,7 @@ type TreeOptions struct {
 	Seed     uint64
 }
 
-// DefaultTree returns the options of `holdfast bench tree` without flags.
+// DefaultTree returns the options of `holdfast debug bench tree` without flags.
 func DefaultTree() TreeOptions {
 	return TreeOptions{Rounds: 21, Leaves: 1_000_000, Changes: 10_000, Versions: 8, Seed: 3}
 }

@@ -28,7 +28,7 @@ type ViewsOptions struct {
 	Seed        uint64
 }
 
-// DefaultViews returns the options of `holdfast bench views` without flags. Its state has about a million leaves.
+// DefaultViews returns the options of `holdfast debug bench views` without flags. Its state has about a million leaves.
 func DefaultViews() ViewsOptions {
 	return ViewsOptions{Batches: 64, Transitions: 20_000, Accounts: 165_000, Markets: 4, Recent: 8, Seed: 1}
 }

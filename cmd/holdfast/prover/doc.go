@@ -1,7 +1,7 @@
 // Package prover is the reference client of the prover queue. A worker leases a job, fetches the guest's input, has it
 // proved, and submits the proof.
 //
-//	holdfast prove-worker --exec ./my-prover --parallel 2
+//	holdfast proof worker --exec ./my-prover --parallel 2
 //
 // That command calls [Run] with a client of the cluster and a [Prover]. A prover also works without a cluster, as in the
 // package's example:

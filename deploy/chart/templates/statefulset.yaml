@@ -95,7 +95,7 @@ spec:
           lifecycle:
             preStop: # a leader hands over while it still answers calls; SIGTERM comes afterwards
               exec:
-                command: [/usr/bin/holdfast, leader, transfer, --if-leader, --timeout, 20s]
+                command: [/usr/bin/holdfast, cluster, leader, transfer, --if-leader, --timeout, 20s]
           {{- end }}
           startupProbe: # a large state takes its time to be read
             httpGet: {path: /healthz, port: http{{ if .Values.tls.enabled }}, scheme: HTTPS{{ end }}}

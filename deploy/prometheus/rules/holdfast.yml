@@ -13,7 +13,7 @@ groups:
           summary: "{{ $labels.layers }} is {{ $labels.finding }}"
           description: >-
             The checker found a batch that two layers or replicas state differently, that L1 holds without an intent of
-            ours, or that L1 reverted. This is not lag. Run `holdfast consistency`: the detail names the batch and
+            ours, or that L1 reverted. This is not lag. Run `holdfast verify consistency`: the detail names the batch and
             what ends it. Do not restart or delete anything before the evidence is copied.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDivergence.md
       - alert: HoldfastShortfall
@@ -24,7 +24,7 @@ groups:
         annotations:
           summary: "the contract of {{ $labels.job }} cannot pay all that is owed of asset {{ $labels.asset }}"
           description: >-
-            Whoever claims last is not paid. `holdfast consistency` shows the missing amount and its cause.
+            Whoever claims last is not paid. `holdfast verify consistency` shows the missing amount and its cause.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastShortfall.md
       - alert: HoldfastContractChanged
         expr: max by (job) (holdfast_contract_change_block) > 0
@@ -32,7 +32,7 @@ groups:
         annotations:
           summary: "a role, the owner, a program or a verifier of the contract of {{ $labels.job }} has changed"
           description: >-
-            `holdfast top` shows each change. If you did not make it, the owner's key is stolen.
+            `holdfast cluster top` shows each change. If you did not make it, the owner's key is stolen.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastContractChanged.md
       - alert: HoldfastAssetMismatch
         expr: max by (job, asset, finding) (holdfast_solvency_asset{finding=~"mismatch|unmatched"}) == 1
@@ -41,7 +41,7 @@ groups:
         annotations:
           summary: "the contract and the rollup of {{ $labels.job }} disagree about asset {{ $labels.asset }}"
           description: >-
-            They have different tokens or units under this id, or only one of them has it. `holdfast consistency` says
+            They have different tokens or units under this id, or only one of them has it. `holdfast verify consistency` says
             which. Close the asset's deposits before somebody makes one.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastAssetMismatch.md
       - alert: HoldfastSolvencyUnknown
@@ -54,7 +54,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot check the contract's money or roles"
           description: >-
-            This replica would not notice a shortfall or a changed role. `holdfast consistency` gives the reason.
+            This replica would not notice a shortfall or a changed role. `holdfast verify consistency` gives the reason.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastSolvencyUnknown.md
       - alert: HoldfastReplicaQuarantined
         expr: >-
@@ -75,7 +75,7 @@ groups:
           summary: "{{ $labels.instance }} and the other replicas disagree about its votes or acknowledgements"
           description: >-
             Its data directory is an older copy, another process runs on a copy, or its leader lacks committed entries.
-            `holdfast members list` says which. Delete no data directory before you know.
+            `holdfast cluster members list` says which. Delete no data directory before you know.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastReplicaForgot.md
       - alert: HoldfastIntakeHalted
         expr: max by (job) (holdfast_intake_halted) == 1
@@ -95,7 +95,7 @@ groups:
         annotations:
           summary: "nobody trades on {{ $labels.job }}: no sequencer holds the lease"
           description: >-
-            The lease has ended, and no standby has taken it. `holdfast core status` says why it ended.
+            The lease has ended, and no standby has taken it. `holdfast cluster core status` says why it ended.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastLeaseEnded.md
       - alert: HoldfastAnchoringHalted
         expr: max by (job) (holdfast_halted{scope="anchoring"}) == 1
@@ -136,7 +136,7 @@ groups:
           summary: "replicas of {{ $labels.job }} see another L1 than the leader recorded"
           description: >-
             A replica's own L1 endpoints contradict the blocks, inclusions or contract that the leader recorded. Some
-            endpoint is wrong or on another chain. `holdfast consistency` names the replica. Do not trust what the
+            endpoint is wrong or on another chain. `holdfast verify consistency` names the replica. Do not trust what the
             cluster recorded from L1 until you have found that endpoint.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastAuditDisagreement.md
       - alert: HoldfastCoreMissing
@@ -161,7 +161,7 @@ groups:
           summary: "{{ $labels.layers }} of {{ $labels.job }} cannot be compared"
           description: >-
             One of the two layers has not been readable for minutes, so a divergence between them would not be seen.
-            `holdfast consistency` says which and why.
+            `holdfast verify consistency` says which and why.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastLayerUnreadable.md
       - alert: HoldfastDataMissing
         expr: max by (job, layers) (holdfast_verdict{finding="missing"}) == 1
@@ -171,7 +171,7 @@ groups:
           summary: "{{ $labels.layers }} of {{ $labels.job }}: a batch's payload is missing"
           description: >-
             Every provider that was asked answered, and none returned the payload of a batch. It is no divergence, but
-            a lost cluster could not be recovered beyond that batch. `holdfast consistency` names it.
+            a lost cluster could not be recovered beyond that batch. `holdfast verify consistency` names it.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDataMissing.md
       - alert: HoldfastVerificationSlow
         expr: min by (job) (holdfast_check_seconds / holdfast_check_interval_seconds) > 1

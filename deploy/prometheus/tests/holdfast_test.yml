@@ -20,7 +20,7 @@ tests:
           - exp_labels: {job: holdfast, layers: local_zkvm, finding: divergent, severity: critical}
             exp_annotations:
               summary: "local_zkvm is divergent"
-              description: "The checker found a batch that two layers or replicas state differently, that L1 holds without an intent of ours, or that L1 reverted. This is not lag. Run `holdfast consistency`: the detail names the batch and what ends it. Do not restart or delete anything before the evidence is copied."
+              description: "The checker found a batch that two layers or replicas state differently, that L1 holds without an intent of ours, or that L1 reverted. This is not lag. Run `holdfast verify consistency`: the detail names the batch and what ends it. Do not restart or delete anything before the evidence is copied."
               runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDivergence.md
 
   - name: one replica's finding about an asset is enough, and a listing may precede its registration by seconds
@@ -137,7 +137,7 @@ tests:
           - exp_labels: {job: ended, severity: critical}
             exp_annotations:
               summary: "nobody trades on ended: no sequencer holds the lease"
-              description: "The lease has ended, and no standby has taken it. `holdfast core status` says why it ended."
+              description: "The lease has ended, and no standby has taken it. `holdfast cluster core status` says why it ended."
               runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastLeaseEnded.md
 
   - name: a required core that is missing is critical, one that differs is a divergence, and an optional one only lags

@@ -4,7 +4,7 @@ import type { Audit, AuditEntry } from './messages'
 import { Panel, Prose, Trouble } from './parts'
 import { usePoll } from './poll'
 
-// The replicated audit trail says what happened to the layers. Verdicts and calls of operators are in `holdfast audit`.
+// The replicated audit trail says what happened to the layers. Verdicts and calls of operators are in `holdfast cluster audit`.
 
 const titles: Record<string, string> = {
   genesis: 'This history began',

@@ -47,7 +47,7 @@ export function Replicas({ members: { value: members, error }, status }: { membe
       {next ? (
         <details>
           <summary>Have another replica lead</summary>
-          <Command text={`holdfast leader transfer --to ${next.id}`} />
+          <Command text={`holdfast cluster leader transfer --member ${next.id}`} />
         </details>
       ) : null}
     </Panel>

@@ -27,7 +27,7 @@ test('a failover, watched live', async ({ page, context }) => {
   await cause(`kill/${leader}`)
   await expect(page.locator(`.leader:not([data-member=${leader}])`)).toContainText('leads')
   await expect(page.locator('.replicas')).toContainText('If one more fails, writes stop.')
-  await expect(page.locator('.attention')).toContainText(`holdfast members replace ${leader}`)
+  await expect(page.locator('.attention')).toContainText(`holdfast cluster members replace ${leader}`)
   await expect(page.locator('.summary')).toHaveText('Trading runs on 2 of 3 replicas.')
   await expect(own.locator('.book')).toContainText('does not answer')
   await advances(page, 'Local')

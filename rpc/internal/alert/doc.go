@@ -1,4 +1,4 @@
-// Package alert decides which alerts fire. `holdfast top` and the console show its results, and compute none
+// Package alert decides which alerts fire. `holdfast cluster top` and the console show its results, and compute none
 // themselves.
 //
 //	firing := alert.Evaluate(&alert.Facts{Status: status, Members: members, Layers: layers, Consistency: verdicts})

@@ -51,7 +51,7 @@ func divergence(f *Facts, fire fireFunc) {
 		}
 		if a := fire.verdict(v); !aboutCore(v) && !f.watcher() { // a core reloads, and a watcher cannot reconcile
 			a.Text += ". To see what a reconciliation would do:"
-			a.Command = "holdfast reconcile --dry-run"
+			a.Command = "holdfast recover reconcile --dry-run"
 		}
 	}
 }

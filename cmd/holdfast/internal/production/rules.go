@@ -98,7 +98,7 @@ func (d *Deployment) contractRules() []rule {
 			"the owner is a single key, and its thief can take all funds at once", "use a multisig with a delay"),
 		advised("data", exits && !d.Contract.Rollup,
 			"the contract accepts batches whose data is off chain, and an exit needs that data",
-			"replicate the archive (deploy/backups.md), and have somebody independent run `holdfast watcher`"),
+			"replicate the archive (deploy/backups.md), and have somebody independent run `holdfast exit watcher`"),
 	}
 }
 
@@ -108,7 +108,7 @@ func configRules(c *config.Config) []rule {
 	tolerance, wait := c.Consistency.ToleranceThreshold, c.ZKVM.RangeAge+proofTime
 	return []rule{
 		required("tls.directory", !c.TLS.Given(),
-			"without TLS every caller has every role", "use --tls, or issue certificates with `holdfast tls`"),
+			"without TLS every caller has every role", "use --tls, or issue certificates with `holdfast cluster tls`"),
 		required("http.insecure", c.HTTP.Insecure && !c.HTTP.TLS, "HTTP may be plaintext off loopback", "set http.tls instead"),
 		required("zkvm.proofs", config.Caveat(c.ZKVM.Proofs) != "" || c.ZKVM.Rehearsal,
 			"L1 verifies no real proof", "name a proof system, such as --proofs sp1"),

@@ -17,7 +17,7 @@ export interface Core {
   /** The account that gets a deposit: the one that has its address, or an unused id. */
   accountFor(deposit: Deposit): bigint
   checksums(): Sums
-  /** The state as text, for `holdfast core diff`. */
+  /** The state as text, for `holdfast cluster core diff`. */
   dump(): string
 }
 
