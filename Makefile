@@ -130,7 +130,7 @@ bench-compare: ## Go benchmarks against those of REV (ten alternating runs, benc
 gas: ## what the contract's calls cost, against their budgets
 	@$(GO) test -count 1 -v -run '^TestGas$$' ./sync/layer1/contract | grep -v -e '^===' -e '^---'
 
-peers: ## etcd, raft stores, trees and codecs against Holdfast in one run; writes jepsen/peers/RESULTS.md (PEERS_FLAGS=-short for a look)
+peers: ## etcd, raft stores, trees and codecs against Holdfast in one run, also under cloud conditions; writes jepsen/peers/RESULTS.md (PEERS_FLAGS=-short for a look)
 	cd jepsen/peers && $(GO) run -mod=mod . -o RESULTS.md $(PEERS_FLAGS)
 
 lint: ## golangci-lint and buf, pinned in .tools/go.mod

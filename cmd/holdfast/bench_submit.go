@@ -19,7 +19,7 @@ func newBenchSubmit(a *app) *cobra.Command {
 starts itself (--replicas). It splits the flow among the clients. Each client has a session
 and accounts of its own, and all trade on the same markets. In mode stream a client sends
 groups, with up to --window of them unanswered. In mode unary it sends one transition per
-call, and waits for the answer.
+call, and waits for the answer. Mode http does so over HTTP, with idempotency keys.
 
 The cluster must be empty, because submit first imports assets, markets and accounts. For a
 cluster that an earlier run set up, use --setup=false. Submit checks this before it writes,
@@ -51,7 +51,7 @@ func loadFlags(c *cobra.Command, o *bench.LoadOptions) {
 	flags.DurationVar(&o.Warmup, "warmup", o.Warmup, "how long to submit before the measurement")
 	flags.IntVar(&o.Clients, "clients", o.Clients, "sessions that submit at the same time")
 	flags.IntVar(&o.Connections, "connections", o.Connections, "connections that the clients share")
-	flags.StringVar(&o.Mode, "mode", o.Mode, "stream or unary")
+	flags.StringVar(&o.Mode, "mode", o.Mode, "stream, unary or http")
 	flags.IntVar(&o.Group, "group", 256, "mode stream: transitions in one request")
 	flags.IntVar(&o.Window, "window", 32, "mode stream: unanswered requests of a client")
 	flags.Uint64Var(&o.Seed, "seed", 1, "seed of the flow")

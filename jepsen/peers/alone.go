@@ -11,9 +11,10 @@ import (
 
 // alone has the figures of Holdfast by itself. One that is missing is zero.
 type alone struct {
-	paced, halfStream holdfastLoad
-	duties            sustained // at pacedRate
-	small, large      struct {
+	paced, stream, halfStream, keyed holdfastLoad
+	syncs, keyedSyncs                float64   // in a row, for one order
+	duties                           sustained // at pacedRate
+	small, large                     struct {
 		PerSecond float64 `json:"changes_per_second"`
 		Bytes     float64 `json:"bytes_per_leaf"`
 	}
@@ -23,15 +24,21 @@ type alone struct {
 		Restore float64 `json:"restore_bytes_per_second"`
 	}
 	scale struct {
-		Cut  float64 `json:"cut_ms"`
-		Seal float64 `json:"seal_ms"`
+		Cut     float64 `json:"cut_ms"`
+		Seal    float64 `json:"seal_ms"`
+		Restart float64 `json:"restart_seconds"`
 	}
 }
 
-const pacedRate = "2000"
+const (
+	pacedRate     = "2000"
+	streamClients = 16
+)
 
-func (r *replicationResults) measureAlone(ctx context.Context, s settings, program string, say progress) {
-	a, long, large := &r.alone, span{r.span.warmup, 3 * r.span.measured}, "10000000"
+func (r *report) measureAlone(ctx context.Context, say progress) {
+	r.alone = &alone{}
+	a, s, program := r.alone, r.settings, r.settings.holdfast()
+	long, large := span{s.span().warmup, 3 * s.span().measured}, "10000000"
 	if s.short {
 		large = "1000000"
 	}
@@ -46,8 +53,21 @@ func (r *replicationResults) measureAlone(ctx context.Context, s settings, progr
 			a.paced, err = submit(ctx, program, 64, long, "--mode", "unary", "--rate", pacedRate)
 			return err
 		}},
-		{"streams at half their rate", func() (err error) {
-			half := int(median(r.stream, func(l holdfastLoad) float64 { return l.PerSecond }) / 2)
+		{"keyed orders over HTTP", func() (err error) {
+			a.keyed, err = submit(ctx, program, 64, long, "--mode", "http")
+			return err
+		}},
+		{"syncs in a row", func() (err error) {
+			if a.syncs, err = syncsInARow(ctx, s, "unary"); err == nil {
+				a.keyedSyncs, err = syncsInARow(ctx, s, "http")
+			}
+			return err
+		}},
+		{"streams", func() (err error) {
+			if a.stream, err = submit(ctx, program, streamClients, s.span(), "--mode", "stream"); err != nil {
+				return err
+			}
+			half := int(a.stream.PerSecond / 2)
 			a.halfStream, err = submit(ctx, program, streamClients, long, "--mode", "stream", "--rate", strconv.Itoa(half))
 			return err
 		}},
@@ -66,19 +86,23 @@ func (r *replicationResults) measureAlone(ctx context.Context, s settings, progr
 
 // writeAlone reports the figures that have no peer.
 func (r *report) writeAlone(line func(string, ...any)) {
-	x := r.replication
-	if x == nil {
+	a := r.alone
+	if a == nil {
 		return
 	}
-	a := &x.alone
 	line("\n## Holdfast alone\n")
 	line("With its defaults, one run each. [FIGURES.md](../FIGURES.md#bottlenecks) says what limits these figures, and has")
 	line("the state of 60 million records.\n")
 	line("| what | figure |\n| --- | --: |")
+	line("| syncs in a row for one order, Go client / keyed over HTTP: slope of p50 from %v to %v a sync | %.2f / %.2f |",
+		cloudSync, slowSync, a.syncs, a.keyedSyncs)
+	line("| keyed orders over HTTP, 64 clients | %.0f/s, p99 %.1f ms |", a.keyed.PerSecond, a.keyed.Latency.P99)
 	line("| CPU time an order at 2,000/s, leader / follower | %.0f / %.0f us |",
 		a.paced.CPU.Leader, a.paced.CPU.Followers/(members-1))
 	line("| p99 at 2,000/s with all duties / p99 of one client alone | %s |",
-		ratio(a.duties.Latency.P99, x.named("Holdfast, wal").at(1).p99))
+		ratio(a.duties.Latency.P99, r.replication.named("Holdfast, wal").at(1).p99))
+	line("| %d pipelined streams, 256 transitions a request, executor paused | %.0f/s, %s x etcd at 1024 clients |",
+		streamClients, a.stream.PerSecond, r.timesEtcd(a.stream.PerSecond))
 	line("| p99 of streams at half their highest rate, %.0f/s | %.0f ms |",
 		a.halfStream.PerSecond, a.halfStream.Latency.P99)
 	line("| root updates at 10 M records / at 1 M | %s |", ratio(a.large.PerSecond, a.small.PerSecond))
@@ -87,4 +111,5 @@ func (r *report) writeAlone(line func(string, ...any)) {
 		a.restore.Disk/1e6, ratio(a.restore.Write, a.restore.Disk), ratio(a.restore.Restore, a.restore.Disk))
 	line("| intake's pause for a seal of 20,000 changes in 10 M records: cut + seal | %.1f + %.1f ms |",
 		a.scale.Cut, a.scale.Seal)
+	line("| restart with 10 M records, to the first read | %.1f s |", a.scale.Restart)
 }

@@ -32,25 +32,36 @@ type holdfastLoad struct {
 	} `json:"started"`
 }
 
-// floor is the least time of a commit: the leader's disk, then a follower's with a round trip.
-func (l holdfastLoad) floor() float64 { return 2*l.Started.Fdatasync + l.Started.RoundTrip }
+// floor is the least time of a commit: a sync, and the round trips from the client and to a follower.
+func (l holdfastLoad) floor() float64 { return l.Started.Fdatasync + 2*l.Started.RoundTrip }
 
-// submit runs the command with a cluster of its own.
-func submit(ctx context.Context, program string, clients int, s span, args ...string) (l holdfastLoad, err error) {
-	err = runJSON(ctx, &l, program, append([]string{
+// submitArgs are the arguments of a load that starts a cluster of its own.
+func submitArgs(clients int, s span, args ...string) []string {
+	return append([]string{
 		"bench", "submit", "--replicas", strconv.Itoa(members), "--clients", strconv.Itoa(clients),
 		"--connections", strconv.Itoa(connections(clients)), "--accounts", "1024",
 		"--warmup", s.warmup.String(), "--duration", s.measured.String(), "--timeout", "30s", "-o", "json",
-	}, args...)...)
+	}, args...)
+}
+
+// submit runs a load.
+func submit(ctx context.Context, program string, clients int, s span, args ...string) (l holdfastLoad, err error) {
+	err = runJSON(ctx, &l, program, submitArgs(clients, s, args...)...)
 	return l, err
+}
+
+// interruptible returns a command that gets SIGINT when ctx ends, and time to clean up.
+func interruptible(ctx context.Context, program string, args ...string) *exec.Cmd {
+	c := exec.CommandContext(ctx, program, args...)
+	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
+	c.WaitDelay = patience
+	return c
 }
 
 // runJSON runs a program that prints one JSON document.
 func runJSON(ctx context.Context, into any, program string, args ...string) error {
 	var out, complaint bytes.Buffer
-	c := exec.CommandContext(ctx, program, args...)
-	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
-	c.WaitDelay = patience
+	c := interruptible(ctx, program, args...)
 	c.Stdout, c.Stderr = &out, &complaint
 	if err := c.Run(); err != nil {
 		lines := strings.Split(strings.TrimSpace(complaint.String()), "\n")
@@ -60,15 +71,12 @@ func runJSON(ctx context.Context, into any, program string, args ...string) erro
 }
 
 // holdfast is a contender whose command starts a cluster for each level.
-func holdfast(name, what, program string, floors *[]holdfastLoad, args ...string) *contender {
+func holdfast(name, what, program string, args ...string) *contender {
 	return &contender{
 		name: "Holdfast, " + name, what: what,
 		run: func(ctx context.Context, clients int, s span) (rates, error) {
 			l, err := submit(ctx, program, clients, s, append(args, "--mode", "unary")...)
-			if clients == 1 && err == nil {
-				*floors = append(*floors, l)
-			}
-			return rates{perSecond: l.PerSecond, p50: l.Latency.P50, p99: l.Latency.P99}, err
+			return rates{perSecond: l.PerSecond, p50: l.Latency.P50, p99: l.Latency.P99, floor: l.floor()}, err
 		},
 	}
 }

@@ -20,6 +20,7 @@ import (
 // rates are the figures of one load.
 type rates struct {
 	perSecond, p50, p99 float64 // milliseconds
+	floor               float64 // of the latency, where the contender measures it
 }
 
 // span is how long a load runs.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -13,8 +14,11 @@ import (
 
 // The members of the peers' clusters are processes of the program, and here of the test.
 func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && os.Args[1] == "member" {
-		if err := run(context.Background(), os.Args[1:], io.Discard, os.Stderr); err != nil {
+	if len(os.Args) > 1 && !strings.HasPrefix(os.Args[1], "-") {
+		if os.Args[1] == "floor" {
+			m, err := readMachine(context.Background(), ".")
+			fmt.Println(m.fdatasync, m.roundTrip, err)
+		} else if err := run(context.Background(), os.Args[1:], os.Stdout, os.Stderr); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
@@ -54,6 +58,31 @@ func TestPeersReplicate(t *testing.T) {
 	}
 }
 
+// A delayed command cannot sync or make a round trip faster than the delays allow.
+func TestDelayed(t *testing.T) {
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	probe := exec.CommandContext(t.Context(), "sh", "-c", "ip link set lo up && : <>/dev/net/tun")
+	probe.SysProcAttr = ownNetwork()
+	if out, failed := probe.CombinedOutput(); failed != nil {
+		t.Skipf("needs network namespaces, iproute2 and /dev/net/tun: %v: %s", failed, out)
+	}
+	var out, complaint strings.Builder
+	err = run(t.Context(), []string{"delayed", "-sync", "20ms", "-round-trip", "10ms", self, "floor"}, &out, &complaint)
+	if err != nil {
+		t.Fatal(err, complaint.String())
+	}
+	var sync, roundTrip float64
+	if _, err := fmt.Sscan(out.String(), &sync, &roundTrip); err != nil || sync < 19.9 || roundTrip < 9.9 {
+		t.Errorf("milliseconds of a sync and a round trip: %s (%v)", out.String(), err)
+	}
+	if err := run(t.Context(), []string{"delayed", "false"}, io.Discard, io.Discard); err == nil {
+		t.Error("the command's failure was lost")
+	}
+}
+
 // A topic that takes too long has fewer rounds, but at least one.
 func TestBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -79,9 +108,8 @@ func TestReport(t *testing.T) {
 	if x.at(64) != (rates{}) {
 		t.Error("a level that was not measured has a figure")
 	}
-	r := &report{replication: &replicationResults{
-		unary:   []*result{x, {name: "Holdfast", levels: []*series{{clients: 1, rounds: []rates{{perSecond: 8}}}}}},
-		floors:  map[string]*[]holdfastLoad{"wal": {}, "boltdb": {}},
+	r := &report{replication: &comparison{
+		results: []*result{x, {name: "Holdfast", levels: []*series{{clients: 1, rounds: []rates{{perSecond: 8}}}}}},
 		missing: []string{"dragonboat cannot be built here"},
 	}}
 	r.finish()

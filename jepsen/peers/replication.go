@@ -4,16 +4,12 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/holdfast-rollup/holdfast/jepsen/dataset"
 )
 
 // levels are how many clients have one request outstanding.
@@ -43,6 +39,7 @@ func (s *series) median() rates {
 	return rates{
 		perSecond: at(func(r rates) float64 { return r.perSecond }),
 		p50:       at(func(r rates) float64 { return r.p50 }), p99: at(func(r rates) float64 { return r.p99 }),
+		floor: at(func(r rates) float64 { return r.floor }),
 	}
 }
 
@@ -55,7 +52,7 @@ func median[T any](of []T, value func(T) float64) float64 {
 		all[i] = value(v)
 	}
 	slices.Sort(all)
-	return all[len(all)/2]
+	return (all[(len(all)-1)/2] + all[len(all)/2]) / 2
 }
 
 // result has the figures of one contender.
@@ -74,16 +71,12 @@ func (r *result) at(clients int) rates {
 	return rates{}
 }
 
-// replicationResults are the topic's figures.
-type replicationResults struct {
-	rounds    int
-	span      span
-	unary     []*result
-	floors    map[string]*[]holdfastLoad // Holdfast at one client, by log store
-	stream    []holdfastLoad
-	sustained []sustained
-	alone     alone
-	missing   []string
+// comparison has the figures of all contenders under the same conditions.
+type comparison struct {
+	rounds  int
+	span    span
+	results []*result
+	missing []string
 }
 
 // round is one turn of a contender through all levels.
@@ -107,157 +100,100 @@ func (c *contender) round(ctx context.Context, s span, r *result) error {
 	return nil
 }
 
-// contenders returns the systems that can be built, and adds the others to missing.
-func contenders(ctx context.Context, s settings, dir string, floors map[string]*[]holdfastLoad, missing *[]string, say progress) ([]*contender, string, error) {
-	self, err := os.Executable()
-	if err != nil {
-		return nil, "", fmt.Errorf("find this program for the members' processes: %w", err)
-	}
+const dragonboat = "dragonboat v3.3.8"
+
+// contenders returns the systems that the settings select and that were built. To save time, the comparison under
+// cloud conditions has only one variant of each peer.
+func contenders(s settings, cloud bool) ([]*contender, error) {
 	values, err := rows(4096)
 	if err != nil {
-		return nil, "", err
+		return nil, err
+	}
+	member := func(name, what string, dial dialer, args ...string) *contender {
+		return peer(name, what, s.self, append([]string{"member"}, args...), dial, values)
 	}
 	all := []*contender{
-		peer("etcd "+version("go.etcd.io/etcd/server/v3"), "etcd's server with its defaults and etcd's client, which calls the leader by unary gRPC", self, []string{"member", "etcd"}, dialEtcd, values),
-		peer("etcd, tuned", "the same, committing its backend once a second or for 100,000 puts", self, []string{"member", "etcd", "-tuned"}, dialEtcd, values),
-		peer("hashicorp/raft + boltdb", "a map behind hashicorp/raft "+version("github.com/hashicorp/raft")+" with raft-boltdb "+version("github.com/hashicorp/raft-boltdb/v2")+
-			" and their defaults; unary gRPC to the leader", self, []string{"member", "raft"}, dialStore, values),
-		peer("hashicorp/raft + boltdb, tuned", "the same with MaxAppendEntries 1024 and BatchApplyCh", self, []string{"member", "raft", "-tuned"}, dialStore, values),
+		member("etcd "+version("go.etcd.io/etcd/server/v3"),
+			"etcd's server with its defaults and etcd's client, which calls the leader by unary gRPC", dialEtcd, "etcd"),
+		member("hashicorp/raft + boltdb, tuned", "a map behind hashicorp/raft "+version("github.com/hashicorp/raft")+
+			" with raft-boltdb "+version("github.com/hashicorp/raft-boltdb/v2")+
+			", MaxAppendEntries 1024 and BatchApplyCh; unary gRPC to the leader", dialStore, "raft", "-tuned"),
 	}
-	all = append(all, peer("gRPC alone", "no store: a member answers each put at once. What the clients and the RPC cost by themselves, and so the most that any store can reach here",
-		self, []string{"member", "echo"}, dialStore, values))
-	say("building the dragonboat store and holdfast")
-	if program, failed := build(ctx, filepath.Join(s.root, "jepsen", "peers", "dragonboat"), ".", filepath.Join(dir, "dragonboat")); failed != nil {
-		say("dragonboat is left out: %v", failed)
-		*missing = append(*missing, fmt.Sprintf("dragonboat cannot be built here: %v", failed))
-	} else {
-		all = append(all, peer("dragonboat v3.3.8", "a map behind dragonboat with its defaults; unary gRPC to the leader", program, nil, dialStore, values))
-	}
-	program, err := build(ctx, s.root, "./cmd/holdfast", filepath.Join(dir, "holdfast"))
-	if err != nil {
-		return nil, "", fmt.Errorf("holdfast cannot be built: %w", err)
+	if _, err := os.Stat(s.dragonboat()); err == nil {
+		all = append(all, peer(dragonboat, "a map behind dragonboat with its defaults; unary gRPC to the leader",
+			s.dragonboat(), nil, dialStore, values))
 	}
 	all = append(all,
-		holdfast("wal", "three `holdfast node` processes with their defaults, executor paused; `Session.Submit` of the Go client, which shares a stream; "+
-			"matching, balances, receipts, sealed roots and the archive included", program, floors["wal"]),
-		holdfast("boltdb", "the same with the other log store", program, floors["boltdb"], "--log-store", "boltdb"),
-		holdfast("separate calls", "wal, and one unary gRPC call for each order, as the peers' clients and those of other languages make", program, new([]holdfastLoad), "--separate-calls"))
-	return all, program, nil
+		holdfast("wal", "three `holdfast node` processes with their defaults, executor **paused**; `Session.Submit` of the "+
+			"Go client, which shares a stream; matching, balances, receipts, sealed roots and the archive included", s.holdfast()),
+		holdfast("executor running", "wal, and the zkVM executor executes the sealed batches on the same CPUs",
+			s.holdfast(), "--executor", "run"),
+		holdfast("separate calls", "wal, and one unary gRPC call for each order, as the peers' clients and those of "+
+			"other languages make", s.holdfast(), "--separate-calls"))
+	if !cloud {
+		all = append(all,
+			holdfast("boltdb", "as wal, with the other log store", s.holdfast(), "--log-store", "boltdb"),
+			member("etcd, tuned", "etcd, committing its backend once a second or for 100,000 puts", dialEtcd, "etcd", "-tuned"),
+			member("hashicorp/raft + boltdb", "that store with the libraries' defaults", dialStore, "raft"),
+			member("gRPC alone", "no store: a member answers each put at once. What the clients and the RPC cost by "+
+				"themselves, and so the most that any store can reach here", dialStore, "echo"))
+	}
+	return slices.DeleteFunc(all, func(c *contender) bool { return !s.match.MatchString(c.name) }), nil
 }
-
-func logStores() []string { return []string{"wal", "boltdb"} }
 
 // build compiles a main package of the module in dir.
-func build(ctx context.Context, dir, pkg, out string) (string, error) {
-	c := exec.CommandContext(ctx, "go", "build", "-o", out, pkg)
-	c.Dir, c.Env = dir, append(os.Environ(), "GOFLAGS=-buildvcs=false")
+func build(ctx context.Context, dir, pkg, out string) error {
+	c := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", out, pkg)
+	c.Dir = dir
 	if text, err := c.CombinedOutput(); err != nil {
 		lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-		return "", fmt.Errorf("go build: %w: %s", err, lines[len(lines)-1])
+		return fmt.Errorf("go build: %w: %s", err, lines[len(lines)-1])
 	}
-	return out, nil
+	return nil
 }
 
-// measureReplication runs all contenders turn by turn, then the stream and the sustained load.
-func measureReplication(ctx context.Context, s settings, say progress) (_ *replicationResults, err error) {
-	r := &replicationResults{span: span{500 * time.Millisecond, 1500 * time.Millisecond}, floors: map[string]*[]holdfastLoad{}}
+// compare runs the contenders turn by turn, for as many rounds as fit into limit.
+func compare(ctx context.Context, s settings, cloud bool, limit time.Duration, say progress) (*comparison, error) {
+	all, err := contenders(s, cloud)
+	if err != nil {
+		return nil, err
+	}
+	if len(all) == 0 {
+		return nil, fmt.Errorf("-contenders %q matches none", s.match)
+	}
+	r := &comparison{span: s.span()}
+	for _, c := range all {
+		r.results = append(r.results, &result{name: c.name, what: c.what})
+	}
 	most := 3
 	if s.short {
-		most, r.span = 1, span{300 * time.Millisecond, time.Second}
+		most = 1
 	}
-	for _, name := range logStores() {
-		r.floors[name] = &[]holdfastLoad{}
-	}
-	dir, err := os.MkdirTemp("", "holdfast-peers-")
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	all, program, err := contenders(ctx, s, dir, r.floors, &r.missing, say)
-	if err != nil {
-		return nil, err
-	}
-	for _, c := range all {
-		r.unary = append(r.unary, &result{name: c.name, what: c.what})
-	}
-	limit := newBudget(s.limit / 2)
-	for round := range most {
-		if round > 0 && !limit.left() {
-			say("replication: no time for more than %d rounds", round)
-			break
-		}
-		if err := limit.round(func() error { return r.round(ctx, round, all, program, say) }); err != nil {
+	for rounds := newBudget(limit); r.rounds < most && (r.rounds == 0 || rounds.left()); r.rounds++ {
+		if err := rounds.round(func() error { return r.round(ctx, all, say) }); err != nil {
 			return nil, err
 		}
-		r.rounds++
 	}
-	r.unary = slices.DeleteFunc(r.unary, func(x *result) bool { return x.failed })
-	r.measureSustained(ctx, s, program, say)
-	r.measureAlone(ctx, s, program, say)
+	r.results = slices.DeleteFunc(r.results, func(x *result) bool { return x.failed })
 	return r, nil
 }
 
 // round gives every contender its turn.
-func (r *replicationResults) round(ctx context.Context, n int, all []*contender, program string, say progress) error {
+func (r *comparison) round(ctx context.Context, all []*contender, say progress) error {
 	for i := range all {
-		at := (i + n) % len(all) // another one begins each round
-		if r.unary[at].failed {
+		at := (i + r.rounds) % len(all) // another one begins each round
+		if r.results[at].failed {
 			continue
 		}
-		say("round %d: %s", n+1, all[at].name)
-		if err := all[at].round(ctx, r.span, r.unary[at]); err != nil {
+		say("round %d: %s", r.rounds+1, all[at].name)
+		if err := all[at].round(ctx, r.span, r.results[at]); err != nil {
 			say("%s is left out: %v", all[at].name, err)
-			r.unary[at].failed = true
+			r.results[at].failed = true
 			r.missing = append(r.missing, fmt.Sprintf("%s: %v", all[at].name, err))
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 	}
-	say("round %d: Holdfast, %d streaming clients", n+1, streamClients)
-	l, err := submit(ctx, program, streamClients, r.span, "--mode", "stream", "--log-store", "wal")
-	if err != nil {
-		r.missing = append(r.missing, fmt.Sprintf("Holdfast, streams: %v", err))
-		return ctx.Err()
-	}
-	r.stream = append(r.stream, l)
 	return nil
-}
-
-const streamClients = 16
-
-// sustained is the output of `holdfast devnet -o json`.
-type sustained struct {
-	flow             string
-	Seconds          float64 `json:"seconds"`
-	PerSecond        float64 `json:"transitions_per_second"`
-	Lag              uint64  `json:"executed_lag"`
-	LagHalfway       uint64  `json:"executed_lag_halfway"`
-	Sealed           uint64  `json:"batches_sealed"`
-	Finalized        uint64  `json:"batches_finalized"`
-	AcknowledgedLost uint64  `json:"acknowledged_lost"`
-	Drained          bool    `json:"drained"`
-	Latency          struct {
-		P50 float64 `json:"p50"`
-		P99 float64 `json:"p99"`
-	} `json:"commit_latency_ms"`
-}
-
-// measureSustained runs the devnet with everything on, with the generated flow and the recorded one.
-func (r *replicationResults) measureSustained(ctx context.Context, s settings, program string, say progress) {
-	length := 20 * time.Second
-	if s.short {
-		length = 5 * time.Second
-	}
-	for _, flow := range [][2]string{{"generated", "market"}, {"recorded (Bitstamp)", "bitstamp:" + dataset.OrderFlow.Path()}} {
-		say("sustained: devnet at full speed, flow %s", flow[0])
-		got := sustained{flow: flow[0]}
-		err := runJSON(ctx, &got, program, "devnet", "--processes", "--flow", flow[1], "--speed", "max", "--duration", length.String(), "--drain", "3m",
-			"--block-time", "500ms", "-o", "json")
-		if err != nil {
-			r.missing = append(r.missing, fmt.Sprintf("sustained, %s: %v", flow[0], err))
-			continue
-		}
-		r.sustained = append(r.sustained, got)
-	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 )
@@ -16,7 +17,10 @@ type report struct {
 	settings    settings
 	machine     machine
 	took        time.Duration
-	replication *replicationResults
+	replication *comparison
+	cloud       string // the section, as the process under the delays wrote it
+	sustained   []sustained
+	alone       *alone
 	trees       *treeResults
 	codecs      *codecResults
 	missing     []string
@@ -62,8 +66,13 @@ func (r *report) write(w io.Writer) error {
 	line("| load average before the run | %s |", m.load)
 	line("| begun, took | %s, %s |", m.began.UTC().Format("2006-01-02 15:04 UTC"), r.took.Round(time.Second))
 	if r.replication != nil {
+		line("\n## Replication\n")
+		line("Three members on this machine, on its own disk and loopback, fsync on. Each client has one put or transition")
+		line("outstanding, and all share min(clients, 16) connections to the leader.\n")
 		r.replication.write(line)
 	}
+	b.WriteString(r.cloud)
+	r.writeSustained(line)
 	if r.trees != nil {
 		r.trees.write(line)
 	}
@@ -82,8 +91,11 @@ func (r *report) write(w io.Writer) error {
 }
 
 // named returns the contender whose name begins with prefix; an empty one if there is none.
-func (r *replicationResults) named(prefix string) *result {
-	for _, x := range r.unary {
+func (r *comparison) named(prefix string) *result {
+	if r == nil {
+		return &result{}
+	}
+	for _, x := range r.results {
 		if strings.HasPrefix(x.name, prefix) {
 			return x
 		}
@@ -99,45 +111,27 @@ func ratio(a, b float64) string {
 	return fmt.Sprintf("%.2f", a/b)
 }
 
-func (r *replicationResults) write(line func(string, ...any)) {
-	line("\n## Replication\n")
-	line("Three members on this machine, fsync on, one put or transition outstanding for each client, all clients over")
-	line("min(clients, 16) connections to the leader; medians of %d rounds of %v after %v. Holdfast's executor is **paused** in this", r.rounds, r.span.measured, r.span.warmup)
-	line("table and the next.\n")
-	line("| | clients | per second | x etcd | p50 ms | p99 ms | p99 / etcd's |\n| --- | --: | --: | --: | --: | --: | --: |")
-	beside := r.named("etcd").at
+// timesEtcd compares a rate with etcd's highest.
+func (r *report) timesEtcd(perSecond float64) string {
+	return ratio(perSecond, r.replication.named("etcd").at(slices.Max(levels())).perSecond)
+}
+
+func (r *comparison) write(line func(string, ...any)) {
+	line("Medians of %d rounds of %v after %v. The floor is one fdatasync and two round trips, measured with the load.\n",
+		r.rounds, r.span.measured, r.span.warmup)
+	line("| | clients | per second | x etcd | p50 ms | p99 ms | p99 / etcd's | p50 / floor |")
+	line("| --- | --: | --: | --: | --: | --: | --: | --: |")
 	for _, clients := range levels() {
-		for _, x := range r.unary {
-			got, other := x.at(clients), beside(clients)
-			line("| %s | %d | %.0f | %s | %.2f | %.2f | %s |", x.name, clients, got.perSecond,
-				ratio(got.perSecond, other.perSecond), got.p50, got.p99, ratio(got.p99, other.p99))
+		etcd := r.named("etcd").at(clients)
+		for _, x := range r.results {
+			got := x.at(clients)
+			line("| %s | %d | %.0f | %s | %.2f | %.2f | %s | %s |", x.name, clients, got.perSecond,
+				ratio(got.perSecond, etcd.perSecond), got.p50, got.p99, ratio(got.p99, etcd.p99), ratio(got.p50, got.floor))
 		}
 	}
 	line("")
-	for _, x := range r.unary {
+	for _, x := range r.results {
 		line("- %s: %s.", x.name, x.what)
-	}
-	most := beside(levels()[len(levels())-1]).perSecond
-	if len(r.stream) > 0 {
-		per := median(r.stream, func(l holdfastLoad) float64 { return l.PerSecond })
-		line("\n**Stream**: %d clients with pipelined gRPC streams, 256 transitions in a request, log store wal, executor **paused**:", streamClients)
-		line("%.0f transitions/s acknowledged, %s x etcd's puts at %d clients; p50 %.2f ms, p99 %.2f ms of a request.", per, ratio(per, most), levels()[len(levels())-1],
-			median(r.stream, func(l holdfastLoad) float64 { return l.Latency.P50 }), median(r.stream, func(l holdfastLoad) float64 { return l.Latency.P99 }))
-	}
-	line("\n**Sustained**: `devnet --processes --speed max`, everything on (L1, archive, executor), and then until all is final:\n")
-	line("| flow | seconds | transitions/s | x etcd at %d clients | p50 ms | p99 ms | batches not executed, at half time / at the end | final | lost |", levels()[len(levels())-1])
-	line("| --- | --: | --: | --: | --: | --: | --: | --: | --: |")
-	for _, s := range r.sustained {
-		line("| %s | %.0f | %.0f | %s | %.1f | %.1f | %d / %d | %d of %d | %d |", s.flow, s.Seconds, s.PerSecond, ratio(s.PerSecond, most), s.Latency.P50, s.Latency.P99,
-			s.LagHalfway, s.Lag, s.Finalized, s.Sealed, s.AcknowledgedLost)
-	}
-	line("\n**Commit latency at one client**, against the floor 2 x fdatasync + round trip that the same run measured:\n")
-	line("| log store | p50 ms | floor ms | p50 / floor |\n| --- | --: | --: | --: |")
-	for _, name := range logStores() {
-		all := *r.floors[name]
-		p50 := median(all, func(l holdfastLoad) float64 { return l.Latency.P50 })
-		floor := median(all, holdfastLoad.floor)
-		line("| %s | %.2f | %.2f | %s |", name, p50, floor, ratio(p50, floor))
 	}
 }
 

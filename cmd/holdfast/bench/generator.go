@@ -35,6 +35,7 @@ type generator struct {
 	conns    []*client.Client
 	sessions []*client.Session
 	streams  []*client.Stream // in ModeStream
+	posted   atomic.Uint64    // in ModeHTTP: the number of the last idempotency key
 }
 
 // newGenerator splits the flow among the clients, and starts a cluster if the options ask for one. It also returns the
@@ -177,8 +178,12 @@ func (g *generator) load(ctx context.Context, measuring *atomic.Bool, tallies []
 	var clients errgroup.Group
 	for i, flow := range g.flows {
 		clients.Go(func() error {
-			if g.options.Mode == ModeUnary {
-				return unaryFlow(ctx, sendCtx, g.sessions[i], flow, pace, tallies[i])
+			oneByOne := func(submit submitFunc) error { return unaryFlow(ctx, sendCtx, submit, flow, pace, tallies[i]) }
+			switch g.options.Mode {
+			case ModeUnary:
+				return oneByOne(g.sessions[i].Submit)
+			case ModeHTTP:
+				return g.keyedFlow(ctx, oneByOne)
 			}
 			return errors.Join(streamFlow(sendCtx, g.streams[i], g.options.Group, flow, pace), g.streams[i].Close(ctx))
 		})
@@ -233,7 +238,7 @@ func (g *generator) report(s *measurement, tallies []*tally) *LoadReport {
 		Latency: percentilesOf(&all),
 		Started: g.rig.report(), CPU: s.cpu,
 	}
-	if o.Mode == ModeUnary {
+	if o.Mode != ModeStream {
 		r.Group, r.Window = 1, 1
 	}
 	for _, st := range g.streams {
@@ -243,12 +248,15 @@ func (g *generator) report(s *measurement, tallies []*tally) *LoadReport {
 	return r
 }
 
+// submitFunc submits one transition and waits for its receipt.
+type submitFunc func(context.Context, command.Transition) (*pb.Receipt, error)
+
 // unaryFlow submits one transition at a time until sendCtx or the flow ends.
-func unaryFlow(ctx, sendCtx context.Context, s *client.Session, flow workload.Flow, pace *rate.Limiter, t *tally) error {
+func unaryFlow(ctx, sendCtx context.Context, submit submitFunc, flow workload.Flow, pace *rate.Limiter, t *tally) error {
 	var next command.Transition
 	for pace.Wait(sendCtx) == nil && flow.Next(&next) {
 		start := time.Now()
-		receipt, err := s.Submit(ctx, next)
+		receipt, err := submit(ctx, next)
 		if err != nil {
 			return err
 		}
@@ -283,7 +291,7 @@ func (o *LoadOptions) pace() *rate.Limiter {
 	if o.Rate > 0 {
 		limit = rate.Limit(o.Rate)
 	}
-	if o.Mode == ModeUnary {
+	if o.Mode != ModeStream {
 		burst = 1
 	}
 	return rate.NewLimiter(limit, burst)

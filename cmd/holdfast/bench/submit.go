@@ -14,6 +14,7 @@ import (
 const (
 	ModeStream = "stream" // groups on a pipelined stream
 	ModeUnary  = "unary"  // one transition per call, one call at a time
+	ModeHTTP   = "http"   // the same over HTTP, each with an idempotency key
 )
 
 // LoadOptions describe a load, and the cluster that it runs on.
@@ -22,7 +23,7 @@ type LoadOptions struct {
 	Warmup        time.Duration // of the load before the measurement
 	Clients       int           // sessions
 	Connections   int           // shared by the clients
-	Mode          string        // ModeStream or ModeUnary
+	Mode          string        // ModeStream, ModeUnary or ModeHTTP
 	Group         int           // ModeStream: transitions in one request
 	Window        int           // ModeStream: unanswered requests of a client
 	SeparateCalls bool          // ModeUnary: one gRPC call for each transition
@@ -37,8 +38,10 @@ type LoadOptions struct {
 
 func (o *LoadOptions) validate() error {
 	switch {
-	case o.Mode != ModeStream && o.Mode != ModeUnary:
-		return badOption("--mode is %q; must be %s or %s", o.Mode, ModeStream, ModeUnary)
+	case o.Mode != ModeStream && o.Mode != ModeUnary && o.Mode != ModeHTTP:
+		return badOption("--mode is %q; must be %s or %s, or %s", o.Mode, ModeStream, ModeUnary, ModeHTTP)
+	case o.Mode == ModeHTTP && (o.Rig.Replicas == 0 || o.Rig.TLS):
+		return badOption("--mode %s needs --replicas, and no --tls", ModeHTTP)
 	case o.Clients < 1 || o.Connections < 1 || o.Connections > o.Clients:
 		return badOption("--clients must be at least 1, and --connections 1 to --clients")
 	case o.Group < 1 || o.Group > 2048 || o.Window < 1:

@@ -5,7 +5,7 @@
 //	roundTrip, err := floor.RoundTrip()
 //	fastestCommit := 2*fdatasync + roundTrip
 //
-// Both figures are medians, by default of 301 tries, in milliseconds, on the machine under its present load. [Stream]
+// Both figures are medians, by default of up to 301 tries, in milliseconds, on the machine under its present load. [Stream]
 // measures the disk's sequential rate, which bounds the speed of a snapshot.
 package floor
 
@@ -21,27 +21,30 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
 )
 
-// probes is the number of tries for each median.
-const probes = 301
+// A median is of probes tries. On a slow disk, fewProbes are enough once they have taken probeTime.
+const (
+	probes, fewProbes = 301, 21
+	probeTime         = 100 * time.Millisecond
+)
 
 func medianOf(n int, probe func() error) (ms float64, err error) {
-	took := make([]time.Duration, n)
-	for i := range took {
+	var took []time.Duration
+	for began := time.Now(); len(took) < n && (len(took) < fewProbes || time.Since(began) < probeTime); {
 		start := time.Now()
 		if err := probe(); err != nil {
 			return 0, err
 		}
-		took[i] = time.Since(start)
+		took = append(took, time.Since(start))
 	}
 	slices.Sort(took)
-	return float64(took[n/2].Nanoseconds()) / 1e6, nil
+	return float64(took[len(took)/2].Nanoseconds()) / 1e6, nil
 }
 
 // Fdatasync measures synced appends of 4 KiB to a new file in dir, or in the directory for temporary files if dir is
 // empty.
 func Fdatasync(dir string) (ms float64, err error) { return FdatasyncOf(dir, probes) }
 
-// FdatasyncOf is Fdatasync with the given number of tries.
+// FdatasyncOf is Fdatasync with at most the given number of tries.
 func FdatasyncOf(dir string, tries int) (ms float64, err error) {
 	file, err := os.CreateTemp(dir, "holdfast-probe-*"+durable.Suffix) // after a crash a replica removes files with this suffix
 	if err != nil {
