@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/contextfile"
 )
 
 // app is what all commands share. The global flags are in it once cobra has parsed them, which is before RunE runs.
@@ -16,6 +17,11 @@ type app struct {
 
 	env  []string
 	args []string // of the command line
+
+	contextFlag  string
+	context      *contextfile.Context // nil if the command uses none
+	contextNamed bool
+	signingKey   config.Key // the context's, for a command that names no signer
 }
 
 func newApp(args, env []string, stdout, stderr io.Writer) *app {
@@ -41,6 +47,8 @@ func (a *app) printWarnings(warnings []string) {
 		a.progress("warning: %s", w)
 	}
 }
+
+func (a *app) getenv(name string) string { return environmentValue(a.env, name) }
 
 // environmentValue returns the first value of a variable.
 func environmentValue(env []string, name string) string {

@@ -57,7 +57,7 @@ func (f *chainFlags) load(a *app, needContract bool) (*config.Config, error) {
 			return nil, usage("%s names no L1: set l1.endpoints there, or use --l1 instead of --config", f.config)
 		}
 	case !f.named():
-		return nil, usage("name the L1: --config FILE of a replica, or --l1 URL")
+		return nil, usage("name the L1: --config FILE of a replica, or --l1 URL, or a --context that has one")
 	default:
 		for _, u := range f.urls {
 			cfg.L1.Endpoints = append(cfg.L1.Endpoints, config.Endpoint(u))
@@ -118,7 +118,7 @@ type wallet struct {
 
 // withWallet runs fn with the signer's account on the L1, for at most --wait.
 func (f *chainFlags) withWallet(ctx context.Context, a *app, sign *signerFlags, fn func(context.Context, *wallet) error) error {
-	signer, err := sign.open()
+	signer, err := sign.open(a.signingKey)
 	if err != nil {
 		return err
 	}
@@ -186,7 +186,7 @@ func (f *walletFlags) add(c *cobra.Command) {
 // run opens the account. It refuses the submitter's and the prover's account, because the cluster manages their
 // nonces.
 func (f *walletFlags) run(ctx context.Context, a *app, fn func(ctx context.Context, x *wallet) error) error {
-	if f.key == "" {
+	if f.key == "" && !a.signingKey.Given() {
 		return usage("--key-file must name the file with the key of the account that pays")
 	}
 	return f.chain.withWallet(ctx, a, &signerFlags{key: config.Key{File: f.key}}, func(ctx context.Context, x *wallet) error {

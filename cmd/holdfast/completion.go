@@ -83,7 +83,7 @@ func addCompletions(a *app, root *cobra.Command) (used map[string]bool) {
 	slices.Reverse(places) // "command --flag" before "--flag": a flag keeps the function that it gets first
 	var walk func(c *cobra.Command)
 	walk = func(c *cobra.Command) {
-		path := strings.TrimPrefix(strings.TrimPrefix(c.CommandPath(), root.Name()), " ")
+		path := c.Annotations[nameAnnotation]
 		flags := c.LocalFlags()
 		for _, place := range places {
 			command, name, isFlag := strings.Cut(place, "--")

@@ -8,7 +8,8 @@ import (
 
 func newConfig(a *app) *cobra.Command {
 	return group("config", "Check and compare configurations; change settings at run time",
-		newConfigCheck(a), newConfigPrint(a), newConfigDiff(a), newConfigList(a), newConfigSet(a), newConfigUnset(a), newConfigLogLevel(a))
+		newConfigCheck(a), newConfigPrint(a), newConfigDiff(a), newConfigList(a), newConfigSet(a), newConfigUnset(a), newConfigLogLevel(a),
+		newConfigContext(a))
 }
 
 // configFlags name the sources of a configuration.

@@ -53,7 +53,7 @@ their money out without the operator.`,
 }
 
 func (f *deployFlags) run(ctx context.Context, a *app) error {
-	signer, err := f.sign.open()
+	signer, err := f.sign.open(a.signingKey)
 	if err != nil {
 		return err
 	}

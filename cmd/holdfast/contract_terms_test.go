@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/specimen"

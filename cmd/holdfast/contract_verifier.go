@@ -48,7 +48,7 @@ func (f *verifierFlags) run(ctx context.Context, a *app) error {
 	if err := f.policy.validate("given", "", 1337); err != nil {
 		return err
 	}
-	signer, err := f.sign.open()
+	signer, err := f.sign.open(a.signingKey)
 	if err != nil {
 		return err
 	}

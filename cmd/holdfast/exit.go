@@ -75,6 +75,7 @@ func (a *app) exit(err error) int {
 	if hint := nextStep(a.remote, err, code); hint != "" {
 		_, _ = fmt.Fprintf(a.stderr, "  %s\n", textfile.PrintableLines(hint))
 	}
+	a.nameContext()
 	return code
 }
 

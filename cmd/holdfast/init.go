@@ -17,7 +17,6 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
-	"github.com/holdfast-rollup/holdfast/rpc/server"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -52,14 +51,15 @@ func newInit(a *app) *cobra.Command {
 	var f initFlags
 	c := &cobra.Command{
 		Use: "init", Short: "Write the configurations of a cluster, ready to start", Args: noArgs,
-		Long: `Init writes one directory per replica with its configuration. By default all replicas
+		Long: `Init writes one directory per replica with its configuration, and a context for the other
+commands (` + "`holdfast config context --help`" + `). By default all replicas
 are on one machine. If --host names a host for each replica, copy each replica's
 directory to its own machine. Then --archive must name a place that all of them reach,
 such as a bucket.
 
 With --tls it makes a development authority in ca/, a certificate for each replica, and
-one for a client of each role in clients/. Give a client's directory to --credentials
-of the other commands. Without --tls the cluster speaks plaintext, which is for
+one for a client of each role in clients/. The context has the operator's; give another
+to --credentials. Without --tls the cluster speaks plaintext, which is for
 loopback.
 
 With --l1 it also uses or makes the submitter's and the prover's key. Unless --contract
@@ -126,6 +126,7 @@ func (f *initFlags) add(c *cobra.Command) {
 type initReport struct {
 	Configs   []string `json:"configs"`
 	Endpoints []string `json:"endpoints"`
+	Context   string   `json:"context"`
 	Contract  string   `json:"contract,omitempty"`
 	Submitter string   `json:"submitter,omitempty"`
 	Prover    string   `json:"prover,omitempty"`
@@ -228,6 +229,9 @@ func runInit(ctx context.Context, a *app, f initFlags) error {
 	if err = f.writeConfigs(dir, base, report); err != nil {
 		return err
 	}
+	if report.Context, err = f.writeContext(dir, report.Endpoints); err != nil {
+		return err
+	}
 	return printInit(a.output, f, dir, report)
 }
 
@@ -283,13 +287,13 @@ func printInit(out *output, f initFlags, dir string, report *initReport) error {
 		if report.Book != nil {
 			report.Book.rows(w)
 		}
-		status := "holdfast status --endpoints " + strings.Join(report.Endpoints, ",")
 		if f.tls {
 			row(w, "authority", report.Authority)
 			row(w, "clients", filepath.Join(dir, "clients"))
-			status += " --credentials " + filepath.Join(dir, "clients", string(server.RoleReader))
 		}
-		row(w, "then", "", status)
+		row(w, "endpoints", "", strings.Join(report.Endpoints, ","))
+		row(w, "then", "", "export HOLDFAST_CONTEXT="+shellWord(report.Context))
+		row(w, "", "", "holdfast status")
 		if report.Book != nil && report.Contract != "" {
 			row(w, "later", "", "holdfast contract fund --book "+f.book+" pays the balances of the book into the contract; list its assets first")
 		}

@@ -30,6 +30,7 @@
 //
 //	root.go        the global flags, and the top-level commands; former.go keeps released names working
 //	app.go         app, which every command gets: an output, a remote, and loadConfig for a replica's configuration
+//	context.go     fills the flags that name the cluster and its L1 from the context
 //	output.go      output: tables, JSON and progress; format.go formats cells, painter.go repaints a terminal
 //	remote.go      remote: the cluster of --endpoints; ask makes one call, withClient several
 //	submission.go  submits one transition; operation.go follows a long operation; record.go reads names of records
@@ -50,7 +51,8 @@
 //  2. Check arguments and flags before the first call, and refuse them with usage. Print results only with print and row,
 //     because they serve -o json and escape control characters.
 //  3. Add the command to the group of its noun, and the values of its flags to completion.go. A flag that other
-//     commands have must mean the same: see TestEachFlagHasOneMeaning.
+//     commands have must mean the same: see TestEachFlagHasOneMeaning. context.go lists the commands that take
+//     their L1 from the context, and those that only read.
 //  4. Test it in a script of testdata/script, and run `go generate ./cmd/holdfast` to write cmd/README.md.
 package main
 

@@ -25,6 +25,9 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	if filepath.Base(os.Args[0]) != "holdfast" { // the tests themselves never use the context of whoever runs them
+		_ = os.Setenv("HOLDFAST_CONTEXT", "none")
+	}
 	testscript.Main(m, map[string]func(){"holdfast": main})
 }
 

@@ -24,6 +24,7 @@ const commandsPageHead = "# Command line\n\n" +
 	"`holdfast` is the replica and the tool to work with a cluster. `go generate ./cmd/holdfast` writes this page from its own help;\n" +
 	"[operating](../deploy/operating.md) shows the commands at work.\n\n" +
 	"- `holdfast COMMAND --help` prints the same text.\n" +
+	"- A [context](#holdfast-config-context) replaces the flags that name the cluster, your credentials and the L1.\n" +
 	"- Every command prints a table for people. With `-o json` it prints one JSON document on standard output: the names of the\n" +
 	"  protocol in snake case, 64-bit numbers as numbers, bytes as hexadecimal digits, enumerations by their short names in lower case.\n" +
 	"  Logs and progress go to standard error.\n" +

@@ -111,7 +111,7 @@ func (f *recoverFlags) open(ctx context.Context, a *app, l1 bool) (*recoverySour
 	c.Progress = recoveryProgress(a.output)
 	c.Logger = slog.New(slog.NewTextHandler(textfile.Escape(a.stderr), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	if f.sign.key.Given() {
-		if c.TakeOver, err = f.sign.open(); err != nil {
+		if c.TakeOver, err = f.sign.open(config.Key{}); err != nil {
 			return nil, errors.Join(err, s.close())
 		}
 	}

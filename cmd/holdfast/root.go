@@ -32,13 +32,15 @@ func newProgram(a *app) *cobra.Command {
 		Version:       programVersion(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
-		PersistentPreRunE: func(*cobra.Command, []string) error {
+		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
 			if !slices.Contains([]string{"table", "json"}, a.format) {
 				return usage("--output is %q; must be table or json", a.format)
 			}
 			var err error
-			a.endpoints, err = checkEndpoints(a.endpoints)
-			return err
+			if a.endpoints, err = checkEndpoints(a.endpoints); err != nil {
+				return err
+			}
+			return a.useContext(c)
 		},
 	}
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
@@ -48,8 +50,10 @@ func newProgram(a *app) *cobra.Command {
 	f := root.PersistentFlags()
 	f.StringVarP(&a.format, "output", "o", "table", "how to print: table or json")
 	f.StringSliceVar(&a.endpoints, "endpoints", defaultEndpoints(a.env), "replicas, or HOLDFAST_ENDPOINTS")
-	f.StringVar(&a.credentials, "credentials", environmentValue(a.env, "HOLDFAST_CREDENTIALS"),
+	f.StringVar(&a.credentials, "credentials", a.getenv("HOLDFAST_CREDENTIALS"),
 		"directory with tls.crt, tls.key and ca.crt, or HOLDFAST_CREDENTIALS")
+	f.StringVar(&a.contextFlag, "context", a.getenv("HOLDFAST_CONTEXT"),
+		"file that names cluster and L1, or HOLDFAST_CONTEXT")
 	f.DurationVar(&a.timeout, "timeout", 10*time.Second, "limit for a whole call, retries included")
 	standard := root.UsageFunc()
 	root.SetUsageFunc(func(c *cobra.Command) error {
@@ -72,6 +76,17 @@ func addCommands(a *app, root *cobra.Command) {
 		}
 	}
 	root.AddCommand(newVersion(a), newExecutor(a))
+	recordNames(root, "")
+}
+
+// nameAnnotation is the key of today's name of a command, such as "cluster halt". It has it under a former name too.
+const nameAnnotation = "name"
+
+func recordNames(c *cobra.Command, name string) {
+	c.Annotations = map[string]string{nameAnnotation: name}
+	for _, sub := range c.Commands() {
+		recordNames(sub, strings.TrimSpace(name+" "+sub.Name()))
+	}
 }
 
 // overview is the help of the root command. It is denser than cobra's, to fit one screen.

@@ -52,7 +52,7 @@ func TestHelpFitsOneScreen(t *testing.T) {
 // A flag has one type in all commands, and a flag with a vague name has one meaning.
 func TestEachFlagHasOneMeaning(t *testing.T) {
 	meanings := map[string]string{
-		"wait": "^how long", "until": "head", "account": "id of the account|account's id|this account|owner|to credit", 
+		"wait": "^how long", "until": "head", "account": "id of the account|account's id|this account|owner|to credit",
 		"address": "address whose|to this L1 address", "to": "to pay to|to credit", "from": "to debit",
 		"batch": "^(?:an exact |any )?batch|(?:the|this) batch",
 	}

@@ -48,7 +48,11 @@ func checkNotAKey(flag, value string) error {
 	return nil
 }
 
-func (f *signerFlags) open() (layer1.Signer, error) {
+// open opens the signer of the flags, or without any the fallback.
+func (f *signerFlags) open(fallback config.Key) (layer1.Signer, error) {
+	if !f.key.Given() && fallback.Given() {
+		return node.Signer(fallback)
+	}
 	if f.dry && f.key.Account != "" && f.key == (config.Key{Account: f.key.Account}) {
 		var account [20]byte
 		err := addressFlag("--signer-address", f.key.Account, &account)

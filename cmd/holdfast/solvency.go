@@ -60,7 +60,8 @@ func askSolvency(ctx context.Context, cmd *cobra.Command, a *app, file string, c
 ) {
 	rem := a.within(a.timeout)
 	rem.asked = new(bool) // a later failure is not that of these endpoints
-	if !cmd.Flags().Changed("endpoints") && environmentValue(a.env, "HOLDFAST_ENDPOINTS") == "" {
+	contextNamesL1 := a.context != nil && (file == "" || file == a.context.Config)
+	if !cmd.Flags().Changed("endpoints") && a.getenv("HOLDFAST_ENDPOINTS") == "" && !contextNamesL1 {
 		if file == "" {
 			return nil, errNoReplicaNamed
 		}

@@ -1,0 +1,35 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/contextfile"
+	"github.com/holdfast-rollup/holdfast/rpc/server"
+)
+
+// writeContext writes the operator's context. If dir has a file of that name already, the context goes beside the first
+// replica's configuration instead.
+func (f *initFlags) writeContext(dir string, endpoints []string) (string, error) {
+	up := "."
+	if _, err := os.Lstat(filepath.Join(dir, contextfile.Name)); err == nil {
+		dir, up = filepath.Join(dir, nodeName(0)), ".."
+	}
+	c := &contextfile.Context{Endpoints: endpoints, Config: f.configPath(up, 0)}
+	if f.tls {
+		c.Credentials = filepath.Join(up, "clients", string(server.RoleOperator))
+	}
+	return contextfile.Write(dir, c)
+}
+
+var plainWord = regexp.MustCompile(`^[\w./-]+$`)
+
+// shellWord quotes a text for a shell, if that is needed.
+func shellWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}

@@ -1,0 +1,78 @@
+package contextfile
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+)
+
+// The directory of the published context has a symbolic link to it, and the lock of its devnet.
+const (
+	linkName = "devnet.yaml"
+	lockName = "devnet.lock"
+)
+
+// Directory returns the directory of the published context for an environment: holdfast in XDG_CACHE_HOME or in
+// ~/.cache. It returns "" if the environment has no home.
+func Directory(getenv func(name string) string) string {
+	if cache := getenv("XDG_CACHE_HOME"); filepath.IsAbs(cache) {
+		return filepath.Join(cache, "holdfast")
+	}
+	if home := getenv("HOME"); filepath.IsAbs(home) {
+		return filepath.Join(home, ".cache", "holdfast")
+	}
+	return ""
+}
+
+// Publish makes the context at path the default of this user's commands, until withdraw is called or the process exits.
+// The cluster must have the default endpoint, so that commands without a context would have reached it too.
+func Publish(ctx context.Context, dir, path string) (withdraw func() error, _ error) {
+	c, err := Read(path)
+	switch {
+	case err != nil:
+		return nil, err
+	case dir == "":
+		return nil, errors.New("publish context: neither HOME nor XDG_CACHE_HOME is set")
+	case !slices.Contains(c.Endpoints, config.Default().RPC.Bind):
+		return nil, fmt.Errorf("publish context: the cluster is not at %s", config.Default().RPC.Bind)
+	}
+	if err = os.MkdirAll(dir, 0o700); err != nil {
+		return nil, fmt.Errorf("publish context: %w", err)
+	}
+	link, lock := filepath.Join(dir, linkName), flock.New(filepath.Join(dir, lockName))
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // a command holds the lock for a moment to test it
+	defer cancel()
+	if _, err = lock.TryLockContext(ctx, 10*time.Millisecond); err != nil {
+		return nil, fmt.Errorf("publish context: another devnet holds %s: %w", lock.Path(), err)
+	}
+	if err = os.Remove(link); err == nil || errors.Is(err, fs.ErrNotExist) {
+		err = os.Symlink(c.Path, link)
+	}
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("publish context: %w", err), lock.Close())
+	}
+	return func() error { return errors.Join(os.Remove(link), lock.Close()) }, nil
+}
+
+// Published returns the path of the context that a running devnet has published in dir, or "". It writes nothing.
+func Published(dir string) string {
+	path, err := os.Readlink(filepath.Join(dir, linkName))
+	if dir == "" || err != nil {
+		return ""
+	}
+	lock := flock.New(filepath.Join(dir, lockName), flock.SetFlag(os.O_RDONLY))
+	defer lock.Close() //nolint:errcheck // read only
+	if free, failed := lock.TryRLock(); free || failed != nil {
+		return ""
+	}
+	return path
+}
