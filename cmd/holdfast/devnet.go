@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,7 @@ func newDevnet(a *app) *cobra.Command {
 	var o devnet.Options
 	var speed, logLevel, book, program string
 	var production bool
+	var basePort int
 	c := &cobra.Command{
 		Use: "devnet", Short: "Run a whole cluster with an L1 and an order flow, and audit it", Args: noArgs,
 		Long: `Devnet starts an L1 in this process, or uses your own development chain (--l1 URL).
@@ -37,6 +39,10 @@ waits until every sealed batch is final, audits the run against L1 and the archi
 and prints a summary. At the start it prints how to work with the cluster from
 another shell. With --stay, L1 and replicas run on after the flow until you interrupt
 them: --duration 5s --stay gives books in which only you trade.
+
+The devnet takes the default ports, 8545 for L1 included, unless they are in use. With
+--processes a replica that you kill stays down until you restart it. If no majority
+runs at the end, the devnet restarts enough replicas for its audit.
 
 An independent trading core attests every batch before it is anchored. It takes no
 lease, so every client may trade.
@@ -62,6 +68,11 @@ says where.`,
 			if o.Program, err = parseProgramVersion(program); err != nil {
 				return err
 			}
+			if basePort < 0 {
+				return usage("--base-port is %d; must be a port, or 0 for free ports", basePort)
+			} else if cmd.Flags().Changed("base-port") {
+				o.BasePort = cmp.Or(basePort, devnet.FreePorts)
+			}
 			if o.Rollup && !cmd.Flags().Changed("da") {
 				o.DA = "calldata"
 			}
@@ -77,6 +88,8 @@ says where.`,
 	f.BoolVar(&production, "production-settings", false,
 		"use the production settings in compressed time, with development proofs")
 	f.IntVar(&o.ProductionRate, "rate", 100, "with --production-settings: transitions per second that the run stands for")
+	f.IntVar(&basePort, "base-port", devnet.DefaultBasePort,
+		"replica N uses this +N (Raft), +100+N (RPC) and +200+N (HTTP); 0 for free ports, which a busy default falls back to")
 	f.StringVar(&book, "book", "", "file with the order book to begin with, whose markets and accounts the flow trades on")
 	f.StringVar(&speed, "speed", "", "transitions per second, or max (default: "+strconv.Itoa(defaultSpeed)+" for the generator, max for a recording)")
 	f.StringVar(&logLevel, "log-level", "", "show the replicas' log lines from this level on: debug, info, warn or error (default: none)")
@@ -135,7 +148,7 @@ func addDevnetFlags(c *cobra.Command, o *devnet.Options) {
 	f.StringSliceVar(&o.Origins, "allow-origin", nil, "origins of your own web pages that may call the replicas, such as http://127.0.0.1:8000")
 	f.DurationVar(&o.Drain, "drain", time.Minute, "how long to wait afterwards until everything is final")
 	f.StringVar(&o.BookOut, "book-out", "", "with a recorded flow: CSV file for the final book, proved against L1's root")
-	f.BoolVar(&o.Processes, "processes", false, "run the replicas as processes")
+	f.BoolVar(&o.Processes, "processes", false, "run the replicas as processes, which you can kill and restart")
 	f.DurationVar(&o.KillLeaderEvery, "kill-leader-every", 0, "with --processes: kill the leader (SIGKILL) at this interval")
 }
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"text/tabwriter"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/devnet"
+	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
@@ -18,13 +20,21 @@ type liveView struct {
 	live    bool
 	note    atomic.Pointer[string] // shown below the picture, which would overwrite any other text
 	written time.Duration          // time of the last line
+	down    []string               // what the last sample said about replicas that are down
 }
 
 // plainEvery is the time between two lines where the view cannot repaint itself.
 const plainEvery = 5 * time.Second
 
 func (v *liveView) show(s devnet.Sample) {
-	if !v.live {
+	// These lines are written once, above the picture, which would cut them to the terminal's width.
+	down := downLines(s)
+	for _, line := range down {
+		if !slices.Contains(v.down, line) {
+			v.keep(line)
+		}
+	}
+	if v.down = down; !v.live {
 		if s.Elapsed-v.written >= plainEvery {
 			v.written = s.Elapsed
 			h := leaderHeads(s)
@@ -36,6 +46,27 @@ func (v *liveView) show(s devnet.Sample) {
 		return
 	}
 	v.paint(v.picture(s))
+}
+
+// keep writes a line that no later picture overwrites.
+func (v *liveView) keep(line string) {
+	if v.live {
+		v.paint(nil)
+	}
+	_, _ = fmt.Fprintln(v.w, textfile.Printable(line))
+}
+
+// downLines says how to restart each replica that a user has stopped.
+func downLines(s devnet.Sample) (lines []string) {
+	for _, r := range s.Replicas {
+		if r.Restart != "" {
+			lines = append(lines, r.ID+" is down; restart it in another shell: "+r.Restart)
+		}
+	}
+	if len(lines) > len(s.Replicas)/2 {
+		lines = append(lines, "no majority runs: orders wait until you restart a replica, or interrupt the devnet")
+	}
+	return lines
 }
 
 func (v *liveView) picture(s devnet.Sample) []string {
@@ -50,7 +81,11 @@ func (v *liveView) picture(s devnet.Sample) []string {
 	row(w, "replica", "state", "sealed", "attested", "executed", "published", "committed", "proven", "finalized")
 	for _, r := range s.Replicas {
 		if r.Err != nil {
-			row(w, r.ID, "does not answer", "", "", "", "", "", "", "")
+			state := "does not answer"
+			if r.Restart != "" {
+				state = "down"
+			}
+			row(w, r.ID, state, "", "", "", "", "", "", "")
 			continue
 		}
 		h := r.Heads
@@ -91,6 +126,9 @@ func verdictText(s devnet.Sample) string {
 		if r.Leader {
 			out = append(out, r.Halts...)
 		}
+	}
+	if !slices.ContainsFunc(s.Replicas, func(r devnet.ReplicaSample) bool { return r.Leader }) {
+		out = append(out, "no leader")
 	}
 	if len(out) == 0 {
 		return "consistent"

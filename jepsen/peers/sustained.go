@@ -36,7 +36,8 @@ func (r *report) measureSustained(ctx context.Context, say progress) {
 	for _, flow := range [][2]string{{"generated", "market"}, {"recorded (Bitstamp)", "bitstamp:" + dataset.OrderFlow.Path()}} {
 		say("sustained: devnet at full speed, flow %s", flow[0])
 		got := sustained{flow: flow[0]}
-		err := runJSON(ctx, &got, r.settings.holdfast(), "devnet", "--processes", "--flow", flow[1], "--speed", "max",
+		err := runJSON(ctx, &got, r.settings.holdfast(), "devnet", "--base-port", "0",
+			"--processes", "--flow", flow[1], "--speed", "max",
 			"--duration", length.String(), "--drain", "3m", "--block-time", "500ms", "-o", "json")
 		if err != nil {
 			r.missing = append(r.missing, fmt.Sprintf("sustained, %s: %v", flow[0], err))

@@ -137,14 +137,15 @@ func (a *audited) batch(
 	return nil
 }
 
-// rootsEqual asks every replica for its root of a batch, and reports whether all state this root.
-func rootsEqual(ctx context.Context, c *client.Client, number uint64, root [32]byte) (bool, error) {
+// rootsEqual asks every replica that is not down for its root of a batch, and reports whether all state this root.
+func (r *run) rootsEqual(ctx context.Context, number uint64, root [32]byte) (bool, error) {
 	if number == 0 { // the flow was so short that no transition was acknowledged
 		return true, nil
 	}
-	for _, addr := range c.Endpoints() {
+	for _, m := range r.replicas.up() {
+		addr := m.config.RPC.Bind
 		req := &pb.GetRootRequest{Number: number, Read: &pb.ReadOptions{Consistency: pb.Consistency_CONSISTENCY_LOCAL}}
-		resp, err := client.AskAt(ctx, c, addr, pb.NewStateServiceClient, pb.StateServiceClient.GetRoot, req)
+		resp, err := client.AskAt(ctx, r.client, addr, pb.NewStateServiceClient, pb.StateServiceClient.GetRoot, req)
 		if wire.ErrorDetails(err).Reason == wire.ReasonNotSealed {
 			continue // a slow replica has no root of the batch yet
 		}

@@ -12,9 +12,11 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/da/altserver"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -27,7 +29,13 @@ const (
 	finalizedDepth = 6
 	blobRetention  = 512 // blocks
 	deployLimit    = 2 * time.Minute
+
+	quickSafeDepth      = 1
+	quickFinalizedDepth = 2
 )
+
+// quickPoll is l1.poll_interval with Options.quick. A batch waits for a poll several times on its way to finality.
+const quickPoll = 200 * time.Millisecond
 
 // l1 is the chain that a run anchors on.
 type l1 struct {
@@ -43,7 +51,8 @@ type l1 struct {
 	submitter string // key files
 	prover    string
 
-	slotIsBlock bool // the value of da.beacon_slot_is_block
+	slotIsBlock bool          // the value of da.beacon_slot_is_block
+	poll        time.Duration // the value of l1.poll_interval; 0 for the default
 }
 
 func startL1(ctx context.Context, o Options, dir string, log *slog.Logger) (_ *l1, err error) {
@@ -96,6 +105,7 @@ func startL1(ctx context.Context, o Options, dir string, log *slog.Logger) (_ *l
 	}
 	ctx, cancel := context.WithTimeout(ctx, deployLimit)
 	defer cancel()
+	defer x.mineEagerly(ctx, submitter.Address())()
 	params := layer1.DeployParams{
 		Owner: submitter.Address(), Guardian: submitter.Address(),
 		Submitter: submitter.Address(), Prover: prover.Address(), ProgramVersion: o.program(),
@@ -130,9 +140,20 @@ func slotIsBlock(ctx context.Context, beacon string) (bool, error) {
 }
 
 func (x *l1) startEmbedded(ctx context.Context, o Options, dir string, log *slog.Logger) error {
-	chain, err := embedded.Start(ctx, embedded.Config{
+	c := embedded.Config{
 		Interval: o.BlockTime, SafeDepth: safeDepth, FinalizedDepth: finalizedDepth, BlobRetention: blobRetention, Logger: log,
-	})
+	}
+	if o.quick {
+		c.SafeDepth, c.FinalizedDepth, x.poll = quickSafeDepth, quickFinalizedDepth, quickPoll
+	}
+	if o.wantsDefaultPorts() {
+		c.Port = defaultL1Port
+	}
+	chain, err := embedded.Start(ctx, c)
+	if errors.Is(err, syscall.EADDRINUSE) {
+		c.Port = 0
+		chain, err = embedded.Start(ctx, c)
+	}
 	if err != nil {
 		return fmt.Errorf("start the embedded L1: %w", err)
 	}
@@ -148,6 +169,29 @@ func (x *l1) startEmbedded(ctx context.Context, o Options, dir string, log *slog
 		}
 	}
 	return nil
+}
+
+// eagerPoll is how often mineEagerly looks for transactions.
+const eagerPoll = 50 * time.Millisecond
+
+// mineEagerly has the chain in this process mine an account's transactions without waiting for the block time, until
+// stop is called. It is only for the setup: a block is at least a second younger than its parent, so each extra block
+// puts the chain's clock ahead. Errors are ignored, because the next regular block takes the transactions.
+func (x *l1) mineEagerly(ctx context.Context, account [20]byte) (stop func()) {
+	if x.embedded == nil {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var mining sync.WaitGroup
+	mining.Go(func() {
+		for harness.Sleep(ctx, eagerPoll) {
+			sent, _ := x.client.Nonce(ctx, account, "pending")
+			if mined, err := x.client.Nonce(ctx, account, "latest"); err == nil && sent > mined {
+				_, _ = x.embedded.Mine(1)
+			}
+		}
+	})
+	return func() { cancel(); mining.Wait() }
 }
 
 // expired reports whether the blobs of a block may be gone. Every L1 removes blobs after some time.

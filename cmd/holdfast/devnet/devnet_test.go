@@ -173,7 +173,7 @@ func TestRunHoldsAndItsAuditCanFail(t *testing.T) {
 	}
 	for _, equal := range []bool{true, false} {
 		compare := func(ctx context.Context) (bool, error) {
-			return rootsEqual(ctx, r.client, s.BatchesSealed, [32]byte(root))
+			return r.rootsEqual(ctx, s.BatchesSealed, [32]byte(root))
 		}
 		if got, err := askUntilAnswered(ctx, compare); err != nil || got != equal {
 			t.Errorf("roots equal %v, want %v: %v", got, equal, err)

@@ -18,6 +18,7 @@
 //  3. The run submits the flow's setup, unless there is a book, and then the flow. The flow ends after Options.Duration, by
 //     itself, or with the context. With Options.Stay everything else then runs on until the context ends.
 //  4. The run drains: it waits until all sealed batches are finalized on every replica, for at most Options.Drain.
+//     Replicas that a user has stopped with a signal are left out, as long as a majority runs.
 //  5. The audit compares L1 and the archive with the receipts. It does not trust the replicas.
 //
 // # The audit

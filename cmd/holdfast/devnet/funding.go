@@ -31,6 +31,7 @@ func (x *l1) fund(ctx context.Context, setup []command.Transition) error {
 	if err != nil {
 		return err
 	}
+	defer x.mineEagerly(ctx, owner.Address())()
 	tokens, err := layer1.NewContract(x.client, x.contract).StockDevelopmentAssets(ctx, owner, assets)
 	if err != nil {
 		return err

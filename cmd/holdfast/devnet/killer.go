@@ -1,11 +1,12 @@
 package devnet
 
-// The killer keeps at most one replica down at a time.
+// The killer keeps at most one replica down at a time, so it pauses while a user keeps one down.
 
 import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/latency"
@@ -50,6 +51,9 @@ func (k *killer) run(ctx context.Context, every time.Duration) error {
 
 // round kills the leader, waits until another replica acknowledges a write, and starts the killed replica again.
 func (k *killer) round(ctx context.Context) error {
+	if slices.ContainsFunc(k.replicas.members, (*member).down) {
+		return nil
+	}
 	id, _, err := k.client.FindLeader(ctx)
 	if err != nil {
 		if ctx.Err() != nil {
@@ -58,6 +62,9 @@ func (k *killer) round(ctx context.Context) error {
 		return fmt.Errorf("find the leader to kill: %w", err)
 	}
 	victim := k.replicas.byID(id)
+	if victim.stopped.Load() { // it runs in a user's process
+		return nil
+	}
 	killed := time.Now()
 	first, stop := k.load.firstWrite(func(r client.Result) bool { return r.Leader != "" && r.Leader != id })
 	defer stop()

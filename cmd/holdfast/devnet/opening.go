@@ -5,9 +5,9 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
-	"net"
 	"net/url"
 	"os"
+	"regexp"
 	"strings"
 	"text/tabwriter"
 
@@ -28,6 +28,9 @@ type Opening struct {
 	Funded    []Funded // accounts on L1 that the run does not use
 	Markets   []*pb.Market
 	Assets    []*pb.Asset
+
+	displaced error // why the replicas do not have the default ports
+	processes []int // ids of the replicas' processes, if they have any
 }
 
 // exampleAccount is an account with a balance.
@@ -46,10 +49,13 @@ const usedKeys = 2
 func (r *run) opening(ctx context.Context) (*Opening, error) {
 	o := &Opening{
 		RPC: r.replicas.endpoints(), Config: r.replicas.members[0].path,
-		L1: r.chain.url, ChainID: r.chain.chainID, Contract: r.chain.contract,
+		L1: r.chain.url, ChainID: r.chain.chainID, Contract: r.chain.contract, displaced: r.replicas.displaced,
 	}
 	for _, m := range r.replicas.members {
 		o.HTTP = append(o.HTTP, m.config.HTTP.Bind)
+		if m.process != nil {
+			o.processes = append(o.processes, m.process.Process.Pid)
+		}
 	}
 	if r.chain.embedded != nil {
 		for i := usedKeys; i < embedded.DevKeys; i++ {
@@ -78,6 +84,10 @@ func (o *Opening) Write(w io.Writer) error {
 	row("console", "http://%s", o.HTTP[0])
 	row("check a balance", "http://%s/#/account/%d?l1=%s&contract=0x%x", o.HTTP[0], exampleAccount, endpoint, o.Contract)
 	row("API", "gRPC at %s; JSON at http://%s", strings.Join(o.RPC, ", "), strings.Join(o.HTTP, ", http://"))
+	if o.displaced != nil {
+		row("", "these are not the default ports: %v", o.displaced)
+	}
+	row("replicas", "%s", o.replicasText())
 	row("L1", "%s, chain id %d, contract 0x%x", o.L1, o.ChainID, o.Contract)
 	for i, f := range o.Funded {
 		name := ""
@@ -105,6 +115,18 @@ func (o *Opening) Write(w io.Writer) error {
 	return err
 }
 
+// replicasText says how to cause a failover.
+func (o *Opening) replicasText() string {
+	if len(o.processes) == 0 {
+		return "in this process; with --processes you can kill one"
+	}
+	var each []string
+	for i, pid := range o.processes {
+		each = append(each, fmt.Sprintf("node%d is process %d", i+1, pid))
+	}
+	return strings.Join(each, ", ") + "; kill one to see a failover"
+}
+
 // lines returns command lines that place an order, with a price too low for an immediate trade, and follow the trades.
 func (o *Opening) lines() string {
 	if len(o.Markets) == 0 {
@@ -117,19 +139,15 @@ curl -N http://%[5]s/v1/watch/fills`,
 		m.GetId(), exampleAccount, m.GetTick(), m.GetLot(), o.HTTP[0], o.RPC[0], os.Args[0])
 }
 
-// usualHTTP is the HTTP port of the first replica if it is free, so that an open page works again in the next run.
-const usualHTTP = 7201
-
-// httpSocket is the index of HTTP among a member's sockets.
-const httpSocket = 2
-
-// listen opens a port for a socket of a replica. If users watch the run, HTTP gets its usual port if that is free. All
-// other sockets get their port in the block at base (loopback.Block).
-func (o *Options) listen(base, socket, replica int) (net.Listener, error) {
-	if socket == httpSocket && o.Ready != nil {
-		if l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", usualHTTP+replica)); err == nil {
-			return l, nil
+// commandLine returns a command of this program, quoted for a shell.
+func commandLine(args ...string) string {
+	words := append([]string{os.Args[0]}, args...)
+	for i, word := range words {
+		if needsQuotes.MatchString(word) {
+			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 		}
 	}
-	return net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", base+100*socket+replica+1))
+	return strings.Join(words, " ")
 }
+
+var needsQuotes = regexp.MustCompile(`[^\w@%+=:,./-]`)

@@ -25,6 +25,9 @@ type Options struct {
 	// TLS turns on mutual TLS, with an authority of this run's own, for a Cluster.
 	TLS     bool
 	Version string
+	// BasePort gives replica N the ports BasePort+N for Raft, +100+N for RPC and +200+N for HTTP. With 0 a run that has
+	// Ready takes those of DefaultBasePort if they are free. Other runs take free ports, as with FreePorts.
+	BasePort int
 
 	L1           string // URL of a development chain; empty for one in this process
 	ChainID      uint64 // of the chain at L1
@@ -68,7 +71,7 @@ type Options struct {
 	Origins         []string      // the value of http.allow_origins
 
 	Logger *slog.Logger
-	// Ready is called once, before the flow begins; nil for none. With it the replicas serve HTTP on the usual ports.
+	// Ready is called once, before the flow begins; nil for none.
 	Ready func(*Opening)
 	View  func(Sample) // called twice a second; nil for none
 
@@ -76,6 +79,7 @@ type Options struct {
 	// nil for the empty state.
 	Beginning *Beginning
 
+	quick  bool        // make the chain in this process final soon, which leaves no time for a reorganization
 	relays bool        // put relays between the replicas, so that links can be cut
 	budget bool        // give the replicas a budget for their disks
 	core   config.Core // the settings with which the cluster begins
@@ -103,6 +107,9 @@ func (o *Options) Validate() error {
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	if o.Replicas != 1 && o.Replicas != 3 && o.Replicas != 5 {
 		bad("%d replicas: want 1, 3 or 5", o.Replicas)
+	}
+	if o.BasePort < FreePorts || o.BasePort > maxBasePort {
+		bad("base port %d: want at most %d", o.BasePort, maxBasePort)
 	}
 	if o.LogStore != "boltdb" && o.LogStore != "wal" {
 		bad("log store %q: want boltdb or wal", o.LogStore)

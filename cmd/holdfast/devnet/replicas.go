@@ -21,7 +21,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
-	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 	"github.com/holdfast-rollup/holdfast/jepsen/relay"
 	"github.com/holdfast-rollup/holdfast/sync/child"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -38,6 +37,7 @@ type member struct {
 	cancel  context.CancelFunc // of a replica in this process
 	process *exec.Cmd
 	killed  atomic.Bool   // whether the run killed it
+	stopped atomic.Bool   // whether a user stopped the run's process
 	done    chan struct{} // closed when the replica has ended; nil if it was never started
 	err     error         // the reason for its end; read after done
 }
@@ -53,9 +53,13 @@ type replicas struct {
 	credentials string
 	// mayEnd says that the end of a replica is no failure.
 	mayEnd atomic.Bool
+	// mayStop says that users may stop a replica's process.
+	mayStop atomic.Bool
+	// displaced is the reason why the replicas did not get the default ports that they wanted, or nil.
+	displaced error
 }
 
-// newReplicas takes free ports and writes the configurations. Without a chain the replicas anchor nothing. The caller
+// newReplicas takes the ports and writes the configurations. Without a chain the replicas anchor nothing. The caller
 // must close the returned replicas, even if there is an error.
 func newReplicas(ctx context.Context, o Options, dir string, chain *l1, log *slog.Logger) (*replicas, error) {
 	r := &replicas{options: o, log: log, failed: make(chan error, 1)}
@@ -66,20 +70,14 @@ func newReplicas(ctx context.Context, o Options, dir string, chain *l1, log *slo
 	if r.credentials, err = issuer.client(); err != nil {
 		return r, err
 	}
-	base, release, err := loopback.Block() // a replica's ports stay reserved while its process is down
-	if err != nil {
+	for range o.Replicas {
+		r.members = append(r.members, &member{})
+	}
+	if err = r.listen(DefaultBasePort); err != nil {
 		return r, err
 	}
-	r.held.atClose(release)
 	var peers []config.Peer
-	for i := range o.Replicas {
-		m := &member{}
-		r.members = append(r.members, m)
-		for s := range m.sockets {
-			if m.sockets[s], err = o.listen(base, s, i); err != nil {
-				return r, err
-			}
-		}
+	for i, m := range r.members {
 		address := m.sockets[0].Addr().String()
 		if o.relays {
 			if m.relay, err = relay.Listen(context.WithoutCancel(ctx), "127.0.0.1:0", address, relay.Hello); err != nil {
@@ -89,6 +87,10 @@ func newReplicas(ctx context.Context, o Options, dir string, chain *l1, log *slo
 			address = m.relay.Addr()
 		}
 		peers = append(peers, config.Peer{ID: "node" + strconv.Itoa(i+1), Address: address, RPCAddress: m.sockets[1].Addr().String()})
+	}
+	var cache string
+	if cmp.Or(o.Executor, config.ExecutorRun) == config.ExecutorRun {
+		cache = zkvm.SharedCache(ctx)
 	}
 	for i, m := range r.members {
 		c := config.Default()
@@ -104,9 +106,7 @@ func newReplicas(ctx context.Context, o Options, dir string, chain *l1, log *slo
 		}
 		c.DA.Archive = filepath.Join(dir, "archive")
 		c.HTTP.Profiles, c.HTTP.AllowOrigins = o.Profiles, o.Origins
-		if c.ZKVM.Executor = cmp.Or(o.Executor, c.ZKVM.Executor); c.ZKVM.Executor == config.ExecutorRun {
-			c.ZKVM.CacheDir = zkvm.SharedCache(ctx)
-		}
+		c.ZKVM.Executor, c.ZKVM.CacheDir = cmp.Or(o.Executor, c.ZKVM.Executor), cache
 		c.ZKVM.Proofs, c.Core = cmp.Or(o.Proofs, c.ZKVM.Proofs), o.core
 		c.ZKVM.GenesisVersion = o.program()
 		c.ZKVM.Lease = 3 * time.Second // a new leader keeps its waiting batches from the prover for so long
@@ -139,6 +139,7 @@ func (x *l1) configure(c *config.Config, primary string) {
 	c.L1.Endpoints = []config.Endpoint{config.Endpoint(x.url)}
 	c.L1.ChainID, c.L1.Contract = x.chainID, "0x"+hex.EncodeToString(x.contract[:])
 	c.L1.SubmitterKey.File, c.L1.ProverKey.File = x.submitter, x.prover
+	c.L1.PollInterval = cmp.Or(x.poll, c.L1.PollInterval)
 }
 
 func (m *member) write() error {
@@ -195,7 +196,7 @@ func (r *replicas) start(m *member) error {
 	}
 	go func() {
 		m.err = errors.Join(node.Run(ctx, o), out.Close())
-		r.ended(m)
+		r.ended(m, false)
 	}()
 	return nil
 }
@@ -209,9 +210,10 @@ func (r *replicas) startProcess(m *member, out *os.File) error {
 	process.SysProcAttr = ownGroup()
 	m.process, m.done = process, make(chan struct{})
 	m.killed.Store(false)
+	m.stopped.Store(false)
 	if err := child.Start(process, func(end error) {
 		m.err = errors.Join(end, out.Close())
-		r.ended(m)
+		r.ended(m, stoppedBySignal(end))
 	}); err != nil {
 		m.process, m.done = nil, nil
 		return errors.Join(fmt.Errorf("start %s: %w", m.config.Node.ID, err), out.Close())
@@ -220,12 +222,16 @@ func (r *replicas) startProcess(m *member, out *os.File) error {
 }
 
 // ended reports a replica that ended by itself.
-func (r *replicas) ended(m *member) {
+func (r *replicas) ended(m *member, signalled bool) {
 	defer close(m.done) // last, because a restart resets killed
 	if r.mayEnd.Load() || m.killed.Load() {
 		return
 	}
-	r.fail(fmt.Errorf("%s ended: %w", m.config.Node.ID, m.err))
+	if signalled && r.mayStop.Load() {
+		m.stopped.Store(true)
+		return
+	}
+	r.fail(fmt.Errorf("%s ended: %w", m.config.Node.ID, cmp.Or(m.err, errors.New("it was stopped"))))
 }
 
 // fail ends the run, unless another failure has done so.

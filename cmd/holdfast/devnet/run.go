@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
 // Run does one run. However the flow ends, even by the end of ctx, Run then drains and audits.
@@ -29,11 +30,15 @@ func Run(ctx context.Context, o Options) (s *Summary, err error) {
 		return nil, err
 	}
 	defer func() {
+		if s != nil && len(s.ReplicasRestarted) > 0 { // they outlive the run, and need their files
+			remove, s.dir = func() error { return nil }, dir
+		}
 		var logs string
 		if logs, err = removeOrKeep(dir, remove, s == nil || !s.Drained || len(s.Broken) > 0, err); s != nil {
 			s.Logs = logs
 		}
 	}()
+	o.quick = true
 	return newRun(o).execute(ctx, dir)
 }
 
@@ -45,9 +50,6 @@ func (r *run) execute(ctx context.Context, dir string) (_ *Summary, err error) {
 	}
 	if err = r.submit(ctx); err != nil {
 		return nil, err
-	}
-	if r.o.Stay {
-		r.watch(ctx, nil)
 	}
 	life := context.WithoutCancel(ctx) // for the drain and the audit
 	drained, err := r.drain(life)
@@ -110,6 +112,9 @@ func (r *run) start(ctx context.Context, dir string) error {
 	}
 	r.flow = flow
 	r.atClose(closeFlow)
+	var compiling sync.WaitGroup // the zkVM program, while the L1 starts
+	defer compiling.Wait()
+	compiling.Go(func() { zkvm.SharedCache(ctx) })
 	if r.chain, err = startL1(ctx, r.o, dir, r.log); err != nil {
 		return err
 	}
@@ -120,6 +125,7 @@ func (r *run) start(ctx context.Context, dir string) error {
 			return err
 		}
 	}
+	compiling.Wait()
 	r.replicas, err = newReplicas(ctx, r.o, dir, r.chain, r.log)
 	r.atClose(r.replicas.close)
 	if err != nil {
@@ -154,7 +160,8 @@ func (r *run) start(ctx context.Context, dir string) error {
 	return nil
 }
 
-// submit submits the setup and then the flow. Beside the flow it runs the killer of leaders and the view.
+// submit submits the setup and then the flow, and waits for the end of Options.Stay and for the last receipts.
+// Concurrently with the flow it runs the killer of leaders and the view.
 func (r *run) submit(ctx context.Context) error {
 	session, err := r.client.OpenSession(ctx, "devnet")
 	if err != nil {
@@ -169,6 +176,7 @@ func (r *run) submit(ctx context.Context) error {
 		}
 		r.setup = nil
 	}
+	r.replicas.mayStop.Store(r.drill == nil)
 	if r.o.Ready != nil {
 		opening, openErr := r.opening(ctx)
 		if openErr != nil {
@@ -181,7 +189,7 @@ func (r *run) submit(ctx context.Context) error {
 		r.load.sequencers = newSequencers(r.replicas, r.log)
 	}
 	r.began = time.Now()
-	if err = r.runFlow(ctx); err == nil {
+	if err = r.runFlow(ctx); err == nil && r.replicas.hasQuorum() {
 		var heads *pb.Heads
 		heads, err = askUntilAnswered(life, r.heads)
 		r.atEnd = heads.GetSealed() - heads.GetExecuted()
@@ -189,8 +197,19 @@ func (r *run) submit(ctx context.Context) error {
 	if r.load.sequencers != nil {
 		r.load.sequencers.replace()
 	}
-	err = errors.Join(err, r.closeStream(life), r.replicas.failure())
-	r.ended = time.Now()
+	if err != nil { // the last receipts may never come, and nothing needs them
+		now, cancel := context.WithCancel(life)
+		cancel()
+		_ = r.load.stream.Close(now)
+		return errors.Join(err, r.replicas.failure())
+	}
+	var stayed time.Duration
+	if from := time.Now(); r.o.Stay {
+		r.watch(ctx, nil)
+		stayed = time.Since(from)
+	}
+	err = errors.Join(r.replicas.restoreQuorum(), r.closeStream(life), r.replicas.failure())
+	r.ended = time.Now().Add(-stayed)
 	return err
 }
 

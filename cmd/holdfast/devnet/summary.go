@@ -61,12 +61,16 @@ type Summary struct {
 	Lineage                string            `json:"lineage"`
 	L1Contract             string            `json:"l1_contract"`
 	LeaderKills            int               `json:"leader_kills"`
+	ReplicasDown           []string          `json:"replicas_down"`      // stopped by a user, and so not audited
+	ReplicasRestarted      []string          `json:"replicas_restarted"` // by a user, whose processes outlive the run
 	TimeToFirstWriteMs     *Failovers        `json:"time_to_first_write_ms,omitempty"`
 	Recording              *workload.Mapping `json:"recording,omitempty"`
 	Day                    *Day              `json:"day,omitempty"` // with the production settings
 	Drained                bool              `json:"drained"`       // whether everything is final; if not, and nothing is broken, the run was slow
 	Broken                 []string          `json:"broken"`
 	Logs                   string            `json:"logs,omitempty"` // pattern of the replicas' logs, if the run is broken or not final
+
+	dir string // of the run, if it is kept for ReplicasRestarted
 }
 
 // summarize audits the run and returns its summary.
@@ -95,6 +99,7 @@ func (r *run) summarize(ctx context.Context, drained bool) (*Summary, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.ReplicasDown, s.ReplicasRestarted = r.replicas.stoppedByUsers()
 	heads := status[0].GetHeads()
 	s.BatchesSealed, s.BatchesExecuted, s.BatchesPublished = heads.GetSealed(), heads.GetExecuted(), heads.GetPublished()
 	s.BatchesCommitted, s.BatchesProven, s.BatchesFinalized = heads.GetCommitted(), heads.GetProven(), heads.GetFinalized()
@@ -105,7 +110,7 @@ func (r *run) summarize(ctx context.Context, drained bool) (*Summary, error) {
 		return nil, fmt.Errorf("audit: %w", err)
 	}
 	s.RootsEqual, err = askUntilAnswered(ctx, func(ctx context.Context) (bool, error) {
-		return rootsEqual(ctx, r.client, found.committed, found.root)
+		return r.rootsEqual(ctx, found.committed, found.root)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("audit: %w", err)
@@ -188,6 +193,12 @@ func rows(w io.Writer) func(name, format string, args ...any) {
 func (s *Summary) WriteTable(w io.Writer) {
 	row := rows(w)
 	row("replicas", "%d, lineage %s", s.Replicas, s.Lineage)
+	if len(s.ReplicasDown) > 0 {
+		row("down", "%s: stopped by a signal, and not audited", strings.Join(s.ReplicasDown, ", "))
+	}
+	if len(s.ReplicasRestarted) > 0 {
+		row("left running", "%s, which you started; %s is kept", strings.Join(s.ReplicasRestarted, ", "), s.dir)
+	}
 	row("flow", "%s, %.1f s", s.Flow, s.Seconds)
 	row("transitions", "%d acknowledged, %d accepted, %d rejected", s.TransitionsAcked, s.TransitionsAccepted, s.TransitionsRejected)
 	row("throughput", "%.0f transitions/s", s.TransitionsPerSecond)

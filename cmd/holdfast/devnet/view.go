@@ -3,7 +3,9 @@ package devnet
 // The view uses only requests that any client can make.
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -37,6 +39,8 @@ type ReplicaSample struct {
 	Halts  []string
 	Err    error
 	Leader bool
+	// Restart is the command line that starts the replica again if a user has stopped it, and otherwise empty.
+	Restart string
 }
 
 const (
@@ -72,12 +76,16 @@ func (r *run) show(ctx context.Context, draining bool) {
 	}
 	s.PerSecond = float64(r.load.measured()) / s.Elapsed.Seconds()
 	for _, m := range r.replicas.members {
+		if m.down() {
+			s.Replicas = append(s.Replicas, ReplicaSample{ID: m.config.Node.ID, Err: errDown, Restart: m.restartCommand()})
+			continue
+		}
 		st, err := r.status(ctx, m.config.RPC.Bind)
 		s.Replicas = append(s.Replicas, ReplicaSample{
 			ID: m.config.Node.ID, State: st.GetState(), Heads: st.GetHeads(), Halts: st.GetHalts(), Err: err,
 			Leader: err == nil && st.GetLeader() == m.config.Node.ID,
 		})
-		s.ProofPolicy = st.GetProofPolicy()
+		s.ProofPolicy = cmp.Or(st.GetProofPolicy(), s.ProofPolicy)
 	}
 	if resp, err := r.consistency(ctx); err == nil {
 		s.Verdicts = resp.GetVerdicts()
@@ -97,14 +105,18 @@ func (r *run) status(ctx context.Context, addr string) (*pb.StatusResponse, erro
 	return resp, nil
 }
 
+// statuses returns the status of every replica that is not down. There is at least one.
 func (r *run) statuses(ctx context.Context) ([]*pb.StatusResponse, error) {
 	var out []*pb.StatusResponse
-	for _, addr := range r.replicas.endpoints() {
-		st, err := r.status(ctx, addr)
+	for _, m := range r.replicas.up() {
+		st, err := r.status(ctx, m.config.RPC.Bind)
 		if err != nil {
 			return nil, err
 		}
 		out = append(out, st)
+	}
+	if len(out) == 0 {
+		return nil, errDown
 	}
 	return out, nil
 }
@@ -169,7 +181,7 @@ type divergence struct {
 
 func (d divergence) ofAudit() bool { return d.layers == cursor.Audit.String() }
 
-// drain waits until all acknowledged transitions are sealed and final on every replica.
+// drain waits until all acknowledged transitions are sealed and final on every replica that is not down.
 func (r *run) drain(ctx context.Context) (bool, error) {
 	var hurrying sync.WaitGroup
 	defer hurrying.Wait()
@@ -194,7 +206,7 @@ func (r *run) drain(ctx context.Context) (bool, error) {
 }
 
 func (r *run) final(ctx context.Context) (bool, error) {
-	if err := r.replicas.failure(); err != nil {
+	if err := errors.Join(r.replicas.restoreQuorum(), r.replicas.failure()); err != nil {
 		return false, err
 	}
 	status, err := r.statuses(ctx)

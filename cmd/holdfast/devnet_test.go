@@ -1,0 +1,156 @@
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/devnet"
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm"
+)
+
+// terminal is a user's machine, on which commands run in shells.
+type terminal struct {
+	t   *testing.T
+	dir string
+	env []string
+}
+
+func newTerminal(t *testing.T) *terminal {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), "a user's files") // every printed path needs quotes
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	return &terminal{t: t, dir: dir, env: []string{
+		"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "TMPDIR=" + dir,
+		"XDG_CACHE_HOME=" + filepath.Dir(zkvm.SharedCache(t.Context())),
+		"HOLDFAST_DISK_SLOW_LIMIT=1m", "HOLDFAST_DISK_HANG_LIMIT=1m",
+	}}
+}
+
+func (u *terminal) command(line string) *exec.Cmd {
+	cmd := exec.Command("sh", "-c", line)
+	cmd.Dir, cmd.Env = u.dir, u.env
+	return cmd
+}
+
+// run runs a command line that must succeed, and returns its output.
+func (u *terminal) run(line string) string {
+	u.t.Helper()
+	out, err := u.command(line).CombinedOutput()
+	if err != nil {
+		u.t.Fatalf("%s: %v\n%s", line, err, out)
+	}
+	return string(out)
+}
+
+// job is a command that runs in another shell.
+type job struct {
+	*harness.Process
+	t   *testing.T
+	log string
+}
+
+func (u *terminal) start(line string) *job {
+	u.t.Helper()
+	log := filepath.Join(u.t.TempDir(), "output")
+	p, err := harness.Start(u.command("exec "+line), log, nil)
+	if err != nil {
+		u.t.Fatal(err)
+	}
+	u.t.Cleanup(func() { _ = p.Signal(os.Kill); p.Wait() })
+	return &job{p, u.t, log}
+}
+
+// await waits until the job has printed the pattern, and returns its last group.
+func (j *job) await(pattern string) string {
+	j.t.Helper()
+	re := regexp.MustCompile("(?m)" + pattern)
+	for deadline := time.Now().Add(scriptTimeout); ; time.Sleep(50 * time.Millisecond) {
+		running := j.Running()
+		out, _ := os.ReadFile(j.log)
+		if found := re.FindSubmatch(out); found != nil {
+			return string(found[len(found)-1])
+		}
+		if !running || time.Now().After(deadline) {
+			j.t.Fatalf("no %q in:\n%s", pattern, out)
+		}
+	}
+}
+
+// signal sends a signal to a replica whose process a devnet has printed.
+func (j *job) signal(replica string, s syscall.Signal) {
+	j.t.Helper()
+	pid, _ := strconv.Atoi(j.await(replica + ` is process (\d+)`))
+	p, err := os.FindProcess(pid)
+	if err == nil {
+		err = p.Signal(s)
+	}
+	if err != nil {
+		j.t.Fatal(err)
+	}
+}
+
+// audit interrupts a devnet, whose audit must pass.
+func (j *job) audit() (s devnet.Summary) {
+	j.t.Helper()
+	if err := j.Signal(os.Interrupt); err != nil {
+		j.t.Fatal(err)
+	}
+	summary := j.await(`^\{"replicas".*\}$`)
+	if err := json.Unmarshal([]byte(summary), &s); err != nil || j.Wait() != exitOK || s.BatchesFinalized == 0 {
+		j.t.Fatalf("status %d, %v: %s", j.Wait(), err, summary)
+	}
+	return s
+}
+
+const smallDevnet = "holdfast devnet --base-port 0 --block-time 200ms --accounts 10 --markets 1 --drain 3m -o json "
+
+// The devnet outlives the loss of its majority, continues with a replica that was restarted as it says, and audits the
+// run without the one that is still down.
+func TestKilledReplicasStayDownUntilRestarted(t *testing.T) {
+	t.Parallel()
+	u := newTerminal(t)
+	net := u.start(smallDevnet + "--processes --speed 20")
+	endpoints := net.await(`HOLDFAST_ENDPOINTS=([\d.:,]+)`)
+	net.signal("node1", syscall.SIGKILL)
+	net.signal("node2", syscall.SIGTERM)
+	net.await("^no majority runs")
+	restarted := u.start(net.await(`^node2 is down; restart it in another shell: (.*)\n`))
+	u.run("holdfast order place buy 10000 --price 10000 --market 1 --account 1 --timeout 3m --endpoints " + endpoints)
+	s := net.audit()
+	if !slices.Equal(s.ReplicasDown, []string{"node1"}) || !slices.Equal(s.ReplicasRestarted, []string{"node2"}) {
+		t.Errorf("down %v, restarted %v", s.ReplicasDown, s.ReplicasRestarted)
+	}
+	if kept, _ := filepath.Glob(filepath.Join(u.dir, "holdfast-devnet-*")); len(kept) != 1 || !restarted.Running() {
+		t.Errorf("the user's replica runs: %v, in %v", restarted.Running(), kept)
+	}
+}
+
+func TestDevnetWithoutAMajorityRestartsOneForItsAudit(t *testing.T) {
+	t.Parallel()
+	net := newTerminal(t).start(smallDevnet + "--processes --replicas 1 --speed 20")
+	net.signal("node1", syscall.SIGKILL)
+	net.await("^no majority runs")
+	if s := net.audit(); len(s.ReplicasDown)+len(s.ReplicasRestarted) > 0 {
+		t.Errorf("down %v, restarted %v", s.ReplicasDown, s.ReplicasRestarted)
+	}
+}
+
+func TestCrashedReplicaFailsTheDevnet(t *testing.T) {
+	t.Parallel()
+	net := newTerminal(t).start(smallDevnet + "--processes --replicas 1 --speed 20")
+	net.signal("node1", syscall.SIGQUIT) // the Go runtime exits as after a panic
+	if net.await("node1 ended: exit status 2"); net.Wait() != exitFailed {
+		t.Errorf("status %d", net.Wait())
+	}
+}
