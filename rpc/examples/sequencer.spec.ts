@@ -2,10 +2,9 @@
 // cluster.
 import type { MessageInitShape } from '@bufbuild/protobuf'
 import { create } from '@bufbuild/protobuf'
+import { TransitionSchema, weight, wrap } from '@holdfast-rollup/client'
 import { expect, test } from '@playwright/test'
 import { readFileSync } from 'node:fs'
-import { TransitionSchema } from '@holdfast-rollup/client'
-import { weight, wrap } from './typescript/sequencer/core'
 import { Engine } from './typescript/sequencer/engine'
 
 type Fields = Partial<Record<string, string>>

@@ -1,5 +1,5 @@
 // Runs the examples in a page, over Connect or gRPC-Web.
-import { createConnectTransport, createGrpcWebTransport } from '@connectrpc/connect-web'
+import { connect } from '@holdfast-rollup/client/browser'
 import { balance } from './balance'
 import { stream } from './stream'
 import { submit } from './submit'
@@ -10,12 +10,13 @@ const say = (line: string) => { output.append(`${line}\n`) }
 
 async function run(form: FormData) {
   const field = (name: string) => form.get(name) as string
-  const transport = (field('protocol') === 'Connect' ? createConnectTransport : createGrpcWebTransport)({ baseUrl: field('replica') })
+  const protocol = field('protocol') === 'Connect' ? 'connect' : 'grpc-web'
+  const client = connect({ endpoints: [field('replica')], protocol })
   switch (field('example')) {
-    case 'submit': return submit(transport, say)
-    case 'stream': return stream(transport, false, say)
-    case 'watch': return watch(transport, say)
-    default: return balance(transport, { url: field('l1'), contract: field('contract') }, say)
+    case 'submit': return submit(client, say)
+    case 'stream': return stream(client, say)
+    case 'watch': return watch(client, say)
+    default: return balance(client, { url: field('l1'), contract: field('contract') }, say)
   }
 }
 

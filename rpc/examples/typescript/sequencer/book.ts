@@ -1,9 +1,8 @@
 // One market's book in nodejs-order-book. The engine matches. This file converts numbers, works around the rules in
 // which the engine differs from Holdfast, and keeps the checksum.
+import { Rejection, SelfTradePrevention as STP, Side, TimeInForce, weight, wrap } from '@holdfast-rollup/client'
 import type { LimitOrderOptions } from 'nodejs-order-book'
 import { OrderBook, SelfTradePreventionMode as Expire, Side as EngineSide } from 'nodejs-order-book'
-import { SelfTradePrevention as STP, Side, TimeInForce } from '@holdfast-rollup/client'
-import { Rejection, weight, wrap } from './core'
 
 /** `remaining` is the size to enter, and from then on the size that rests. A market order has the price 0. */
 export interface Order {

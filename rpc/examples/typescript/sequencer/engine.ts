@@ -3,13 +3,14 @@
 //
 // There is no ledger, so the core states the checksum `orders` alone, and cannot know that an account lacks funds. In
 // checked mode Holdfast disputes such an order, which ends the lease. A real sequencer checks funds before it matches.
-import type { Records } from '@holdfast-rollup/client'
-import type { Amend, Cancel, CancelAll, Deposit, Place, Receipt, Transition } from '@holdfast-rollup/client'
-import { Cause, MarketStatus, SelfTradePrevention as STP, Side, TimeInForce } from '@holdfast-rollup/client'
+import type {
+  Amend, Cancel, CancelAll, Deposit, Matcher, Place, Receipt, Records, Transition,
+} from '@holdfast-rollup/client'
+import {
+  Cause, MarketStatus, Rejection, SelfTradePrevention as STP, Side, TimeInForce, wrap,
+} from '@holdfast-rollup/client'
 import type { Order } from './book'
 import { Book } from './book'
-import type { Core } from './core'
-import { Rejection, wrap } from './core'
 
 interface Terms { tick: bigint, lot: bigint, status: MarketStatus }
 interface Market extends Terms { book: Book }
@@ -21,7 +22,7 @@ const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex')
 
 function reject(code: string, detail?: string): never { throw new Rejection(code, detail) }
 
-export class Engine implements Core {
+export class Engine implements Matcher {
   private readonly markets = new Map<number, Market>()
   private readonly accounts = new Map<bigint, Account>()
   private readonly addresses = new Map<string, bigint>()

@@ -1,19 +1,17 @@
 // The sequencer's own API. It authenticates nobody, so it listens on loopback only.
 import { fromJsonString, toJson } from '@bufbuild/protobuf'
+import type { Sequencer, Transition } from '@holdfast-rollup/client'
+import {
+  NotExecuted, OrderType, ReceiptSchema, Rejection, SelfTradePrevention, Side, TimeInForce, TransitionSchema,
+} from '@holdfast-rollup/client'
 import type { IncomingMessage } from 'node:http'
 import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
-import type { Transition } from '@holdfast-rollup/client'
-import {
-  OrderType, ReceiptSchema, SelfTradePrevention, Side, TimeInForce, TransitionSchema,
-} from '@holdfast-rollup/client'
-import { Rejection } from './core'
-import { NotExecuted } from './lease'
-import type { Sequencer } from './sequencer'
+import type { Engine } from './engine'
 
 const maxBody = 4096
 
-export function api(sequencer: Sequencer) {
+export function api(sequencer: Sequencer<Engine>) {
   return createServer((request, response) => {
     void route(sequencer, request).then(([status, body]) => {
       const json = typeof body !== 'string'
@@ -23,10 +21,10 @@ export function api(sequencer: Sequencer) {
   })
 }
 
-async function route(sequencer: Sequencer, request: IncomingMessage): Promise<[number, unknown]> {
+async function route(sequencer: Sequencer<Engine>, request: IncomingMessage): Promise<[number, unknown]> {
   switch (`${request.method} ${request.url}`) {
     case 'GET /status': return [200, sequencer.status]
-    case 'GET /book': return [200, sequencer.dump()]
+    case 'GET /book': return [200, sequencer.core?.dump()]
     case 'POST /orders': break
     default: return [404, { error: 'there are POST /orders, GET /status and GET /book' }]
   }
@@ -49,7 +47,7 @@ async function route(sequencer: Sequencer, request: IncomingMessage): Promise<[n
   }
 }
 
-/** Holdfast refuses a whole request for one malformed transition, so none may reach the core or the lease. */
+/** Holdfast refuses a malformed transition. If the core had matched it, that would end the lease. */
 function checkForm({ kind }: Transition) {
   if (kind.case !== 'place' && kind.case !== 'amend' && kind.case !== 'cancel' && kind.case !== 'cancelAll') {
     throw new Error('give one of place, amend, cancel and cancelAll')

@@ -1,14 +1,13 @@
 // A sequencer around the matching engine nodejs-order-book. Start it twice, for a primary and a standby.
+import { CoreMode, Sequencer } from '@holdfast-rollup/client'
+import { connect } from '@holdfast-rollup/client/node'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import { parseArgs } from 'node:util'
 import { checkChain } from '../devnet'
-import { CoreMode } from '@holdfast-rollup/client'
-import { Cluster } from './cluster'
 import { Engine } from './engine'
 import { api } from './http'
-import { Sequencer } from './sequencer'
 
 const usage = 'usage: npm run sequencer -- --name NAME --port PORT [--mode MODE] [--lease-ms MS] [--dump FILE]'
 const modes = new Map([['checked', CoreMode.CHECKED], ['attested', CoreMode.ATTESTED], ['follow', undefined]])
@@ -26,10 +25,14 @@ function flags() {
 
 async function main() {
   const { port, dump, ...options } = flags()
-  const cluster = new Cluster((process.env.HOLDFAST_ENDPOINTS ?? '127.0.0.1:7101').split(','))
+  let failures = 0
+  const client = connect({
+    timeoutMs: Infinity,
+    onRetry: (error, at) => { if (failures++ % 100 === 10) console.error(`${at}: ${error.message}`) },
+  })
   const stop = new AbortController()
-  await cluster.call(stop.signal, checkChain) // it would take the lease from a real sequencer
-  const sequencer = new Sequencer(cluster, {
+  await checkChain(client) // it would take the lease from a real sequencer
+  const sequencer = new Sequencer(client, {
     ...options,
     newCore: () => new Engine(),
     diverged: (core, batch) => {
@@ -48,7 +51,6 @@ async function main() {
 
 try {
   await main()
-  process.exit(0) // the connections to the replicas would keep the process alive
 } catch (error) {
   console.error(`${(error as Error).message}\n${usage}`)
   process.exit(2)

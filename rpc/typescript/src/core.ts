@@ -1,31 +1,36 @@
-// What the protocol's loop needs from a trading core. To use another engine, implement Core as engine.ts does.
-import type { Records } from '@holdfast-rollup/client'
-import type { Deposit, Receipt, Transition } from '@holdfast-rollup/client'
+// What the protocol's loop needs from a trading core. rpc/INTEGRATING.md has the rules that a core must implement.
+import type { Deposit, Receipt, Records, Transition } from './gen/index.js'
 
 /** A core without a ledger leaves out `funds`. */
 export interface Sums { orders: bigint, funds?: bigint }
 
+/** A core that follows and attests, or leads in attested mode. */
 export interface Core {
   /** Adds a page of a snapshot. */
   load(page: Records): void
-  /** Executes a transition that Holdfast has accepted under this sequence. */
+  /** Executes a transition that Holdfast has accepted under this sequence. In checked mode there is no receipt. */
   follow(transition: Transition, sequence: bigint, receipt?: Receipt): void
+  checksums(): Sums
+  /** In attested mode: throws a Rejection if the core could not follow a new transition, should Holdfast accept it. */
+  admit?(transition: Transition): void
+}
+
+/** A core for checked mode. */
+export interface Matcher extends Core {
   /** Executes a new transition under this sequence, and returns how many sequences it took; or throws a Rejection. */
   match(transition: Transition, sequence: bigint): number
-  /** Throws a Rejection if the core could not follow a new transition, should Holdfast accept it. */
-  admit(transition: Transition): void
   /** The account that gets a deposit: the one that has its address, or an unused id. */
   accountFor(deposit: Deposit): bigint
-  checksums(): Sums
-  /** The state as text, for `holdfast cluster core diff`. */
-  dump(): string
 }
 
 /** The core refuses a transition, and has changed nothing. The code is the name of Holdfast's, or `unsupported`. */
 export class Rejection extends Error {
+  override name = 'Rejection'
+
   constructor(readonly code: string, detail = code) { super(detail) }
 }
 
+/** Checksums are sums modulo 2^64. */
 export const wrap = (n: bigint) => BigInt.asUintN(64, n)
 
 /** The weight of a record in a checksum. `h` is 1 for an order and 2 for a balance. */

@@ -1,90 +1,60 @@
-// The protocol's loop, for any Core: follow to the end, compare the checksums, lead. Whatever goes wrong, the loop
-// discards the core and begins again with a snapshot.
+// The steps of "The loop" in rpc/INTEGRATING.md, for one core.
 import { create } from '@bufbuild/protobuf'
-import type { Transport } from '@connectrpc/connect'
 import { Code, ConnectError, createClient } from '@connectrpc/connect'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { CoreMode, CoreService, LeaseState } from '@holdfast-rollup/client'
-import type { AcceptedTransition, CaughtUp, FollowResponse, Sealed } from '@holdfast-rollup/client'
-import { StreamService } from '@holdfast-rollup/client'
-import type { Deposit, Receipt, StreamMark, Transition } from '@holdfast-rollup/client'
-import { TransitionSchema } from '@holdfast-rollup/client'
-import type { Cluster } from './cluster'
-import type { Core, Sums } from './core'
-import { Rejection } from './core'
-import { Lease, NotExecuted } from './lease'
+import type { Cluster } from './cluster.js'
+import type { Core, Matcher, Sums } from './core.js'
+import { Rejection } from './core.js'
+import { messageOf, NotExecuted } from './errors.js'
+import type {
+  AcceptedTransition, CaughtUp, Deposit, FollowResponse, Receipt, Sealed, StreamMark, Transition,
+} from './gen/index.js'
+import { AttestRequestSchema, CoreMode, CoreService, LeadRequestSchema, LeaseState, TransitionSchema } from './gen/index.js'
+import type { SequencerOptions, SequencerStatus } from './sequencer.js'
+import { Tenure } from './tenure.js'
+import { frozen } from './transport.js'
+import { follow } from './watch.js'
 
-export interface Options {
-  name: string
-  /** Without a mode, the sequencer follows and attests, and never leads. */
-  mode?: CoreMode
-  leaseMs: number
-  newCore: () => Core
-  /** Gets the core before it is discarded because it differs from Holdfast at the end of a batch. */
-  diverged: (core: Core, batch: bigint) => void
-}
+type Options<C extends Core> = SequencerOptions<C> & { leaseMs: number, log: (line: string) => void }
 
-const timeoutMs = 5000
-
-export class Sequencer {
-  private run: Run | undefined
-
-  constructor(private readonly cluster: Cluster, private readonly options: Options) {}
-
-  /** Runs until `stop` is aborted, and then hands over. */
-  async serve(stop: AbortSignal) {
-    const exit = new AbortController() // ends the handover if the cluster does not answer; the lease then expires
-    stop.addEventListener('abort', () => setTimeout(() => { exit.abort() }, this.options.leaseMs + timeoutMs).unref())
-    for (let pauseMs = 0; !stop.aborted;) {
-      this.run = new Run(this.cluster, this.options, stop, exit.signal, this.run?.sawLease ?? false)
-      console.log(`discarding the core: ${await this.run.ended}`)
-      pauseMs = this.run.agreed ? 0 : Math.min(2 * pauseMs + 100, 5000)
-      await sleep(pauseMs, undefined, { signal: stop }).catch(() => undefined)
-    }
-  }
-
-  /** Resolves with Holdfast's receipt. Throws a Rejection, NotExecuted, or another error if the outcome is unknown. */
-  async submit(transition: Transition): Promise<Receipt> {
-    if (!this.run) throw new NotExecuted('this sequencer has not started')
-    return this.run.submit(transition)
-  }
-
-  get status() { return this.run?.status }
-
-  dump() { return this.run?.core.dump() }
+function asMatcher(core: Core): Matcher {
+  if ('match' in core && 'accountFor' in core) return core as Matcher
+  throw new TypeError('checked mode needs a core with the methods match and accountFor')
 }
 
 /** The life of one core: from a snapshot to the first thing that makes its state doubtful. */
-class Run {
-  readonly core: Core
-  /** Resolves with the reason. */
-  readonly ended: Promise<string>
+export class Run<C extends Core> {
+  readonly core: C
+  /** Resolves with the cause. */
+  readonly ended: Promise<unknown>
   /** Whether the core has ever agreed with Holdfast's newest state. */
   agreed = false
   private readonly abort = new AbortController()
   private readonly signal: AbortSignal
+  /** The core, in checked mode only. */
+  private readonly matcher: Matcher | undefined
   private empty = true
   private mark: StreamMark | undefined
   /** The newest sequence in the core. A primary in checked mode is ahead of the stream. */
   private sequence = 0n
   private nextInbox = 0n
   private creditable: Deposit[] = []
-  private lease: Lease | undefined
+  private lease: Tenure | undefined
   private primary = false
   private unattested: { headerHash: Uint8Array, checksums: Sums } | undefined
   private attesting = Promise.resolve()
 
   /** `sawLease` says whether this process has ever seen a lease that was held or had ended. */
   constructor(
-    private readonly cluster: Cluster, private readonly options: Options, stop: AbortSignal,
+    private readonly cluster: Cluster, private readonly options: Options<C>, stop: AbortSignal,
     private readonly exit: AbortSignal, public sawLease: boolean,
   ) {
     this.core = options.newCore()
+    this.matcher = options.mode === CoreMode.CHECKED ? asMatcher(this.core) : undefined
     this.signal = AbortSignal.any([stop, this.abort.signal])
     this.ended = this.live()
   }
 
-  get status() {
+  get status(): SequencerStatus {
     const role = this.signal.aborted || !this.agreed ? 'loading' : this.primary ? 'primary' : 'standby'
     return { role, epoch: this.lease?.granted.lease?.epoch, sequence: this.sequence, checksums: this.core.checksums() }
   }
@@ -92,39 +62,40 @@ class Run {
   /** In checked mode the core matches at once, so it is called in the order of the submissions. */
   submit(transition: Transition): Promise<Receipt> {
     if (!this.primary || !this.lease?.open) throw new NotExecuted('this sequencer is not the primary, or is overloaded')
-    if (!this.matches) {
-      this.core.admit(transition)
+    if (!this.matcher) {
+      this.core.admit?.(transition)
       return this.lease.submit(transition)
     }
-    this.sequence += BigInt(this.core.match(transition, this.sequence + 1n))
+    this.sequence += BigInt(this.matcher.match(transition, this.sequence + 1n))
     return this.lease.submit(transition, { accepted: true, checksums: this.core.checksums() })
   }
 
-  private get matches() { return this.primary && this.options.mode === CoreMode.CHECKED }
+  private get matches() { return this.primary && this.matcher !== undefined }
 
   /** Whether the core and a mark are both at the sequence at which the lease began. */
   private idleAt(mark: StreamMark | undefined): boolean {
     return this.sequence === mark?.sequence && this.sequence === this.lease?.granted.mark?.sequence
   }
 
-  private async live(): Promise<string> {
-    const reason = await this.cluster.call(this.signal, replica => this.follow(replica))
-      .catch((error: unknown) => error)
+  private async live(): Promise<unknown> {
+    // A core without a ledger needs receipts to follow orders that Holdfast has matched first.
+    const stream = follow(this.cluster, { withReceipts: !this.matcher }, { signal: this.signal, timeoutMs: Infinity })
+    let cause: unknown
+    try {
+      for await (const response of stream) {
+        await this.take(response)
+        this.mark = response.mark ?? this.mark
+      }
+    } catch (error) {
+      cause = error
+    }
     this.abort.abort()
-    await this.lease?.close(String(reason))
-    return reason instanceof Error ? reason.message : String(reason)
+    await this.lease?.close(messageOf(cause))
+    return cause
   }
 
-  /** Reads the stream of one replica. After an error of the stream, the next replica resumes at the mark. */
-  private async follow(replica: Transport): Promise<never> {
-    // A core without a ledger needs receipts to follow orders that Holdfast has matched first.
-    const request = { after: this.mark, withReceipts: this.options.mode !== CoreMode.CHECKED }
-    for await (const response of createClient(StreamService, replica).follow(request, { signal: this.signal })) {
-      await this.take(response)
-      this.mark = response.mark ?? this.mark
-    }
-    throw new ConnectError('the stream has ended', Code.Unavailable)
-  }
+  /** Calls that the loop cannot do without. They continue after `stop`, so that a lease is known and resigned. */
+  private get untilExit() { return { signal: this.exit, timeoutMs: Infinity } }
 
   private async take({ item, mark }: FollowResponse) {
     switch (item.case) {
@@ -153,7 +124,7 @@ class Run {
       if (transition) this.core.follow(transition, sequence, receipt)
     } catch (error) {
       if (!(error instanceof Rejection)) throw error
-      console.error(`the core rejects transition ${sequence}: ${error.message}`) // the batch's attestation will differ
+      this.options.log(`the core rejects transition ${sequence}: ${error.message}`) // its attestation will differ
     }
     const value = transition?.kind.value
     if (value && 'inbox' in value) this.nextInbox = value.inbox + 1n // a deposit, a returnDeposit or an inboxExit
@@ -168,14 +139,15 @@ class Run {
   private async sealed({ batch, headerHash, checksums }: Sealed) {
     this.unattested = { headerHash, checksums: this.core.checksums() }
     this.attesting = this.attesting.then(async () => {
-      const statement = this.unattested, { exit: signal } = this
+      const statement = this.unattested
       this.unattested = undefined
       if (!statement) return
-      await this.cluster.call(signal, replica =>
-        createClient(CoreService, replica).attest({ core: this.options.name, ...statement }, { signal, timeoutMs }))
-    }).catch((error: unknown) => { console.error(`attest batch ${batch}: ${String(error)}`) })
+      const request = frozen(AttestRequestSchema, { core: this.options.name, ...statement })
+      await this.cluster.call(
+        (replica, options) => createClient(CoreService, replica).attest(request, options), this.untilExit)
+    }).catch((error: unknown) => { this.options.log(`attest batch ${batch}: ${messageOf(error)}`) })
     if (!checksums || this.equals(checksums)) return
-    this.options.diverged(this.core, batch)
+    this.options.diverged?.(this.core, batch)
     await this.attesting
     throw new Error(`it differs from Holdfast after batch ${batch}`)
   }
@@ -191,24 +163,27 @@ class Run {
       return
     }
     if (!checksums || !this.equals(checksums)) return // the next seal reports it
-    if (!this.agreed) console.log(`standby at sequence ${this.sequence}`)
+    if (!this.agreed) this.options.log(`standby at sequence ${this.sequence}`)
     this.agreed = true
     if (this.options.mode && state !== LeaseState.HELD && !released) await this.lead(epoch)
   }
 
   /** Never sets takeOver: of two sequencers that see a lease end, one wins, and the other stays the standby. */
   private async lead(expectedEpoch: bigint) {
-    const { name: holder, mode, leaseMs } = this.options, { exit: signal } = this
-    const nonce = crypto.getRandomValues(new Uint8Array(16))
-    const request = { expectedEpoch, holder, mode, durationMs: BigInt(leaseMs), nonce }
+    const { name: holder, mode, leaseMs, deadMansSwitch, graceMs = 0, refuseUsedIdsMs = 0 } = this.options
+    const ms = (value: number) => BigInt(Math.ceil(value))
+    const request = frozen(LeadRequestSchema, {
+      expectedEpoch, holder, mode, deadMansSwitch, nonce: crypto.getRandomValues(new Uint8Array(16)),
+      durationMs: ms(leaseMs), graceMs: ms(graceMs), refuseUsedIdsMs: ms(refuseUsedIdsMs),
+    })
     try {
-      const granted = await this.cluster.call(signal, replica =>
-        createClient(CoreService, replica).lead(request, { signal, timeoutMs }))
-      this.lease = new Lease(this.cluster, granted, signal)
+      const granted = await this.cluster.call(
+        (replica, options) => createClient(CoreService, replica).lead(request, options), this.untilExit)
+      this.lease = new Tenure(this.cluster, granted, this.exit)
       this.sawLease = true
     } catch (error) {
       if (!(error instanceof ConnectError) || error.code !== Code.FailedPrecondition) throw error
-      console.log(`not leading: ${error.rawMessage}`)
+      this.options.log(`not leading: ${error.rawMessage}`)
       return
     }
     void this.lease.ended.then(reason => { this.abort.abort(new Error(reason)) })
@@ -225,18 +200,18 @@ class Run {
     if (mark.sequence > this.sequence) return
     if (!this.equals(checksums)) throw new Error('it differs from the state in which the lease began')
     this.primary = true
-    console.log(`primary in epoch ${lease?.epoch}, at sequence ${this.sequence}`)
+    this.options.log(`primary in epoch ${lease?.epoch}, at sequence ${this.sequence}`)
     this.credit()
   }
 
   /** In checked mode the primary credits the deposits. The list may still have some that it has submitted. */
   private credit() {
     for (const deposit of this.creditable) {
-      if (!this.matches || !this.lease?.open || deposit.inbox !== this.nextInbox) continue
-      const value = { ...deposit, account: this.core.accountFor(deposit) }
+      if (!this.primary || !this.matcher || !this.lease?.open || deposit.inbox !== this.nextInbox) continue
+      const value = { ...deposit, account: this.matcher.accountFor(deposit) }
       this.nextInbox++
       this.submit(create(TransitionSchema, { kind: { case: 'deposit', value } }))
-        .catch((error: unknown) => { console.error(`credit deposit ${deposit.inbox}: ${String(error)}`) })
+        .catch((error: unknown) => { this.options.log(`credit deposit ${deposit.inbox}: ${messageOf(error)}`) })
     }
   }
 

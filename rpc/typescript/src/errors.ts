@@ -1,0 +1,87 @@
+// The package's errors, and what the failure of one try says about the next. rpc/README.md lists the reasons.
+import { fromBinary } from '@bufbuild/protobuf'
+import { BinaryReader, WireType } from '@bufbuild/protobuf/wire'
+import { DurationSchema } from '@bufbuild/protobuf/wkt'
+import { Code, ConnectError } from '@connectrpc/connect'
+import { ReceiptStatus } from './gen/index.js'
+
+/** The transition has not run and never will, so it may be submitted again. `cause` says why. */
+export class NotExecuted extends Error {
+  override name = 'NotExecuted'
+}
+
+/** The transition or call may or may not have taken effect. `cause` says why. */
+export class UnknownOutcome extends Error {
+  override name = 'UnknownOutcome'
+}
+
+/**
+ * The session takes no more transitions. With the status FENCED another program has resumed it, and this one must stop.
+ * With CONFLICT or ACKNOWLEDGED this program does not know what the session has submitted.
+ */
+export class SessionLost extends Error {
+  override name = 'SessionLost'
+
+  constructor(readonly status: ReceiptStatus) {
+    super(`the session is lost: the cluster answers ${ReceiptStatus[status]}`)
+  }
+}
+
+export const messageOf = (error: unknown) => error instanceof Error ? error.message : String(error)
+
+/** The first field of an error's detail. That is all that is needed of google.rpc's messages. */
+function detail(error: unknown, type: string): Uint8Array | undefined {
+  if (!(error instanceof ConnectError)) return undefined
+  for (const found of error.details) {
+    if ('desc' in found || found.type !== type) continue
+    for (const reader = new BinaryReader(found.value); reader.pos < reader.len;) {
+      const [field, wireType] = reader.tag()
+      if (field === 1 && wireType === WireType.LengthDelimited) return reader.bytes()
+      reader.skip(wireType, field)
+    }
+  }
+  return undefined
+}
+
+/** The reason that a replica gave for an error, such as `NOT_FOUND`; empty if the error is not a replica's answer. */
+export function reasonOf(error: unknown): string {
+  return new TextDecoder().decode(detail(error, 'google.rpc.ErrorInfo'))
+}
+
+/** How long the replica asks the caller to wait; 0 if it does not say. */
+export function retryAfterMs(error: ConnectError): number {
+  const { seconds, nanos } = fromBinary(DurationSchema, detail(error, 'google.rpc.RetryInfo') ?? new Uint8Array())
+  return 1000 * Number(seconds) + nanos / 1e6
+}
+
+/** Whether one of Node's errors with such a code caused the error. */
+function causedBy(error: unknown, codes: RegExp): boolean {
+  if (!(error instanceof Error)) return false
+  return ('code' in error && codes.test(String(error.code))) || causedBy(error.cause, codes)
+}
+
+export const handshakeFailed = (error: unknown) => causedBy(error, /CERT|SIGNATURE|^ERR_SSL_|^ERR_TLS_/)
+
+const passingReasons = [
+  'NOT_LEADER', 'NOT_APPLIED', 'OVERLOADED', 'DISK_FULL', 'UNKNOWN_OUTCOME', 'SHUTTING_DOWN', 'BROKEN', 'STALE',
+  'TOO_SLOW',
+]
+
+/** A proxy or an older release refuses with these codes and no reason. Every other code can come from a connection. */
+const refusalCodes = [
+  Code.NotFound, Code.FailedPrecondition, Code.OutOfRange, Code.Unimplemented, Code.Unauthenticated,
+  Code.PermissionDenied,
+]
+
+/** Whether the same request may succeed later. */
+export function retryable(error: ConnectError): boolean {
+  const reason = reasonOf(error)
+  return reason ? passingReasons.includes(reason) : !refusalCodes.includes(error.code)
+}
+
+/** Whether a write may have taken effect although its try failed. */
+export function perhapsApplied(error: ConnectError): boolean {
+  const reason = reasonOf(error)
+  if (reason) return ['UNKNOWN_OUTCOME', 'SHUTTING_DOWN', 'BROKEN'].includes(reason)
+  return retryable(error) && !causedBy(error, /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN)$|CERT/)
+}

@@ -1,0 +1,88 @@
+// The loop of a trading core: follow to the end, compare the checksums, lead. Whatever goes wrong, the loop discards
+// the core and begins again with a snapshot.
+import { Code, ConnectError } from '@connectrpc/connect'
+import type { Client } from './client.js'
+import { sleep } from './cluster.js'
+import type { Core, Sums } from './core.js'
+import { messageOf, NotExecuted } from './errors.js'
+import type { CoreMode, DeadMansSwitch, Receipt } from './gen/index.js'
+import { TransitionSchema } from './gen/index.js'
+import { Run } from './run.js'
+import type { TransitionInit } from './session.js'
+import { frozen } from './transport.js'
+
+export interface SequencerOptions<C extends Core> {
+  /** The name under which this process attests and leads, 1 to 64 bytes. Give each process its own. */
+  name: string
+  /** Makes an empty core. For checked mode it must be a Matcher. */
+  newCore: () => C
+  /** Without a mode, the sequencer follows and attests, and never leads. */
+  mode?: CoreMode | undefined
+  /** How long the lease lasts without a renewal, from 100 to 600,000. The default is 2,000. */
+  leaseMs?: number
+  /** What happens to the markets if the lease ends and no successor comes within `graceMs`, by default 10,000. */
+  deadMansSwitch?: DeadMansSwitch
+  graceMs?: number
+  /** Rejects a client order id for this long after its use, under later leases too. */
+  refuseUsedIdsMs?: number
+  /** Gets the core before it is discarded because it differs from Holdfast at the end of a batch. */
+  diverged?: (core: C, batch: bigint) => void
+  /** Gets a line for each change of role, and for each problem. The default is console.log. */
+  log?: (line: string) => void
+}
+
+export interface SequencerStatus {
+  role: 'loading' | 'standby' | 'primary'
+  /** The epoch of this sequencer's lease. */
+  epoch: bigint | undefined
+  /** The newest sequence in the core. */
+  sequence: bigint
+  checksums: Sums
+}
+
+/** A new snapshot does not help against these. Canceled is that of a closed client. */
+const fatal = [Code.InvalidArgument, Code.Unimplemented, Code.Unauthenticated, Code.PermissionDenied, Code.Canceled]
+
+/** Primary and standby run the same Sequencer. The first one that agrees with a cluster without a holder leads. */
+export class Sequencer<C extends Core = Core> {
+  private run: Run<C> | undefined
+
+  constructor(private readonly client: Client, private readonly options: SequencerOptions<C>) {}
+
+  /** Runs until `stop` is aborted, and then hands over. It throws after an error that a retry cannot fix. */
+  async serve(stop: AbortSignal): Promise<void> {
+    const { cluster } = this.client, options = { leaseMs: 2000, log: console.log, ...this.options }
+    const exit = new AbortController() // ends the handover if the cluster does not answer; the lease then expires
+    let timer: ReturnType<typeof setTimeout> | undefined
+    const limitHandover = () => { timer = setTimeout(() => { exit.abort() }, options.leaseMs + cluster.tryTimeoutMs) }
+    stop.addEventListener('abort', limitHandover)
+    try {
+      for (let pauseMs = 0; !stop.aborted;) {
+        this.run = new Run(cluster, options, stop, exit.signal, this.run?.sawLease ?? false)
+        const cause = await this.run.ended
+        if (cause !== stop.reason && cause instanceof ConnectError && fatal.includes(cause.code)) throw cause
+        options.log(`discarding the core: ${messageOf(cause)}`)
+        pauseMs = this.run.agreed ? 0 : Math.min(2 * pauseMs + 100, 5000)
+        await sleep(pauseMs, stop)
+      }
+    } finally {
+      stop.removeEventListener('abort', limitHandover)
+      clearTimeout(timer)
+      exit.abort()
+    }
+  }
+
+  /**
+   * Resolves with Holdfast's receipt. In checked mode the core matches first, during this call. It throws the core's
+   * Rejection, NotExecuted (send the transition to the other sequencer, or later), or UnknownOutcome.
+   */
+  async submit(init: TransitionInit): Promise<Receipt> {
+    if (!this.run) throw new NotExecuted('this sequencer has not started')
+    return this.run.submit(frozen(TransitionSchema, init))
+  }
+
+  get status(): SequencerStatus | undefined { return this.run?.status }
+
+  /** The present core, to read from. */
+  get core(): C | undefined { return this.run?.core }
+}

@@ -1,0 +1,163 @@
+// Numbers the transitions of a session or a lease, and sends each until its outcome is known. A retry has the same
+// number, so the cluster executes a transition once and answers every repetition with the first receipt.
+import type { MessageInitShape } from '@bufbuild/protobuf'
+import { Code, ConnectError, createClient } from '@connectrpc/connect'
+import { createAsyncIterable } from '@connectrpc/connect/protocol'
+import type { Attempt, CallOptions, Cluster } from './cluster.js'
+import { messageOf, NotExecuted, perhapsApplied, reasonOf, retryable, SessionLost, UnknownOutcome } from './errors.js'
+import type { Receipt, Submission } from './gen/index.js'
+import { ReceiptStatus, SequencerService, SubmissionSchema } from './gen/index.js'
+import { frozen } from './transport.js'
+
+export interface SubmitterOptions extends CallOptions {
+  /** The session's name in requests. */
+  reference: bigint
+  maxInFlight: number
+  /** The number of the first transition. */
+  next: bigint
+  /** The highest number that an earlier program has used. */
+  used: bigint
+  /** Only for a lease. When it is aborted, transitions no longer wait for the end of a halt. */
+  leaseEnd?: AbortSignal
+}
+
+interface Pending { submission: Submission, resolve: (receipt: Receipt) => void, reject: (error: Error) => void }
+
+const maxGroup = 2048
+
+/** After these statuses a submission's number is still free. */
+const sendAgain = [ReceiptStatus.HALTED, ReceiptStatus.WINDOW_FULL, ReceiptStatus.GAP]
+
+export class Submitter {
+  /** The number of the first transition in the queue. */
+  next: bigint
+  /** Why no further transition is taken. */
+  ended: Error | undefined
+  /** The highest number that a try without an answer may have used. */
+  private doubtful: bigint
+  private readonly queue: Pending[] = []
+  private running: Promise<void> | undefined
+
+  constructor(private readonly cluster: Cluster, private readonly options: SubmitterOptions) {
+    this.next = options.next
+    this.doubtful = options.used
+  }
+
+  get full(): boolean { return this.queue.length >= this.options.maxInFlight }
+
+  /** Whether the session is still this program's, and each of its numbers has a known outcome. */
+  get settled(): boolean { return this.doubtful < this.next && !(this.ended instanceof SessionLost) }
+
+  submit(submission: MessageInitShape<typeof SubmissionSchema>): Promise<Receipt> {
+    return new Promise((resolve, reject) => {
+      try {
+        if (this.ended) throw this.ended
+        if (this.full) throw new RangeError(`${this.queue.length} transitions wait for their receipts already`)
+        this.queue.push({ submission: frozen(SubmissionSchema, submission), resolve, reject })
+      } catch (cause) {
+        throw notExecuted(cause)
+      }
+      this.running ??= this.run()
+    })
+  }
+
+  /** Refuses further transitions, and waits for the outcome of those in the queue. */
+  async end(cause: Error) {
+    this.ended ??= cause
+    await this.running
+  }
+
+  /** Sends one group at a time. What is submitted meanwhile makes the next group. */
+  private async run() {
+    await Promise.resolve() // so that transitions of the same tick make one group
+    const most = this.cluster.duplex ? maxGroup : 1
+    for (let limit = most; this.queue.length;) {
+      const count = Math.min(limit, this.queue.length)
+      try {
+        await this.cluster.call(this.sender(count), this.options)
+        limit = Math.min(2 * limit, most)
+      } catch (error) {
+        // A replica refuses a whole group for one bad transition, and uses no number. Halving the group finds that one.
+        if (!this.refusedWhole(error)) this.abandon(error)
+        else if (count > 1) limit = Math.ceil(count / 2)
+        else this.queue.shift()?.reject(notExecuted(error))
+      }
+    }
+    this.running = undefined
+  }
+
+  /** Whether no try of the group has run or will. An invalid group is invalid in every try. */
+  private refusedWhole(error: unknown): boolean {
+    const reason = reasonOf(error)
+    return reason === 'INVALID' || (reason !== '' && !retryable(ConnectError.from(error)) && this.doubtful < this.next)
+  }
+
+  /** Sends the first transitions of the queue. It succeeds if at least one of them is settled. */
+  private sender(count: number): Attempt<void> {
+    const session = this.options.reference, acknowledged = this.next - 1n, last = acknowledged + BigInt(count)
+    const submissions = this.queue.slice(0, count)
+      .map(({ submission }, i) => ({ ...submission, sequence: this.next + BigInt(i) }))
+    return async (replica, options) => {
+      const service = createClient(SequencerService, replica), receipts: Receipt[] = []
+      try {
+        if (this.cluster.duplex) {
+          const answers = service.submit(createAsyncIterable([{ session, submissions, acknowledged }]), options)
+          for await (const answer of answers) receipts.push(...answer.receipts)
+        } else {
+          const { receipt } = await service.submitOne({ session, submission: submissions[0], acknowledged }, options)
+          if (receipt) receipts.push(receipt)
+        }
+        if (receipts.length !== count || receipts.some((r, i) => r.sequence !== submissions[i]?.sequence)) {
+          throw new ConnectError('the receipts are not those of the submissions', Code.Internal)
+        }
+      } catch (error) {
+        if (perhapsApplied(ConnectError.from(error)) && last > this.doubtful) this.doubtful = last
+        throw error
+      }
+      this.settle(receipts)
+    }
+  }
+
+  private settle(receipts: Receipt[]) {
+    const free = receipts.find(({ status }) => sendAgain.includes(status))
+    if (free && free === receipts[0]) {
+      const problem = `the cluster answers ${ReceiptStatus[free.status]}`
+      throw this.options.leaseEnd?.aborted ? new Error(problem) : new ConnectError(problem, Code.Unavailable)
+    }
+    const settled = this.queue.splice(0, free ? receipts.indexOf(free) : receipts.length)
+    let lost: SessionLost | undefined
+    for (const [i, receipt] of receipts.slice(0, settled.length).entries()) {
+      const { status, sequence } = receipt, pending = settled[i]
+      if (status === ReceiptStatus.EXECUTED || status === ReceiptStatus.DUPLICATE) {
+        pending?.resolve(receipt)
+      } else if (status === ReceiptStatus.REVERTED) {
+        pending?.reject(new UnknownOutcome('a rollback removed the transition; it returns if its batch reaches L1'))
+      } else {
+        // A lease's session answers retries with their first receipts, so what it fences has never run.
+        if (status === ReceiptStatus.FENCED && this.options.leaseEnd) this.doubtful = 0n
+        const cause = new SessionLost(status)
+        pending?.reject(status === ReceiptStatus.CONFLICT ? notExecuted(cause) : this.failure(sequence, cause))
+        lost ??= cause
+      }
+    }
+    this.next += BigInt(settled.length)
+    if (!lost) return
+    this.ended = lost
+    this.abandon(lost)
+  }
+
+  /** Gives up the whole queue. A number that may be used cannot go to another transition, so that ends the session. */
+  private abandon(cause: unknown) {
+    if (this.doubtful >= this.next) {
+      this.ended ??= new Error(`the outcome of sequence ${this.next} is unknown; resume the session`, { cause })
+    }
+    for (const [i, { reject }] of this.queue.splice(0).entries()) reject(this.failure(this.next + BigInt(i), cause))
+  }
+
+  private failure(sequence: bigint, cause: unknown): Error {
+    if (sequence > this.doubtful) return notExecuted(cause)
+    return new UnknownOutcome(`the outcome of sequence ${sequence} is unknown: ${messageOf(cause)}`, { cause })
+  }
+}
+
+const notExecuted = (cause: unknown) => new NotExecuted(`not executed: ${messageOf(cause)}`, { cause })

@@ -1,0 +1,60 @@
+// A transport for the generated services. It repeats a call if that is safe, and otherwise says what is unknown.
+import type { DescMessage, DescMethod, MessageInitShape, MessageShape } from '@bufbuild/protobuf'
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
+import type { Transport } from '@connectrpc/connect'
+import { Code, ConnectError } from '@connectrpc/connect'
+import type { Cluster } from './cluster.js'
+import { messageOf, perhapsApplied, reasonOf, UnknownOutcome } from './errors.js'
+
+/**
+ * A deep copy of a request, so that each try sends the same. It throws for what cannot be encoded, such as a negative
+ * size: the transport would report that like a broken connection.
+ */
+export function frozen<D extends DescMessage>(schema: D, request: MessageInitShape<D>): MessageShape<D> {
+  try {
+    return fromBinary(schema, toBinary(schema, create(schema, request)))
+  } catch (error) {
+    throw new ConnectError(messageOf(error), Code.InvalidArgument, undefined, undefined, error)
+  }
+}
+
+const reads = /^(Get|List)|Status$|^(Audit|Config|Finality|ProofQueue|SubmitLatency|Versions)$/
+
+const isRead = ({ name, parent }: DescMethod) => reads.test(name) || parent.name === 'VerifyService'
+
+/** Whether a write has the same effect however often it arrives. */
+function isIdempotent({ name, parent }: DescMethod, request: object): boolean {
+  if (name === 'SubmitOnce') return 'key' in request && request.key !== ''
+  return parent.name === 'SequencerService' || (parent.name === 'CoreService' && name !== 'Release')
+}
+
+export function failover(cluster: Cluster): Transport {
+  return {
+    async unary(method, signal, timeoutMs, header, input, values) {
+      const request = frozen(method.input, input), waitMs = 'waitMs' in request ? Number(request.waitMs) : 0
+      const repeatable = isRead(method) || isIdempotent(method, request)
+      const totalMs = timeoutMs ?? cluster.timeoutMs + waitMs
+      // A call that is sent only once may take all of the time.
+      const tryTimeoutMs = repeatable ? cluster.tryTimeoutMs + waitMs : totalMs
+      const tries = { perhapsApplied: false }
+      try {
+        return await cluster.call(async (replica, options) => {
+          try {
+            return await replica.unary(method, options.signal, options.timeoutMs, header, request, values)
+          } catch (error) {
+            tries.perhapsApplied ||= !isRead(method) && perhapsApplied(ConnectError.from(error))
+            throw tries.perhapsApplied && !repeatable ? unknown(method, error) : error
+          }
+        }, { signal, timeoutMs: totalMs, tryTimeoutMs })
+      } catch (error) {
+        const answered = ['INVALID', 'NOT_FOUND', 'FENCED', 'STALE_SEQUENCE'].includes(reasonOf(error))
+        throw tries.perhapsApplied && !answered && !(error instanceof UnknownOutcome) ? unknown(method, error) : error
+      }
+    },
+    stream: (...call) => cluster.current.transport.stream(...call),
+  }
+}
+
+function unknown({ name }: DescMethod, cause: unknown) {
+  return new UnknownOutcome(`the outcome of ${name} is unknown: ${messageOf(cause)}`, { cause })
+}
