@@ -14,12 +14,7 @@ const options = { encoding: 'utf8', timeout: 300_000, env: { ...process.env, HOL
 
 for (const [name, output] of Object.entries(outputs)) {
   test.describe(name, () => {
-    const args = name === 'balance' ? [devnet.l1, devnet.contract] : []
-    if (args.length) test.beforeAll(settled)
-
-    test('in Node', () => {
-      expect(execFileSync('npm', ['run', '--silent', 'example', name, ...args], options)).toMatch(output)
-    })
+    if (name === 'balance') test.beforeAll(settled)
 
     test('in a browser', async ({ page }) => {
       await page.goto(devnet.control)
@@ -33,6 +28,11 @@ for (const [name, output] of Object.entries(outputs)) {
     })
   })
 }
+
+// Node runs the same functions. .ci/typescript tests what differs there.
+test('stream in Node', () => {
+  expect(execFileSync('npm', ['run', '--silent', 'example', 'stream'], options)).toMatch(outputs.stream)
+})
 
 test('the curl lines of the README and of the devnet place an order', () => {
   for (const text of [readFileSync('../README.md', 'utf8').replaceAll('http://127.0.0.1:7201', site()), devnet.opening]) {

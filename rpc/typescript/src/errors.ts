@@ -60,7 +60,8 @@ function causedBy(error: unknown, codes: RegExp): boolean {
   return ('code' in error && codes.test(String(error.code))) || causedBy(error.cause, codes)
 }
 
-export const handshakeFailed = (error: unknown) => causedBy(error, /CERT|SIGNATURE|^ERR_SSL_|^ERR_TLS_/)
+/** Whether one end refused the other's certificate, or speaks no TLS. */
+export const handshakeFailed = (error: unknown) => causedBy(error, /CERT|SIGNATURE|UNKNOWN_CA|HANDSHAKE|WRONG_VERSION/)
 
 const passingReasons = [
   'NOT_LEADER', 'NOT_APPLIED', 'OVERLOADED', 'DISK_FULL', 'UNKNOWN_OUTCOME', 'SHUTTING_DOWN', 'BROKEN', 'STALE',
@@ -83,5 +84,5 @@ export function retryable(error: ConnectError): boolean {
 export function perhapsApplied(error: ConnectError): boolean {
   const reason = reasonOf(error)
   if (reason) return ['UNKNOWN_OUTCOME', 'SHUTTING_DOWN', 'BROKEN'].includes(reason)
-  return retryable(error) && !causedBy(error, /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN)$|CERT/)
+  return retryable(error) && !handshakeFailed(error) && !causedBy(error, /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN)$/)
 }

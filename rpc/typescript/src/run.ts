@@ -8,7 +8,9 @@ import { messageOf, NotExecuted } from './errors.js'
 import type {
   AcceptedTransition, CaughtUp, Deposit, FollowResponse, Receipt, Sealed, StreamMark, Transition,
 } from './gen/index.js'
-import { AttestRequestSchema, CoreMode, CoreService, LeadRequestSchema, LeaseState, TransitionSchema } from './gen/index.js'
+import {
+  AttestRequestSchema, CoreMode, CoreService, LeadRequestSchema, LeaseState, TransitionSchema,
+} from './gen/index.js'
 import type { SequencerOptions, SequencerStatus } from './sequencer.js'
 import { Tenure } from './tenure.js'
 import { frozen } from './transport.js'

@@ -9,6 +9,8 @@ import { messageOf } from './errors.js'
 
 interface Credentials { ca: string, cert?: string, key?: string }
 
+const handshakeMs = 10_000
+
 export type Dialer = (authority: URL) => TLSSocket
 
 /** The one URI among a certificate's alternative names that is holdfast://CLUSTER/KIND/NAME. */
@@ -56,6 +58,9 @@ export function dialer(credentials: string | Credentials): Dialer {
       // The files do not fit together while they are being replaced, so the last good ones stay in use.
     }
     const host = hostname.replace(/^\[|\]$/g, ''), servername = isIP(host) ? undefined : host
-    return connect({ ...options, host, servername, port: Number(port) || 443, ALPNProtocols: ['h2'] })
+    const socket = connect({ ...options, host, servername, port: Number(port) || 443, ALPNProtocols: ['h2'] })
+    // All calls to a replica wait for one connection, so a handshake that hangs must end.
+    const timer = setTimeout(() => socket.destroy(new Error('the TLS handshake timed out')), handshakeMs).unref()
+    return socket.once('secureConnect', () => { clearTimeout(timer) })
   }
 }

@@ -9,7 +9,9 @@ import { verifyKeys } from './proof.js'
 export type Prover = (keys: Uint8Array[]) => Promise<{ header: Uint8Array, proof: Uint8Array }>
 
 /** Amounts are in smallest units, of which 10^decimals are one. */
-export interface VerifiedBalance { available: bigint, locked: bigint, decimals: number, anchor: VerifiedAnchor, record: Shown, proof: Uint8Array }
+export interface VerifiedBalance {
+  available: bigint, locked: bigint, decimals: number, anchor: VerifiedAnchor, record: Shown, proof: Uint8Array
+}
 
 function field(name: string, value: bigint, bytes: number): string {
   if (BigInt.asUintN(8 * bytes, value) !== value) throw new RangeError(`the ${name} is ${value}; must be from 0 to 2^${8 * bytes} - 1`)

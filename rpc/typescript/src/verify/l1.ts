@@ -7,7 +7,9 @@ import { Refuted } from './proof.js'
 export interface L1 { url: string, contract: string }
 
 /** A batch that is verified in a finalized block. `newest` is the last one of these: a replica may offer an older one. */
-export interface VerifiedAnchor { chainId: bigint, batch: bigint, newest: bigint, headerHash: string, root: Uint8Array }
+export interface VerifiedAnchor {
+  chainId: bigint, batch: bigint, newest: bigint, headerHash: string, root: Uint8Array
+}
 
 const inspect = '0xd1089980'
 const headerBytes = 274

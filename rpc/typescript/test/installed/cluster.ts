@@ -1,0 +1,222 @@
+// The installed package on a real cluster. The tests run in this order, and only they submit.
+import { fromJsonString } from '@bufbuild/protobuf'
+import type { Client, Core, Order, Receipt, TransitionInit, Watch } from '@holdfast-rollup/client'
+import {
+  AdminService, BookUpdate, Code, ConnectError, CoreMode, CoreService, HaltScope, Head, NotExecuted, OrderType,
+  reasonOf, ReceiptStatus, Refuted, Sequencer, SessionLost, Side, StateService, TimeInForce, TransitionSchema,
+  UnknownOutcome, verifyBalance, VerifyService, weight, wrap,
+} from '@holdfast-rollup/client'
+import * as node from '@holdfast-rollup/client/node'
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { test } from 'node:test'
+import { cause, connect, devnet, startRelay, until } from './devnet.js'
+
+/** The gate tests the entry for Node, and leaves what takes long to the other one. */
+const gate = devnet.credentials !== ''
+
+const tick = 10_000n, lot = 10_000n
+
+/** Account 1 rests bids of two lots, and account 2 takes one lot from them. */
+function order(side: Side, ticks = 1): TransitionInit {
+  const rest = side === Side.BID
+    ? { account: 1n, size: 2n * lot, timeInForce: TimeInForce.GTC }
+    : { account: 2n, size: lot, timeInForce: TimeInForce.IOC }
+  const value = { market: 1, side, type: OrderType.LIMIT, price: BigInt(ticks) * tick, ...rest }
+  return { kind: { case: 'place', value } }
+}
+
+const bid = (ticks = 1) => order(Side.BID, ticks)
+
+/** The number of transitions that the cluster has accepted. */
+const accepted = async (client: Client) => (await client.service(CoreService).getLease({})).mark?.sequence ?? 0n
+
+/** Waits for a watch's first message, and then collects what `pick` makes of each, until the client is closed. */
+async function collect<M, T>(watch: Watch<M>, pick: (message: M) => T[]): Promise<T[]> {
+  const first = await watch.next(), got = first.done ? [] : pick(first.value)
+  void (async () => { for await (const message of watch) got.push(...pick(message)) })().catch((error: unknown) => {
+    assert.equal(ConnectError.from(error).rawMessage, 'the client is closed')
+  })
+  return got
+}
+
+const lost = (status: ReceiptStatus) => (error: unknown) =>
+  error instanceof NotExecuted && error.cause instanceof SessionLost && error.cause.status === status
+
+await test('a session sets the exchange up', async t => {
+  const session = await connect(t).openSession('setup')
+  const receipts = await Promise.all(devnet.setup.map(json => session.submit(fromJsonString(TransitionSchema, json))))
+  assert.deepEqual(new Set(receipts.map(r => r.codeName)), new Set(['accepted']))
+  await session.close()
+  await assert.rejects(session.submit(bid()), NotExecuted)
+})
+
+await test('the death of the leader loses and repeats no order, and leaves no gap in a watch', async t => {
+  const { leader } = await connect(t).service(AdminService).status({}), at = Number(leader.slice(-1)) - 1
+  const failed = new Set<string>(), endpoints = [...devnet.endpoints.slice(at), ...devnet.endpoints.slice(0, at)]
+  const client = connect(t, endpoints, { onRetry: (_, endpoint) => failed.add(endpoint) })
+  const before = await accepted(client), session = await client.openSession('trader'), receipts: Receipt[] = []
+  const fills = await collect(client.watchFills(), ({ fill }) => fill ? [fill.takerOrderId] : [])
+  const books = await collect(client.watchBook({ market: 1 }), book =>
+    [{ update: book.update, index: book.position?.index, bids: book.bids() }])
+  const heads = await collect(client.watchHeads(), message => [message])
+  const history = await collect(client.follow({ fromSequence: before }), ({ item }) =>
+    item.case === 'transitions' ? item.value.accepted.map(a => a.sequence) : [])
+  let wanted = Infinity
+  const traders = Promise.all(Array.from({ length: 8 }, async (_, trader) => {
+    for (let i = 0; receipts.length < wanted; i++) {
+      receipts.push(...await Promise.all([bid(1 + (i + trader) % 30), order(Side.ASK)].map(o => session.submit(o))))
+    }
+  }))
+  await until(() => receipts.length >= 50)
+  await cause(`kill/${leader}`)
+  wanted = receipts.length + 50
+  await traders
+  assert([...failed].some(endpoint => endpoint.endsWith(endpoints[0] ?? '?')))
+  receipts.sort((a, b) => Number(a.sequence - b.sequence))
+  assert.deepEqual(receipts.map(r => r.acceptedSequence), receipts.map((_, i) => before + BigInt(i + 1)))
+  assert.equal(await accepted(client), before + BigInt(receipts.length))
+
+  const last = receipts.at(-1), indexes = [...new Set(receipts.map(r => r.index))]
+  await until(() => history.at(-1) === last?.acceptedSequence && fills.at(-1) === last?.orderId)
+  await until(() => books.at(-1)?.index === last?.index && (heads.at(-1)?.heads?.sealed ?? 0n) >= (last?.batch ?? 0n))
+  assert.deepEqual(history, [before, ...receipts.map(r => r.acceptedSequence)])
+  assert.deepEqual(fills, receipts.flatMap(r => r.fills.map(fill => fill.takerOrderId)))
+  assert.deepEqual(books.slice(1).map(b => [b.update, b.index]), indexes.map(index => [BookUpdate.CHANGE, index]))
+  assert.deepEqual(books.at(-1)?.bids, (await client.service(StateService).getDepth({ market: 1, levels: 100 })).bids)
+  assert(heads.every(({ gap, mark }, i) => !gap && (mark?.index ?? 0n) > (heads[i - 1]?.mark?.index ?? -1n)))
+  await cause(`start/${leader}`)
+  await until(() => connect(t, endpoints.slice(0, 1)).service(StateService).getMarket({ market: 1 }))
+})
+
+await test('a replica that executes an order and falls silent is left for another one', async t => {
+  const relay = await startRelay(t), direct = connect(t), before = await accepted(direct)
+  const client = connect(t, [relay.endpoint, ...devnet.endpoints], { tryTimeoutMs: 1000 })
+  const session = await client.openSession('trader')
+  relay.mute = true
+  const receipt = await session.submit(bid())
+  assert.deepEqual([receipt.acceptedSequence, await accepted(direct)], [before + 1n, before + 1n])
+})
+
+await test('the history continues at another replica if its own falls silent', { skip: gate }, async t => {
+  const relay = await startRelay(t), client = connect(t, [relay.endpoint, ...devnet.endpoints])
+  const items = await collect(client.follow(), ({ item, mark }) => item.case === 'caughtUp' ? [mark?.sequence] : [])
+  await until(() => items.length > 0)
+  relay.mute = true
+  const { acceptedSequence } = await (await connect(t).openSession('trader')).submit(bid())
+  await until(() => items.includes(acceptedSequence))
+})
+
+await test('an unknown outcome ends the session, and resuming it gives the first receipt', async t => {
+  const relay = await startRelay(t), direct = connect(t), before = await accepted(direct)
+  const client = connect(t, [relay.endpoint]), session = await client.openSession('trader')
+  relay.mute = true
+  const first = assert.rejects(session.submit(bid(2)), UnknownOutcome)
+  await until(async () => await accepted(direct) > before)
+  const unsent = assert.rejects(session.submit(bid(3)), NotExecuted)
+  client.close()
+  await Promise.all([first, unsent])
+  await assert.rejects(session.submit(bid()), /resume the session/)
+  const forgetful = await direct.resumeSession(session.state)
+  await assert.rejects(forgetful.submit(bid(3)), lost(ReceiptStatus.CONFLICT))
+  const resumed = await direct.resumeSession(session.state), receipt = await resumed.submit(bid(2))
+  assert.deepEqual([receipt.status, receipt.acceptedSequence], [ReceiptStatus.DUPLICATE, before + 1n])
+  const successor = await direct.resumeSession({ id: session.state.id })
+  await assert.rejects(resumed.submit(bid()), lost(ReceiptStatus.FENCED))
+  await resumed.close()
+  assert.equal((await successor.submit(bid())).acceptedSequence, before + 2n)
+})
+
+await test('a malformed transition fails alone', async t => {
+  const session = await connect(t).openSession('trader')
+  const orders = [bid(), bid(0), bid(-1), bid(), {}, order(Side.ASK, 1e6), bid()]
+  const outcomes = await Promise.all(orders.map(o => session.submit(o).then(
+    r => `${r.sequence} ${r.codeName}`, (e: unknown) => e instanceof NotExecuted && ConnectError.from(e.cause).code)))
+  const invalid = Code.InvalidArgument
+  assert.deepEqual(outcomes, ['1 accepted', invalid, invalid, '2 accepted', invalid, '3 no_liquidity', '4 accepted'])
+})
+
+await test('an order waits for the end of a halt, and a command is not repeated', async t => {
+  const relay = await startRelay(t), retries: string[] = [], halt = { scope: HaltScope.INTAKE, reason: 'test' }
+  const client = connect(t, devnet.endpoints, { onRetry: error => retries.push(error.rawMessage) })
+  const session = await client.openSession('trader'), admin = client.service(AdminService)
+  const relayed = connect(t, [relay.endpoint, ...devnet.endpoints]).service(AdminService)
+  await relayed.status({})
+  relay.mute = true
+  const halting = assert.rejects(relayed.halt(halt), UnknownOutcome)
+  await until(async () => (await admin.status({})).halts.length > 0)
+  relay.cut()
+  await halting
+  const receipt = session.submit(bid())
+  await until(() => retries.includes('the cluster answers HALTED'))
+  await admin.resume(halt)
+  assert.deepEqual([(await receipt).sequence, (await receipt).code], [1n, 0])
+})
+
+await test('errors name their cause', async t => {
+  const client = connect(t), notFound = (error: unknown) => reasonOf(error) === 'NOT_FOUND'
+  await assert.rejects(client.service(StateService).getMarket({ market: 99 }), notFound)
+  await assert.rejects(client.watchBook({ market: 99 }).next(), notFound)
+  const relay = await startRelay(t), unanswered = connect(t, [relay.endpoint], { timeoutMs: 200 })
+  relay.mute = true
+  await assert.rejects(unanswered.service(StateService).listMarkets({}), /no success within 200 ms.*127\.0\.0\.1/)
+  await assert.rejects(unanswered.watchHeads().next(), /no success within 200 ms/)
+  await assert.rejects(client.watchReverted({}, { signal: AbortSignal.timeout(100) }).next(), { name: 'TimeoutError' })
+})
+
+await test('each end refuses a certificate of another authority', { skip: !devnet.credentials }, async t => {
+  const read = (directory: string, name: string) => readFileSync(`${directory}/${name}`, 'utf8')
+  const { endpoints, credentials: own, stranger } = devnet
+  for (const [authority, holder] of [[stranger, own], [own, stranger]] as const) {
+    const credentials = { ca: read(authority, 'ca.crt'), cert: read(holder, 'tls.crt'), key: read(holder, 'tls.key') }
+    const client = node.connect({ endpoints, credentials })
+    t.after(() => { client.close() })
+    await assert.rejects(client.openSession('stranger'), { code: Code.Unauthenticated, message: /TLS with/ })
+  }
+  assert.throws(() => node.connect({ endpoints, credentials: `${own}/missing` }), /read the credentials in .*ENOENT/)
+})
+
+await test('L1 confirms a balance, and refutes a changed proof', async t => {
+  const client = connect(t), { balances } = await client.service(StateService).listBalances({ account: 1n })
+  const want = balances.find(({ asset }) => asset === 1)
+  assert(want?.locked)
+  await until(async () => {
+    const { available, locked } = await client.verifyBalance(devnet.l1, 1n, 1)
+    return available === want.available && locked === want.locked
+  })
+  await assert.rejects(verifyBalance(async keys => {
+    const request = { head: Head.FINALIZED, keys: keys.map(value => ({ record: { case: 'raw' as const, value } })) }
+    const { header, proof } = await client.service(VerifyService).prove(request)
+    return { header, proof: (proof?.encoding ?? new Uint8Array()).map((byte, i) => i === 40 ? byte ^ 1 : byte) }
+  }, devnet.l1, 1n, 1), Refuted)
+})
+
+/** A core for bids that rest. TestSequencerExample runs a real engine, in both modes and through faults. */
+function newCore(): Core {
+  let orders = 0n
+  const rest = (o: Pick<Order, 'market' | 'price' | 'account' | 'clientOrderId'>, size: bigint) => {
+    orders = wrap(orders + weight(1n, BigInt(o.market), 0n, o.price, o.account, o.clientOrderId) * size)
+  }
+  return {
+    load(page) { for (const { order } of page.orders) if (order) rest(order, order.remaining) },
+    follow({ kind }) { if (kind.case === 'place') rest(kind.value, kind.value.size) },
+    checksums: () => ({ orders }),
+  }
+}
+
+await test('a core leads, attests, and hands over', async t => {
+  const client = connect(t), stop = new AbortController(), options = { name: 'a', newCore, leaseMs: 60_000 }
+  await assert.rejects(new Sequencer(client, { ...options, mode: CoreMode.CHECKED }).serve(stop.signal), /match/)
+  await assert.rejects(new Sequencer(client, { ...options, mode: CoreMode.ATTESTED, leaseMs: 1 }).serve(stop.signal),
+    { code: Code.InvalidArgument })
+  const sequencer = new Sequencer(client, { ...options, mode: CoreMode.ATTESTED })
+  const served = sequencer.serve(stop.signal)
+  await until(() => sequencer.status?.role === 'primary')
+  await assert.rejects(sequencer.submit(bid(0)), NotExecuted)
+  const { batch } = await sequencer.submit(bid())
+  await until(async () => ((await client.service(VerifyService).layers({})).heads?.attested ?? 0n) >= batch)
+  stop.abort()
+  await served
+  const { lease } = await client.service(CoreService).getLease({})
+  assert.deepEqual([lease?.epoch, lease?.endCause], [1n, 'resigned'])
+})
