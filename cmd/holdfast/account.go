@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -51,7 +52,7 @@ func newAccount(a *app) *cobra.Command {
 				row(w, "account", found.GetAccount().GetId())
 				row(w, "L1 address", "0x"+hex.EncodeToString(found.GetAccount().GetAddress()))
 				row(w)
-				balancesTable(w, balances)
+				balancesTable(w, a.shown(cmd.Context()), balances)
 			})
 		},
 	}
@@ -75,14 +76,15 @@ func newBalances(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.print(document(balances), func(w io.Writer) { balancesTable(w, balances) })
+			return a.print(document(balances), func(w io.Writer) { balancesTable(w, a.shown(cmd.Context()), balances) })
 		},
 	}
 }
 
-func balancesTable(w io.Writer, balances *pb.ListBalancesResponse) {
+func balancesTable(w io.Writer, names units.Catalog, balances *pb.ListBalancesResponse) {
 	row(w, "ASSET", "AVAILABLE", "LOCKED")
 	for _, b := range balances.GetBalances() {
-		row(w, b.GetAsset(), b.GetAvailable(), b.GetLocked())
+		asset := names.Asset(b.GetAsset())
+		row(w, asset, asset.Format(b.GetAvailable()), asset.Format(b.GetLocked()))
 	}
 }

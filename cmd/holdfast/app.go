@@ -8,12 +8,15 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/contextfile"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 )
 
 // app is what all commands share. The global flags are in it once cobra has parsed them, which is before RunE runs.
 type app struct {
 	*output
 	*remote
+
+	listed *units.Catalog // nil until a replica was asked; see names.go
 
 	env  []string
 	args []string // of the command line

@@ -87,22 +87,6 @@ func batchNumber(s string) (uint64, error) {
 	return n, nil
 }
 
-func marketID(text string) (uint32, error) {
-	n, err := strconv.ParseUint(text, 10, 32)
-	if err != nil || n == 0 {
-		return 0, usage("%q is not a market's id", text)
-	}
-	return uint32(n), nil
-}
-
-func amountOf(text string) (uint64, error) {
-	n, err := strconv.ParseUint(text, 10, 64)
-	if err != nil || n == 0 {
-		return 0, usage("%q is not an amount; give a whole number above 0, in the asset's smallest units", text)
-	}
-	return n, nil
-}
-
 // fullPage is the longest list that a replica sends in one answer.
 const fullPage = 1000
 

@@ -15,13 +15,15 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
 func newAsset(a *app) *cobra.Command {
-	return group("asset", "Register an asset with the cluster", newAssetRegister(a))
+	return group("asset", "Register, list or name assets", newAssetRegister(a), newAssetList(a), newName(a, false))
 }
 
 func newAssetRegister(a *app) *cobra.Command {
@@ -30,6 +32,7 @@ func newAssetRegister(a *app) *cobra.Command {
 	var decimals uint8
 	var strict bool
 	var s submission
+	var symbol newSymbol
 	c := &cobra.Command{
 		Use: "register", Short: "Register an asset and its L1 token, for good", Args: noArgs,
 		Long: `Register makes an L1 token known to the cluster as an asset. --decimals is the number of
@@ -52,6 +55,9 @@ problem, register asks if it runs on a terminal. Elsewhere it warns, or with --s
 			if err != nil {
 				return err
 			}
+			if err = symbol.check(cmd.Context(), a); err != nil {
+				return err
+			}
 			req := &pb.CheckAssetRequest{Asset: asset, Token: token[:], Decimals: uint32(decimals)}
 			if err = checkAsset(cmd, a, req, strict); err != nil {
 				return err
@@ -59,9 +65,15 @@ problem, register asks if it runs on a terminal. Elsewhere it warns, or with --s
 			s.what = "asset " + strconv.FormatUint(uint64(asset), 10)
 			t := command.Transition{Kind: command.RegisterAsset, Asset: asset, Decimals: decimals, Address: token}
 			return s.run(cmd.Context(), a, t, func(*pb.Receipt) error {
-				doc := map[string]any{"asset": asset, "token": hex.EncodeToString(token[:]), "decimals": decimals}
+				if failed := symbol.give(cmd.Context(), a, cursor.Listing{ID: asset}); failed != nil {
+					return failed
+				}
+				doc := map[string]any{
+					"asset": asset, "symbol": symbol, "token": hex.EncodeToString(token[:]), "decimals": decimals,
+				}
 				return a.print(doc, func(w io.Writer) {
 					row(w, "asset", asset)
+					row(w, "symbol", orDash(string(symbol)))
 					row(w, "token", tokenText(token))
 					row(w, "decimals", decimals)
 					row(w, "then", "for deposits, list it with `holdfast contract list-token`")
@@ -70,11 +82,32 @@ problem, register asks if it runs on a terminal. Elsewhere it warns, or with --s
 		},
 	}
 	s.add(c)
+	symbol.add(c, "ETH")
 	c.Flags().Uint32Var(&asset, "asset", 0, "the asset's id")
 	c.Flags().StringVar(&text, "token", "", "the token's address, or eth")
 	c.Flags().Uint8Var(&decimals, "decimals", 0, "digits of one whole unit")
 	c.Flags().BoolVar(&strict, "strict", false, "refuse if the check finds a problem, or cannot be made")
 	return c
+}
+
+func newAssetList(a *app) *cobra.Command {
+	return &cobra.Command{
+		Use: "list", Short: "List all assets with their symbols, tokens and supplies", Args: noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			all, err := obtain(cmd.Context(), a.remote, listAssets)
+			if err != nil {
+				return err
+			}
+			return a.print(document(all), func(w io.Writer) {
+				names := units.NewCatalog(all.GetAssets(), nil)
+				row(w, "ASSET", "SYMBOL", "DECIMALS", "SUPPLY", "TOKEN")
+				for _, x := range all.GetAssets() {
+					asset := names.Asset(x.GetId())
+					row(w, asset.ID, orDash(asset.Symbol), asset.Decimals, asset.Format(x.GetSupply()), tokenText(asset.Token))
+				}
+			})
+		},
+	}
 }
 
 // checkAsset has a replica check a registration, and returns an error unless it is to be submitted.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -13,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/book"
@@ -39,9 +41,11 @@ type bookDocument struct {
 }
 
 type assetDocument struct {
-	ID     uint32 `json:"id"`
-	Token  string `json:"token"`
-	Supply uint64 `json:"supply"`
+	ID       uint32 `json:"id"`
+	Token    string `json:"token"`
+	Supply   uint64 `json:"supply"`
+	Decimals uint8  `json:"decimals"`
+	Symbol   string `json:"symbol"`
 }
 
 func bookDocumentOf(imported fsm.Imported) bookDocument {
@@ -51,7 +55,7 @@ func bookDocumentOf(imported fsm.Imported) bookDocument {
 		[]assetDocument{},
 	}
 	for _, x := range imported.Assets {
-		doc.Assets = append(doc.Assets, assetDocument{x.ID, tokenText(x.Token), x.Supply})
+		doc.Assets = append(doc.Assets, assetDocument{x.ID, tokenText(x.Token), x.Supply, x.Decimals, x.Symbol})
 	}
 	return doc
 }
@@ -63,7 +67,8 @@ func (d *bookDocument) rows(w io.Writer) {
 	row(w, "markets", d.Markets)
 	row(w, "orders", d.Orders)
 	for _, x := range d.Assets {
-		row(w, fmt.Sprintf("asset %d", x.ID), fmt.Sprintf("supply %d of token %s", x.Supply, x.Token))
+		whole := units.Asset{Decimals: x.Decimals}.Whole(x.Supply) + cmp.Or(x.Symbol, " whole units")
+		row(w, fmt.Sprintf("asset %d", x.ID), fmt.Sprintf("supply %d of token %s, which is %s", x.Supply, x.Token, whole))
 	}
 }
 
@@ -79,6 +84,9 @@ func readBook(out *output, path string) (*fsm.Replayer, fsm.Imported, error) {
 	if _, wrong := errors.AsType[*book.LineError](err); wrong {
 		err = usage("%s: %w; nothing was imported: correct that line and begin again", path, err)
 	}
+	for _, warning := range imported.Warnings {
+		out.progress("warning: %s: %s", path, warning)
+	}
 	return state, imported, err
 }
 
@@ -91,12 +99,15 @@ contract with the root that it prints (` + "`holdfast contract deploy --genesis-
 A book is text, one record a line, fields separated by commas, numbers in decimal:
 
   holdfast book 1
-  asset,ID,DECIMALS,TOKEN,SUPPLY
-  market,ID,BASE,QUOTE,TICK,LOT,MAKER FEE,TAKER FEE,STATUS
+  asset,ID,DECIMALS,TOKEN,SUPPLY[,SYMBOL]
+  market,ID,BASE,QUOTE,TICK,LOT,MAKER FEE,TAKER FEE,STATUS[,SYMBOL]
   account,ID,ADDRESS
   balance,ACCOUNT,ASSET,AMOUNT
   order,MARKET,ACCOUNT,SIDE,PRICE,SIZE,CLIENT ID
   end,RECORDS
+
+Amounts, sizes and prices are in base units. A TOKEN may be eth, and a SIDE is bid or
+buy, ask or sell.
 
 Files that a database or a spreadsheet saved are fine: UTF-8 or "Unicode text",
 with semicolons, tabs or pipes, cells in quotes, blank rows, a title above, and

@@ -2,9 +2,9 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"slices"
-	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -16,17 +16,14 @@ func addBookView(a *app, c *cobra.Command) *cobra.Command {
 	var limit uint32
 	var byOrder bool
 	c.Long = "Book shows the best price levels of a market, or its best orders. Its subcommands work on files with all books."
-	c.Example = "  holdfast market book 1 --by-order --limit 5"
+	c.Example = "  holdfast market book ETH-USDC --by-order --limit 5"
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(args) == 0 || !numeric(args[0]) {
-			return usage("%v; or give a market's id", needsCommand(cmd, args))
+		if len(args) != 1 {
+			return usage("%v; or give one market's id or symbol", needsCommand(cmd, args))
 		}
-		if err := exactArgs("MARKET")(cmd, args); err != nil {
-			return err
-		}
-		id, err := marketID(args[0])
-		if err != nil {
-			return err
+		id, err := a.argumentID(cmd.Context(), args[0], true)
+		if err != nil { // the argument may be a mistyped command
+			return &exitError{exitCode(err), fmt.Errorf("%w\n  %w", err, needsCommand(cmd, args))}
 		}
 		if err = checkLimit(limit); err != nil {
 			return err
@@ -39,16 +36,11 @@ func addBookView(a *app, c *cobra.Command) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return a.print(document(depth), func(w io.Writer) { depthTable(w, depth) })
+		return a.print(document(depth), func(w io.Writer) { depthTable(w, a.shown(cmd.Context()).Market(id), depth) })
 	}
 	c.Flags().Uint32Var(&limit, "limit", 20, "most levels or orders of each side")
 	c.Flags().BoolVar(&byOrder, "by-order", false, "show single orders, in the order in which they trade")
 	return c
-}
-
-func numeric(text string) bool {
-	_, err := strconv.ParseUint(text, 10, 64)
-	return err == nil
 }
 
 func showOrders(ctx context.Context, a *app, market, limit uint32) error {
@@ -57,5 +49,7 @@ func showOrders(ctx context.Context, a *app, market, limit uint32) error {
 	if err != nil {
 		return err
 	}
-	return a.print(document(depth), func(w io.Writer) { ordersTable(w, slices.Concat(depth.GetBids(), depth.GetAsks())) })
+	return a.print(document(depth), func(w io.Writer) {
+		ordersTable(w, a.shown(ctx), slices.Concat(depth.GetBids(), depth.GetAsks()))
+	})
 }

@@ -27,7 +27,9 @@ func proveWithdrawal(
 ) (claim client.Claim, err error) {
 	ask := func(rem *remote) error {
 		return rem.withClient(ctx, func(ctx context.Context, c *client.Client) (failed error) {
-			claim, failed = c.ProveWithdrawal(ctx, index, number)
+			if claim, failed = c.ProveWithdrawal(ctx, index, number); failed == nil {
+				a.learn(ctx, c)
+			}
 			if *a.asked || wire.ErrorDetails(failed).Reason != wire.ReasonNotFound {
 				return failed
 			}

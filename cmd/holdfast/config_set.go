@@ -2,13 +2,16 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/server"
@@ -28,7 +31,8 @@ func newConfigList(a *app) *cobra.Command {
 			return a.print(document(resp), func(w io.Writer) {
 				row(w, "KEY", "VALUE", "SOURCE")
 				for _, s := range resp.GetSettings() {
-					row(w, s.GetName(), s.GetValue(), s.GetSource())
+					key, value := showSetting(cmd.Context(), a, s)
+					row(w, key, value, s.GetSource())
 				}
 			})
 		},
@@ -41,7 +45,8 @@ func newConfigSet(a *app) *cobra.Command {
 		Args: exactArgs("KEY", "VALUE"),
 		Long: "Set gives a key of `config list` a replicated value. It applies at once on every replica, overrides their\n" +
 			"files, and survives restarts until `config unset`. A lower limit ends no session, but a shorter expiry does.\n\n" +
-			"The key " + server.WithdrawalLimitKey + "ASSET limits the withdrawals of an asset within 24 hours, in its smallest units.",
+			"The key " + server.WithdrawalLimitKey + "ASSET limits the withdrawals of an asset within 24 hours." +
+			amountHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := checkLiveKey(args[0]); err != nil {
 				return err
@@ -79,7 +84,43 @@ func checkLiveKey(key string) error {
 		key, strings.Join(cursor.SettingKeys(), ", "), server.WithdrawalLimitKey)
 }
 
+// plainSetting returns a withdrawal limit with its asset's id and in base units, and any other setting as it is.
+func plainSetting(ctx context.Context, a *app, key, value string) (string, string, error) {
+	text, isLimit := strings.CutPrefix(key, server.WithdrawalLimitKey)
+	if !isLimit {
+		return key, value, nil
+	}
+	asset, err := a.argumentID(ctx, text, false)
+	if key = fmt.Sprint(server.WithdrawalLimitKey, asset); err != nil || value == "" {
+		return key, "", err
+	}
+	typed, err := units.Parse(value)
+	if err != nil {
+		return "", "", usage("%v", err)
+	}
+	_, limit, err := a.assetAmount(ctx, name(text), typed)
+	return key, fmt.Sprint(limit), err
+}
+
+// showSetting is the inverse of plainSetting.
+func showSetting(ctx context.Context, a *app, s *pb.Setting) (key, value string) {
+	id, err := strconv.ParseUint(strings.TrimPrefix(s.GetName(), server.WithdrawalLimitKey), 10, 32)
+	if err != nil {
+		return s.GetName(), s.GetValue()
+	}
+	asset := a.shown(ctx).Asset(uint32(id))
+	key, value = server.WithdrawalLimitKey+asset.String(), s.GetValue()
+	if limit, unlimited := strconv.ParseUint(value, 10, 64); unlimited == nil {
+		value = asset.Format(limit)
+	}
+	return key, value
+}
+
 func changeSetting(ctx context.Context, a *app, key, value string) error {
+	key, value, err := plainSetting(ctx, a, key, value)
+	if err != nil {
+		return err
+	}
 	resp, err := ask(ctx, a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.ChangeSetting,
 		&pb.ChangeSettingRequest{Name: key, Value: value})
 	if err != nil {
@@ -87,6 +128,8 @@ func changeSetting(ctx context.Context, a *app, key, value string) error {
 	}
 	return a.print(document(resp), func(w io.Writer) {
 		row(w, "KEY", "VALUE", "SOURCE", "BEFORE")
-		row(w, key, resp.GetAfter().GetValue(), resp.GetAfter().GetSource(), resp.GetBefore().GetValue())
+		shown, after := showSetting(ctx, a, resp.GetAfter())
+		_, before := showSetting(ctx, a, resp.GetBefore())
+		row(w, shown, after, resp.GetAfter().GetSource(), before)
 	})
 }

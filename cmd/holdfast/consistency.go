@@ -38,7 +38,7 @@ token or unit than the rollup has. Lag is no inconsistency.`,
 				if caveat := config.Caveat(resp.GetProofPolicy()); caveat != "" {
 					row(w, caveat)
 				}
-				solvencyTable(w, resp.GetSolvency())
+				solvencyTable(cmd.Context(), w, a, resp.GetSolvency())
 			})
 			err = cmp.Or(err, solvencyError(resp.GetSolvency()))
 			if err == nil && !resp.GetConsistent() {

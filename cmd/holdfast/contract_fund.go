@@ -25,6 +25,8 @@ type fundFlags struct {
 
 func newContractFund(a *app) *cobra.Command {
 	var f fundFlags
+	var asset name
+	var amount amountFlag
 	c := &cobra.Command{
 		Use: "fund", Short: "Pay imported balances into the contract", Args: noArgs,
 		Long: `Fund pays into the contract the balances of the book that the history began with, which
@@ -36,8 +38,14 @@ interrupted, run it again: it pays only the missing rest.
 With --asset it funds one asset, and with --amount a part of it, again at each run.
 Without --book, --asset is needed, and a replica (of --endpoints, or of --config) says how
 much was imported. With --asset and --amount alone, fund does not check that so much is
-missing. Money that a token has lost or blocked is not counted as missing here.`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+missing. Money that a token has lost or blocked is not counted as missing here.` + amountHelp,
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if amount.Symbol() != "" && amount.IsZero() {
+				return usage("--amount is %s; leave it out to pay all that is missing", amount.Amount)
+			}
+			if f.asset, f.units, err = a.assetAmount(cmd.Context(), asset, amount.Amount); err != nil {
+				return err
+			}
 			if f.asset == 0 && (f.units != 0 || f.book == "") {
 				return usage("name the book that the history began with (--book FILE), or an asset (--asset ID)")
 			}
@@ -46,6 +54,9 @@ missing. Money that a token has lost or blocked is not counted as missing here.`
 				return err
 			}
 			return f.start(cmd.Context(), a, func(ctx context.Context, x *wallet) error {
+				if failed := a.checkOnL1(ctx, x, f.asset); failed != nil {
+					return failed
+				}
 				if f.book == "" && f.units == 0 {
 					report, failed := askSolvency(ctx, cmd, a, f.chain.config, x.client.ChainID(), x.contract.Address())
 					if failed != nil {
@@ -60,8 +71,8 @@ missing. Money that a token has lost or blocked is not counted as missing here.`
 	}
 	f.add(c)
 	c.Flags().StringVar(&f.book, "book", "", "book that the history began with, the file of holdfast init --book")
-	c.Flags().Uint32Var(&f.asset, "asset", 0, "fund this asset alone")
-	c.Flags().Uint64Var(&f.units, "amount", 0, "with --asset: listed units to pay (default: the missing ones)")
+	c.Flags().Var(&asset, "asset", "fund this asset alone, by id or symbol")
+	c.Flags().Var(&amount, "amount", "with --asset or a symbol: the amount to pay (default: the missing one)")
 	return c
 }
 

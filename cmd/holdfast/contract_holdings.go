@@ -173,25 +173,25 @@ func (d *holdingDocument) readReserve(r *layer1.Reserve) {
 }
 
 // text describes an asset in words.
-func (d *holdingDocument) text(source string) string {
+func (d *holdingDocument) text(source string, amount func(uint64) string) string {
 	text := d.Token
 	if d.Listed {
 		text += " in units of " + d.Unit
 	}
-	text += fmt.Sprintf(", %d held, %d funded", d.Held, d.Funded)
+	text += fmt.Sprintf(", %s held, %s funded", amount(d.Held), amount(d.Funded))
 	if d.Payable != d.Held {
-		text += fmt.Sprintf(", only %d payable", d.Payable)
+		text += fmt.Sprintf(", only %s payable", amount(d.Payable))
 	}
 	switch source {
 	case "":
 		text += "; for the owed amount give --endpoints, or --book FILE, the book that the history began with"
 	case fromDeposits:
-		text += fmt.Sprintf(", at least %d owed", *d.Owed)
+		text += fmt.Sprintf(", at least %s owed", amount(*d.Owed))
 	default:
-		text += fmt.Sprintf(", %d owed", *d.Owed)
+		text += fmt.Sprintf(", %s owed", amount(*d.Owed))
 	}
 	if d.Missing != nil && *d.Missing > 0 {
-		text += fmt.Sprintf(", %d missing", *d.Missing)
+		text += fmt.Sprintf(", %s missing", amount(*d.Missing))
 		if *d.Owed > d.Held {
 			text += " (`holdfast contract fund`)"
 		}

@@ -127,7 +127,7 @@ with, if any: --book FILE. Otherwise the owed amount is only a lower bound, or a
 				if err != nil {
 					return err
 				}
-				return printContract(a.output, c, seen, terms, book, assets, unanswered)
+				return printContract(a, c, seen, terms, book, assets, unanswered)
 			})
 		},
 	}
@@ -139,7 +139,7 @@ with, if any: --book FILE. Otherwise the owed amount is only a lower bound, or a
 
 // printContract prints the contract. unanswered says why no replica's verdict is known, or is nil.
 func printContract(
-	out *output, c *layer1.Contract, seen layer1.Inspection, terms layer1.Terms, book *imports,
+	a *app, c *layer1.Contract, seen layer1.Inspection, terms layer1.Terms, book *imports,
 	assets []holdingDocument, unanswered error,
 ) error {
 	s := seen.State
@@ -156,7 +156,7 @@ func printContract(
 		doc.Solvency = nameOf(pb.SolvencyKind_SOLVENCY_KIND_UNKNOWN)
 		doc.SolvencyDetail = "no replica gave its verdict: " + unanswered.Error()
 	}
-	return out.print(doc, func(w io.Writer) {
+	return a.print(doc, func(w io.Writer) {
 		row(w, "contract", doc.Contract)
 		row(w, "L1 block", doc.Block)
 		doc.write(w)
@@ -180,7 +180,8 @@ func printContract(
 		row(w, "guardian", doc.Guardian)
 		row(w, solvencyName, doc.Solvency+": "+doc.SolvencyDetail)
 		for i := range doc.Assets {
-			row(w, fmt.Sprintf("asset %d", doc.Assets[i].Asset), doc.Assets[i].text(book.source))
+			asset := a.known().Asset(doc.Assets[i].Asset)
+			row(w, fmt.Sprintf("asset %d", asset.ID), doc.Assets[i].text(book.source, asset.Format))
 		}
 	})
 }

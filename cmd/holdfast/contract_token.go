@@ -19,7 +19,7 @@ import (
 
 func newContractListToken(a *app) *cobra.Command {
 	var f orderFlags
-	var asset uint32
+	var named name
 	var text string
 	var scale uint8
 	c := &cobra.Command{
@@ -31,8 +31,8 @@ replicas of --endpoints must have the asset with this token (` + "`holdfast mark
 a deposit that they cannot credit would hold up all later ones.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {
-			case asset == 0:
-				return usage("--asset must name the asset's id, above 0")
+			case named == "":
+				return usage("--asset must name the asset's id, above 0, or its symbol")
 			case text == "":
 				return usage("--token must be eth or the token's address")
 			case !cmd.Flags().Changed("scale"):
@@ -41,6 +41,10 @@ a deposit that they cannot credit would hold up all later ones.`,
 				return usage("--scale is %d; must be 0 to %d", scale, layer1.MaxScale)
 			}
 			token, err := tokenFlag(text)
+			if err != nil {
+				return err
+			}
+			asset, err := a.assetID(cmd.Context(), named)
 			if err != nil {
 				return err
 			}
@@ -53,7 +57,7 @@ a deposit that they cannot credit would hold up all later ones.`,
 		},
 	}
 	f.add(c)
-	c.Flags().Uint32Var(&asset, "asset", 0, "the asset's id")
+	c.Flags().Var(&named, "asset", "the asset's id or symbol")
 	c.Flags().StringVar(&text, "token", "", "the token's address, or eth")
 	c.Flags().Uint8Var(&scale, "scale", 0, "a unit of the asset is 10^scale of the token's smallest units")
 	return c
@@ -67,21 +71,25 @@ func newContractDeposits(a *app) *cobra.Command {
 
 func newContractOpenDeposits(a *app, use, short string, open bool) *cobra.Command {
 	var f orderFlags
-	var asset uint32
+	var named name
 	c := &cobra.Command{
 		Use: use, Short: short, Args: noArgs,
 		Long: short + ". The owner signs. Earlier deposits are credited all the same:\n`holdfast contract inspect` shows how many are.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if asset == 0 {
-				return usage("--asset must name the asset's id, above 0")
+			if named == "" {
+				return usage("--asset must name the asset's id, above 0, or its symbol")
 			}
-			return f.run(cmd.Context(), a, func(_ context.Context, x *wallet) (layer1.Order, error) {
-				return x.contract.OpenDepositsOrder(asset, open), nil
+			asset, err := a.assetID(cmd.Context(), named)
+			if err != nil {
+				return err
+			}
+			return f.run(cmd.Context(), a, func(ctx context.Context, x *wallet) (layer1.Order, error) {
+				return x.contract.OpenDepositsOrder(asset, open), a.checkOnL1(ctx, x, asset)
 			})
 		},
 	}
 	f.add(c)
-	c.Flags().Uint32Var(&asset, "asset", 0, "the asset's id")
+	c.Flags().Var(&named, "asset", "the asset's id or symbol")
 	return c
 }
 

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,27 +16,36 @@ import (
 
 func newDeposit(a *app) *cobra.Command {
 	var w walletFlags
-	var asset uint32
+	var named name
 	var account string
 	var wait time.Duration
 	c := &cobra.Command{
 		Use: "deposit AMOUNT", Short: "Queue a deposit on L1, for development", Args: exactArgs("AMOUNT"),
-		Long: "Deposit sends AMOUNT, in the asset's listed units, to the contract's queue. The cluster credits it to the account\n" +
+		Long: "Deposit sends AMOUNT to the contract's queue. The cluster credits it to the account\n" +
 			"that has the address once its block is finalized (or as deep as the cluster's risk.deposit_depth says).\n" +
-			"The command asks the cluster at --endpoints for the id of that account. The first deposit to an address opens one.",
+			"The command asks the cluster at --endpoints for the id of that account. The first deposit to an address opens one." +
+			amountHelp,
+		Example: "  holdfast deposit 1000USDC",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			units, err := strconv.ParseUint(args[0], 10, 64)
-			if err != nil || units == 0 {
-				return usage("AMOUNT is %q; must be a whole number of listed units, above 0; `holdfast contract inspect` shows the size of a unit", args[0])
+			amount, err := amountOf(args[0])
+			if err != nil {
+				return err
+			}
+			asset, units, err := a.assetAmount(cmd.Context(), named, amount)
+			if err != nil {
+				return err
 			}
 			if asset == 0 {
-				return usage("--asset must name the asset's id, above 0")
+				return usage("--asset or a symbol after the amount must name the asset")
 			}
 			var to [20]byte
 			if err = addressFlag("--account", account, &to); err != nil {
 				return err
 			}
 			return w.run(cmd.Context(), a, func(ctx context.Context, x *wallet) error {
+				if failed := a.checkOnL1(ctx, x, asset); failed != nil {
+					return failed
+				}
 				if account == "" {
 					to = x.signer.Address()
 				}
@@ -49,7 +57,7 @@ func newDeposit(a *app) *cobra.Command {
 		},
 	}
 	w.add(c)
-	c.Flags().Uint32Var(&asset, "asset", 0, "the asset's id")
+	c.Flags().Var(&named, "asset", assetHelp)
 	c.Flags().StringVar(&account, "account", "", "address to credit; by default the key's own")
 	c.Flags().DurationVar(&wait, "wait-account", 0, "how long to wait for a first deposit to open its account")
 	return c

@@ -56,11 +56,19 @@ const noExits = "only the operator can make withdrawals, and `holdfast claim` pa
 type balanceFilter struct {
 	account uint64
 	asset   uint32
+	named   name // --asset, until resolve has read it
 }
 
 func (f *balanceFilter) add(c *cobra.Command) {
-	c.Flags().Uint32Var(&f.asset, "asset", 0, "only this asset")
+	c.Flags().Var(&f.named, "asset", "only this asset, by id, or by symbol if a replica answers")
 	c.Flags().Uint64Var(&f.account, "account", 0, "only this account, if the address has several")
+}
+
+func (f *balanceFilter) resolve(ctx context.Context, p *payer) (err error) {
+	if f.asset, err = p.app.assetID(ctx, f.named); err != nil {
+		return err
+	}
+	return p.app.checkOnL1(ctx, p.wallet, f.asset)
 }
 
 // keep returns the selected balances that the contract can pay.
@@ -95,6 +103,9 @@ With both --account and --asset the command needs no state, and does not check t
 }
 
 func findRequests(ctx context.Context, p *payer, only balanceFilter) (payments []payment, err error) {
+	if err = only.resolve(ctx, p); err != nil {
+		return nil, err
+	}
 	if _, listed := p.Listing(only.asset); only.asset != 0 && !listed {
 		return nil, notFound("the contract does not list asset %d: `holdfast contract inspect` shows its assets",
 			only.asset)
@@ -210,6 +221,9 @@ with the part that resting orders lock. The treasury's address also gets the fee
 
 func findExits(ctx context.Context, p *payer, only balanceFilter) (payments []payment, _ error) {
 	to, err := p.recipient(p.owner)
+	if err == nil {
+		err = only.resolve(ctx, p)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -224,7 +238,7 @@ func findExits(ctx context.Context, p *payer, only balanceFilter) (payments []pa
 			payments = append(payments, payment{
 				Account: &b.Account, Asset: b.Asset, Amount: amount, PaidTo: addressText(to),
 				order: p.contract.ExitOrder(e, to),
-				what:  fmt.Sprintf("account %d, %d units of asset %d", b.Account, amount, b.Asset),
+				what:  fmt.Sprintf("account %d, %s", b.Account, p.app.known().Asset(b.Asset).Describe(amount)),
 			})
 		}
 		return failed

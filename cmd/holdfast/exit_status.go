@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payout"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -89,7 +90,7 @@ func runExitStatus(ctx context.Context, a *app, h *historyFlags, chain *chainFla
 	}
 	s.ContractVersion, s.Rollup, s.Frozen, s.Complete = r.Version, r.Rollup, r.Frozen, unread == nil
 	s.Verified, s.Committed = r.State.LastVerified, r.State.LastCommitted
-	return errors.Join(a.print(s, s.table), unread)
+	return errors.Join(a.print(s, func(w io.Writer) { s.table(w, a.known()) }), unread)
 }
 
 // addState adds the balances and the withdrawals.
@@ -153,7 +154,7 @@ func (s *exitStatus) addQueue(ctx context.Context, r *payout.Reading, address [2
 
 // addTokens names each item's token, and converts its amount to whole tokens.
 func (s *exitStatus) addTokens(ctx context.Context, r *payout.Reading, l1 *layer1.Client) error {
-	units := map[uint32]*big.Int{} // of a whole token; nil if it does not state its decimals
+	wholes := map[uint32]*big.Int{} // of a whole token; nil if it does not state its decimals
 	for i := range s.Items {
 		x := &s.Items[i]
 		l, listed := r.Listing(x.Asset)
@@ -161,17 +162,17 @@ func (s *exitStatus) addTokens(ctx context.Context, r *payout.Reading, l1 *layer
 			x.Next = "the contract does not list this asset, and cannot pay it"
 			continue
 		}
-		if _, asked := units[x.Asset]; !asked {
+		if _, asked := wholes[x.Asset]; !asked {
 			decimals, known, err := l1.TokenDecimals(ctx, l.Address, layer1.Latest)
 			if err != nil {
 				return err
 			}
-			if units[x.Asset] = nil; known {
-				units[x.Asset] = new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(decimals)), nil)
+			if wholes[x.Asset] = nil; known {
+				wholes[x.Asset] = new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(decimals)), nil)
 			}
 		}
-		if x.Token = tokenText(l.Address); units[x.Asset] != nil && x.Amount > 0 {
-			whole := new(big.Rat).SetFrac(l.Amount(x.Amount), units[x.Asset])
+		if x.Token = tokenText(l.Address); wholes[x.Asset] != nil && x.Amount > 0 {
+			whole := new(big.Rat).SetFrac(l.Amount(x.Amount), wholes[x.Asset])
 			digits, _ := whole.FloatPrec()
 			x.Tokens = whole.FloatString(digits)
 		}
@@ -179,7 +180,7 @@ func (s *exitStatus) addTokens(ctx context.Context, r *payout.Reading, l1 *layer
 	return nil
 }
 
-func (s *exitStatus) table(w io.Writer) {
+func (s *exitStatus) table(w io.Writer, names units.Catalog) {
 	contract := []string{fmt.Sprintf("version %d", s.ContractVersion), "its data may be off chain"}
 	if s.Rollup {
 		contract[1] = "all data on L1"
@@ -200,7 +201,7 @@ func (s *exitStatus) table(w io.Writer) {
 		row(w, "KIND", "ID", "ASSET", "UNITS", "AMOUNT", "TOKEN", "NEXT")
 	}
 	for _, x := range s.Items {
-		row(w, x.Kind, x.ID, x.Asset, dashZero(x.Amount), orDash(x.Tokens), orDash(x.Token), x.Next)
+		row(w, x.Kind, x.ID, names.Asset(x.Asset), dashZero(x.Amount), orDash(x.Tokens), orDash(x.Token), x.Next)
 	}
 	if !s.Complete {
 		row(w, "balances and withdrawals are not shown, because the state could not be read")

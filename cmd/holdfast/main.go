@@ -37,7 +37,7 @@
 //	chain.go       L1 and its contract; signer.go opens keys, contract_order.go sends a transaction
 //	da_reader.go   batches from L1 and the DA providers, without a replica
 //	history.go     the state without a replica; payer.go sends what gets money out; exit_*.go are `holdfast exit`
-//	args.go        parsers of arguments and flag values
+//	args.go        parsers of arguments and flag values; names.go resolves symbols and amounts
 //	exit.go        the exit status of an error, and the next step that is printed with it
 //
 // Work that needs no command line is in the packages below: config reads configurations, node wires a replica together, traces

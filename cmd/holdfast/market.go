@@ -7,13 +7,16 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
 func newMarket(a *app) *cobra.Command {
 	return group("market", "Manage markets and assets; show books, trades and candles",
-		newMarketCreate(a), newMarketUpdate(a), newMarketList(a), newMarketShow(a), newMarketCandles(a),
+		newMarketCreate(a), newMarketUpdate(a), newName(a, true),
+		newMarketList(a), newMarketShow(a), newMarketCandles(a),
 		newAsset(a), newBook(a), newTrades(a))
 }
 
@@ -24,26 +27,48 @@ func marketFlags(c *cobra.Command, t *command.Transition) {
 
 func newMarketCreate(a *app) *cobra.Command {
 	var s submission
+	var symbol newSymbol
+	var base, quote name
+	var tick, lot amountFlag
 	t := command.Transition{Kind: command.CreateMarket}
 	c := &cobra.Command{
 		Use: "create ID", Short: "Create a market of two registered assets; it cannot be removed", Args: exactArgs("ID"),
-		Example: "  holdfast market create 1 --base 1 --quote 2 --tick 1 --lot 1000",
-		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if t.Market, err = marketID(args[0]); err != nil {
-				return err
+		Long:    "Create makes a market of two registered assets. It cannot be removed." + amountHelp,
+		Example: "  holdfast market create 9 --symbol ETH-BTC --base ETH --quote BTC --tick 0.00001BTC --lot 0.001ETH",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx := cmd.Context()
+			id, err := strconv.ParseUint(args[0], 10, 32)
+			if err != nil || id == 0 {
+				return usage("%q is not a market's id; --symbol gives the new market a symbol", args[0])
 			}
-			if t.Asset == 0 || t.Quote == 0 {
+			if base == "" || quote == "" {
 				return usage("--base and --quote must name the asset that is traded and the asset that pays for it")
 			}
-			s.what = "market " + args[0]
-			return s.print(cmd.Context(), a, t, func(w io.Writer, _ *pb.Receipt) { row(w, "created", s.what) })
+			if t.Asset, t.Lot, err = a.assetAmount(ctx, base, lot.Amount); err != nil {
+				return err
+			}
+			if t.Quote, t.Tick, err = a.assetAmount(ctx, quote, tick.Amount); err != nil {
+				return err
+			}
+			if err = symbol.check(ctx, a); err != nil {
+				return err
+			}
+			t.Market, s.what = uint32(id), "market "+args[0]
+			return s.run(ctx, a, t, func(r *pb.Receipt) error {
+				if failed := symbol.give(ctx, a, cursor.Listing{Market: true, ID: t.Market}); failed != nil {
+					return failed
+				}
+				return a.print(document(r), func(w io.Writer) { row(w, "created", s.what) })
+			})
 		},
 	}
 	s.add(c)
-	c.Flags().Uint32Var(&t.Asset, "base", 0, "id of the asset that is traded")
-	c.Flags().Uint32Var(&t.Quote, "quote", 0, "id of the asset that pays for it")
-	c.Flags().Uint64Var(&t.Tick, "tick", 1, "smallest step of a price; prices are in units of the quote asset for one whole base asset")
-	c.Flags().Uint64Var(&t.Lot, "lot", 1, "smallest step of a size, in units of the base asset")
+	symbol.add(c, "ETH-USDC")
+	_, _ = tick.Set("1"), lot.Set("1") // the defaults, which are valid
+	c.Flags().Var(&base, "base", "id or symbol of the asset that is traded")
+	c.Flags().Var(&quote, "quote", "id or symbol of the asset that pays for it")
+	c.Flags().Var(&tick, "tick", "smallest step of a price, which is an amount of the quote asset for one whole base asset")
+	c.Flags().Var(&lot, "lot", "smallest step of a size, which is an amount of the base asset")
 	marketFlags(c, &t)
 	return c
 }
@@ -52,10 +77,10 @@ func newMarketUpdate(a *app) *cobra.Command {
 	var s submission
 	t := command.Transition{Kind: command.UpdateMarket}
 	c := &cobra.Command{
-		Use: "update ID", Short: "Change a market's fees or status", Args: exactArgs("ID"),
+		Use: "update MARKET", Short: "Change a market's fees or status", Args: exactArgs("MARKET"),
 		Long: "Update changes the values whose flags are given, and keeps the others.",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if t.Market, err = marketID(args[0]); err != nil {
+			if t.Market, err = a.argumentID(cmd.Context(), args[0], true); err != nil {
 				return err
 			}
 			now, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.GetMarket,
@@ -87,22 +112,17 @@ func newMarketList(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List all markets with their rules", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			all, req := &pb.ListMarketsResponse{More: true}, &pb.ListMarketsRequest{Limit: fullPage}
-			for all.GetMore() {
-				page, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.ListMarkets, req)
-				if err != nil {
-					return err
-				}
-				for _, m := range page.GetMarkets() {
-					all.Markets, req.After = append(all.Markets, m), m.GetId()
-				}
-				all.Position, all.More = page.GetPosition(), page.GetMore()
+			all, err := obtain(cmd.Context(), a.remote, listMarkets)
+			if err != nil {
+				return err
 			}
 			return a.print(document(all), func(w io.Writer) {
-				row(w, "MARKET", "BASE", "QUOTE", "TICK", "LOT", "MAKER FEE", "TAKER FEE", "STATUS")
+				names := a.shown(cmd.Context())
+				row(w, "MARKET", "SYMBOL", "BASE", "QUOTE", "TICK", "LOT", "MAKER FEE", "TAKER FEE", "STATUS")
 				for _, m := range all.GetMarkets() {
-					row(w, m.GetId(), m.GetBase(), m.GetQuote(), m.GetTick(), m.GetLot(), m.GetMakerFee(), m.GetTakerFee(),
-						nameOf(m.GetStatus()))
+					base, quote := names.Asset(m.GetBase()), names.Asset(m.GetQuote())
+					row(w, m.GetId(), orDash(m.GetSymbol()), base, quote, quote.Format(m.GetTick()), base.Format(m.GetLot()),
+						m.GetMakerFee(), m.GetTakerFee(), nameOf(m.GetStatus()))
 				}
 			})
 		},
@@ -112,9 +132,9 @@ func newMarketList(a *app) *cobra.Command {
 func newMarketShow(a *app) *cobra.Command {
 	var levels uint32
 	c := &cobra.Command{
-		Use: "show ID", Short: "Show a market's rules and its best prices", Args: exactArgs("ID"),
+		Use: "show MARKET", Short: "Show a market's rules and its best prices", Args: exactArgs("MARKET"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			id, err := marketID(args[0])
+			id, err := a.argumentID(cmd.Context(), args[0], true)
 			if err != nil {
 				return err
 			}
@@ -130,35 +150,39 @@ func newMarketShow(a *app) *cobra.Command {
 			}
 			doc := document(market)
 			doc["depth"] = document(depth)
-			return a.print(doc, func(w io.Writer) { marketTable(w, market.GetMarket(), depth) })
+			return a.print(doc, func(w io.Writer) {
+				marketTable(w, a.shown(cmd.Context()), market.GetMarket(), depth)
+			})
 		},
 	}
 	c.Flags().Uint32Var(&levels, "levels", 10, "best price levels of each side")
 	return c
 }
 
-func marketTable(w io.Writer, m *pb.Market, depth *pb.GetDepthResponse) {
+func marketTable(w io.Writer, names units.Catalog, m *pb.Market, depth *pb.GetDepthResponse) {
+	base, quote := names.Asset(m.GetBase()), names.Asset(m.GetQuote())
 	row(w, "market", m.GetId())
+	row(w, "symbol", orDash(m.GetSymbol()))
 	row(w, "status", nameOf(m.GetStatus()))
-	row(w, "trades asset", m.GetBase())
-	row(w, "for asset", m.GetQuote())
-	row(w, "tick", m.GetTick())
-	row(w, "lot", m.GetLot())
+	row(w, "trades asset", base)
+	row(w, "for asset", quote)
+	row(w, "tick", quote.Format(m.GetTick()))
+	row(w, "lot", base.Format(m.GetLot()))
 	row(w, "fees", strconv.Itoa(int(m.GetMakerFee()))+" maker, "+strconv.Itoa(int(m.GetTakerFee()))+" taker, in millionths")
 	row(w)
-	depthTable(w, depth)
+	depthTable(w, names.Market(m.GetId()), depth)
 }
 
-func depthTable(w io.Writer, depth *pb.GetDepthResponse) {
+func depthTable(w io.Writer, m units.Market, depth *pb.GetDepthResponse) {
 	row(w, "BID SIZE", "BID", "ASK", "ASK SIZE")
 	bids, asks := depth.GetBids(), depth.GetAsks()
 	for i := range max(len(bids), len(asks)) {
 		cells := []any{"", "", "", ""}
 		if i < len(bids) {
-			cells[0], cells[1] = bids[i].GetSize(), bids[i].GetPrice()
+			cells[0], cells[1] = m.Base.Format(bids[i].GetSize()), m.Quote.Format(bids[i].GetPrice())
 		}
 		if i < len(asks) {
-			cells[2], cells[3] = asks[i].GetPrice(), asks[i].GetSize()
+			cells[2], cells[3] = m.Quote.Format(asks[i].GetPrice()), m.Base.Format(asks[i].GetSize())
 		}
 		row(w, cells...)
 	}
@@ -168,9 +192,9 @@ func newMarketCandles(a *app) *cobra.Command {
 	req := &pb.ListCandlesRequest{}
 	var interval time.Duration
 	c := &cobra.Command{
-		Use: "candles ID", Short: "Show a market's recent candles, newest first", Args: exactArgs("ID"),
+		Use: "candles MARKET", Short: "Show a market's recent candles, newest first", Args: exactArgs("MARKET"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if req.Market, err = marketID(args[0]); err != nil {
+			if req.Market, err = a.argumentID(cmd.Context(), args[0], true); err != nil {
 				return err
 			}
 			if err = checkLimit(req.GetLimit()); err != nil {
@@ -185,10 +209,12 @@ func newMarketCandles(a *app) *cobra.Command {
 				return err
 			}
 			return a.print(document(resp), func(w io.Writer) {
+				m := a.shown(cmd.Context()).Market(req.GetMarket())
+				price := m.Quote.Format
 				row(w, "START", "OPEN", "HIGH", "LOW", "CLOSE", "VOLUME", "TRADES", "PARTIAL")
 				for _, x := range resp.GetCandles() {
-					row(w, timeText(x.GetStartMs()), x.GetOpen(), x.GetHigh(), x.GetLow(), x.GetClose(),
-						x.GetVolume(), x.GetTrades(), yesNo(x.GetPartial()))
+					row(w, timeText(x.GetStartMs()), price(x.GetOpen()), price(x.GetHigh()), price(x.GetLow()),
+						price(x.GetClose()), m.Base.Format(x.GetVolume()), x.GetTrades(), yesNo(x.GetPartial()))
 				}
 			})
 		},

@@ -115,6 +115,7 @@ func withVerifiedState(
 				err = r.CheckServer(ctx, c)
 			}
 			if err == nil {
+				a.learn(ctx, c)
 				err = fn(ctx, c, r)
 			}
 			if errors.Is(err, payout.ErrOtherState) {

@@ -47,7 +47,7 @@ func newProve(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			s, err := selectRecords(args)
+			s, err := a.selectNamedRecords(cmd.Context(), args)
 			if err != nil {
 				return err
 			}

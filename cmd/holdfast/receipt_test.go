@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
@@ -22,7 +23,7 @@ func wantAll(t *testing.T, text string, parts ...string) {
 
 func TestOrderTableShowsEveryChange(t *testing.T) {
 	var out strings.Builder
-	orderTable(&out, wire.ReceiptProto(&state.Receipt{
+	orderTable(&out, units.Catalog{}, 0, wire.ReceiptProto(&state.Receipt{
 		Order: 9, Fills: []state.Fill{{Maker: 4, MakerClientID: 44, Price: 100, Size: 2}},
 		Reductions: []state.Reduction{{Order: 5, Price: 90, Size: 3, Cause: state.CauseReplace}},
 		Dropped:    1, DropCause: state.CauseSelfTrade,
@@ -30,7 +31,7 @@ func TestOrderTableShowsEveryChange(t *testing.T) {
 	wantAll(t, out.String(), "2 at 100 with order 4 (client id 44)", "3 at 90 from order 5, 0 left (replace)",
 		"dropped\t1 (self_trade)")
 	out.Reset()
-	orderTable(&out, wire.ReceiptProto(&state.Receipt{
+	orderTable(&out, units.Catalog{}, 0, wire.ReceiptProto(&state.Receipt{
 		Reductions: []state.Reduction{{Order: 5, Size: 3, Cause: state.CauseCancel}}, RemainingOrders: 4,
 	}, 7, 1000))
 	wantAll(t, out.String(), "orders cancelled\t1", "orders left\t4")

@@ -1,12 +1,15 @@
 package main
 
 import (
+	"context"
 	"encoding/hex"
 	"fmt"
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
@@ -18,7 +21,49 @@ or, alone, a range, whose proof also shows that it has no other records:
   balances/ACCOUNT     all balances of an account
   book/MARKET/bid|ask  all orders of one side
   best/MARKET/bid|ask  the best order of one side, and so the best price
-  range/HEX/HEX        from a key up to, and without, a higher one; an empty one is no bound`
+  range/HEX/HEX        from a key up to, and without, a higher one; an empty one is no bound
+An asset, a market or a price may be given with its symbol. No proof covers symbols, so the
+result has ids and base units.`
+
+// selectNamedRecords is selectRecords for names that may have symbols.
+func (a *app) selectNamedRecords(ctx context.Context, names []string) (selection, error) {
+	plain := make([]string, len(names))
+	for i, text := range names {
+		parts := strings.Split(text, "/")
+		if err := a.replaceSymbols(ctx, parts); err != nil {
+			return selection{}, err
+		}
+		plain[i] = strings.Join(parts, "/")
+	}
+	return selectRecords(plain)
+}
+
+// replaceSymbols puts ids and base units into the parts of a record's name. It leaves other faults to selectRecords.
+func (a *app) replaceSymbols(ctx context.Context, parts []string) error {
+	kind := parts[0]
+	at, has := map[string]int{"asset": 1, "balance": 2, "market": 1, "order": 1, "book": 1, "best": 1}[kind]
+	if !has || at >= len(parts) {
+		return nil
+	}
+	if cursor.CheckSymbol(parts[at]) == nil {
+		id, err := a.idOf(ctx, name(parts[at]), kind != "asset" && kind != "balance")
+		if err != nil {
+			return err
+		}
+		parts[at] = fmt.Sprint(id)
+	}
+	market, err := strconv.ParseUint(parts[at], 10, 32)
+	if err != nil || kind != "order" || len(parts) != 5 {
+		return nil //nolint:nilerr // selectRecords refuses it
+	}
+	typed, err := units.Parse(parts[3])
+	if err != nil {
+		return usage("%v", err)
+	}
+	_, price, err := a.sizeAndPrice(ctx, uint32(market), units.Amount{}, typed)
+	parts[3] = fmt.Sprint(price)
+	return err
+}
 
 // recordKey returns the raw key of a record that the command line names.
 func recordKey(name string) ([]byte, error) {

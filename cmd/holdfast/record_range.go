@@ -58,8 +58,8 @@ func keyRange(kind string, parts []string) *pb.KeyRange {
 		}
 	case (kind == "book" || kind == "best") && len(parts) == 2:
 		side, ok := map[string]command.Side{"bid": command.Bid, "ask": command.Ask}[parts[1]]
-		if market, err := marketID(parts[0]); err == nil && ok {
-			return under(state.AppendBookPrefix(nil, market, side))
+		if market, err := strconv.ParseUint(parts[0], 10, 32); err == nil && market != 0 && ok {
+			return under(state.AppendBookPrefix(nil, uint32(market), side))
 		}
 	case kind == "range" && len(parts) == 2:
 		from, fromErr := hex.DecodeString(parts[0])

@@ -21,18 +21,22 @@ import (
 const solvencyName = "solvency"
 
 // solvencyTable prints the figures of each asset, after the table of verdicts.
-func solvencyTable(w io.Writer, s *pb.Solvency) {
+func solvencyTable(ctx context.Context, w io.Writer, a *app, s *pb.Solvency) {
 	if len(s.GetAssets()) == 0 {
 		return
 	}
+	ctx, cancel := context.WithTimeout(ctx, solvencyTimeout) // a cluster without a leader gives no symbols
+	defer cancel()
+	names := a.shown(ctx)
 	_, _ = fmt.Fprintln(w)
 	row(w, "ASSET", "OWED", "WHEN VERIFIED", "PAYABLE", "MISSING", "VERDICT", "DETAIL")
-	for _, a := range s.GetAssets() {
-		verified := "-"
-		if a.OwedVerified != nil {
-			verified = fmt.Sprint(a.GetOwedVerified())
+	for _, x := range s.GetAssets() {
+		asset, verified := names.Asset(x.GetAsset()), "-"
+		if x.OwedVerified != nil {
+			verified = asset.Format(x.GetOwedVerified())
 		}
-		row(w, a.GetAsset(), a.GetOwed(), verified, a.GetPayable(), a.GetMissing(), nameOf(a.GetKind()), a.GetDetail())
+		row(w, asset, asset.Format(x.GetOwed()), verified, asset.Format(x.GetPayable()), asset.Format(x.GetMissing()),
+			nameOf(x.GetKind()), x.GetDetail())
 	}
 }
 
@@ -74,6 +78,7 @@ func askSolvency(ctx context.Context, cmd *cobra.Command, a *app, file string, c
 	err = rem.withClient(ctx, func(ctx context.Context, c *client.Client) (failed error) {
 		for _, endpoint := range rem.endpoints {
 			if found, failed = solvencyAt(ctx, c, endpoint, chain, contract); failed == nil {
+				a.learn(ctx, c)
 				return nil
 			}
 			failed = fmt.Errorf("%s: %w", endpoint, failed)

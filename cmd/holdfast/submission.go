@@ -83,7 +83,11 @@ func (s *submission) submit(ctx context.Context, c *client.Client, t command.Tra
 		return nil, fmt.Errorf("the cluster rejected %s: %s; `holdfast cluster core status` shows who may trade",
 			s.what, r.GetCodeName())
 	case r != nil && !client.Accepted(r):
-		return nil, fmt.Errorf("the cluster rejected %s: %s", s.what, r.GetCodeName())
+		reason := r.GetCodeName()
+		if advice := advise(ctx, c, t, state.Code(r.GetCode())); advice != "" {
+			reason += "; " + advice
+		}
+		return nil, fmt.Errorf("the cluster rejected %s: %s", s.what, reason)
 	case r != nil && err != nil:
 		return nil, &exitError{exitFailed, fmt.Errorf("%s is accepted, but has not reached %s: %w; `holdfast batch finality transition/%d --until %s` waits longer",
 			s.what, nameOf(head), err, r.GetAcceptedSequence(), nameOf(head))}

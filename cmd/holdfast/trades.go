@@ -5,23 +5,28 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
 func newTrades(a *app) *cobra.Command {
 	req := &pb.ListTradesRequest{}
 	var account string
+	var market name
 	c := &cobra.Command{
 		Use: "trades", Short: "Show the recent trades of a market or an account, newest first", Args: noArgs,
-		Example: "  holdfast market trades --market 1",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := checkLimit(req.GetLimit()); err != nil {
+		Example: "  holdfast market trades --market ETH-USDC",
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if err = checkLimit(req.GetLimit()); err != nil {
+				return err
+			}
+			if req.Market, err = a.marketID(cmd.Context(), market); err != nil {
 				return err
 			}
 			if cmd.Flags().Changed("account") {
-				found, err := findAccount(cmd.Context(), a.remote, account)
-				if err != nil {
-					return err
+				found, failed := findAccount(cmd.Context(), a.remote, account)
+				if failed != nil {
+					return failed
 				}
 				req.Account = found.GetAccount().GetId()
 			}
@@ -29,16 +34,16 @@ func newTrades(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.print(document(resp), func(w io.Writer) { tradesTable(w, resp) })
+			return a.print(document(resp), func(w io.Writer) { tradesTable(w, a.shown(cmd.Context()), resp) })
 		},
 	}
-	c.Flags().Uint32Var(&req.Market, "market", 0, "only trades of this market")
+	c.Flags().Var(&market, "market", "only trades of this market, by id or symbol")
 	c.Flags().StringVar(&account, "account", "", "only trades of this account, by id or L1 address")
 	c.Flags().Uint32Var(&req.Limit, "limit", 20, "most trades")
 	return c
 }
 
-func tradesTable(w io.Writer, resp *pb.ListTradesResponse) {
+func tradesTable(w io.Writer, names units.Catalog, resp *pb.ListTradesResponse) {
 	row(w, "TIME", "MARKET", "PRICE", "SIZE", "BUYER", "SELLER", "TAKER")
 	for _, t := range resp.GetTrades() {
 		f := t.GetFill()
@@ -46,7 +51,8 @@ func tradesTable(w io.Writer, resp *pb.ListTradesResponse) {
 		if f.GetTakerSide() == pb.Side_SIDE_ASK {
 			buyer, seller, taker = seller, buyer, "seller"
 		}
-		row(w, timeText(t.GetTimeMs()), f.GetMarket(), f.GetPrice(), f.GetSize(), buyer, seller, taker)
+		m := names.Market(f.GetMarket())
+		row(w, timeText(t.GetTimeMs()), m, m.Quote.Format(f.GetPrice()), m.Base.Format(f.GetSize()), buyer, seller, taker)
 	}
 	if !resp.GetMore() && resp.GetSinceMs() > 0 {
 		row(w, "the replica does not keep trades before "+timeText(resp.GetSinceMs()))

@@ -14,14 +14,18 @@ func newTransfer(a *app) *cobra.Command {
 	var (
 		from, to         uint64
 		fromFees, toFees bool
-		asset            uint32
+		named            name
 	)
 	c := &cobra.Command{
 		Use: "transfer AMOUNT", Short: "Move available funds from one account to another", Args: exactArgs("AMOUNT"),
 		Long: `Transfer debits one account and credits another, inside the rollup. Either side can be the
-fee account, for example to pay a rebate. It needs program version 2.`,
+fee account, for example to pay a rebate. It needs program version 2.` + amountHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			amount, err := amountOf(args[0])
+			typed, err := amountOf(args[0])
+			if err != nil {
+				return err
+			}
+			asset, amount, err := a.assetAmount(cmd.Context(), named, typed)
 			switch {
 			case err != nil:
 				return err
@@ -32,7 +36,7 @@ fee account, for example to pay a rebate. It needs program version 2.`,
 			case from == to:
 				return usage("the two accounts must differ")
 			case asset == 0:
-				return usage("--asset must name the asset to move")
+				return usage("--asset or a symbol after the amount must name the asset to move")
 			}
 			t := command.NewTransfer(from, to, asset, amount)
 			if fromFees {
@@ -51,6 +55,6 @@ fee account, for example to pay a rebate. It needs program version 2.`,
 	c.Flags().Uint64Var(&to, "to", 0, "id of the account to credit")
 	c.Flags().BoolVar(&fromFees, "from-fees", false, "debit the fee account")
 	c.Flags().BoolVar(&toFees, "to-fees", false, "credit the fee account")
-	c.Flags().Uint32Var(&asset, "asset", 0, "the asset's id")
+	c.Flags().Var(&named, "asset", assetHelp)
 	return c
 }

@@ -91,7 +91,7 @@ func newVerifyRecord(a *app) *cobra.Command {
 		Use: "record RECORD...", Short: "Get a proof of records and check it against L1",
 		Long: "Record gets a proof from a replica, and checks it in this process against the root on L1.\n" + recordHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			s, err := selectRecords(args)
+			s, err := a.selectNamedRecords(cmd.Context(), args)
 			if err != nil {
 				return err
 			}

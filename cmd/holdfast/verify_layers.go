@@ -36,7 +36,7 @@ func newVerifyLayers(a *app) *cobra.Command {
 				}
 				if s := result.GetSolvency(); s != nil {
 					row(w, solvencyName, dashZero(s.GetBatch()), nameOf(s.GetKind()), s.GetDetail())
-					solvencyTable(w, s)
+					solvencyTable(cmd.Context(), w, a, s)
 				}
 			})
 			err = cmp.Or(err, solvencyError(result.GetSolvency()))

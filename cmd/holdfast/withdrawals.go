@@ -35,13 +35,15 @@ func newWithdrawalsList(a *app) *cobra.Command {
 				a.progress("warning: L1 does not say which are paid: %s", resp.GetL1Error())
 			}
 			return a.print(document(resp), func(w io.Writer) {
+				names := a.shown(cmd.Context())
 				row(w, "WITHDRAWAL", "ASSET", "AMOUNT", "ADDRESS", "BATCH", "HEAD", "PAID")
 				for _, x := range resp.GetWithdrawals() {
 					paid := "-"
 					if x.Paid != nil {
 						paid = yesNo(x.GetPaid())
 					}
-					row(w, x.GetIndex(), x.GetAsset(), x.GetAmount(), "0x"+hex.EncodeToString(x.GetAddress()),
+					asset := names.Asset(x.GetAsset())
+					row(w, x.GetIndex(), asset, asset.Format(x.GetAmount()), "0x"+hex.EncodeToString(x.GetAddress()),
 						dashZero(x.GetBatch()), nameOf(x.GetHead()), paid)
 				}
 			})

@@ -70,6 +70,7 @@ func (q *sequencerService) SubmitOnce(ctx context.Context, req *pb.SubmitOnceReq
 			return nil, halted
 		}
 	}
+	resp.Advice = q.advise(ctx, t, resp.GetReceipt())
 	return resp, nil
 }
 

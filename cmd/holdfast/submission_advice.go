@@ -1,0 +1,48 @@
+package main
+
+import (
+	"context"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+)
+
+// advise says what to change in a rejected transition, in whole units. It returns "" if it cannot read the state.
+func advise(ctx context.Context, c *client.Client, t command.Transition, code state.Code) string {
+	names, err := readCatalog(ctx, c)
+	if err == nil && t.Kind == command.Amend {
+		var resp *pb.GetOrderResponse
+		resp, err = client.Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.GetOrder, orderRequest(&t))
+		if t.Market = resp.GetOrder().GetMarket(); resp.GetOrder().GetSide() == pb.Side_SIDE_ASK {
+			t.Side = command.Ask
+		}
+	}
+	if err != nil {
+		return ""
+	}
+	x := wire.Rejection{
+		Transition: t, Code: code, Market: names.Market(t.Market).Terms,
+		Format: func(asset uint32, amount uint64) string { return names.Asset(asset).Format(amount) },
+		Available: func(asset uint32) uint64 {
+			var resp *pb.ListBalancesResponse
+			resp, err = client.Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.ListBalances,
+				&pb.ListBalancesRequest{Account: t.Account})
+			for _, b := range resp.GetBalances() {
+				if b.GetAsset() == asset {
+					return b.GetAvailable()
+				}
+			}
+			return 0
+		},
+	}
+	if t.Kind == command.CreateMarket {
+		x.Market = state.Market{Decimals: names.Asset(t.Asset).Decimals}
+	}
+	if advice := x.Advice(); err == nil {
+		return advice
+	}
+	return ""
+}
