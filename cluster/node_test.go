@@ -221,6 +221,43 @@ func TestOverload(t *testing.T) {
 	})
 }
 
+// While an entry is in flight, small groups follow it at each gap. Large ones wait and go together, unless they fill an
+// entry.
+func TestLargeGroupsWaitForTheEntryInFlight(t *testing.T) {
+	for size, want := range map[int]int{largeGroup - 1: 5, largeGroup: 2, 2048: 3} {
+		synctest.Test(t, func(t *testing.T) {
+			l := newMeshGroup(t, 3, nil).leader()
+			gate := make(chan struct{})
+			l.ledger.mu.Lock()
+			l.ledger.gate = gate
+			l.ledger.mu.Unlock()
+			outcomes := make(chan Outcome, 5)
+			for call := range cap(outcomes) {
+				subs := make([]command.Submission, size)
+				for i := range subs {
+					subs[i] = submission(1, uint64(call*size+i+1))
+				}
+				if err := l.node.SubmitAsync(t.Context(), subs, nil, func(o Outcome) { outcomes <- o }); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(2 * l.node.cfg.EntryGap)
+			}
+			close(gate)
+			entries := map[uint64]bool{}
+			for range cap(outcomes) {
+				o := <-outcomes
+				if o.Err != nil {
+					t.Fatal(o.Err)
+				}
+				entries[o.Position.Index] = true
+			}
+			if len(entries) != want {
+				t.Errorf("five calls of %d submissions make %d entries, want %d", size, len(entries), want)
+			}
+		})
+	}
+}
+
 // Entries are EntryGap apart, unless the usual number of callers waits already (submit.go).
 func TestDistanceOfEntries(t *testing.T) {
 	const gap = time.Second

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// A command other than an entry of transitions goes to Raft on its own, bypassing the group commit (submit.go). Every
+// A command other than an entry of transitions is a Raft entry of its own, outside the group commit (submit.go). Every
 // proposal ends as applied, definitely not applied, or unknown.
 
 // proposer hands single commands to Raft, and turns Raft's answers into outcomes.
@@ -24,6 +24,7 @@ type proposer struct {
 	self     string
 	maxBytes int
 	machine  Machine
+	records  recordQueue
 	latency  atomic.Int64 // of the group commit's entries, smoothed, in nanoseconds
 }
 
@@ -44,6 +45,15 @@ func (pr *proposer) propose(ctx context.Context, t command.Type, body []byte) (*
 	frame := command.EncodeFrame(nil, t, body)
 	if len(frame) > pr.maxBytes {
 		return nil, &TooLargeError{What: "bytes", Size: len(frame), Limit: pr.maxBytes}
+	}
+	if isRecord(t) {
+		future, err := pr.records.join(ctx, frame, time.Duration(pr.latency.Load()))
+		if err != nil {
+			return nil, err
+		}
+		if future != nil {
+			return pr.awaitResult(ctx, future)
+		}
 	}
 	pr.awaitRelease(ctx)
 	timeout := enqueueTimeout

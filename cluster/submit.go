@@ -19,8 +19,9 @@ import (
 )
 
 // Group commit: one dispatcher (committer.run) takes the waiting calls, in order of arrival, and hands them to Raft as
-// one entry. The entries that arrive during a sync share the next one, on the leader and on followers. Several entries are in flight at once; none is handed over out of order. A second goroutine
-// (committer.settle) waits for the result of each entry, and gives its calls their receipts.
+// one entry. The entries that arrive during a sync share the next one, on the leader and on followers. Several entries
+// are in flight at once; none is handed over out of order. A second goroutine (committer.settle) waits for the result of
+// each entry, and gives its calls their receipts.
 //
 // However small it is, an entry costs every replica CPU time, and on an idle disk a sync. So a group waits until EntryGap has passed
 // since the entry before. It goes earlier if it fills an entry. It also goes earlier if no entry is in flight and as
@@ -28,6 +29,9 @@ import (
 // waits, callers that wait for each other's answers go together as soon as they are complete, and calls that come at
 // their own times share the cost of an entry. (PostgreSQL's commit_delay does this above a fixed number of
 // commit_siblings.)
+//
+// A large group means that CPU time is the limit. So unless it fills an entry, it also waits until none is in flight: a
+// follower would not get it before that anyway. Replicas that fall behind thus get fewer and larger entries, and catch up.
 //
 // Every admitted call gets exactly one outcome. A call that has not been handed
 // to Raft can still be withdrawn, and then is definitely not applied.
@@ -89,12 +93,11 @@ type committer struct {
 	usual      float64 // callers of the largest recent group
 	closed     bool    // nothing is queued any more
 	wake       chan struct{}
-	grown      chan struct{}      // the queue has reached the usual size, or fills an entry
+	grown      chan struct{}      // the group in the queue may be ready
 	admitted   atomic.Int64       // submissions without an outcome
 	handedOver chan *pendingEntry // handed over, in order
 
 	// Dispatcher only: working memory.
-	last    time.Time // when the last entry was handed over
 	entry   command.Entry
 	encoder batch.Encoder
 }
@@ -110,6 +113,9 @@ type pendingEntry struct {
 // differ by chance. If a smaller group replaced the usual size at once, the usual size would be that of the smallest
 // groups.
 const usualDecay = 63. / 64
+
+// largeGroup is the number of submissions and acks from which a group waits for the entries in flight.
+const largeGroup = 256
 
 // maxPendingEntries bounds the entries in flight. Raft takes them from its channel one by one.
 const maxPendingEntries = 256
@@ -259,32 +265,45 @@ func (cm *committer) gather() bool {
 	if calls == 0 {
 		return false
 	}
-	wait := cm.cfg.EntryGap - time.Since(cm.last)
-	if wait <= 0 || cm.complete() {
-		return true
-	}
-	gap := time.NewTimer(wait)
-	defer gap.Stop()
-	for {
+	wait := cm.cfg.EntryGap - cm.proposer.records.sinceEntry()
+	var gap <-chan time.Time
+	for !cm.ready(wait <= 0) {
+		if gap == nil && wait > 0 {
+			gap = time.After(wait)
+		}
 		select {
-		case <-gap.C:
-			return true
+		case <-gap:
+			wait = 0
 		case <-cm.grown:
-			if cm.complete() {
-				return true
-			}
 		case <-cm.tasks.Done():
 			return true
 		}
 	}
+	return true
 }
 
-// complete reports whether the group in the queue has no reason to wait: it fills an entry, or it is as large as usual
-// and no other is in flight.
-func (cm *committer) complete() bool {
+// ready reports whether the group in the queue has no reason to wait.
+func (cm *committer) ready(gapOver bool) bool {
 	cm.mu.Lock()
 	defer cm.mu.Unlock()
-	return cm.queued >= cm.cfg.MaxEntryCount || float64(cm.callers) >= cm.usual && cm.writes.pending.Load() == 0
+	switch {
+	case cm.queued >= cm.cfg.MaxEntryCount:
+		return true
+	case cm.writes.pending.Load() == 0:
+		return gapOver || float64(cm.callers) >= cm.usual
+	default:
+		return gapOver && cm.queued < largeGroup
+	}
+}
+
+// releaseLarge wakes the dispatcher if a large group has waited for the entries in flight.
+func (cm *committer) releaseLarge() {
+	cm.mu.Lock()
+	large := cm.queued >= largeGroup
+	cm.mu.Unlock()
+	if large {
+		task.Signal(cm.grown)
+	}
 }
 
 // take empties the queue, in groups of at most one entry's count.
@@ -343,8 +362,7 @@ func (cm *committer) dispatch(group []*call) {
 		return
 	}
 	f := &pendingEntry{group: group, start: time.Now()}
-	cm.last = f.start
-	f.future = cm.raft.Apply(frame, enqueueTimeout)
+	f.future = cm.proposer.records.applyEntry(frame)
 	cm.handedOver <- f // settle takes it in any case
 }
 
@@ -373,6 +391,7 @@ func (cm *committer) settle() {
 	for f := range cm.handedOver {
 		result, err := cm.proposer.awaitResult(context.Background(), f.future)
 		cm.writes.leave()
+		cm.releaseLarge()
 		cm.proposer.observe(time.Since(f.start))
 		cm.distribute(f.group, result, err)
 	}

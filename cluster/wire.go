@@ -24,7 +24,10 @@ func (n *Node) wire() {
 	n.clock = logclock.New(cfg.NodeID, cfg.Seams.Clock, n.raft.Voters, appliedMs)
 	n.links = peers.NewLinks(n.peers, n.raft, n.tasks, n.logger, n.link)
 	n.writes = &writeGate{raft: n.raft, book: n.peers.Book, tasks: n.tasks}
-	n.proposer = &proposer{writeGate: n.writes, self: cfg.NodeID, maxBytes: cfg.MaxEntryBytes, machine: n.machine}
+	n.proposer = &proposer{
+		writeGate: n.writes, self: cfg.NodeID, maxBytes: cfg.MaxEntryBytes, machine: n.machine,
+		records: recordQueue{raft: n.raft, gap: cfg.EntryGap, waiting: make(chan record)},
+	}
 	n.health = &membership.Health{
 		Self: cfg.NodeID, Peers: n.peers, Replication: n.replication, Leads: n.raft.Leads, Own: n.ownStatus,
 	}
