@@ -45,6 +45,17 @@ func (c *consensus) Voters() []string {
 	return ids
 }
 
+// SeveralVoters reports whether the latest configuration has more than one voter.
+func (c *consensus) SeveralVoters() bool {
+	voters := 0
+	for _, s := range c.GetConfiguration().Configuration().Servers {
+		if s.Suffrage == raft.Voter {
+			voters++
+		}
+	}
+	return voters > 1
+}
+
 // ConfigIndex returns the log index of the latest configuration, committed or not.
 func (c *consensus) ConfigIndex() uint64 { return c.config.Index() }
 

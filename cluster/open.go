@@ -198,7 +198,7 @@ func isDamage(err error) bool {
 // mayWriteInBackground reports whether this replica leads and needs a follower for every commit. Followers of earlier
 // releases take each entry that they receive for a promise of the leader's disk.
 func (n *Node) mayWriteInBackground() bool {
-	return n.raft.Leads() && n.raft.ConfigCommitted() && len(n.raft.Voters()) > 1 &&
+	return n.raft.Leads() && n.raft.ConfigCommitted() && n.raft.SeveralVoters() &&
 		n.machine.Status().MinVersion >= fsm.BackgroundWrites
 }
 

@@ -38,9 +38,12 @@ func TestAwaitLeavesNothingBehindAtShutdown(t *testing.T) {
 		<-r.LeaderCh()
 		const entries = 100
 		outcomes := make(chan error, entries)
-		for range entries {
-			future := r.Apply(nil, 0)
-			g.Go(func() { _, failed := g.Await(t.Context(), future); outcomes <- failed })
+		for i := range entries {
+			future, ctx := r.Apply(nil, 0), t.Context()
+			if i%2 == 0 {
+				ctx = context.WithoutCancel(ctx)
+			}
+			g.Go(func() { _, failed := g.Await(ctx, future); outcomes <- failed })
 			synctest.Wait()
 		}
 		if err = r.Shutdown().Error(); err != nil {
@@ -51,8 +54,10 @@ func TestAwaitLeavesNothingBehindAtShutdown(t *testing.T) {
 		<-g.Wait()
 		dropped := 0
 		for range entries {
-			if errors.Is(<-outcomes, context.Canceled) {
+			if failed := <-outcomes; errors.Is(failed, context.Canceled) {
 				dropped++
+			} else if failed != nil {
+				t.Errorf("an entry ends with %v", failed)
 			}
 		}
 		if dropped == 0 {

@@ -22,6 +22,8 @@ type Group struct {
 	ctx     context.Context //nolint:containedctx // the lifetime of the group, not of a call
 	cancel  context.CancelFunc
 	closing atomic.Bool
+	// cancelled is closed after ctx is cancelled. Unlike ctx.Done, it fits the field of a Raft future.
+	cancelled chan struct{}
 
 	mu      sync.Mutex // guards the fields below; nothing blocks under it
 	waiting bool       // Wait was called
@@ -30,8 +32,9 @@ type Group struct {
 
 // NewGroup returns an empty group whose context is derived from ctx.
 func NewGroup(ctx context.Context) *Group {
-	g := &Group{}
+	g := &Group{cancelled: make(chan struct{})}
 	g.ctx, g.cancel = context.WithCancel(ctx)
+	context.AfterFunc(g.ctx, func() { close(g.cancelled) })
 	return g
 }
 
