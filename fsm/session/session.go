@@ -130,6 +130,7 @@ type Table struct {
 	held     int                 // of all sessions
 	reverted []revertedRanges    // sorted by session
 	used     usedIDs
+	spare    spareArrays
 
 	generation     uint64 // increases with each capture
 	shared         bool   // a capture shares the slice of sessions
@@ -314,22 +315,11 @@ func (t *Table) Record(receipt Receipt, of *command.Transition) {
 		kept.fingerprint = fingerprint(of)
 	}
 	if len(r.receipts) == cap(r.receipts) {
-		r.makeRoom()
+		t.makeRoom(r)
 	}
 	r.receipts = append(r.receipts, kept)
 	t.addHeld(r, kept.weight())
 	t.useID(r, of, &receipt.Receipt)
-}
-
-// makeRoom moves the receipts to the beginning of their array, or of a new one if they fill more than half of it. So a
-// sliding window allocates nothing.
-func (r *record) makeRoom() {
-	if n := len(r.receipts); len(r.array) <= 2*n {
-		r.array = make([]storedReceipt, 2*n+1)
-	}
-	n := copy(r.array, r.receipts)
-	clear(r.array[n:])
-	r.receipts = r.array[:n]
 }
 
 // Ack removes the receipts up to low. A number that was not used yet stands for all receipts.
@@ -350,11 +340,10 @@ func (t *Table) Ack(reference, low uint64, nowMs int64) {
 	for i := range r.receipts[:drop] {
 		t.addHeld(r, -r.receipts[i].weight())
 	}
-	kept := r.receipts[drop:]
-	if uint64(len(kept)) < drop { // frees the memory of the removed ones
-		kept, r.array = slices.Clone(kept), nil
+	r.receipts = r.receipts[drop:]
+	if uint64(len(r.receipts)) < drop { // frees the memory of the removed ones
+		t.move(r, len(r.receipts))
 	}
-	r.receipts = kept
 }
 
 // Sweep removes every session that has expired, and idle ones if all together hold too much. It frees client ids too.
