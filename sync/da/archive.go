@@ -7,12 +7,14 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net/url"
 	"sync/atomic"
 	"time"
 
+	"github.com/ethereum/go-ethereum/common/lru"
 	"gocloud.dev/blob"
 	"gocloud.dev/gcerrors"
 
@@ -23,6 +25,9 @@ import (
 
 // DefaultLimitBytes is the size in bytes of the largest payload, unless a configuration says otherwise.
 const DefaultLimitBytes = 64 << 20
+
+// An archive keeps unpackedBytes of payloads: about 35 full batches. Each counts unpackedOverhead more.
+const unpackedBytes, unpackedOverhead = 4 << 20, 256
 
 func limitOr(limit int) int { return cmp.Or(limit, DefaultLimitBytes) }
 
@@ -43,6 +48,8 @@ type Archive struct {
 	limit   int
 	dir     string      // directory of a bucket on a file system that OpenArchive opened, else empty
 	sharded atomic.Bool // see Shard
+
+	unpacked *lru.SizeConstrainedCache[[sha256.Size]byte, string] // see decode
 }
 
 // OpenArchive opens the bucket at rawURL, for example file:///var/lib/holdfast/archive. A directory is created if it
@@ -75,6 +82,8 @@ func newArchive(options ArchiveOptions) *Archive {
 	return &Archive{
 		store: store{slots: make(chan struct{}, maxCalls), timeout: cmp.Or(options.Timeout, defaultArchiveTimeout)},
 		codec: options.Codec, limit: limitOr(options.LimitBytes),
+		unpacked: lru.NewSizeConstrainedCacheWithKeySize[[sha256.Size]byte, string](unpackedBytes,
+			func([sha256.Size]byte) uint64 { return unpackedOverhead }),
 	}
 }
 
@@ -237,7 +246,7 @@ func (a *Archive) loadCopy(ctx context.Context, headerHash tree.Hash, k int) (Ob
 		return Object{}, err
 	}
 	wrong := &WrongBytesError{Provider: a.Name(), Object: name, Want: headerHash}
-	object, err := DecodeObject(b, a.limit)
+	object, err := a.decode(b)
 	if err != nil {
 		wrong.Cause = err
 		return Object{}, wrong
@@ -246,6 +255,24 @@ func (a *Archive) loadCopy(ctx context.Context, headerHash tree.Hash, k int) (Ob
 		return Object{}, wrong
 	}
 	return object, nil
+}
+
+// decode is DecodeObject. Publishing, confirming and comparing read the same objects, and unpacking takes a hundred times
+// as long as checking an object's SHA-256. So the payloads of recent objects are kept under that checksum.
+func (a *Archive) decode(b []byte) (Object, error) {
+	o, err := decodePacked(b)
+	if err != nil {
+		return Object{}, err
+	}
+	sum := [sha256.Size]byte(b[len(b)-sha256.Size:]) // decodePacked has checked it
+	if payload, ok := a.unpacked.Get(sum); ok {
+		o.Payload = []byte(payload)
+		return o, nil
+	}
+	if o, err = o.unpack(a.limit); err == nil && len(o.Payload) <= unpackedBytes {
+		a.unpacked.Add(sum, string(o.Payload))
+	}
+	return o, err
 }
 
 // read returns a batch object's bytes. It checks the object's size first.

@@ -54,6 +54,40 @@ func TestArchivePublishesAndFetches(t *testing.T) {
 	}
 }
 
+// The archive keeps payloads that it has unpacked. Neither a caller that changes its payload nor damage in the store may
+// be hidden by that.
+func TestArchiveChecksWhatItReadsAgain(t *testing.T) {
+	header, payload := sealed(1, 3000)
+	bucket, name := memblob.OpenBucket(nil), da.ObjectName(header.Hash())
+	archive := da.NewArchive(bucket, da.ArchiveOptions{Codec: da.CodecRange})
+	t.Cleanup(func() { closed(t, archive) })
+	if _, err := archive.Publish(t.Context(), header, payload); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		object, err := archive.Load(t.Context(), header.Hash())
+		if err != nil || !bytes.Equal(object.Payload, payload) {
+			t.Fatalf("loaded %d bytes, %v", len(object.Payload), err)
+		}
+		clear(object.Payload)
+	}
+	stored, err := bucket.ReadAll(t.Context(), name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	body := stored[:len(stored)-sha256.Size]
+	body[len(body)/2]++
+	sum := sha256.Sum256(body)
+	for what, damaged := range map[string][]byte{"old": stored, "fitting": append(bytes.Clone(body), sum[:]...)} {
+		if err = bucket.WriteAll(t.Context(), name, damaged, nil); err != nil {
+			t.Fatal(err)
+		}
+		if _, err = archive.Load(t.Context(), header.Hash()); !errors.Is(err, da.ErrAbsent) {
+			t.Errorf("a damaged object with the %s checksum: %v", what, err)
+		}
+	}
+}
+
 // The archive creates an object only if its name is free, so a paused old leader cannot overwrite it. Publishing the same batch
 // again succeeds.
 func TestArchiveNeverOverwrites(t *testing.T) {

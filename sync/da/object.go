@@ -67,6 +67,15 @@ func appendObject(dst []byte, header batch.Header, envelope Envelope) []byte {
 // DecodeObject reads an object that fills b exactly and unpacks its payload, at most limit bytes. The caller must compare the
 // header's hash with that of the batch that it looked for.
 func DecodeObject(b []byte, limit int) (Object, error) {
+	o, err := decodePacked(b)
+	if err != nil {
+		return Object{}, err
+	}
+	return o.unpack(limit)
+}
+
+// decodePacked is DecodeObject without the payload.
+func decodePacked(b []byte) (Object, error) {
 	if len(b) < objectOverhead+EnvelopeHeaderSize {
 		return Object{}, fmt.Errorf("%w: object of %d bytes", ErrMalformed, len(b))
 	}
@@ -88,12 +97,16 @@ func DecodeObject(b []byte, limit int) (Object, error) {
 	if err != nil {
 		return Object{}, err
 	}
-	payload, err := Unpack(envelope, limit)
-	if err != nil {
+	return Object{Header: header, Envelope: envelope}, nil
+}
+
+// unpack returns the object with its payload, at most limit bytes.
+func (o Object) unpack(limit int) (_ Object, err error) {
+	if o.Payload, err = Unpack(o.Envelope, limit); err != nil {
 		return Object{}, err
 	}
-	if err := checkPayload(header, payload); err != nil {
+	if err = checkPayload(o.Header, o.Payload); err != nil {
 		return Object{}, err
 	}
-	return Object{Header: header, Envelope: envelope, Payload: payload}, nil
+	return o, nil
 }
