@@ -2,14 +2,15 @@ package fsm
 
 import "io"
 
-// pipeBuffers is how many writes a pipe's reader may be behind. That is some hundreds of kilobytes, so that neither side waits
-// for the other at every record.
-const pipeBuffers = 16
+// A pipe's reader may be pipeBuffers buffers of frameChunk bytes behind, or 64 MiB. Accounts take the native store
+// longer than the tree, and balances take the tree longer. With less room the two would take turns in waiting.
+const pipeBuffers = 1024
 
-// pipe passes the bytes that one goroutine writes to another one that reads. The buffers are reused. The writer calls end,
-// and the reader must read to the end.
+// pipe passes the bytes that one goroutine writes to another one that reads. A buffer is allocated only if none is free. The
+// writer calls end, and the reader must read to the end.
 type pipe struct {
 	full, free chan []byte
+	filling    []byte // of the writer
 	buf, rest  []byte // of the reader: the buffer that it has taken, and its unread part
 }
 
@@ -18,21 +19,35 @@ func newPipe() *pipe {
 }
 
 func (q *pipe) Write(p []byte) (int, error) {
-	var buf []byte
-	select {
-	case buf = <-q.free:
-	default:
+	for rest := p; len(rest) > 0; {
+		if q.filling == nil {
+			select {
+			case q.filling = <-q.free:
+			default:
+				q.filling = make([]byte, 0, frameChunk)
+			}
+		}
+		n := min(len(rest), frameChunk-len(q.filling))
+		q.filling, rest = append(q.filling, rest[:n]...), rest[n:]
+		if len(q.filling) == frameChunk {
+			q.full <- q.filling
+			q.filling = nil
+		}
 	}
-	q.full <- append(buf[:0], p...)
 	return len(p), nil
 }
 
-func (q *pipe) end() { close(q.full) }
+func (q *pipe) end() {
+	if q.filling != nil {
+		q.full <- q.filling
+	}
+	close(q.full)
+}
 
 func (q *pipe) Read(p []byte) (int, error) {
 	if len(q.rest) == 0 {
 		if q.buf != nil {
-			q.free <- q.buf
+			q.free <- q.buf[:0]
 		}
 		var more bool
 		if q.buf, more = <-q.full; !more {
