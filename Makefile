@@ -23,7 +23,7 @@ export CGO_ENABLED ?= 0
 # Property tests draw the same cases in every run, so a red run is about the change. `make properties` draws new ones.
 export RAPID_SEED ?= 1
 
-.PHONY: build devnet test test-full test-web test-ethrex prover test-prover prove-range prove-groth16 test-profiles release image test-deploy test-alerts soak-deploy runbooks properties soak mutants jepsen jepsen-mutants bench bench-compare peers gas lint generate fuzz clean
+.PHONY: build devnet test test-full test-web wheel test-ethrex prover test-prover prove-range prove-groth16 test-profiles release image test-deploy test-alerts soak-deploy runbooks properties soak mutants jepsen jepsen-mutants bench bench-compare peers gas lint generate fuzz clean
 
 build: ## bin/holdfast, a static binary
 	$(GO) build -ldflags "-s -w -X main.version=$(VERSION)" -o bin/holdfast ./cmd/holdfast
@@ -39,8 +39,11 @@ test: ## unit, property and cluster tests; those of .ci/slow only with SLOW=1 or
 test-full: ## the long and the randomized checks, which the gate leaves out, or those of STEPS=; installs what it needs
 	.ci/test-full $(STEPS)
 
-test-web: ## of the gate: the console in Chromium, and the examples in TypeScript and Python; installs what it needs
+test-web: ## of the gate: the console in Chromium, and the examples in TypeScript; installs what it needs
 	.ci/web
+
+wheel: ## bin/python/*.whl, the Python client; installs what it needs
+	bash -ec '. .ci/need; need_python; ls bin/python/*.whl'
 
 test-ethrex: ## the suites of sync/layer1 and sync/manager against a node of ethrex's crates; installs what it needs
 	.ci/test-ethrex

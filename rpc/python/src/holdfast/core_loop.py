@@ -1,0 +1,303 @@
+"""The loop of rpc/INTEGRATING.md around a trading core.
+
+It works in rounds. A round loads a snapshot, follows the stream, and holds at most one lease. Whatever ends a lease or
+discredits the core's state ends the round, and the next one begins from nothing. So expiry, takeover, rollback and
+drift have one recovery, and it is the code that runs at every start.
+"""
+
+import asyncio
+import math
+import os
+import time
+from collections.abc import Awaitable, Callable
+from contextlib import aclosing
+from dataclasses import dataclass
+
+from . import v1 as pb
+from .client import Client, milliseconds
+from .cluster import backoff, log
+from .core import Core, Matcher
+from .errors import CallError, HoldfastError, SessionLost
+from .tenure import FROM_INBOX, Reload, Tenure
+
+ATTEST_INTERVAL = 0.25  # an attestation is a log entry, and covers all earlier batches
+STEADY_ROUND = 10  # a round that lasts this long resets the backoff
+
+Trade = Callable[[Tenure], Awaitable[None]]
+
+
+async def run_core(
+    client: Client,
+    core: Core,
+    *,
+    name: str,
+    trade: Trade | None = None,
+    checked: bool = False,
+    standby: bool = False,
+    take_over: bool = False,
+    with_receipts: bool = False,
+    lease_duration: float = 2,
+    dead_mans_switch: pb.DeadMansSwitch.ValueType = pb.DEAD_MANS_SWITCH_UNSPECIFIED,
+    grace: float = 10,
+    refuse_used_ids: float = 0,
+) -> None:
+    """Keeps a core in step with the cluster, and attests sealed batches under `name`. Give each process its own.
+
+    With `trade` it also takes the lease when it may, renews it, and in checked mode submits the deposits. It runs
+    `trade` once for each lease, and cancels it when the lease ends. Then it reloads the core, and logs a warning.
+
+    A `standby` waits until another core has held the lease. Nobody takes a lease that an operator has released, nor one
+    that is held; `take_over` does that once, and only a person's decision should set it. `with_receipts` gives
+    Core.apply the receipts, which a core without a ledger needs. pb.LeadRequest describes the other options.
+
+    It ends when it is cancelled, when `trade` returns, or with an error that a retry cannot fix. It first waits for the
+    submissions in flight and resigns, so that a standby takes over at once.
+    """
+    if not 1 <= len(name.encode()) <= 64:
+        raise ValueError(f"the core's name {name!r} must have 1 to 64 bytes")
+    matcher = core if checked and isinstance(core, Matcher) else None
+    if checked and matcher is None:
+        raise TypeError(f"checked mode needs a Matcher, and {type(core).__name__} lacks match or account")
+    terms = pb.LeadRequest(
+        holder=name,
+        take_over=take_over,
+        mode=pb.CORE_MODE_CHECKED if checked else pb.CORE_MODE_ATTESTED,
+        duration_ms=milliseconds(lease_duration),
+        dead_mans_switch=dead_mans_switch,
+        grace_ms=milliseconds(grace),
+        refuse_used_ids_ms=milliseconds(refuse_used_ids),
+    )
+    role, failures = Role(client, core, matcher, trade, terms, standby, with_receipts), 0
+    while True:
+        began = time.monotonic()
+        try:
+            return await Round(role).run()
+        except Reload as cause:
+            log.warning("trading core %s reloads: %s", name, cause)
+        failures = 0 if time.monotonic() - began > STEADY_ROUND else failures + 1
+        await asyncio.sleep(backoff(failures))  # a core that always differs must not load snapshots without a pause
+
+
+@dataclass
+class Role:
+    """The state of run_core that outlives a round."""
+
+    client: Client
+    core: Core
+    matcher: Matcher | None  # the core, in checked mode only
+    trade: Trade | None
+    terms: pb.LeadRequest
+    standby: bool
+    with_receipts: bool
+    saw_lease: bool = False  # one that was held or had ended
+
+    def may_lead(self, lease: pb.Lease) -> bool:
+        free = lease.state == pb.LEASE_STATE_FREE
+        self.saw_lease |= not free
+        if self.trade is None or self.terms.take_over:
+            return self.trade is not None
+        if free:  # at epoch 0 nobody has released it: the history is new, or was recovered without its lease
+            return not self.standby and (not self.saw_lease or lease.epoch == 0)
+        return lease.state == pb.LEASE_STATE_ENDED
+
+
+def same(own: pb.Checksums, holdfast: pb.Checksums) -> bool:
+    return own.orders == holdfast.orders and (not own.HasField("funds") or own.funds == holdfast.funds)
+
+
+def difference(own: pb.Checksums, holdfast: pb.Checksums) -> str:
+    funds = f" and funds {own.funds} instead of {holdfast.funds}" if own.HasField("funds") else ""
+    return f"the core's checksums are orders {own.orders} instead of {holdfast.orders}{funds}"
+
+
+class Round:
+    """The stream drives the core, until a lease in checked mode begins. From then on only the Tenure does."""
+
+    def __init__(self, role: Role) -> None:
+        self.role, self.client, self.core = role, role.client, role.core
+        self.ended: asyncio.Future[Exception | None] = asyncio.get_running_loop().create_future()
+        self.tasks: list[asyncio.Task[None]] = []
+        self.loaded = False
+        self.sequence = 0  # the newest accepted sequence that the core has from the stream
+        self.next_inbox = 0
+        self.creditable: list[pb.Deposit] = []
+        self.sealed = pb.Sealed()  # the newest seal
+        self.sealed_at = -1  # its accepted sequence
+        self.statement: pb.AttestRequest | None = None  # the core's checksums at that seal
+        self.unsent = asyncio.Event()  # the statement waits for the attester
+        self.disputed: pb.AttestRequest | None = None
+        self.tenure: Tenure | None = None
+        self.began: pb.Checksums | None = None  # the core's checksums when it began to trade
+
+    async def run(self) -> None:
+        self.spawn(self.follow)
+        self.spawn(self.attest_newest)
+        try:
+            cause = await self.ended
+        finally:
+            self.end(None)
+            try:
+                await asyncio.wait(self.tasks)
+                if self.disputed:  # the cluster must hear of it now, because a reloaded core agrees again
+                    await self.attest(self.disputed)
+            finally:
+                if self.tenure:
+                    await self.tenure._resign()
+        if cause:
+            raise cause
+
+    def spawn(self, work: Callable[[], Awaitable[None]]) -> None:
+        """Runs a task whose end is the end of the round."""
+
+        async def task() -> None:
+            try:
+                await work()
+            except Exception as error:
+                self.end(Reload(str(error)) if isinstance(error, SessionLost) else error)
+            finally:
+                self.end(None)
+
+        self.tasks.append(asyncio.create_task(task()))
+
+    def end(self, cause: Exception | None) -> None:
+        """Ends the round. The first cause counts."""
+        if not self.ended.done():
+            self.ended.set_result(cause)
+        if self.tenure:
+            self.tenure._over = True
+        for task in self.tasks:
+            if not task.cancelling():  # a second cancellation would interrupt its cleanup
+                task.cancel()
+
+    @property
+    def matching(self) -> bool:
+        """Whether the core runs ahead of the stream."""
+        return self.began is not None and self.role.matcher is not None
+
+    async def follow(self) -> None:
+        try:
+            async with aclosing(self.client.follow(pb.FollowRequest(with_receipts=self.role.with_receipts))) as stream:
+                async for message in stream:
+                    await self.take(message)
+        except CallError as error:
+            if error.reason in ("MARK_RELEASED", "LINEAGE_CHANGED"):
+                raise Reload(f"the stream cannot continue at its mark: {error}") from error
+            raise
+
+    async def take(self, message: pb.FollowResponse) -> None:
+        match message.WhichOneof("item"):
+            case "records":
+                self.load(message.records, message.mark.sequence)
+            case "transitions":
+                for accepted in message.transitions.accepted:
+                    if not self.matching:
+                        self.apply(accepted)
+            case "sealed" if not self.matching:
+                self.seal(message.sealed)
+            case "sealed" if self.began and message.mark.sequence == self.sequence:
+                self.state(message.sealed, self.began)  # it ends where the lease began; claims attest later batches
+            case "rolled_back":
+                raise Reload(f"a rollback to batch {message.rolled_back.to_batch}: {message.rolled_back.reason}")
+            case "creditable":
+                self.creditable = list(message.creditable.deposits)
+            case "caught_up":
+                await self.caught_up(message.caught_up, message.mark)
+        if self.tenure and self.matching:
+            self.next_inbox = await self.tenure._credit(self.creditable, self.next_inbox)
+            self.creditable = []
+
+    def load(self, page: pb.Records, sequence: int) -> None:
+        if self.loaded:
+            raise Reload("the cluster was recovered with another history")
+        self.core.load(page, sequence)
+        if page.more:
+            return
+        self.loaded, self.sequence, self.next_inbox = True, sequence, page.next_inbox
+        own, want = self.core.checksums(), page.sealed.checksums
+        if page.sealed.HasField("checksums") and not same(own, want):  # another snapshot would not help
+            raise HoldfastError(f"after loading batch {page.sealed.batch}, {difference(own, want)}")
+        self.seal(page.sealed)
+
+    def apply(self, accepted: pb.AcceptedTransition) -> None:
+        kind = accepted.transition.WhichOneof("kind")
+        if kind is None:
+            raise HoldfastError(f"transition {accepted.sequence} is of an unknown kind; upgrade this package")
+        self.core.apply(accepted)
+        self.sequence = accepted.sequence
+        if kind in FROM_INBOX:
+            self.next_inbox = getattr(accepted.transition, kind).inbox + 1
+        self.begin_trading()
+
+    def seal(self, sealed: pb.Sealed) -> None:
+        """Compares the core's state with a batch that ends there, and attests the batch."""
+        if sealed.batch == 0 or not sealed.HasField("checksums"):
+            return
+        self.sealed, self.sealed_at, own = sealed, self.sequence, self.core.checksums()
+        self.state(sealed, own)
+        if not same(own, sealed.checksums):
+            self.disputed = self.statement
+            raise Reload(f"at batch {sealed.batch}, {difference(own, sealed.checksums)}")
+
+    async def caught_up(self, now: pb.CaughtUp, mark: pb.StreamMark) -> None:
+        """Looks for the end of the core's own lease, or for a lease to take."""
+        lease, may_lead = now.lease, self.role.may_lead(now.lease)
+        if self.tenure:
+            epoch = self.tenure.granted.lease.epoch  # a replica that is behind shows an earlier one
+            if lease.epoch > epoch:
+                raise Reload(f"{lease.holder} has taken the lease of epoch {lease.epoch}")
+            if lease.epoch == epoch and lease.state != pb.LEASE_STATE_HELD:
+                raise Reload(f"its lease of epoch {epoch} has ended, {lease.end_cause}: {lease.end_detail}")
+        if self.matching:
+            return
+        if not same(self.core.checksums(), now.checksums):
+            if self.sealed_at == self.sequence:  # no transition is open, so no seal will come to report it
+                self.seal(self.sealed)
+        elif may_lead and not self.tenure:
+            await self.lead(lease.epoch, mark)
+
+    async def lead(self, epoch: int, seen: pb.StreamMark) -> None:
+        """Takes the lease that follows an epoch, unless another core is faster."""
+        request = pb.LeadRequest(expected_epoch=epoch, nonce=os.urandom(16))
+        request.MergeFrom(self.role.terms)
+        try:
+            granted = await self.client.call(lambda c: pb.CoreServiceStub(c).Lead(request), timeout=math.inf)
+        except CallError as error:
+            if error.reason == "FENCED":
+                return
+            raise
+        self.role.saw_lease, self.role.terms.take_over = True, False
+        self.tenure = Tenure(self.client._cluster, granted, self.role.matcher, self.end)
+        if (granted.mark.lineage, granted.mark.rollbacks) != (seen.lineage, seen.rollbacks):
+            raise Reload("the history was rolled back just before the lease began")
+        self.unsent.set()  # the core's earlier attestation may not have counted
+        self.begin_trading()
+
+    def begin_trading(self) -> None:
+        """Starts trade if the core has just reached the state in which its lease began."""
+        tenure, trade = self.tenure, self.role.trade
+        if not tenure or not trade or self.began or self.sequence != tenure.granted.mark.sequence:
+            return
+        self.began = self.core.checksums()
+        if not same(self.began, tenure.granted.checksums):
+            raise Reload(f"at the start of the lease, {difference(self.began, tenure.granted.checksums)}")
+        log.info("trading core %s leads in epoch %d", self.role.terms.holder, tenure.granted.lease.epoch)
+        self.spawn(lambda: trade(tenure))
+
+    def state(self, sealed: pb.Sealed, own: pb.Checksums) -> None:
+        self.statement = pb.AttestRequest(core=self.role.terms.holder, header_hash=sealed.header_hash, checksums=own)
+        self.unsent.set()
+
+    async def attest_newest(self) -> None:
+        """Sends only the newest statement, so that the cost of catching up does not grow with the number of batches."""
+        while await self.unsent.wait():
+            self.unsent.clear()
+            if self.statement:
+                await self.attest(self.statement)
+                await asyncio.sleep(ATTEST_INTERVAL)
+
+    async def attest(self, statement: pb.AttestRequest) -> None:
+        try:
+            await self.client.call(lambda channel: pb.CoreServiceStub(channel).Attest(statement), timeout=math.inf)
+        except CallError as error:
+            if error.reason != "NOT_FOUND":  # the batch is rolled back, or final and old
+                raise

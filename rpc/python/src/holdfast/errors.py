@@ -1,0 +1,59 @@
+"""The package's exceptions. A rejected transition is none: its receipt has a code."""
+
+from collections.abc import Mapping
+from typing import Self
+
+import grpc
+from google.rpc.error_details_pb2 import ErrorInfo, RetryInfo
+from google.rpc.status_pb2 import Status
+
+
+class HoldfastError(Exception):
+    """The base of this package's exceptions."""
+
+
+class CallError(HoldfastError):
+    """A call failed. `reason` is one of those in rpc/README.md, or empty if the error is not a replica's own."""
+
+    def __init__(self, code: grpc.StatusCode, message: str, reason: str = "") -> None:
+        super().__init__(message)
+        self.code = code
+        self.reason = reason
+        self.metadata: Mapping[str, str] = {}
+        self.retry_after = 0.0
+
+    @classmethod
+    def from_grpc(cls, cause: grpc.aio.AioRpcError) -> Self:
+        error = cls(cause.code(), cause.details() or cause.code().name)
+        status = (cause.trailing_metadata() or grpc.aio.Metadata()).get("grpc-status-details-bin")
+        for detail in Status.FromString(status).details if isinstance(status, bytes) else ():
+            info, retry = ErrorInfo(), RetryInfo()
+            if detail.Unpack(info) and info.domain == "holdfast":
+                error.reason, error.metadata = info.reason, dict(info.metadata)
+            elif detail.Unpack(retry):
+                error.retry_after = retry.retry_delay.ToTimedelta().total_seconds()
+        return error
+
+
+class UnknownOutcome(HoldfastError):
+    """The transition may or may not have run. Repeat it under the same key, or in the resumed session."""
+
+
+class SessionLost(HoldfastError):
+    """The session has expired or was closed. Unless it is Fenced, an unanswered submission may have run."""
+
+
+class TakenOver(SessionLost):
+    """Another program has resumed the session. This one must stop: with a new session, both would write."""
+
+
+class StaleState(SessionLost):
+    """The session has used this program's next number, so the program does not know what the session has submitted."""
+
+
+class Fenced(SessionLost):
+    """The lease has ended. The transition has not run and never will, so the next holder may submit it."""
+
+
+class Refuted(HoldfastError):
+    """The replica's evidence is wrong. Every other exception of a verification means that it could not be made."""
