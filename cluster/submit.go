@@ -375,15 +375,22 @@ func (cm *committer) encode(group []*call) []byte {
 		e.Acks = append(e.Acks, c.acks...)
 	}
 	e.TimeMs = cm.clock.NowMs()
-	const head, row, claim = 128, 24, 18 // bytes, about the size of an entry
-	size := head + row*len(e.Submissions)
+	claimed, keyed := false, false
 	for i := range e.Submissions {
-		if e.Submissions[i].Claim.Stated() {
-			frame := command.EncodeFrame(make([]byte, 0, size+claim*len(e.Submissions)), command.TypeClaimedEntry, nil)
-			return cm.encoder.Entry(command.AppendClaims(frame, e.Submissions), e)
-		}
+		claimed, keyed = claimed || e.Submissions[i].Claim.Stated(), keyed || e.Submissions[i].Key.Stated()
 	}
-	return cm.encoder.Entry(command.EncodeFrame(make([]byte, 0, size), command.TypeEntry, nil), e)
+	const head, row, claim, key = 128, 24, 18, 26 // bytes, about the size of an entry
+	begin := func(t command.Type, extra int) []byte {
+		return command.EncodeFrame(make([]byte, 0, head+(row+extra)*len(e.Submissions)), t, nil)
+	}
+	switch {
+	case keyed:
+		frame := command.AppendKeys(begin(command.TypeKeyedEntry, key), e.Submissions)
+		return cm.encoder.Entry(command.AppendClaims(frame, e.Submissions), e)
+	case claimed:
+		return cm.encoder.Entry(command.AppendClaims(begin(command.TypeClaimedEntry, claim), e.Submissions), e)
+	}
+	return cm.encoder.Entry(begin(command.TypeEntry, 0), e)
 }
 
 // settle gives the entries in flight their outcomes, in order. Raft answers them in that order too.

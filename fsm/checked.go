@@ -24,7 +24,17 @@ var ErrHolderCredits = fmt.Errorf("%w: the holder of the lease submits the depos
 var errClaimCount = errors.New("claims and submissions differ in number")
 
 // applyClaimedEntry is applyEntry for submissions of which some have claims.
-func (a *applier) applyClaimedEntry(body []byte, result *Result) (err error) {
+func (a *applier) applyClaimedEntry(body []byte, result *Result) error {
+	if err := a.decodeClaimedEntry(body); err != nil {
+		return err
+	}
+	if result.Err = a.r.requireVersion(Cores); result.Err != nil {
+		return nil //nolint:nilerr // the refusal stands in the result
+	}
+	return a.executeEntry(result)
+}
+
+func (a *applier) decodeClaimedEntry(body []byte) (err error) {
 	if a.claims, body, err = command.CutClaims(a.claims[:0], body); err != nil {
 		return err
 	}
@@ -34,13 +44,10 @@ func (a *applier) applyClaimedEntry(body []byte, result *Result) (err error) {
 	if len(a.claims) != len(a.entry.Submissions) {
 		return fmt.Errorf("decode committed entry: %w", errClaimCount)
 	}
-	if result.Err = a.r.requireVersion(Cores); result.Err != nil {
-		return nil //nolint:nilerr // the refusal stands in the result
-	}
 	for i, claim := range a.claims {
 		a.entry.Submissions[i].Claim = claim
 	}
-	return a.executeEntry(result)
+	return nil
 }
 
 // checks reports whether a session holds the lease in checked mode.

@@ -29,6 +29,7 @@ type applier struct {
 	decoder batch.Decoder
 	entry   command.Entry
 	claims  []command.Claim
+	keys    []command.Key
 	lists   receiptLists
 	effects effects
 }
@@ -51,6 +52,8 @@ func (a *applier) applyFrame(frame []byte, result *Result) error {
 		return a.applyEntry(body, result)
 	case command.TypeClaimedEntry:
 		return a.applyClaimedEntry(body, result)
+	case command.TypeKeyedEntry:
+		return a.applyKeyedEntry(body, result)
 	case command.TypeLead:
 		return decoded(body, command.DecodeLead, func(c command.Lead) error { return a.applyLead(c, result) })
 	case command.TypeLeaseChange:
@@ -197,7 +200,7 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 		return nil
 	}
 	before := r.undoPoint()
-	receipt.Session, receipt.Sequence, receipt.Status = answer.Session, s.Sequence, session.Executed
+	receipt.Session, receipt.Sequence, receipt.Status = answer.Session, answer.Sequence, session.Executed
 	receipt.Index, receipt.Batch = r.index, r.openNumber()
 	if receipt.Receipt = answer.Receipt; receipt.Code == state.Accepted {
 		receipt.Code = r.admit(s)
@@ -213,7 +216,7 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 		err = r.enforceChecked(s, receipt, before)
 	}
 	if err != nil {
-		return fmt.Errorf("apply session %d, sequence %d: %w", answer.Session, s.Sequence, err)
+		return fmt.Errorf("apply session %d, sequence %d: %w", answer.Session, answer.Sequence, err)
 	}
 	if len(r.open.transitions) > before.transitions {
 		a.stats.Accepted.Add(1)
@@ -227,9 +230,7 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 	} else {
 		a.stats.Rejected.Add(1)
 	}
-	r.open.addOrigin(answer.Session, s.Sequence)
-	r.stamp(receipt)
-	r.sessions.Record(*receipt, &s.Transition)
+	r.record(s, receipt)
 	return nil
 }
 

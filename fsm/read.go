@@ -31,6 +31,7 @@ type Status struct {
 	Lease          Lease
 	Sessions       int
 	Receipts       int      // unacknowledged ones with their fills and reductions, of all sessions
+	Keys           int      // idempotency keys, with the fills and reductions of their receipts
 	Deposits       uint64   // entries of the L1 queue that were credited
 	Versions       []uint64 // batches whose version is kept, ascending
 	RetainedBytes  int64    // of payloads
@@ -83,7 +84,7 @@ func (r *replica) status() Status {
 		},
 		MinVersion: r.minVersion, ProgramVersion: r.programVersion(r.openNumber()), Activations: r.activations, ClockMs: r.clockMs,
 		IntakeHalted: r.cursor.Halted(cursor.ScopeIntake), Sessions: r.sessions.Len(), Deposits: r.store.Inbox().Next,
-		Receipts: r.sessions.Held(), Lease: r.lease, Backlog: r.backlog,
+		Receipts: r.sessions.Held(), Keys: r.sessions.Keyed(), Lease: r.lease, Backlog: r.backlog,
 		Versions: r.keptBatches, RetainedBytes: r.retainedBytes, Records: r.leaves, MaxRecords: r.maxRecords(),
 	}
 }

@@ -1,12 +1,24 @@
 package fsm
 
 import (
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
 // Stored receipts are replicated state, and a retry must get the same receipt as the first answer. So below the minimum
 // version Cores, where an older replica must be able to store a receipt too, even the first answer has no details.
+
+// record notes that the open batch holds an executed submission, and stores its receipt.
+func (r *replica) record(s *command.Submission, receipt *session.Receipt) {
+	r.open.addOrigin(receipt.Session, receipt.Sequence)
+	r.stamp(receipt)
+	if s.Key.Stated() {
+		r.sessions.RecordKeyed(*receipt, s, r.clockMs)
+	} else {
+		r.sessions.Record(*receipt, &s.Transition)
+	}
+}
 
 // stamp gives a new receipt its time, or removes the details that cannot be stored yet. Those of the fills stay until
 // the trades are published (recordFills).

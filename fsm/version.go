@@ -29,6 +29,9 @@ const ProvenBatches uint32 = 3
 // BackgroundWrites is the minimum version from which a leader replicates an entry while it writes it to its own disk.
 const BackgroundWrites uint32 = 3
 
+// KeyedEntries is the minimum version from which a submission may have a key instead of a session.
+const KeyedEntries uint32 = 3
+
 // ParkedDeposits is the minimum version from which program 1 can pass a deposit whose asset id belongs to another token
 // (uncreditable.go).
 const ParkedDeposits uint32 = 3

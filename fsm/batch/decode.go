@@ -437,7 +437,8 @@ func (d *Decoder) sequences(subs []command.Submission) {
 		}
 		for range length {
 			s := &subs[i]
-			s.Session, s.Sequence, s.Claim = d.sessions.keys[number], d.expect[number], command.Claim{}
+			s.Session, s.Sequence = d.sessions.keys[number], d.expect[number]
+			s.Claim, s.Key = command.Claim{}, command.Key{}
 			if nextBreak == uint64(i) {
 				z := breaks.uvarint()
 				if z == 0 {

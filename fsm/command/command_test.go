@@ -218,7 +218,7 @@ func TestFrame(t *testing.T) {
 	if _, _, err := command.DecodeFrame([]byte{2, 1}); !errors.As(err, &version) || version.Got != 2 {
 		t.Errorf("version 2: %v", err)
 	}
-	for _, unknown := range []byte{0, 22, 255} {
+	for _, unknown := range []byte{0, 23, 255} {
 		var typ *command.TypeError
 		if _, _, err := command.DecodeFrame([]byte{1, unknown}); !errors.As(err, &typ) || typ.Got != command.Type(unknown) {
 			t.Errorf("type %d: %v", unknown, err)

@@ -34,6 +34,7 @@ const (
 	TypeLeaseChange
 	TypeClaimedEntry
 	TypeSessionRollback
+	TypeKeyedEntry
 	typeCount
 )
 
@@ -41,7 +42,7 @@ func (t Type) String() string {
 	names := [...]string{
 		"", "entry", "term_marker", "genesis", "seal", "session_open", "session_close",
 		"cursor", "rollback", "halt", "resume", "quarantine", "epoch", "activate", "cut", "credit", "adopt",
-		"session_resume", "lead", "lease_change", "claimed_entry", "session_rollback",
+		"session_resume", "lead", "lease_change", "claimed_entry", "session_rollback", "keyed_entry",
 	}
 	if t == 0 || int(t) >= len(names) {
 		return "type_" + strconv.Itoa(int(t))

@@ -131,6 +131,7 @@ type Submission struct {
 	Sequence   uint64 // contiguous from 1 per session
 	Transition Transition
 	Claim      Claim // only under a lease in checked mode
+	Key        Key   // instead of Session and Sequence
 }
 
 // Ack says that a client no longer needs the receipts of its session up to Low.

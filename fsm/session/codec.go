@@ -27,6 +27,7 @@ type Capture struct {
 	sessions []*record
 	reverted []revertedRanges
 	used     []usedGroup
+	keys     capturedKeys
 }
 
 // Capture captures the table. Only the writer may call it; any goroutine may
@@ -37,12 +38,13 @@ func (t *Table) Capture() *Capture {
 	t.shared = true
 	return &Capture{
 		next: t.next, sessions: t.sessions, reverted: append([]revertedRanges(nil), t.reverted...), used: slices.Clone(t.used.groups),
+		keys: t.keys.capture(),
 	}
 }
 
 // Records calls fn with every record in order: first the table's own, then one
-// for each session, then those of used client ids. The bytes are valid during
-// the call.
+// for each session, then those of used client ids and of keys. The bytes are
+// valid during the call.
 func (c *Capture) Records(fn func([]byte) error) error {
 	w := &command.Writer{}
 	w.U8(encodingVersion)
@@ -73,7 +75,7 @@ func (c *Capture) Records(fn func([]byte) error) error {
 			}
 		}
 	}
-	return nil
+	return c.keys.write(fn)
 }
 
 func writeReverted(w *command.Writer, reverted []revertedRanges) {
@@ -145,8 +147,12 @@ func (l *Loader) Add(b []byte) error {
 	if !l.begun {
 		l.begun = true
 		l.readTable(r)
+	} else if l.table.keys.session != 0 {
+		l.table.readKey(r, b)
 	} else if id := r.Uvarint(); id == 0 {
 		l.table.readUsed(r)
+	} else if id == keysMark {
+		l.table.readKeysHead(r)
 	} else {
 		l.readSession(id, r)
 	}

@@ -62,6 +62,10 @@ func (t *Table) Digest() [32]byte {
 	for _, word := range t.sum {
 		w.U64(word)
 	}
+	if t.keys.session != 0 {
+		w.Uvarint(t.keys.session)
+		w.Uvarint(t.keys.last)
+	}
 	return sha256.Sum256(w.Buf)
 }
 

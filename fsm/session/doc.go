@@ -17,7 +17,7 @@
 //   - Give the table equal [Limits] on every replica.
 //   - Call [Table.Record] for each submission that [Table.Check] lets through, unless you refuse it without executing it.
 //   - Write from one goroutine. Another one may stream a [Capture] meanwhile, because the writer copies a session before it
-//     changes it. [Table.Capture] costs one copy of the slice of session pointers.
+//     changes it. [Table.Capture] costs one copy of the slice of session pointers, and one of key pointers.
 //
 // # Rules
 //
@@ -50,16 +50,20 @@
 //     receipts, expiry and close.
 //   - A session may ask to be stopped by such a rollback ([Table.StopOnRollback]). The table then rejects its
 //     submissions, until its owner acknowledges the rollback ([Table.Continue]).
+//   - A submission may have a key instead of a session ([NewKey]), and is then recorded by [Table.RecordKeyed]. The table
+//     gives it a sequence number of a reserved session. While the key is kept, a repetition gets the first receipt,
+//     [Reverted] or [Conflict]. A key is kept for ExpiryMs after its last use, but only for MinKeyMs while its caller has
+//     more than half of MaxSessions keys, or more than MaxKeyedLong with their fills and reductions. At MaxKeyed, or at
+//     MaxKeyedOfCaller of one caller, the answer to a new key is [WindowFull].
 //
 // # Why not an id for each submission
 //
-// The table could remember an id for every submission. But it could never forget one safely. With contiguous sequence
-// numbers, one number for each session tells the old submissions from the new ones, and only unacknowledged receipts take
-// memory.
+// The table can never forget an id safely, so keys hold for a stated time only. With contiguous sequence numbers, one
+// number for each session tells the old submissions from the new ones, and only unacknowledged receipts take memory.
 //
 // # Digest
 //
-// [Table.Digest] is SHA-256 over the table's own fields and the sum modulo 2^256 of SHA-256(session record), after Bellare
+// [Table.Digest] is SHA-256 over the table's own fields and the sum modulo 2^256 of SHA-256(record), after Bellare
 // and Micciancio's additive set hash (AdHash, 1997). So only sessions that changed since the last call are hashed again.
 // The digest finds replicas that differ by a defect. It does not protect against an attacker who chooses the content.
 //
@@ -80,6 +84,8 @@
 //	         taker client id uv | maker remaining uv | reductions uv | per reduction: order uv | account uv |
 //	         client id uv | price uv | size uv | remaining uv | market uv | side u8 | cause u8
 //	used ids: 0 u8 | free again at i64 | ids uv | per id: account uv | client id uv | order uv
+//	keys:    2^64-1 uv | reserved session uv | last sequence uv; only after a keyed submission. All later records are:
+//	key:     caller u64 | id 16 | sequence uv | last used i64 | receipt; sorted by caller, then by last use
 //
 // A receipt's session and sequence number follow from its place: the last receipt has sequence number next - 1.
 package session

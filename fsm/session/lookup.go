@@ -9,10 +9,13 @@ func (t *Table) Receipt(id, sequence uint64) Receipt {
 		answer.Status = Reverted
 		return answer
 	}
+	if k := t.keys.bySequence[sequence]; k != nil && id == t.keys.session {
+		return t.keyReceipt(k).Receipt
+	}
 	i, ok := t.find(id)
 	if !ok {
 		answer.Status = UnknownSession
-		if id != 0 && id < t.next {
+		if id != 0 && id < t.next && (id != t.keys.session || sequence <= t.keys.last) {
 			answer.Status = Expired
 		}
 		return answer

@@ -34,9 +34,9 @@ const (
 	Reverted                         // a rollback removed it; never executed again
 	Halted                           // intake is halted; not executed, retry later
 	Acknowledged                     // the number was used, and the client has acknowledged its receipt; not executed
-	WindowFull                       // too many unacknowledged receipts or used client ids; not executed
+	WindowFull                       // too many unacknowledged receipts, used client ids or keys; not executed
 	Fenced                           // another program has resumed the session, or its lease has ended; not executed
-	Conflict                         // the sequence number was used for another transition; not executed
+	Conflict                         // the sequence number or the key was used for another transition; not executed
 )
 
 func (s Status) String() string {
@@ -131,6 +131,7 @@ type Table struct {
 	reverted []revertedRanges    // sorted by session
 	used     usedIDs
 	spare    spareArrays
+	keys     keyTable
 
 	generation     uint64 // increases with each capture
 	shared         bool   // a capture shares the slice of sessions
@@ -153,8 +154,14 @@ func NewFrom(limits Limits, next uint64) *Table {
 	return t
 }
 
-// Skip makes the next session's id at least next. Existing sessions stay.
-func (t *Table) Skip(next uint64) { t.next = max(t.next, next) }
+// Skip makes the next session's id, and the number of the next submission with a key, at least next. Existing sessions
+// and keys stay.
+func (t *Table) Skip(next uint64) {
+	t.next = max(t.next, next)
+	if t.keys.session != 0 {
+		t.keys.last = max(t.keys.last, next)
+	}
+}
 
 // Len returns how many sessions are open.
 func (t *Table) Len() int { return len(t.sessions) }
@@ -210,6 +217,9 @@ func (t *Table) open(nonce [16]byte, owner string, nowMs int64, most int) (uint6
 			return t.reference(r), nil
 		}
 	}
+	if k := t.liveKey(nonce, nowMs); k != nil && k.key.Caller == hashCaller(owner) {
+		return 0, ErrKeyed // a call that began before keyed entries did would execute it again
+	}
 	if len(t.sessions) >= most {
 		t.Sweep(nowMs)
 	}
@@ -248,10 +258,13 @@ func (t *Table) Close(reference uint64, nowMs int64) error {
 	return nil
 }
 
-// Check decides about one submission, which names its session by a reference. If execute is true, the caller calls
+// Check decides about one submission, which has a key or a session's reference. If execute is true, the caller calls
 // Record: with the answer if that has a code, which rejects the submission, or else after it has applied the submission.
 // Otherwise the receipt is the answer. In all cases the answer has the session's id.
 func (t *Table) Check(s *command.Submission, nowMs int64) (answer Receipt, execute bool) {
+	if s.Key.Stated() {
+		return t.checkKey(s, nowMs)
+	}
 	id, owner := t.split(s.Session)
 	sequence := s.Sequence
 	answer = Receipt{Session: id, Sequence: sequence}
@@ -346,13 +359,15 @@ func (t *Table) Ack(reference, low uint64, nowMs int64) {
 	}
 }
 
-// Sweep removes every session that has expired, and idle ones if all together hold too much. It frees client ids too.
+// Sweep removes every session that has expired, and idle ones if all together hold too much. It frees client ids and
+// keys too.
 func (t *Table) Sweep(nowMs int64) {
 	if t.AnyExpired(nowMs) {
 		t.removeAll(func(r *record) bool { return t.expired(r, nowMs) })
 	}
 	t.expireIdle(nowMs)
 	t.freeIDs(nowMs)
+	t.sweepKeys(nowMs)
 }
 
 func (t *Table) removeAll(gone func(*record) bool) {

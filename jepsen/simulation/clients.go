@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 )
 
-// A client never gives a transition up and never changes its sequence.
+// A client never gives a transition up and never changes its sequence or key.
 
 // record is one acknowledged transition.
 type record struct {
@@ -27,6 +27,7 @@ type client struct {
 	sim     *simulation
 	session uint64
 	next    uint64 // sequence
+	keys    int    // how many idempotency keys it has used
 	leased  bool   // its session is that of a lease, so it may be fenced
 }
 
@@ -116,6 +117,16 @@ func (c *client) number(ts []command.Transition) []command.Submission {
 		subs[i] = command.Submission{Session: c.session, Sequence: c.next + uint64(i), Transition: t}
 	}
 	c.next += uint64(len(ts))
+	return subs
+}
+
+// withKeys gives transitions new idempotency keys instead.
+func (c *client) withKeys(ts []command.Transition) []command.Submission {
+	subs := make([]command.Submission, len(ts))
+	for i, t := range ts {
+		c.keys++
+		subs[i] = command.Submission{Key: session.NewKey(fmt.Sprint(c.session), fmt.Sprint(c.keys)), Transition: t}
+	}
 	return subs
 }
 

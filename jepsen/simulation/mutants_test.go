@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -160,6 +161,18 @@ func writerMutants() []coreMutant {
 	}
 }
 
+// keyMutants each lack a safeguard of idempotency keys.
+func keyMutants() []coreMutant {
+	const keys, activation = "session/keys.go", "TestKeysAcrossTheActivation"
+	return []coreMutant{
+		{mutant: without("a rollback leaves a key's receipt", keys, "!t.Reverted(t.keys.session, k.sequence)", "true")},
+		{without("a snapshot lacks the keys", "session/keycodec.go", "k != nil && err == nil", "false"), "fsm", "TestKeyTakesEffectOnce"},
+		{without("a key's earlier session is ignored", keys, "ok && hashCaller(", "false && ok && hashCaller("), "fsm", activation},
+		{without("a used key gets a session", "session/session.go", "return 0, ErrKeyed", ""), "fsm", activation},
+		{without("a busy caller's keys are forgotten early", keys, "min(keepMs, MinKeyMs)", "0"), "fsm/session", "TestKeysAgainstAModel"},
+	}
+}
+
 // overlay returns the mutant as a file for the go command's flag -overlay.
 func (m mutant) overlay(t *testing.T) string {
 	t.Helper()
@@ -216,7 +229,7 @@ func TestEditsMatchTheSource(t *testing.T) {
 	for _, m := range mutants {
 		m.overlay(t)
 	}
-	for _, m := range append(writerMutants(), coreMutants...) {
+	for _, m := range slices.Concat(coreMutants, writerMutants(), keyMutants()) {
 		m.overlay(t)
 	}
 	for _, m := range anchorMutants() {
@@ -238,9 +251,9 @@ func TestMutants(t *testing.T) {
 			rows, highest = append(rows, fmt.Sprintf("| %d | %s | %d | %s |", i+1, m.what, seed, finding)), max(highest, seed)
 		})
 	}
-	for group, list := range [][]coreMutant{coreMutants, writerMutants()} {
+	for group, list := range [][]coreMutant{coreMutants, writerMutants(), keyMutants()} {
 		for i, m := range list {
-			name := fmt.Sprint([]string{"core-", "writer-"}[group], i+1)
+			name := fmt.Sprint([]string{"core-", "writer-", "key-"}[group], i+1)
 			t.Run(name, func(t *testing.T) {
 				seed, finding := m.hunt(t)
 				t.Logf("seed %d: %s", seed, finding)

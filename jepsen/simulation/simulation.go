@@ -196,14 +196,19 @@ func (s *simulation) awaitImportSealed(ctx context.Context) error {
 	return nil
 }
 
-// trade is one client's life, which lasts as long as the faults.
+// trade is one client's life, which lasts as long as the faults. Where the cluster takes keys, every second group has them.
 func (s *simulation) trade(ctx, faulty context.Context, nonce byte, longestPause time.Duration) error {
 	c := &client{sim: s}
 	if err := c.open(ctx, nonce); err != nil {
 		return err
 	}
-	for faulty.Err() == nil {
-		if _, err := c.send(ctx, c.number(s.nextTransitions())); err != nil {
+	takesKeys := leased(s.seed) || programOf(s.seed) >= state.Version2
+	for group := 0; faulty.Err() == nil; group++ {
+		name := c.number
+		if takesKeys && group%2 == 1 {
+			name = c.withKeys
+		}
+		if _, err := c.send(ctx, name(s.nextTransitions())); err != nil {
 			return err
 		}
 		time.Sleep(s.random.upTo(longestPause))

@@ -383,7 +383,18 @@ func TestHTTPReads(t *testing.T) {
 // One request places an order. With a key it is placed once, through whichever replica it is repeated.
 func TestHTTPPlacesAnOrderInOneRequest(t *testing.T) {
 	t.Parallel()
-	g := startGroup(t, options{replicas: 3, minVersion: fsm.SessionOwners})
+	for version, sessions := range map[uint32]int{fsm.KeyedEntries - 1: 3, fsm.KeyedEntries: 1} {
+		t.Run(fmt.Sprint("version ", version), func(t *testing.T) {
+			t.Parallel()
+			placeInOneRequest(t, version, sessions)
+		})
+	}
+}
+
+// placeInOneRequest places orders with two keys and without, and expects so many open sessions, with the trader's.
+func placeInOneRequest(t *testing.T, minVersion uint32, sessions int) {
+	t.Helper()
+	g := startGroup(t, options{replicas: 3, minVersion: minVersion})
 	session, err := g.client(nil).OpenSession(t.Context(), "")
 	if err != nil {
 		t.Fatal(err)
@@ -394,8 +405,9 @@ func TestHTTPPlacesAnOrderInOneRequest(t *testing.T) {
 		}
 	}
 	sites := []*httpAPI{serveHTTP(t, g.follower(), web.Options{}), serveHTTP(t, g.leader(), web.Options{})}
+	route := "/v1/transitions"
 	place := func(s *httpAPI, key string, size int) answer {
-		return s.post("/v1/transitions", fmt.Sprintf(`{"key":%q,"transition":{"place":{"market":1,"account":"1","side":"SIDE_BID",
+		return s.post(route, fmt.Sprintf(`{"key":%q,"transition":{"place":{"market":1,"account":"1","side":"SIDE_BID",
 			"type":"ORDER_TYPE_LIMIT","timeInForce":"TIME_IN_FORCE_GTC","price":"10","size":"%d"}}}`, key, size))
 	}
 	for _, c := range []struct {
@@ -404,7 +416,7 @@ func TestHTTPPlacesAnOrderInOneRequest(t *testing.T) {
 		size   int
 		status string
 	}{
-		{0, "a", 1, "EXECUTED"}, {1, "a", 1, "DUPLICATE"}, {1, "a", 2, "CONFLICT"}, {0, "b", 1, "EXECUTED"}, {0, "", 1, "EXECUTED"}, {0, "", 1, "EXECUTED"},
+		{0, "a", 1, "EXECUTED"}, {1, "a", 1, "DUPLICATE"}, {0, "b", 1, "EXECUTED"}, {0, "", 1, "EXECUTED"}, {0, "", 1, "EXECUTED"},
 	} {
 		if a := place(sites[c.site], c.key, c.size); a.status != http.StatusOK || !strings.Contains(a.body, "RECEIPT_STATUS_"+c.status) {
 			t.Errorf("%+v: %+v", c, a)
@@ -419,7 +431,16 @@ func TestHTTPPlacesAnOrderInOneRequest(t *testing.T) {
 	if a := place(sites[0], strings.Repeat("k", 65), 1); a.status != http.StatusBadRequest {
 		t.Errorf("a long key: %+v", a)
 	}
-	if open := g.leader().machine.Status().Sessions; open != 3 {
-		t.Errorf("%d sessions are open, want the trader's and those of the two keys", open)
+	if open := g.leader().machine.Status().Sessions; open != sessions {
+		t.Errorf("%d sessions are open, want %d", open, sessions)
+	}
+	for _, site := range sites {
+		if a := place(site, "a", 2); a.status != http.StatusConflict || !strings.Contains(a.body, "KEY_REUSED") {
+			t.Errorf("a key with another order: %+v", a)
+		}
+	}
+	route = pb.SequencerService_SubmitOnce_FullMethodName
+	if a := place(sites[0], "a", 2); a.status != http.StatusOK || !strings.Contains(a.body, "RECEIPT_STATUS_CONFLICT") {
+		t.Errorf("the same as a call of the protocol: %+v", a)
 	}
 }

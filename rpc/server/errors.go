@@ -73,6 +73,8 @@ func codeOf(r wire.Reason) codes.Code {
 		return codes.Aborted
 	case wire.ReasonInvalid:
 		return codes.InvalidArgument
+	case wire.ReasonKeyReused:
+		return codes.AlreadyExists
 	case wire.ReasonNotFound:
 		return codes.NotFound
 	case wire.ReasonNotSealed, wire.ReasonVersionReleased, wire.ReasonMarkReleased:

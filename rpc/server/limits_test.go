@@ -189,7 +189,9 @@ func limitsOf(t *testing.T) []limitRow {
 			}))
 		}},
 		{"Open sessions of one owner", table.MaxSessions / 16 * 15, "", "sessions.max_sessions", true, "SESSION_LIMIT", false, trySessionsOfOne(t)},
-		{"Idempotency keys of SubmitOnce within `sessions.expiry`, a day by default; other open sessions count too", table.MaxSessions / 2, "", "sessions.max_sessions", true, "SESSION_LIMIT", false, tryKeys(t)},
+		{"[Idempotency keys](#idempotency-keys) with their fills and reductions, of one identity", session.MaxKeyedOfCaller, "", "", true, "SESSION_LIMIT", false, keptKeys(1)},
+		{"Idempotency keys with their fills and reductions", session.MaxKeyed, "", "", true, "SESSION_LIMIT", false, keptKeys(2)},
+		{"Idempotency keys below minimum version 3, where each holds a session; other open sessions count too", table.MaxSessions / 2, "", "sessions.max_sessions", true, "SESSION_LIMIT", false, tryKeys(t)},
 		{"Unacknowledged receipts of a session", table.MaxInFlight, "", "sessions.max_in_flight", true, "WINDOW_FULL", false, func(t *testing.T, n int) string {
 			t.Helper()
 			return trySession(t, table, n)
@@ -402,6 +404,25 @@ func trySession(t *testing.T, limits session.Limits, n int, fills ...state.Fill)
 	return ""
 }
 
+// keptKeys returns a function that keeps n keys and fills, of several callers in turn.
+func keptKeys(callers int) func(*testing.T, int) string {
+	return func(t *testing.T, n int) string {
+		t.Helper()
+		const each = 1 << 10 // a key and its fills
+		sessions, fills := session.New(session.Limits{MaxSessions: 1, ExpiryMs: 1}), make([]state.Fill, each-1)
+		for i := range (n + each - 1) / each {
+			s := command.Submission{Key: session.NewKey(fmt.Sprint(i%callers), fmt.Sprint(i))}
+			answer, execute := sessions.Check(&s, 0)
+			if !execute {
+				return reason(new(sequencerService).refusalOfOnce(receiptStatus(answer.Status)))
+			}
+			answer.Status, answer.Fills = session.Executed, fills
+			sessions.RecordKeyed(answer, &s, 0)
+		}
+		return ""
+	}
+}
+
 // usedIDs returns a function that places orders of several accounts, each under another client id, until there are n of
 // them. Their session refuses used ids.
 func usedIDs(t *testing.T, accounts int) func(*testing.T, int) string {
@@ -596,6 +617,21 @@ most of them in many sessions gets no further session for a minute.
 
 Beyond a limit of bytes the replica closes the connection that has held the most for the longest time. Fair shares need TLS:
 without identities, limits apply to each host, and each connection has its own turn.
+
+## Idempotency keys
+
+SubmitOnce keeps a key, with its whole receipt, for this time after its last use. Only an identity's own keys count, and a
+full table refuses new keys instead of forgetting one early. Without TLS all callers are one identity.
+
+| keys of one identity | kept for |
+| --- | --- |
+| the newest 32,768 (half of ` + "`" + `sessions.max_sessions` + "`" + `), up to 524,288 with their fills and reductions | ` + "`" + `sessions.expiry` + "`" + `, a day by default |
+| all others | 5 minutes, or ` + "`" + `sessions.expiry` + "`" + ` if that is shorter |
+
+So a key lasts a day at 32,768 keys a day, 55 minutes at 10 a second, and 5 minutes from 110 a second on. One identity can
+sustain 2,600 keys a second, or 1,300 with a fill or a reduction each. An order without a key takes no capacity.
+Keys survive failovers, restarts, rollbacks and ` + "`" + `holdfast recover quorum` + "`" + `. They end with the sessions in a recovery from L1
+or from a backup.
 
 ## CPU shares
 

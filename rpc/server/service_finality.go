@@ -32,7 +32,8 @@ type subject struct {
 	session, sequence uint64
 	accepted          uint64
 	batch             uint64
-	removals          uint32 // when the wait began, for a subject that is known by its number alone
+	removals          uint32           // when the wait began, for a subject that is known by its number alone
+	receipt           *session.Receipt // of a submission, if the caller has it: the session table may forget it during the wait
 }
 
 // The answer needs time to reach the caller: one tenth (returnShare) of the remaining time, and at most returnLimit.
@@ -196,6 +197,9 @@ func finalityOf(r *fsm.Reader, what *subject, head pb.Head, first bool) *pb.Fina
 // a submission was reverted.
 func submissionFinality(r *fsm.Reader, what *subject) *pb.Finality {
 	receipt := r.Receipt(what.session, what.sequence)
+	if receipt.Status == session.Expired && what.receipt != nil {
+		receipt = *what.receipt
+	}
 	switch receipt.Status {
 	case session.Reverted:
 		return &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_REVERTED}
@@ -311,7 +315,7 @@ func (q *sequencerService) waitForGroup(ctx context.Context, g *group, receipts 
 		if (r.Status != session.Executed && r.Status != session.Duplicate) || r.Code != state.Accepted {
 			continue
 		}
-		what := &subject{session: r.Session, sequence: r.Sequence}
+		what := &subject{session: r.Session, sequence: r.Sequence, receipt: r}
 		if err := q.awaitHead(ctx, what, g.waitFor, cmp.Or(fromMs(g.waitMs), unlimitedWait), answer); err != nil {
 			return nil, err
 		}

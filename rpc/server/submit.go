@@ -92,7 +92,7 @@ func (q *sequencerService) submitGroup(ctx context.Context, g *group) (*wire.Raw
 
 // group is one request on its way through the cluster.
 type group struct {
-	session uint64
+	session uint64               // 0 for SubmitOnce
 	count   int                  // of subs
 	subs    []command.Submission // released when the outcome comes, because the answer may wait for the caller to read it
 	acks    []command.Ack
@@ -107,10 +107,15 @@ type group struct {
 
 // checkRequest checks the request as a whole, not its single submissions. The error is a *wire.FieldError.
 func checkRequest(req wire.Request) error {
-	subs := req.Submissions
 	if req.Session == 0 {
 		return &wire.FieldError{Field: "session", Problem: "must not be 0; open one with OpenSession"}
 	}
+	return checkSubmissions(req)
+}
+
+// checkSubmissions is checkRequest for all but the session.
+func checkSubmissions(req wire.Request) error {
+	subs := req.Submissions
 	if len(subs) == 0 {
 		return &wire.FieldError{Field: "submissions", Problem: fmt.Sprintf("has 0; must be 1 to %d", wire.MaxGroup)}
 	}
@@ -248,7 +253,7 @@ func (q *sequencerService) answer(ctx context.Context, g *group) (*wire.Raw, err
 	if err := q.observe(ctx, g, o); err != nil {
 		return nil, err
 	}
-	if _, owner := session.Split(g.session); owner == 0 {
+	if _, owner := session.Split(g.session); owner == 0 && g.session != 0 {
 		conflictsExpired(o.Receipts)
 	}
 	raw := wire.Raw(appendResponse(make([]byte, 0, responseSize(o.Receipts)), o.Receipts, o.Position, q.cfg.NodeID))

@@ -1,61 +1,79 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/binary"
 	"fmt"
 
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/session"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// SubmitOnce opens a session for one transition, which becomes the session's first. The session's nonce is made from the
-// caller's key. So a repeated call finds the same session, and that session's receipt answers it (invariant 8).
+// SubmitOnce submits one transition with a key instead of a session (fsm/session/keys.go), in the same log entry as
+// other callers' transitions. Below the minimum version fsm.KeyedEntries it first opens a session, whose nonce is the
+// key's ID. Either way a repeated call gets the first receipt (invariant 8).
 
 // maxKey is the longest key of a transition, in bytes.
 const maxKey = 64
 
-func (q *sequencerService) SubmitOnce(ctx context.Context, req *pb.SubmitOnceRequest) (*pb.SubmitOnceResponse, error) {
-	if err := checkName("key", req.GetKey(), maxKey); err != nil {
+func (q *sequencerService) SubmitOnce(ctx context.Context, req *pb.SubmitOnceRequest) (resp *pb.SubmitOnceResponse, err error) {
+	if err = checkName("key", req.GetKey(), maxKey); err != nil {
 		return nil, err
 	}
 	t, err := wire.Transition(req.GetTransition())
 	if err != nil {
 		return nil, err
 	}
-	var one wire.Request
-	if err = one.SetWait(req.GetWaitFor(), req.GetWaitMs()); err != nil {
+	one := wire.Request{Submissions: []command.Submission{{Sequence: 1, Transition: t}}}
+	if err = cmp.Or(one.SetWait(req.GetWaitFor(), req.GetWaitMs()), checkSubmissions(one)); err != nil {
 		return nil, err
 	}
-	if !q.cfg.Cluster.IsLeader() {
-		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce, req)
+	if q.cfg.Cluster.IsLeader() {
+		resp, err = q.onceOnLeader(ctx, req.GetKey(), one)
+	} else {
+		resp, err = forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce, req)
 	}
-	if err = q.cfg.authorizeKind(callerOf(ctx), t.Kind); err != nil { // before it takes a session
-		return nil, err
+	if resp.GetReceipt().GetStatus() == pb.ReceiptStatus_RECEIPT_STATUS_CONFLICT &&
+		len(metadata.ValueFromIncomingContext(ctx, wire.HeaderRefuseReusedKey)) > 0 {
+		return nil, fail(wire.ReasonKeyReused,
+			"the key %q was used for another transition, so this one was not executed; use a new key", req.GetKey())
 	}
-	if err = checkActive(new(q.cfg.Machine.Status()), t.Kind); err != nil {
-		return nil, err
+	return resp, err
+}
+
+// onceOnLeader submits the one transition of a checked request.
+func (q *sequencerService) onceOnLeader(ctx context.Context, key string, one wire.Request) (*pb.SubmitOnceResponse, error) {
+	s, status := &one.Submissions[0], q.cfg.Machine.Status()
+	t := s.Transition
+	if err := cmp.Or(q.cfg.authorizeKind(callerOf(ctx), t.Kind), checkActive(&status, t.Kind)); err != nil {
+		return nil, err // before it takes a session
 	}
-	reference, err := q.openForOne(ctx, req.GetKey())
+	var reference uint64
+	if status.MinVersion < fsm.KeyedEntries {
+		var err error
+		reference, err = q.openForOne(ctx, key)
+		if err != nil && q.cfg.Machine.Status().MinVersion < fsm.KeyedEntries { // else see session.ErrKeyed
+			return nil, err
+		}
+	}
+	if s.Session = reference; reference == 0 {
+		s.Key = session.NewKey(keyOwner(ctx), key)
+	}
+	raw, err := q.submitGroup(ctx, &group{
+		count: 1, subs: one.Submissions, outcome: make(chan cluster.Outcome, 1), waitFor: one.WaitFor, waitMs: one.WaitMs,
+	})
 	if err != nil {
 		return nil, err
 	}
-	one.Session, one.Submissions = reference, []command.Submission{{Session: reference, Sequence: 1, Transition: t}}
-	g, err := newGroup(one)
-	if err != nil {
-		return nil, err
-	}
-	raw, err := q.submitGroup(ctx, g)
-	if err != nil {
-		return nil, err
-	}
-	if req.GetKey() == "" { // without a key, no caller can ask for this receipt again
+	if reference != 0 && key == "" { // without a key, no caller can ask for this receipt again
 		end := command.SessionClose{Session: reference, TimeMs: q.cfg.Cluster.TimeMs()}
 		if _, err := propose(ctx, q.cfg.Cluster, command.TypeSessionClose, end.Append(nil)); err != nil {
 			q.log.InfoContext(ctx, "the session of a single transition stays open until it expires", "error", err)
@@ -65,13 +83,32 @@ func (q *sequencerService) SubmitOnce(ctx context.Context, req *pb.SubmitOnceReq
 	if err := proto.Unmarshal(*raw, resp); err != nil {
 		return nil, fmt.Errorf("read the answer to a single transition: %w", err)
 	}
-	if resp.GetReceipt().GetStatus() == pb.ReceiptStatus_RECEIPT_STATUS_HALTED {
-		if halted := q.intakeHaltError(); halted != nil {
-			return nil, halted
-		}
+	if err := q.refusalOfOnce(resp.GetReceipt().GetStatus()); err != nil {
+		return nil, err
 	}
 	resp.Advice = q.advise(ctx, t, resp.GetReceipt())
 	return resp, nil
+}
+
+// refusalOfOnce returns the error that stands for the status of a single transition's receipt, if there is one.
+func (q *sequencerService) refusalOfOnce(status pb.ReceiptStatus) error {
+	switch status {
+	case pb.ReceiptStatus_RECEIPT_STATUS_WINDOW_FULL:
+		return fail(wire.ReasonSessionLimit, "the cluster keeps too many idempotency keys, and forgets none early; "+
+			"try again later, or open a session and submit there")
+	case pb.ReceiptStatus_RECEIPT_STATUS_HALTED:
+		return q.intakeHaltError()
+	default:
+		return nil
+	}
+}
+
+// keyOwner returns the name in whose scope the caller's keys are. Callers without an identity share one.
+func keyOwner(ctx context.Context) string {
+	if c := callerOf(ctx); c.proven {
+		return c.who
+	}
+	return "once"
 }
 
 // intakeHaltError returns the error for a transition that a halt of intake kept out, with the halt's reason and exit; nil if
@@ -88,17 +125,10 @@ func (q *sequencerService) intakeHaltError() error {
 // openForOne opens the session of one transition, or finds the session that an earlier call with the same key has
 // opened.
 func (q *sequencerService) openForOne(ctx context.Context, key string) (reference uint64, err error) {
-	owner := "once"
-	if c := callerOf(ctx); c.proven {
-		owner = c.who
-	}
-	open := command.SessionOpen{Owner: owner, TimeMs: q.cfg.Cluster.TimeMs()}
+	owner := keyOwner(ctx)
+	open := command.SessionOpen{Nonce: session.NewKey(owner, key).ID, Owner: owner, TimeMs: q.cfg.Cluster.TimeMs()}
 	if key == "" {
 		_, _ = rand.Read(open.Nonce[:]) // never fails
-	} else {
-		text := binary.BigEndian.AppendUint32([]byte("holdfast.v1.SubmitOnce"), uint32(len(owner)))
-		sum := sha256.Sum256(append(append(text, owner...), key...))
-		copy(open.Nonce[:], sum[:])
 	}
 	if err = q.roomForOne(&open); err != nil {
 		return 0, err

@@ -33,7 +33,11 @@ func (s *soloCluster) Propose(_ context.Context, kind command.Type, body []byte)
 func (s *soloCluster) SubmitAsync(
 	ctx context.Context, subs []command.Submission, acks []command.Ack, done func(cluster.Outcome),
 ) error {
-	r, err := s.Propose(ctx, command.TypeEntry, batch.EncodeEntry(nil, &command.Entry{TimeMs: s.ms, Submissions: subs, Acks: acks}))
+	kind, body := command.TypeEntry, []byte(nil)
+	if len(subs) > 0 && subs[0].Key.Stated() {
+		kind, body = command.TypeKeyedEntry, command.AppendClaims(command.AppendKeys(nil, subs), subs)
+	}
+	r, err := s.Propose(ctx, kind, batch.EncodeEntry(body, &command.Entry{TimeMs: s.ms, Submissions: subs, Acks: acks}))
 	done(cluster.Outcome{Receipts: r.Receipts, Position: r.Position, Err: err})
 	return nil
 }
@@ -59,8 +63,30 @@ func TestSingleTransitionsCheckTheirWait(t *testing.T) {
 	}
 }
 
-// A transition with a key keeps its session until the session expires. These sessions take at most half of the table. A
-// repeated call gets its first receipt even then (invariant 8).
+// A single transition is one log entry and opens no session. Its wait finds it, although the table keeps no
+// receipt for it without a key.
+func TestSingleTransitionIsOneEntry(t *testing.T) {
+	d := newSoloSequencer(t)
+	c := d.cfg.Cluster.(*soloCluster)
+	for i, key := range []string{"a", ""} {
+		before := c.index
+		resp, err := d.SubmitOnce(t.Context(), &pb.SubmitOnceRequest{
+			Key: key, WaitFor: pb.Head_HEAD_SEALED, WaitMs: 1, Transition: &pb.Transition{Kind: &pb.Transition_RegisterAsset{
+				RegisterAsset: &pb.RegisterAsset{Asset: uint32(i + 1), Token: append(make([]byte, 19), byte(i+1))},
+			}},
+		})
+		if err != nil || c.index != before+1 || c.machine.Status().Sessions != 0 {
+			t.Fatalf("key %q: %v, %d entries, %d sessions", key, err, c.index-before, c.machine.Status().Sessions)
+		}
+		f := resp.GetFinality()
+		if f.GetOutcome() != pb.FinalityOutcome_FINALITY_OUTCOME_PENDING || f.GetAcceptedSequence() != uint64(i+1) {
+			t.Errorf("key %q: finality %v", key, f)
+		}
+	}
+}
+
+// Below the minimum version fsm.KeyedEntries, a transition with a key keeps its session until the session expires. These
+// sessions take at most half of the table. A repeated call gets its first receipt even then (invariant 8).
 func TestTransitionsWithAKeyTakeHalfOfTheSessions(t *testing.T) {
 	const most, expiry = 4, 1000
 	c := &soloCluster{machine: fsm.New(fsm.Config{NodeID: "n1"}), ms: 1}

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/server"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 // The handler reads each request whole, within the limits of package server, before the transcoder sees it. The
@@ -173,6 +174,7 @@ func (h *Handler) prepare(r *http.Request, body []byte) error {
 			return connect.NewError(connect.CodeInvalidArgument, errors.New("the request must be one message in one envelope"))
 		}
 	case strings.HasPrefix(kind, "application/json") && strings.HasPrefix(r.URL.Path, restPrefix):
+		r.Header.Set(wire.HeaderRefuseReusedKey, "1") // scripts read the HTTP status, not the receipt's
 	case strings.HasPrefix(kind, "application/json"), kind == "application/proto":
 		r.Header.Set("Connect-Protocol-Version", "1") // scripts leave it out
 	default:

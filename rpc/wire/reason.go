@@ -64,6 +64,8 @@ const (
 	ReasonFenced Reason = "FENCED"
 	// ReasonStaleSequence: the session has acknowledged the sequence at which the caller would resume it.
 	ReasonStaleSequence Reason = "STALE_SEQUENCE"
+	// ReasonKeyReused: the idempotency key was used for another transition; this one was not executed.
+	ReasonKeyReused Reason = "KEY_REUSED"
 	// ReasonUnauthenticated: the caller has no valid identity.
 	ReasonUnauthenticated Reason = "UNAUTHENTICATED"
 	// ReasonDenied: the caller's identity may not do this; the message says which role may.
@@ -94,6 +96,10 @@ const (
 
 // HeaderFirstRollback is the response header of WatchReverted that names the rollback at which the stream begins.
 const HeaderFirstRollback = "holdfast-first-rollback"
+
+// HeaderRefuseReusedKey is the request header with which SubmitOnce answers ReasonKeyReused instead of a receipt with the
+// status CONFLICT. The REST routes set it.
+const HeaderRefuseReusedKey = "holdfast-refuse-reused-key"
 
 // Details are the parts of a protocol error beside its code and message.
 type Details struct {

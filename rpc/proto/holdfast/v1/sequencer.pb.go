@@ -1044,9 +1044,9 @@ type SubmitOnceRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The transition to execute.
 	Transition *Transition `protobuf:"bytes,1,opt,name=transition,proto3" json:"transition,omitempty"`
-	// Idempotency key, at most 64 bytes. Within the session expiry time, the cluster executes the same transition with the
-	// same key once, and answers repeats with the first receipt. Without a key, each call is a new transition. Each key
-	// holds a session until it expires, and keys may take half of the session table: by default 32,768 a day.
+	// Idempotency key, at most 64 bytes. While the cluster keeps a key, it answers repeats with the first receipt, and
+	// another transition with the status CONFLICT (REST: HTTP 409). By default it keeps an identity's newest 32,768 keys for
+	// a day, and all others for five minutes. Without a key, each call is a new transition.
 	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	// The server replies when the transition reaches this head, when a rollback removes it, or after wait_ms.
 	WaitFor Head `protobuf:"varint,3,opt,name=wait_for,json=waitFor,proto3,enum=holdfast.v1.Head" json:"wait_for,omitempty"`

@@ -58,8 +58,8 @@ type SequencerServiceClient interface {
 	// stream, and says so with its headers. Each request gets one reply, in order. If the stream ends, the outcome of every
 	// unanswered call is unknown. The Go client uses it by itself.
 	SubmitShared(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[SubmitSharedRequest, SubmitSharedResponse], error)
-	// SubmitOnce submits one transition without a session of the caller's own. It is for
-	// scripts and for trying things out, and costs several times as much as SubmitOne.
+	// SubmitOnce submits one transition without a session of the caller's own. An idempotency key makes it safe to
+	// repeat. The receipt's session and sequence name the transition for GetReceipt and Finality.
 	SubmitOnce(ctx context.Context, in *SubmitOnceRequest, opts ...grpc.CallOption) (*SubmitOnceResponse, error)
 	// WatchFills follows the trades of one account, or of all, and the rollbacks that void trades.
 	WatchFills(ctx context.Context, in *WatchFillsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchFillsResponse], error)
@@ -272,8 +272,8 @@ type SequencerServiceServer interface {
 	// stream, and says so with its headers. Each request gets one reply, in order. If the stream ends, the outcome of every
 	// unanswered call is unknown. The Go client uses it by itself.
 	SubmitShared(grpc.BidiStreamingServer[SubmitSharedRequest, SubmitSharedResponse]) error
-	// SubmitOnce submits one transition without a session of the caller's own. It is for
-	// scripts and for trying things out, and costs several times as much as SubmitOne.
+	// SubmitOnce submits one transition without a session of the caller's own. An idempotency key makes it safe to
+	// repeat. The receipt's session and sequence name the transition for GetReceipt and Finality.
 	SubmitOnce(context.Context, *SubmitOnceRequest) (*SubmitOnceResponse, error)
 	// WatchFills follows the trades of one account, or of all, and the rollbacks that void trades.
 	WatchFills(*WatchFillsRequest, grpc.ServerStreamingServer[WatchFillsResponse]) error
