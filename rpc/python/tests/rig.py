@@ -40,7 +40,7 @@ class Devnet:
             return found[1]
 
         self.directory = directory
-        self.endpoints = dict(zip(NODES, find(r"gRPC at (.*?);").split(", "), strict=True))
+        self.endpoints = dict(zip(NODES, find(r"HOLDFAST_ENDPOINTS=([\d.:,]+)").split(","), strict=True))
         self.pids = {node: int(find(rf"{node} is process (\d+)")) for node in NODES}
         self.l1 = L1(find(r"(http://\S+), chain id"), find(r"contract (0x\w{40})"), 1337)
         self.funded_key = find(r"key 0x(\w{64})")
@@ -64,7 +64,7 @@ def start_devnet(directory: Path) -> Iterator[Devnet]:
             start_new_session=True,
         )
     try:
-        while "curl" not in output.read_text():  # the banner's end
+        while "curl" not in output.read_text():  # the banner has it after the addresses
             assert process.poll() is None, output.read_text()
             time.sleep(0.05)
         yield Devnet(directory, output.read_text())
