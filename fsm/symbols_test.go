@@ -36,12 +36,13 @@ func TestSymbolsFollowTheirAssets(t *testing.T) {
 	if r := h.event(named(77, "NEW")); !errors.Is(r.Err, fsm.ErrNotListed) {
 		t.Errorf("a symbol for an unknown asset: %v", r.Err)
 	}
-	expectCode(h, f, state.Accepted, command.Transition{Kind: command.RegisterAsset, Asset: 77, Address: command.Address{7}})
+	expectCode(h, f, state.Accepted, command.Transition{Kind: command.RegisterAsset, Asset: 77})
 	h.must(command.TypeCursor, cursor.Append(nil, named(1, "ETH")))
 	h.must(command.TypeCursor, cursor.Append(nil, named(77, "NEW")))
 	expect := func(when string, m *fsm.Machine, want string) {
 		t.Helper()
-		if got := m.Cursor().Symbol(cursor.Listing{ID: 1}) + "," + m.Cursor().Symbol(cursor.Listing{ID: 77}); got != want {
+		got := m.Cursor().Symbol(cursor.Listing{ID: 1}) + "," + m.Cursor().Symbol(cursor.Listing{ID: 77})
+		if got != want {
 			t.Errorf("after %s the symbols are %s, want %s", when, got, want)
 		}
 	}

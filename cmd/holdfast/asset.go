@@ -103,7 +103,8 @@ func newAssetList(a *app) *cobra.Command {
 				row(w, "ASSET", "SYMBOL", "DECIMALS", "SUPPLY", "TOKEN")
 				for _, x := range all.GetAssets() {
 					asset := names.Asset(x.GetId())
-					row(w, asset.ID, orDash(asset.Symbol), asset.Decimals, asset.Format(x.GetSupply()), tokenText(asset.Token))
+					row(w, asset.ID, orDash(asset.Symbol), asset.Decimals, asset.Format(x.GetSupply()),
+						tokenText(asset.Token))
 				}
 			})
 		},

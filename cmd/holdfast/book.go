@@ -68,7 +68,8 @@ func (d *bookDocument) rows(w io.Writer) {
 	row(w, "orders", d.Orders)
 	for _, x := range d.Assets {
 		whole := units.Asset{Decimals: x.Decimals}.Whole(x.Supply) + cmp.Or(x.Symbol, " whole units")
-		row(w, fmt.Sprintf("asset %d", x.ID), fmt.Sprintf("supply %d of token %s, which is %s", x.Supply, x.Token, whole))
+		row(w, fmt.Sprintf("asset %d", x.ID),
+			fmt.Sprintf("supply %d of token %s, which is %s", x.Supply, x.Token, whole))
 	}
 }
 

@@ -98,7 +98,7 @@ func plainSetting(ctx context.Context, a *app, key, value string) (string, strin
 	if err != nil {
 		return "", "", usage("%v", err)
 	}
-	_, limit, err := a.assetAmount(ctx, name(text), typed)
+	_, limit, err := a.assetAmount(ctx, reference(text), typed)
 	return key, fmt.Sprint(limit), err
 }
 

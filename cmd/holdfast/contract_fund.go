@@ -25,7 +25,7 @@ type fundFlags struct {
 
 func newContractFund(a *app) *cobra.Command {
 	var f fundFlags
-	var asset name
+	var asset reference
 	var amount amountFlag
 	c := &cobra.Command{
 		Use: "fund", Short: "Pay imported balances into the contract", Args: noArgs,

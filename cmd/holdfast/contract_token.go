@@ -19,7 +19,7 @@ import (
 
 func newContractListToken(a *app) *cobra.Command {
 	var f orderFlags
-	var named name
+	var named reference
 	var text string
 	var scale uint8
 	c := &cobra.Command{
@@ -71,7 +71,7 @@ func newContractDeposits(a *app) *cobra.Command {
 
 func newContractOpenDeposits(a *app, use, short string, open bool) *cobra.Command {
 	var f orderFlags
-	var named name
+	var named reference
 	c := &cobra.Command{
 		Use: use, Short: short, Args: noArgs,
 		Long: short + ". The owner signs. Earlier deposits are credited all the same:\n`holdfast contract inspect` shows how many are.",

@@ -16,7 +16,7 @@ import (
 
 func newDeposit(a *app) *cobra.Command {
 	var w walletFlags
-	var named name
+	var named reference
 	var account string
 	var wait time.Duration
 	c := &cobra.Command{

@@ -56,7 +56,7 @@ const noExits = "only the operator can make withdrawals, and `holdfast claim` pa
 type balanceFilter struct {
 	account uint64
 	asset   uint32
-	named   name // --asset, until resolve has read it
+	named   reference // --asset, until resolve has read it
 }
 
 func (f *balanceFilter) add(c *cobra.Command) {

@@ -28,7 +28,7 @@ func marketFlags(c *cobra.Command, t *command.Transition) {
 func newMarketCreate(a *app) *cobra.Command {
 	var s submission
 	var symbol newSymbol
-	var base, quote name
+	var base, quote reference
 	var tick, lot amountFlag
 	t := command.Transition{Kind: command.CreateMarket}
 	c := &cobra.Command{
@@ -67,7 +67,8 @@ func newMarketCreate(a *app) *cobra.Command {
 	_, _ = tick.Set("1"), lot.Set("1") // the defaults, which are valid
 	c.Flags().Var(&base, "base", "id or symbol of the asset that is traded")
 	c.Flags().Var(&quote, "quote", "id or symbol of the asset that pays for it")
-	c.Flags().Var(&tick, "tick", "smallest step of a price, which is an amount of the quote asset for one whole base asset")
+	c.Flags().Var(&tick, "tick",
+		"smallest step of a price, which is an amount of the quote asset for one whole base asset")
 	c.Flags().Var(&lot, "lot", "smallest step of a size, which is an amount of the base asset")
 	marketFlags(c, &t)
 	return c
@@ -121,7 +122,8 @@ func newMarketList(a *app) *cobra.Command {
 				row(w, "MARKET", "SYMBOL", "BASE", "QUOTE", "TICK", "LOT", "MAKER FEE", "TAKER FEE", "STATUS")
 				for _, m := range all.GetMarkets() {
 					base, quote := names.Asset(m.GetBase()), names.Asset(m.GetQuote())
-					row(w, m.GetId(), orDash(m.GetSymbol()), base, quote, quote.Format(m.GetTick()), base.Format(m.GetLot()),
+					row(w, m.GetId(), orDash(m.GetSymbol()), base, quote,
+						quote.Format(m.GetTick()), base.Format(m.GetLot()),
 						m.GetMakerFee(), m.GetTakerFee(), nameOf(m.GetStatus()))
 				}
 			})

@@ -25,30 +25,30 @@ const amountHelp = "\n\nA number with a symbol, such as 0.5ETH, is in whole unit
 // assetHelp describes --asset of such a command.
 const assetHelp = "the asset's id or symbol; by default the symbol of the amount"
 
-// name is the id or the symbol of an asset or a market; empty if none is given. As a flag it keeps the type under which
-// it was released, and the notations that go with that type.
-type name string
+// reference is the id or the symbol of an asset or a market; empty if none is given. As a flag it keeps the type under
+// which it was released, and the notations that go with that type.
+type reference string
 
-func (n *name) String() string { return string(*n) }
+func (n *reference) String() string { return string(*n) }
 
-func (n *name) Type() string { return "uint32" }
+func (n *reference) Type() string { return "uint32" }
 
-func (n *name) Set(text string) error {
+func (n *reference) Set(text string) error {
 	id, err := strconv.ParseUint(text, 0, 32)
 	switch {
 	case err == nil && id == 0:
 		*n = ""
 	case err == nil:
-		*n = name(fmt.Sprint(id))
+		*n = reference(fmt.Sprint(id))
 	case cursor.CheckSymbol(text) == nil:
-		*n = name(text)
+		*n = reference(text)
 	default:
 		return errors.New("must be an id or a symbol")
 	}
 	return nil
 }
 
-// amountFlag is an amount, with a released type like name.
+// amountFlag is an amount, with a released type like reference.
 type amountFlag struct{ units.Amount }
 
 func (f *amountFlag) Type() string { return "uint" }
@@ -151,22 +151,26 @@ func withoutReplica(symbol string, err error) error {
 		"only a replica knows the symbol %s; ids and base units need none: %s", symbol, status.Convert(err).Message())}
 }
 
-// assetID returns the id that a name stands for; 0 for an empty name.
-func (a *app) assetID(ctx context.Context, n name) (uint32, error) { return a.idOf(ctx, n, false) }
+// assetID returns the id that a reference stands for; 0 for an empty one.
+func (a *app) assetID(ctx context.Context, n reference) (uint32, error) {
+	return a.idOf(ctx, n, false)
+}
 
 // marketID is assetID for a market.
-func (a *app) marketID(ctx context.Context, n name) (uint32, error) { return a.idOf(ctx, n, true) }
+func (a *app) marketID(ctx context.Context, n reference) (uint32, error) {
+	return a.idOf(ctx, n, true)
+}
 
 // argumentID is idOf for an argument, which must not be empty.
 func (a *app) argumentID(ctx context.Context, text string, market bool) (uint32, error) {
-	id, err := a.idOf(ctx, name(text), market)
+	id, err := a.idOf(ctx, reference(text), market)
 	if err == nil && id == 0 {
 		err = usage("%q is neither an id nor a symbol", text)
 	}
 	return id, err
 }
 
-func (a *app) idOf(ctx context.Context, n name, market bool) (uint32, error) {
+func (a *app) idOf(ctx context.Context, n reference, market bool) (uint32, error) {
 	text, kind, list := string(n), "asset", "`holdfast market asset list`"
 	if market {
 		kind, list = "market", "`holdfast market list`"
@@ -191,26 +195,31 @@ func (a *app) idOf(ctx context.Context, n name, market bool) (uint32, error) {
 	}
 }
 
-// assetAmount returns the asset of a name, or else of the amount's symbol, and the amount in its base units. The asset
-// is 0 if neither names one.
-func (a *app) assetAmount(ctx context.Context, n name, x units.Amount) (asset uint32, amount uint64, err error) {
+// assetAmount returns the asset of a reference, or else of the amount's symbol, and the amount in its base units. The
+// asset is 0 if neither names one.
+func (a *app) assetAmount(
+	ctx context.Context, n reference, x units.Amount,
+) (asset uint32, amount uint64, err error) {
 	if n == "" {
-		n = name(x.Symbol())
+		n = reference(x.Symbol())
 	}
 	if asset, err = a.assetID(ctx, n); err != nil {
 		return 0, 0, err
 	}
-	amount, err = a.convert(ctx, x, cursor.Listing{ID: asset}, func(c units.Catalog) units.Asset { return c.Asset(asset) })
+	pick := func(c units.Catalog) units.Asset { return c.Asset(asset) }
+	amount, err = a.convert(ctx, x, cursor.Listing{ID: asset}, pick)
 	return asset, amount, err
 }
 
 // sizeAndPrice returns an order's size and price in base units.
 func (a *app) sizeAndPrice(ctx context.Context, market uint32, size, price units.Amount) (s, p uint64, err error) {
 	l := cursor.Listing{Market: true, ID: market}
-	if s, err = a.convert(ctx, size, l, func(c units.Catalog) units.Asset { return c.Market(market).Base }); err != nil {
+	base := func(c units.Catalog) units.Asset { return c.Market(market).Base }
+	quote := func(c units.Catalog) units.Asset { return c.Market(market).Quote }
+	if s, err = a.convert(ctx, size, l, base); err != nil {
 		return 0, 0, fmt.Errorf("size: %w", err)
 	}
-	if p, err = a.convert(ctx, price, l, func(c units.Catalog) units.Asset { return c.Market(market).Quote }); err != nil {
+	if p, err = a.convert(ctx, price, l, quote); err != nil {
 		return 0, 0, fmt.Errorf("price: %w", err)
 	}
 	return s, p, nil
@@ -258,7 +267,8 @@ func (a *app) checkOnL1(ctx context.Context, x *wallet, id uint32) error {
 		return err
 	}
 	if token.Address != asset.Token {
-		return inconsistent("nothing was sent: %s is token %s at --endpoints, but the contract lists asset %d with token %s",
+		return inconsistent("nothing was sent: %s is token %s at --endpoints, "+
+			"but the contract lists asset %d with token %s",
 			asset, tokenText(asset.Token), id, tokenText(token.Address))
 	}
 	decimals, stated, err := x.client.TokenDecimals(ctx, token.Address, layer1.Latest)

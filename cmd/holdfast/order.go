@@ -21,7 +21,7 @@ func newOrder(a *app) *cobra.Command {
 func newOrderPlace(a *app) *cobra.Command {
 	s := submission{what: "the order"}
 	t := command.Transition{Kind: command.Place}
-	var market name
+	var market reference
 	var price amountFlag
 	c := &cobra.Command{
 		Use: "place buy|sell SIZE", Short: "Place an order", Args: exactArgs("buy|sell", "SIZE"),
@@ -136,7 +136,7 @@ func newOrderCancel(a *app) *cobra.Command {
 	s := submission{what: "the cancellation"}
 	t := command.Transition{Kind: command.Cancel}
 	var all bool
-	var market name
+	var market reference
 	c := &cobra.Command{
 		Use: "cancel", Short: "Cancel an order, or all orders of an account", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
@@ -167,7 +167,7 @@ func newOrderCancel(a *app) *cobra.Command {
 
 func newOrderList(a *app) *cobra.Command {
 	var account string
-	var only name
+	var only reference
 	c := &cobra.Command{
 		Use: "list", Short: "List an account's resting orders, oldest first", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

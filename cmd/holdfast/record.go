@@ -46,15 +46,15 @@ func (a *app) replaceSymbols(ctx context.Context, parts []string) error {
 		return nil
 	}
 	if cursor.CheckSymbol(parts[at]) == nil {
-		id, err := a.idOf(ctx, name(parts[at]), kind != "asset" && kind != "balance")
+		id, err := a.idOf(ctx, reference(parts[at]), kind != "asset" && kind != "balance")
 		if err != nil {
 			return err
 		}
 		parts[at] = fmt.Sprint(id)
 	}
-	market, err := strconv.ParseUint(parts[at], 10, 32)
-	if err != nil || kind != "order" || len(parts) != 5 {
-		return nil //nolint:nilerr // selectRecords refuses it
+	market, _ := strconv.ParseUint(parts[at], 10, 32)
+	if kind != "order" || len(parts) != 5 {
+		return nil
 	}
 	typed, err := units.Parse(parts[3])
 	if err != nil {

@@ -90,7 +90,8 @@ func (s *newSymbol) give(ctx context.Context, a *app, l cursor.Listing) error {
 		again = "`holdfast market name`"
 	}
 	if _, err := setSymbol(ctx, a.remote, l, string(*s)); err != nil {
-		return fmt.Errorf("%s exists now, but naming it failed: %s; %s tries again", l, status.Convert(err).Message(), again)
+		return fmt.Errorf("%s exists now, but naming it failed: %s; %s tries again",
+			l, status.Convert(err).Message(), again)
 	}
 	return nil
 }

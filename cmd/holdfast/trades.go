@@ -12,7 +12,7 @@ import (
 func newTrades(a *app) *cobra.Command {
 	req := &pb.ListTradesRequest{}
 	var account string
-	var market name
+	var market reference
 	c := &cobra.Command{
 		Use: "trades", Short: "Show the recent trades of a market or an account, newest first", Args: noArgs,
 		Example: "  holdfast market trades --market ETH-USDC",
@@ -52,7 +52,8 @@ func tradesTable(w io.Writer, names units.Catalog, resp *pb.ListTradesResponse) 
 			buyer, seller, taker = seller, buyer, "seller"
 		}
 		m := names.Market(f.GetMarket())
-		row(w, timeText(t.GetTimeMs()), m, m.Quote.Format(f.GetPrice()), m.Base.Format(f.GetSize()), buyer, seller, taker)
+		row(w, timeText(t.GetTimeMs()), m, m.Quote.Format(f.GetPrice()), m.Base.Format(f.GetSize()),
+			buyer, seller, taker)
 	}
 	if !resp.GetMore() && resp.GetSinceMs() > 0 {
 		row(w, "the replica does not keep trades before "+timeText(resp.GetSinceMs()))

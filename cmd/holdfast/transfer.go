@@ -14,7 +14,7 @@ func newTransfer(a *app) *cobra.Command {
 	var (
 		from, to         uint64
 		fromFees, toFees bool
-		named            name
+		named            reference
 	)
 	c := &cobra.Command{
 		Use: "transfer AMOUNT", Short: "Move available funds from one account to another", Args: exactArgs("AMOUNT"),

@@ -16,7 +16,7 @@ func newWithdraw(a *app) *cobra.Command {
 	s := submission{what: "the withdrawal"}
 	t := command.Transition{Kind: command.Withdraw}
 	var to string
-	var asset name
+	var asset reference
 	var fees bool
 	c := &cobra.Command{
 		Use: "withdraw AMOUNT", Short: "Withdraw from an account to L1", Args: exactArgs("AMOUNT"),

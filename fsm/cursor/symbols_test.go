@@ -17,8 +17,8 @@ func TestCheckSymbol(t *testing.T) {
 		}
 	}
 	for _, bad := range []string{
-		"", "1", "1e3", "0x1f", "1INCH", "e3", "E-3", "E3ETH", "xab", "X_1", "B1", "o7", "-ETH", "ETH-", "ETH.", "ETH USDC",
-		"ETH/USDC", "ETH,", "\u0415TH", "\u017fOL", "ETH\n", strings.Repeat("A", cursor.MaxSymbolBytes+1),
+		"", "1", "1e3", "0x1f", "1INCH", "e3", "E-3", "E3ETH", "xab", "X_1", "B1", "o7", "-ETH", "ETH-", "ETH.",
+		"ETH USDC", "ETH/USDC", "ETH,", "\u0415TH", "\u017fOL", "ETH\n", strings.Repeat("A", cursor.MaxSymbolBytes+1),
 	} {
 		if cursor.CheckSymbol(bad) == nil {
 			t.Errorf("%q is accepted", bad)
@@ -72,7 +72,8 @@ func TestSymbolsAreUniqueAndBounded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := decoded.Symbol(asset) + " " + decoded.Symbol(market) + " " + published.Symbol(asset); got != "ETH ETH-USDC eth" {
+	got := decoded.Symbol(asset) + " " + decoded.Symbol(market) + " " + published.Symbol(asset)
+	if got != "ETH ETH-USDC eth" {
 		t.Errorf("symbols are %s", got)
 	}
 	for id := uint32(2); id < cursor.MaxSymbols; id++ {

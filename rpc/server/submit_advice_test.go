@@ -52,7 +52,8 @@ func TestSubmitOnceSaysWhatToChange(t *testing.T) {
 		}
 		req := &pb.SubmitOnceRequest{Transition: m.GetTransition()}
 		resp, failed := (&sequencerService{Server: s}).SubmitOnce(t.Context(), req)
-		if failed != nil || resp.GetAdvice() != step.advice || (resp.GetReceipt().GetCode() == 0) != (step.advice == "") {
+		accepted := resp.GetReceipt().GetCode() == 0
+		if failed != nil || resp.GetAdvice() != step.advice || accepted != (step.advice == "") {
 			t.Errorf("%+v: %v, %v; want %q", step.transition, resp, failed, step.advice)
 		}
 	}

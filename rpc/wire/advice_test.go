@@ -46,7 +46,8 @@ func TestAdviceLeadsToAnAcceptedOrder(t *testing.T) {
 		apply(command.Transition{Kind: command.RegisterAsset, Asset: 2})
 		apply(command.Transition{Kind: command.ImportAccount, Account: 7})
 		market := command.Transition{
-			Kind: command.CreateMarket, Market: 1, Asset: 1, Quote: 2, Tick: number("tick", 50), Lot: number("lot", 2000),
+			Kind: command.CreateMarket, Market: 1, Asset: 1, Quote: 2,
+			Tick: number("tick", 50), Lot: number("lot", 2000),
 			MakerFee: uint16(number("maker fee", 9000)), TakerFee: uint16(number("taker fee", 9000)),
 		}
 		market.Lot = advised(market, state.InvalidMarket, "lot a multiple of ")

@@ -91,7 +91,8 @@ func (x Amount) ambiguous(a Asset) error {
 	}
 	whole := "as whole units it does not fit the asset"
 	if n, err := x.scale(a); err == nil && a.Symbol == "" {
-		whole = fmt.Sprintf("for whole units write %d, because asset %d has %d decimals and no symbol", n, a.ID, a.Decimals)
+		whole = fmt.Sprintf("for whole units write %d, because asset %d has %d decimals and no symbol",
+			n, a.ID, a.Decimals)
 	} else if err == nil {
 		whole = fmt.Sprintf("for whole units write %s, which is %d base units", a.Format(n), n)
 	}

@@ -82,8 +82,8 @@ func TestRefusals(t *testing.T) {
 		}
 	}
 	for _, text := range []string{
-		"", "USDC", "-1USDC", "+1", ".5USDC", "5.USDC", "5.", "1,000USDC", "1 000USDC", "1_000", "1e3", "1e3USDC", "1e-3USDC",
-		"1e+3", "0x10", "1.2.3USDC", "1USDC ", "1USDC\n", "5 ", "\u0661USDC",
+		"", "USDC", "-1USDC", "+1", ".5USDC", "5.USDC", "5.", "1,000USDC", "1 000USDC", "1_000",
+		"1e3", "1e3USDC", "1e-3USDC", "1e+3", "0x10", "1.2.3USDC", "1USDC ", "1USDC\n", "5 ", "\u0661USDC",
 	} {
 		if x, err := units.Parse(text); err == nil {
 			t.Errorf("%q is read as %+v", text, x)
