@@ -2,8 +2,9 @@ package session
 
 import "math/bits"
 
-// A session that has acknowledged its receipts gives up their array, so that an idle session holds no memory. A busy one
-// needs the array again with its next request. So the table keeps a bounded number of them. No result depends on that.
+// A session that has acknowledged its receipts gives up their array, so that an idle session holds no memory. A busy
+// one needs the array again with its next request. So the table keeps a bounded number of them. No result depends on
+// that.
 
 // maxSpare is how many receipts the spare arrays hold together: those of four entries of the default size.
 const maxSpare = 1 << 14
@@ -27,7 +28,8 @@ func (s *spareArrays) take(n int) []storedReceipt {
 	return array
 }
 
-// give keeps an array of take. At the bound it drops all others, because they may have lengths that are not used any more.
+// give keeps an array of take. At the bound it drops all others, because they may have lengths that are not used any
+// more.
 func (s *spareArrays) give(array []storedReceipt) {
 	if len(array) == 0 || len(array) > maxSpare {
 		return
@@ -41,11 +43,10 @@ func (s *spareArrays) give(array []storedReceipt) {
 	s.total += len(array)
 }
 
-// makeRoom moves a record's receipts to the beginning of their array, or of a larger one if they fill more than
-// half of it.
+// makeRoom moves a record's receipts to the beginning of their array, or of a larger one if they fill two thirds of it.
 func (t *Table) makeRoom(r *record) {
-	if len(r.array) < max(1, 2*len(r.receipts)) {
-		t.move(r, max(1, 2*len(r.receipts)))
+	if room := len(r.receipts)*3/2 + 1; len(r.array) < room {
+		t.move(r, room)
 		return
 	}
 	n := copy(r.array, r.receipts)
