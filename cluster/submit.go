@@ -20,8 +20,8 @@ import (
 
 // Group commit: one dispatcher (committer.run) takes the waiting calls, in order of arrival, and hands them to Raft as
 // one entry. The entries that arrive during a sync share the next one, on the leader and on followers. Several entries
-// are in flight at once; none is handed over out of order. A second goroutine (committer.settle) waits for the result of
-// each entry, and gives its calls their receipts.
+// are in flight at once; none is handed over out of order. A second goroutine (committer.settle) waits for the result
+// of each entry, and gives its calls their receipts.
 //
 // However small it is, an entry costs every replica CPU time, and on an idle disk a sync. So a group waits until EntryGap has passed
 // since the entry before. It goes earlier if it fills an entry. It also goes earlier if no entry is in flight and as
@@ -31,7 +31,8 @@ import (
 // commit_siblings.)
 //
 // A large group means that CPU time is the limit. So unless it fills an entry, it also waits until none is in flight: a
-// follower would not get it before that anyway. Replicas that fall behind thus get fewer and larger entries, and catch up.
+// follower would not get it before that anyway. Replicas that fall behind thus get fewer and larger entries, and catch
+// up.
 //
 // Every admitted call gets exactly one outcome. A call that has not been handed
 // to Raft can still be withdrawn, and then is definitely not applied.

@@ -6,8 +6,8 @@ import "io"
 // longer than the tree, and balances take the tree longer. With less room the two would take turns in waiting.
 const pipeBuffers = 1024
 
-// pipe passes the bytes that one goroutine writes to another one that reads. A buffer is allocated only if none is free. The
-// writer calls end, and the reader must read to the end.
+// pipe passes the bytes that one goroutine writes to another one that reads. A buffer is allocated only if none is
+// free. The writer calls end, and the reader must read to the end.
 type pipe struct {
 	full, free chan []byte
 	filling    []byte // of the writer

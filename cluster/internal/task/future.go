@@ -35,8 +35,8 @@ func (g *Group) Await(ctx context.Context, future interface{ Error() error }) (a
 // releaseBy makes a future's Error return when release is closed, and reports whether it could.
 //
 // At shutdown Raft drops futures, such as those of committed entries that wait for the state machine, and their Error
-// would block for ever. It returns when the future's ShutdownCh is closed, but Raft sets that field only on futures that
-// it waits for itself. The field is exported and its type is not.
+// would block for ever. It returns when the future's ShutdownCh is closed, but Raft sets that field only on futures
+// that it waits for itself. The field is exported and its type is not.
 func releaseBy(future any, release chan struct{}) bool {
 	v := reflect.Indirect(reflect.ValueOf(future))
 	if v.Kind() != reflect.Struct {
