@@ -114,6 +114,9 @@ type wallet struct {
 	contract *layer1.Contract
 	signer   layer1.Signer
 	now      layer1.Inspection // of the contract, when the wallet was opened
+	// waits says that this is a context's key on a development chain, as on a devnet. A deposit or a claim is seconds
+	// away there, so commands wait for it, and the user's next command can follow at once.
+	waits bool
 }
 
 // withWallet runs fn with the signer's account on the L1, for at most --wait.
@@ -127,7 +130,10 @@ func (f *chainFlags) withWallet(ctx context.Context, a *app, sign *signerFlags, 
 		if err != nil {
 			return err
 		}
-		return fn(ctx, &wallet{l1, c, signer, now})
+		return fn(ctx, &wallet{
+			client: l1, contract: c, signer: signer, now: now,
+			waits: sign.key == config.Key{} && layer1.IsDevelopmentChain(l1.ChainID()),
+		})
 	})
 }
 
@@ -163,9 +169,9 @@ func notListed(asset uint32) error {
 
 // allowPayment reports the amount that is about to leave the account. For a token it lets the contract take that amount.
 func allowPayment(
-	ctx context.Context, out *output, x *wallet, asset uint32, units uint64, amount *big.Int, token [20]byte,
+	ctx context.Context, out *output, x *wallet, what string, amount *big.Int, token [20]byte,
 ) error {
-	out.progress("asset %d: %d units, %s of the smallest of %s", asset, units, amount, tokenText(token))
+	out.progress("paying %s: %s of the smallest units of %s", what, amount, tokenText(token))
 	if token == ([20]byte{}) {
 		return nil
 	}

@@ -5,12 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payout"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -22,6 +25,7 @@ func newClaim(a *app) *cobra.Command {
 		Args: exactArgs("WITHDRAWAL"),
 		Long: `Claim gets the proof of the withdrawal with this index, checks it, and sends it to the contract.
 "all" claims every unpaid withdrawal to the signer's address, or to --address.
+With a devnet's context, claim first waits until the batch is verified.
 
 The proof comes from the watcher or replica at --endpoints. If none answers, claim reads the
 one batch that --batch names from L1 and its data, or without --batch rebuilds the state.`,
@@ -70,6 +74,7 @@ func claimOne(ctx context.Context, p *payer, index, batch uint64) error {
 	if paid {
 		return fmt.Errorf("withdrawal %d: it is paid already", index)
 	}
+	p.awaitVerified(ctx, &pb.ListWithdrawalsRequest{First: index, Limit: 1}, index)
 	claim, err := proveWithdrawal(ctx, p.app, &p.flags.history, &p.flags.chain, index, batch)
 	if err != nil {
 		return err
@@ -91,7 +96,41 @@ func claimOne(ctx context.Context, p *payer, index, batch uint64) error {
 	})
 }
 
+// awaitVerified waits, if the wallet does, until the batches of the withdrawals that req lists up to the index last are
+// verified. It gives up after --wait or any error, and the claim then says what is missing.
+func (p *payer) awaitVerified(ctx context.Context, req *pb.ListWithdrawalsRequest, last uint64) {
+	if !p.waits || p.flags.dry || p.Frozen {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, p.flags.chain.timeout)
+	defer cancel()
+	status, err := ask(ctx, p.app.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
+	if err != nil {
+		return
+	}
+	// The list has only sealed withdrawals, and the user's may be in the newest batch that has a transition.
+	newest := status.GetOpenBatch().GetNumber()
+	if status.GetOpenBatch().GetTransitions() == 0 {
+		newest = max(newest, 1) - 1 // a watcher has no open batch
+	}
+	announce := sync.OnceFunc(func() { p.app.progress("waiting until L1 has verified the withdrawal's batch") })
+	for req.GetFirst() <= last {
+		resp, err := ask(ctx, p.app.remote, pb.NewVerifyServiceClient, pb.VerifyServiceClient.ListWithdrawals, req)
+		listed := resp.GetWithdrawals()
+		switch {
+		case err != nil, len(listed) == 0 && resp.GetPosition().GetBatch() >= newest:
+			return
+		case len(listed) > 0 && listed[len(listed)-1].GetHead() >= pb.Head_HEAD_PROVEN:
+			req.First = listed[len(listed)-1].GetIndex() + 1
+		default:
+			announce()
+			pause(ctx, lookupInterval)
+		}
+	}
+}
+
 func claimAll(ctx context.Context, p *payer) error {
+	p.awaitVerified(ctx, &pb.ListWithdrawalsRequest{Address: p.owner[:]}, math.MaxUint64)
 	var payments []payment
 	var waiting int
 	var unproved error // one withdrawal without a proof must not hold up the others
@@ -122,7 +161,7 @@ func claimAll(ctx context.Context, p *payer) error {
 	case err != nil:
 		return err
 	case len(payments) == 0 && unproved == nil && waiting == 0:
-		return notFound("%s has no unclaimed withdrawal", addressText(p.owner))
+		return notFound("%s has no unclaimed withdrawal in a sealed batch", addressText(p.owner))
 	case len(payments) == 0 && unproved == nil:
 		return notFound("%s has no withdrawal to claim now; %d wait for their batches to be verified",
 			addressText(p.owner), waiting)

@@ -187,7 +187,8 @@ func fundAsset(ctx context.Context, out *output, dry bool, x *wallet, p *funding
 		}
 		return doc, err
 	}
-	if err := allowPayment(ctx, out, x, p.Asset, p.units, p.amount, p.Address); err != nil {
+	what := fmt.Sprintf("%d units of asset %d", p.units, p.Asset)
+	if err := allowPayment(ctx, out, x, what, p.amount, p.Address); err != nil {
 		return doc, err
 	}
 	r, err := sendOrder(ctx, out, x, o)

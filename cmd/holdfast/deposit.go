@@ -6,10 +6,12 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -23,7 +25,8 @@ func newDeposit(a *app) *cobra.Command {
 		Use: "deposit AMOUNT", Short: "Queue a deposit on L1, for development", Args: exactArgs("AMOUNT"),
 		Long: "Deposit sends AMOUNT to the contract's queue. The cluster credits it to the account\n" +
 			"that has the address once its block is finalized (or as deep as the cluster's risk.deposit_depth says).\n" +
-			"The command asks the cluster at --endpoints for the id of that account. The first deposit to an address opens one." +
+			"The command asks the cluster at --endpoints for the id of that account. The first deposit to an address\n" +
+			"opens one. With a devnet's context it waits until the deposit is credited." +
 			amountHelp,
 		Example: "  holdfast deposit 1000USDC",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -49,7 +52,7 @@ func newDeposit(a *app) *cobra.Command {
 				if account == "" {
 					to = x.signer.Address()
 				}
-				return sendDeposit(ctx, a.output, x, asset, units, to, func() (*uint64, string) {
+				return sendDeposit(ctx, a, x, asset, units, to, func() (*uint64, string) {
 					// Not ctx: the wait may go beyond the time limit of L1.
 					return depositAccount(cmd.Context(), a.remote, addressText(to), x.now.State.Lineage, wait)
 				})
@@ -64,7 +67,7 @@ func newDeposit(a *app) *cobra.Command {
 }
 
 func sendDeposit(
-	ctx context.Context, out *output, x *wallet, asset uint32, units uint64, to [20]byte, account func() (*uint64, string),
+	ctx context.Context, a *app, x *wallet, asset uint32, units uint64, to [20]byte, account func() (*uint64, string),
 ) error {
 	token, err := x.contract.Token(ctx, asset, layer1.Latest)
 	if err != nil {
@@ -80,7 +83,7 @@ func sendDeposit(
 	if err != nil {
 		return err
 	}
-	if err = allowPayment(ctx, out, x, asset, units, amount, token.Address); err != nil {
+	if err = allowPayment(ctx, a.output, x, a.known().Asset(asset).Describe(units), amount, token.Address); err != nil {
 		return err
 	}
 	index, receipt, err := x.contract.Deposit(ctx, x.signer, token.Address, to, amount)
@@ -88,14 +91,21 @@ func sendDeposit(
 		return err
 	}
 	doc := map[string]any{"index": index, "block": receipt.Block, "transaction": "0x" + hex.EncodeToString(receipt.TxHash[:]), "account": addressText(to)}
-	out.progress("deposit %d is in L1 block %d; asking the cluster for its account", index, receipt.Block)
+	credit := addressText(to) + ", once the block is finalized or as deep as risk.deposit_depth"
+	a.progress("deposit %d is in L1 block %d; asking the cluster for its account", index, receipt.Block)
+	if x.waits {
+		a.progress("waiting until L1 has finalized the block and the deposit is credited")
+		if awaitCredit(ctx, a.remote, x, asset, receipt.Block) {
+			credit = addressText(to)
+		}
+	}
 	var accountText string
 	doc["account_id"], accountText = account()
-	return out.print(doc, func(w io.Writer) {
+	return a.print(doc, func(w io.Writer) {
 		row(w, "deposit", index)
 		row(w, "L1 block", receipt.Block)
 		row(w, "transaction", doc["transaction"])
-		row(w, "credited to", addressText(to)+", once the block is finalized or as deep as risk.deposit_depth")
+		row(w, "credited to", credit)
 		row(w, "account", accountText)
 	})
 }
@@ -104,6 +114,22 @@ const (
 	lookupLimit    = 3 * time.Second // of one lookup; a deposit needs no cluster
 	lookupInterval = 250 * time.Millisecond
 )
+
+// awaitCredit waits until the cluster has credited the deposits of an asset up to an L1 block, and reports whether it
+// has. As in depositAccount, a failure is no error.
+func awaitCredit(ctx context.Context, rem *remote, x *wallet, asset uint32, block uint64) bool {
+	credited := func(s *pb.AssetSolvency) bool { return s.GetAsset() == asset && s.GetQueued() == 0 }
+	for contract := x.contract.Address(); ; pause(ctx, lookupInterval) {
+		resp, err := ask(ctx, rem, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency,
+			&pb.ConsistencyRequest{})
+		switch s := resp.GetSolvency(); {
+		case err != nil || s == nil || s.GetL1Block() > 0 && !bytes.Equal(s.GetContract(), contract[:]):
+			return false
+		case s.GetL1Block() >= block && slices.ContainsFunc(s.GetAssets(), credited):
+			return true
+		}
+	}
+}
 
 // depositAccount finds the account of an address in the cluster of a lineage, and waits for a first deposit to open it.
 // The id is nil if the account is not known. text says the result in words.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/devnet"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/contextfile"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
 
@@ -36,9 +37,9 @@ func newDevnet(a *app) *cobra.Command {
 It deploys the contract, starts the replicas, and runs an order flow through the
 public API until --duration has passed, the flow ends, or you interrupt it. Then it
 waits until every sealed batch is final, audits the run against L1 and the archive,
-and prints a summary. At the start it prints how to work with the cluster from
-another shell. With --stay, L1 and replicas run on after the flow until you interrupt
-them: --duration 5s --stay gives books in which only you trade.
+and prints a summary. At the start it prints commands that deposit, trade, withdraw
+and claim from another shell. With --stay, L1 and replicas run on after the flow until
+you interrupt them: --duration 5s --stay gives books in which only you trade.
 
 The devnet takes the default ports, 8545 for L1 included, unless they are in use. With
 --processes a replica that you kill stays down until you restart it. If no majority
@@ -79,6 +80,7 @@ says where.`,
 			if err = setProduction(cmd, &o, production); err != nil {
 				return err
 			}
+			o.PublishIn = devnetContextDirectory(a)
 			return runDevnet(cmd.Context(), a.output, o, book, logLevel)
 		},
 	}
@@ -94,6 +96,15 @@ says where.`,
 	f.StringVar(&speed, "speed", "", "transitions per second, or max (default: "+strconv.Itoa(defaultSpeed)+" for the generator, max for a recording)")
 	f.StringVar(&logLevel, "log-level", "", "show the replicas' log lines from this level on: debug, info, warn or error (default: none)")
 	return c
+}
+
+// devnetContextDirectory returns where a devnet publishes its context. It returns "" if the environment selects a
+// cluster, because the commands that the devnet prints would then reach that one unless they begin with an export.
+func devnetContextDirectory(a *app) string {
+	if a.getenv("HOLDFAST_CONTEXT")+a.getenv("HOLDFAST_ENDPOINTS")+a.getenv("HOLDFAST_CREDENTIALS") != "" {
+		return ""
+	}
+	return contextfile.Directory(a.getenv)
 }
 
 // productionSpeed fills three ranges in a minute at the default --rate.

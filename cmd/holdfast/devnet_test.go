@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -46,7 +47,8 @@ func (u *terminal) command(line string) *exec.Cmd {
 // run runs a command line that must succeed, and returns its output.
 func (u *terminal) run(line string) string {
 	u.t.Helper()
-	out, err := u.command(line).CombinedOutput()
+	const patient = `holdfast() { command holdfast --timeout 3m "$@"; }; ` // the machine may be busy
+	out, err := u.command(patient + line).CombinedOutput()
 	if err != nil {
 		u.t.Fatalf("%s: %v\n%s", line, err, out)
 	}
@@ -126,7 +128,7 @@ func TestKilledReplicasStayDownUntilRestarted(t *testing.T) {
 	net.signal("node2", syscall.SIGTERM)
 	net.await("^no majority runs")
 	restarted := u.start(net.await(`^node2 is down; restart it in another shell: (.*)\n`))
-	u.run("holdfast order place buy 10000 --price 10000 --market 1 --account 1 --timeout 3m --endpoints " + endpoints)
+	u.run("holdfast order place buy 10000 --price 10000 --market 1 --account 1 --endpoints " + endpoints)
 	s := net.audit()
 	if !slices.Equal(s.ReplicasDown, []string{"node1"}) || !slices.Equal(s.ReplicasRestarted, []string{"node2"}) {
 		t.Errorf("down %v, restarted %v", s.ReplicasDown, s.ReplicasRestarted)
@@ -153,4 +155,61 @@ func TestCrashedReplicaFailsTheDevnet(t *testing.T) {
 	if net.await("node1 ended: exit status 2"); net.Wait() != exitFailed {
 		t.Errorf("status %d", net.Wait())
 	}
+}
+
+// The commands that a devnet prints work as they stand, one right after the other, and pay out what was bought.
+func TestDevnetPrintsCommandsThatWork(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		flags    string
+		commands int
+	}{
+		"with a flow": {"--speed 500", 4},
+		"empty books": {"--duration 1ns --stay", 5},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			u := newTerminal(t)
+			net := u.start(smallDevnet + "--replicas 1 " + c.flags)
+			script := net.await(`^Try this in another shell:\n((?:  .*\n)+)\n`)
+			export, commands, _ := strings.Cut(script, "\n")
+			if n := strings.Count(commands, "\n"); n != c.commands {
+				t.Errorf("%d commands, want %d:\n%s", n, c.commands, commands)
+			}
+			if readme, _ := os.ReadFile(filepath.Join(root, "README.md")); c.commands == 4 &&
+				!strings.Contains(string(readme), strings.ReplaceAll(commands, "  holdfast", "bin/holdfast")) {
+				t.Errorf("README.md lacks these commands:\n%s", commands)
+			}
+			u.run("set -ex\n" + script)
+
+			account := net.await(`^your account +(\d+)`)
+			address := net.await(`^L1 accounts +(0x\w+)`)
+			for command, want := range map[string]string{
+				"claim list --address " + address:   `(?m)^\d+ +ETH +0\.01ETH +` + address + ` .* yes$`,
+				"account " + account:                `(?m)^USDC +4[7-9]\d\d[.\d]*USDC +0USDC$`,
+				"verify record asset/1 --at proven": `present`,
+				exampleOf(t, "order", "place"):      `(?m)^order +\d+$`,
+				exampleOf(t, "withdraw"):            `(?m)^withdrawal +\d+$`,
+				exampleOf(t, "market", "trades"):    `ETH`,
+				exampleOf(t, "market", "book"):      `USDC`,
+			} {
+				if out := u.run(export + "\nholdfast " + command); !regexp.MustCompile(want).MatchString(out) {
+					t.Errorf("%s: no %q in:\n%s", command, want, out)
+				}
+			}
+			if s := net.audit(); s.Solvency != "solvent" {
+				t.Errorf("the exchange is %s", s.Solvency)
+			}
+		})
+	}
+}
+
+// exampleOf returns the arguments of the example in a command's help.
+func exampleOf(t *testing.T, path ...string) string {
+	t.Helper()
+	c, _, err := allCommands().Find(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.TrimPrefix(c.Example, "  holdfast ")
 }

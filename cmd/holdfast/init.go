@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/shell"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -292,7 +293,7 @@ func printInit(out *output, f initFlags, dir string, report *initReport) error {
 			row(w, "clients", filepath.Join(dir, "clients"))
 		}
 		row(w, "endpoints", "", strings.Join(report.Endpoints, ","))
-		row(w, "then", "", "export HOLDFAST_CONTEXT="+shellWord(report.Context))
+		row(w, "then", "", "export HOLDFAST_CONTEXT="+shell.Word(report.Context))
 		row(w, "", "", "holdfast status")
 		if report.Book != nil && report.Contract != "" {
 			row(w, "later", "", "holdfast contract fund --book "+f.book+" pays the balances of the book into the contract; list its assets first")

@@ -3,8 +3,6 @@ package main
 import (
 	"os"
 	"path/filepath"
-	"regexp"
-	"strings"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/contextfile"
 	"github.com/holdfast-rollup/holdfast/rpc/server"
@@ -22,14 +20,4 @@ func (f *initFlags) writeContext(dir string, endpoints []string) (string, error)
 		c.Credentials = filepath.Join(up, "clients", string(server.RoleOperator))
 	}
 	return contextfile.Write(dir, c)
-}
-
-var plainWord = regexp.MustCompile(`^[\w./-]+$`)
-
-// shellWord quotes a text for a shell, if that is needed.
-func shellWord(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

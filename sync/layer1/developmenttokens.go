@@ -26,6 +26,8 @@ type DevelopmentAsset struct {
 	Asset    uint32
 	Decimals uint8
 	Supply   uint64
+	Holders  [][20]byte // accounts on L1 that get tokens in addition to Supply
+	Held     uint64     // by each of them
 }
 
 // StockDevelopmentAssets gives each asset a new token that anybody can mint, lists it with scale 0, and funds the
@@ -55,6 +57,9 @@ func (c *Contract) StockDevelopmentAssets(
 			add(&holdfast, c.binding.PackListToken(a.Asset, token, 0))
 			if a.Supply > 0 {
 				add(&holdfast, c.binding.PackFundToken(token, supply, 0))
+			}
+			for _, holder := range a.Holders {
+				add(&token, contract.NewDevelopmentToken().PackMint(holder, new(big.Int).SetUint64(a.Held)))
 			}
 		}
 		if err = transactAll(ctx, c.client, owner, calls); err != nil {

@@ -5,6 +5,7 @@ package devnet
 
 import (
 	"context"
+	"math"
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -12,9 +13,12 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
-// fund lists and funds the assets of a flow's setup, and puts their tokens into it. It sends from the submitter's
-// account, which owns the contract, so it must end before the replicas start.
-func (x *l1) fund(ctx context.Context, setup []command.Transition) error {
+// heldTokens is how many whole units of each token a holder gets.
+const heldTokens = 1_000_000
+
+// fund lists and funds the assets of a flow's setup, puts their tokens into it, and gives the holders some of each. It
+// sends from the submitter's account, which owns the contract, so it must end before the replicas start.
+func (x *l1) fund(ctx context.Context, setup []command.Transition, holders []Funded) error {
 	var assets []layer1.DevelopmentAsset
 	supply := map[uint32]uint64{}
 	for i := range setup {
@@ -25,7 +29,11 @@ func (x *l1) fund(ctx context.Context, setup []command.Transition) error {
 		}
 	}
 	for i := range assets {
-		assets[i].Supply = supply[assets[i].Asset]
+		a := &assets[i]
+		a.Supply, a.Held = supply[a.Asset], heldTokens*uint64(math.Pow10(int(a.Decimals)))
+		for _, h := range holders {
+			a.Holders = append(a.Holders, h.Address)
+		}
 	}
 	owner, err := layer1.LoadRawKey(x.submitter)
 	if err != nil {

@@ -1,27 +1,32 @@
 package devnet
 
 import (
+	"cmp"
 	"context"
-	"encoding/hex"
 	"fmt"
 	"io"
 	"net/url"
 	"os"
-	"regexp"
+	"strconv"
 	"strings"
 	"text/tabwriter"
+	"time"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/shell"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
+	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
-	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
-// The opening lists the addresses of all parts once they run. Users can copy each line as it is.
+// The opening lists the addresses of all parts once they run, and the first commands to try. Users can copy each
+// command as it is.
 
 // Opening has the facts that a user of the run needs.
 type Opening struct {
 	HTTP, RPC []string // addresses of the replicas
 	Config    string   // file with a replica's configuration
+	Context   string   // file with the context for commands
 	L1        string   // URL
 	ChainID   uint64
 	Contract  [20]byte
@@ -31,10 +36,15 @@ type Opening struct {
 
 	displaced error // why the replicas do not have the default ports
 	processes []int // ids of the replicas' processes, if they have any
+	published bool  // commands use Context without being told to
+	trader    bool  // traderAccount exists, and Funded have tokens
+	thin      bool  // the flow may leave too few orders for the trader's purchase
 }
 
-// exampleAccount is an account with a balance.
-const exampleAccount = 1
+const (
+	exampleAccount = 1 // of the flow, so it has balances
+	shownMarkets   = 8
+)
 
 // Funded is an account with funds on the L1 in this process.
 type Funded struct {
@@ -42,14 +52,12 @@ type Funded struct {
 	Key     [32]byte
 }
 
-// usedKeys is how many of the chain's development accounts the run itself uses.
-const usedKeys = 2
-
-// opening collects the facts after the flow's setup.
-func (r *run) opening(ctx context.Context) (*Opening, error) {
+// opening writes the context and collects the facts after the flow's setup.
+func (r *run) opening(ctx context.Context) (_ *Opening, err error) {
 	o := &Opening{
 		RPC: r.replicas.endpoints(), Config: r.replicas.members[0].path,
-		L1: r.chain.url, ChainID: r.chain.chainID, Contract: r.chain.contract, displaced: r.replicas.displaced,
+		L1: r.chain.url, ChainID: r.chain.chainID, Contract: r.chain.contract, Funded: r.chain.funded(),
+		displaced: r.replicas.displaced, trader: r.o.hasTrader(), thin: r.o.thinBooks(),
 	}
 	for _, m := range r.replicas.members {
 		o.HTTP = append(o.HTTP, m.config.HTTP.Bind)
@@ -57,13 +65,11 @@ func (r *run) opening(ctx context.Context) (*Opening, error) {
 			o.processes = append(o.processes, m.process.Process.Pid)
 		}
 	}
-	if r.chain.embedded != nil {
-		for i := usedKeys; i < embedded.DevKeys; i++ {
-			o.Funded = append(o.Funded, Funded{embedded.DevAddress(i), embedded.DevKey(i)})
-		}
-	}
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
+	if o.Context, o.published, err = r.writeContext(ctx); err != nil {
+		return nil, err
+	}
 	markets, err := client.Ask(ctx, r.client, pb.NewStateServiceClient, pb.StateServiceClient.ListMarkets, &pb.ListMarketsRequest{})
 	if err != nil {
 		return nil, fmt.Errorf("list the markets: %w", err)
@@ -76,43 +82,67 @@ func (r *run) opening(ctx context.Context) (*Opening, error) {
 	return o, nil
 }
 
+// thinBooks reports whether the generator is too slow or too short to fill the first book while a deposit is credited.
+func (o *Options) thinBooks() bool {
+	const crediting, enough, fullSpeed = 4 * time.Second, 500, 10_000
+	running := min(cmp.Or(o.Duration, crediting), crediting)
+	return o.Flow == workload.FlowMarket && float64(cmp.Or(o.Speed, fullSpeed))*running.Seconds() < enough
+}
+
 // Write prints the opening, the console's address first.
 func (o *Opening) Write(w io.Writer) error {
-	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
-	row := rows(t) // into memory until Flush
+	var b strings.Builder
+	t := tabwriter.NewWriter(&b, 0, 4, 2, ' ', 0)
+	catalog := units.NewCatalog(o.Assets, o.Markets)
+	o.writeAddresses(rows(t))
+	o.writeMarkets(rows(t), catalog)
+	_ = t.Flush() // into memory
+	if len(o.Markets) > 0 {
+		m := o.Markets[0]
+		// The price is too low for an immediate trade.
+		fmt.Fprintf(&b, "\nPlace an order and follow the trades over HTTP:\n"+
+			`curl --json '{"transition":{"place":{"market":%d,"account":"%d","side":"SIDE_BID",`+
+			`"type":"ORDER_TYPE_LIMIT","timeInForce":"TIME_IN_FORCE_GTC","price":"%d","size":"%d"}}}' `+
+			"http://%s/v1/transitions\ncurl -N http://%[5]s/v1/watch/fills\n",
+			m.GetId(), exampleAccount, m.GetTick(), m.GetLot(), o.HTTP[0])
+	}
+	fmt.Fprintf(&b, "\nTry this in another shell:\n  %s\n\n", strings.Join(o.commands(catalog), "\n  "))
+	if _, err := io.WriteString(w, b.String()); err != nil {
+		return fmt.Errorf("print the opening: %w", err)
+	}
+	return nil
+}
+
+func (o *Opening) writeAddresses(row func(name, format string, args ...any)) {
 	endpoint := strings.NewReplacer("%3A", ":", "%2F", "/").Replace(url.QueryEscape(o.L1))
 	row("console", "http://%s", o.HTTP[0])
 	row("check a balance", "http://%s/#/account/%d?l1=%s&contract=0x%x", o.HTTP[0], exampleAccount, endpoint, o.Contract)
-	row("API", "gRPC at %s; JSON at http://%s", strings.Join(o.RPC, ", "), strings.Join(o.HTTP, ", http://"))
+	row("gRPC", "%s", o.exportEndpoints())
+	row("JSON", "http://%s", strings.Join(o.HTTP, ", http://"))
 	if o.displaced != nil {
 		row("", "these are not the default ports: %v", o.displaced)
 	}
 	row("replicas", "%s", o.replicasText())
 	row("L1", "%s, chain id %d, contract 0x%x", o.L1, o.ChainID, o.Contract)
-	for i, f := range o.Funded {
-		name := ""
-		if i == 0 {
-			name = "L1 accounts"
-		}
-		row(name, "0x%x, key 0x%s", f.Address, hex.EncodeToString(f.Key[:]))
+	name, has := "L1 accounts", "ether"
+	for _, f := range o.Funded {
+		row(name, "0x%x, key 0x%x", f.Address, f.Key)
+		name = ""
+	}
+	if o.trader {
+		has = fmt.Sprintf("ether and %d of every token", heldTokens)
 	}
 	if len(o.Funded) > 0 {
-		row("", "these keys are public: use them on this chain only")
+		row("", "each has %s; these keys are public: use them on this chain only", has)
 	}
-	decimals := map[uint32]uint32{}
-	for _, a := range o.Assets {
-		decimals[a.GetId()] = a.GetDecimals()
+	if o.trader {
+		row("your account", "%d, of the first key, which the context signs with; no flow trades on it", traderAccount)
 	}
-	for _, m := range o.Markets {
-		row(fmt.Sprintf("market %d", m.GetId()), "asset %d (10^%d units are 1) for asset %d (10^%d), tick %d, lot %d",
-			m.GetBase(), decimals[m.GetBase()], m.GetQuote(), decimals[m.GetQuote()], m.GetTick(), m.GetLot())
-	}
-	if err := t.Flush(); err != nil {
-		return fmt.Errorf("print the opening: %w", err)
-	}
-	_, err := fmt.Fprintf(w, "\nin another shell: export HOLDFAST_ENDPOINTS=%s; commands that ask L1 or DA need --config %s\n%s\n",
-		strings.Join(o.RPC, ","), o.Config, o.lines())
-	return err
+	row("context", "%s", o.Context)
+}
+
+func (o *Opening) exportEndpoints() string {
+	return "export HOLDFAST_ENDPOINTS=" + strings.Join(o.RPC, ",")
 }
 
 // replicasText says how to cause a failover.
@@ -127,27 +157,43 @@ func (o *Opening) replicasText() string {
 	return strings.Join(each, ", ") + "; kill one to see a failover"
 }
 
-// lines returns command lines that place an order, with a price too low for an immediate trade, and follow the trades.
-func (o *Opening) lines() string {
-	if len(o.Markets) == 0 {
-		return ""
+func (o *Opening) writeMarkets(row func(name, format string, args ...any), catalog units.Catalog) {
+	for _, listed := range o.Markets[:min(len(o.Markets), shownMarkets)] {
+		m := catalog.Market(listed.GetId())
+		row(fmt.Sprint("market ", m.ID), "%s", strings.TrimSpace(fmt.Sprintf("%s\ttick %s, lot %s",
+			m.Symbol, m.Quote.Describe(m.Terms.Tick), m.Base.Describe(m.Terms.Lot))))
 	}
-	m := o.Markets[0]
-	return fmt.Sprintf(`curl --json '{"transition":{"place":{"market":%d,"account":"%d","side":"SIDE_BID","type":"ORDER_TYPE_LIMIT","timeInForce":"TIME_IN_FORCE_GTC","price":"%d","size":"%d"}}}' http://%s/v1/transitions
-%[7]s order place buy %[4]d --price %[3]d --market %[1]d --account %[2]d --endpoints %[6]s
-curl -N http://%[5]s/v1/watch/fills`,
-		m.GetId(), exampleAccount, m.GetTick(), m.GetLot(), o.HTTP[0], o.RPC[0], os.Args[0])
+	if more := len(o.Markets) - shownMarkets; more > 0 {
+		row("", "and %d more", more)
+	}
 }
 
-// commandLine returns a command of this program, quoted for a shell.
+// commands returns the command lines that take the user's money into the exchange, through a trade, and out again.
+func (o *Opening) commands(catalog units.Catalog) (lines []string) {
+	if !o.published {
+		lines = append(lines, o.exportEndpoints()+" HOLDFAST_CONTEXT="+shell.Word(o.Context))
+	}
+	if !o.trader {
+		return append(lines, commandLine("status"))
+	}
+	m := catalog.Market(o.Markets[0].GetId())
+	size, account := "0.01"+m.Base.Symbol, strconv.Itoa(traderAccount)
+	if o.thin { // at the highest price that the generator can reach, so that the order rests
+		lines = append(lines, commandLine("order", "place", "sell", "1"+m.Base.Symbol, "--market", m.Symbol,
+			"--account", strconv.Itoa(exampleAccount), "--price", "20000"+m.Quote.Symbol))
+	}
+	return append(lines,
+		commandLine("deposit", "5000"+m.Quote.Symbol),
+		commandLine("order", "place", "buy", size, "--market", m.Symbol, "--account", account),
+		commandLine("withdraw", size, "--account", account),
+		commandLine("claim", "all"))
+}
+
+// commandLine returns a command of this program for a shell.
 func commandLine(args ...string) string {
-	words := append([]string{os.Args[0]}, args...)
-	for i, word := range words {
-		if needsQuotes.MatchString(word) {
-			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
+	line := shell.Word(os.Args[0])
+	for _, arg := range args {
+		line += " " + shell.Word(arg)
 	}
-	return strings.Join(words, " ")
+	return line
 }
-
-var needsQuotes = regexp.MustCompile(`[^\w@%+=:,./-]`)

@@ -73,7 +73,10 @@ type Options struct {
 	Logger *slog.Logger
 	// Ready is called once, before the flow begins; nil for none.
 	Ready func(*Opening)
-	View  func(Sample) // called twice a second; nil for none
+	// PublishIn is the directory in which a run with Ready and the default ports makes its context the default of
+	// commands; empty for none.
+	PublishIn string
+	View      func(Sample) // called twice a second; nil for none
 
 	// Beginning is the order book that the history begins with. The flow then trades on this book and does no setup. It is
 	// nil for the empty state.

@@ -63,6 +63,7 @@ func (r *run) execute(ctx context.Context, dir string) (_ *Summary, err error) {
 type run struct {
 	closers
 	o        Options
+	dir      string
 	log      *slog.Logger
 	flow     workload.Flow
 	setup    []command.Transition // of the flow, with funded tokens, until it is submitted
@@ -110,7 +111,7 @@ func (r *run) start(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
-	r.flow = flow
+	r.flow, r.dir = flow, dir
 	r.atClose(closeFlow)
 	var compiling sync.WaitGroup // the zkVM program, while the L1 starts
 	defer compiling.Wait()
@@ -120,8 +121,11 @@ func (r *run) start(ctx context.Context, dir string) error {
 	}
 	r.atClose(r.chain.close)
 	if r.o.Beginning == nil {
-		r.setup = flow.Setup()
-		if err = r.chain.fund(ctx, r.setup); err != nil {
+		var holders []Funded
+		if r.setup = flow.Setup(); r.o.hasTrader() {
+			r.setup, holders = withTrader(r.setup), r.chain.funded()
+		}
+		if err = r.chain.fund(ctx, r.setup, holders); err != nil {
 			return err
 		}
 	}
@@ -171,7 +175,10 @@ func (r *run) submit(ctx context.Context) error {
 	life := context.WithoutCancel(ctx) // the receipts of sent transitions still arrive after ctx has ended
 	if r.o.Beginning == nil {
 		r.load.open(life, session)
-		if err = errors.Join(r.load.setup(ctx, r.setup), r.closeStream(life)); err != nil {
+		if err = errors.Join(r.load.setup(ctx, r.setup), r.closeStream(life)); err == nil {
+			err = r.nameListings(ctx)
+		}
+		if err != nil {
 			return errors.Join(interrupted(ctx, err), r.replicas.failure())
 		}
 		r.setup = nil

@@ -242,7 +242,7 @@ func (x *example) killLeader() {
 // reorganize has the primary credit a deposit and trade on, and then has L1 lose that deposit.
 func (x *example) reorganize() {
 	ctx, chain, contract := x.t.Context(), x.chain.embedded, layer1.NewContract(x.chain.client, x.chain.contract)
-	trader, err := layer1.NewKeySigner(embedded.DevKey(usedKeys))
+	trader, err := layer1.NewKeySigner(embedded.DevKey(traderKey))
 	x.must(err)
 	chain.Stall(true) // however slow the machine is, the deposit does not become final
 	ancestor := chain.Head().Number

@@ -47,7 +47,7 @@ func startForPackage(t *testing.T, withTLS bool) string {
 	x.chain, err = startL1(ctx, o, dir, o.Logger)
 	x.must(err)
 	t.Cleanup(func() { _ = x.chain.close() })
-	x.must(x.chain.fund(ctx, transitions))
+	x.must(x.chain.fund(ctx, transitions, nil))
 	x.replicas, err = newReplicas(ctx, o, dir, x.chain, o.Logger)
 	t.Cleanup(func() { _ = x.replicas.close() })
 	x.must(err)
