@@ -14,9 +14,10 @@
 //
 // # How the page is made
 //
-// The source is TypeScript with Preact, under src/. `make generate` builds it into dist/, which is committed, so that building
-// the program needs no Node. The page loads nothing from other hosts, except that it asks an L1 endpoint of its user's choice
-// to check a balance. Answers go into the document as text; the Content-Security-Policy forbids everything else.
+// The source is TypeScript with Preact, under src/, and uses the client in rpc/typescript. `make generate` builds it
+// into dist/, which is committed, so that building the program needs no Node. The page loads nothing from other hosts.
+// It asks an L1 endpoint of its user's choice to check a balance, and, once its own replica is gone, the other replicas
+// whether they are up. Answers go into the document as text; the Content-Security-Policy forbids everything else.
 package console
 
 //go:generate npm install --prefix .. --silent --no-save --no-audit

@@ -34,7 +34,9 @@ func renderRunbook(name string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the runbook: %w", err)
 	}
-	markdown := goldmark.New(goldmark.WithExtensions(extension.Table), goldmark.WithParserOptions(parser.WithAutoHeadingID()))
+	markdown := goldmark.New(
+		goldmark.WithExtensions(extension.Table), goldmark.WithParserOptions(parser.WithAutoHeadingID()),
+	)
 	document := markdown.Parser().Parse(text.NewReader(source))
 	unlinkOtherPages(document)
 	var page bytes.Buffer

@@ -1,54 +1,52 @@
-import { call } from './api'
+import type { Asset } from '@holdfast-rollup/client'
+import { bytesToHex } from '@noble/hashes/utils.js'
+import { AccountTrades, Orders, Withdrawals } from './activity'
 import { Check } from './check'
-import { amount, hex } from './format'
-import type { Asset, Balance } from './messages'
+import { amount } from './format'
 import { Panel, Trouble } from './parts'
-import { local, usePoll } from './poll'
+import { usePoll } from './poll'
+import { api, read } from './replica'
+import { assetName, assetOf } from './units'
 
-interface Holding extends Balance { decimals: number }
+const accountPattern = '[0-9]{1,20}|0x[0-9a-fA-F]{40}'
 
-interface Account { id: string, address: string, holdings: Holding[] }
-
-async function read(name: string, signal: AbortSignal): Promise<Account> {
-  const by = name.startsWith('0x') ? { address: name } : { account: name }
-  const { account } = await call<{ account: { id: string, address: string } }>('StateService/GetAccount', { ...by, ...local }, signal)
-  const { balances } = await call<{ balances: Balance[] }>('StateService/ListBalances', { account: account.id, ...local }, signal)
-  const holdings = await Promise.all(balances.map(async b => {
-    const { asset } = await call<{ asset: Asset }>('StateService/GetAsset', { asset: b.asset, ...local }, signal)
-    return { ...b, decimals: asset.decimals }
-  }))
-  return { ...account, holdings }
+async function load(name: string, o: { signal: AbortSignal }) {
+  const by = name.startsWith('0x') ? { address: name } : { account: BigInt(name) }
+  const { account } = await api.state.getAccount({ ...by, read }, o)
+  if (!account) throw new Error(`the answer lacks account ${name}`)
+  const { balances } = await api.state.listBalances({ account: account.id, read }, o)
+  return { account, holdings: await Promise.all(balances.map(async b => ({ ...b, asset: await assetOf(b.asset) }))) }
 }
 
-function Balances({ name }: { name: string }) {
-  const { value: account, error } = usePoll(`account ${name}`, 2000, signal => read(name, signal))
-  if (!account) return error ? <Trouble error={error} what={`account ${name}`} /> : null
+function Holding({ asset, available, locked }: { asset: Asset, available: bigint, locked: bigint }) {
+  const cell = (units: bigint) => <td>{amount(units, asset.decimals, asset.decimals)}</td>
+  return <tr><td>{assetName(asset)}</td>{cell(available)}{cell(locked)}{cell(available + locked)}</tr>
+}
+
+function Account({ name, frozen }: { name: string, frozen: boolean }) {
+  const { value, error } = usePoll(`account ${name}`, 2000, o => load(name, o))
+  if (!value) return <Trouble error={error} what={`account ${name}`} />
+  const { account, holdings } = value
   return (
-    <div class="panels account">
-      <Panel title={`Account ${account.id}`} name="balances" wide>
-        <p class="quiet">L1 address <code>0x{hex(account.address)}</code></p>
+    <div class="panels account" key={account.id}>
+      <Panel title={`Account ${account.id}`} name="balances">
+        <p class="quiet">L1 address <code>0x{bytesToHex(account.address)}</code></p>
         <table>
-          <thead><tr><th scope="col">Asset</th><th scope="col">Free</th><th scope="col">In orders</th><th scope="col">Total</th></tr></thead>
-          <tbody>
-            {account.holdings.map(h => (
-              <tr key={h.asset}>
-                <td>{h.asset}</td>
-                <td>{amount(h.available, h.decimals)}</td>
-                <td>{amount(h.locked, h.decimals)}</td>
-                <td>{amount(String(BigInt(h.available) + BigInt(h.locked)), h.decimals)}</td>
-              </tr>
-            ))}
-          </tbody>
+          <thead><tr>{['Asset', 'Free', 'In orders', 'Total'].map(h => <th key={h} scope="col">{h}</th>)}</tr></thead>
+          <tbody>{holdings.map(h => <Holding key={h.asset.id} {...h} />)}</tbody>
         </table>
-        {account.holdings.length ? null : <p class="quiet">This account owns nothing.</p>}
-        {error ? <Trouble error={error} what="current balances" /> : null}
+        {holdings.length ? null : <p class="quiet">This account owns nothing.</p>}
+        <Trouble error={error} what="the current balances" />
       </Panel>
+      <Orders account={account.id} />
+      <AccountTrades account={account.id} />
+      <Withdrawals address={account.address} frozen={frozen} />
       <Check account={account.id} />
     </div>
   )
 }
 
-export function AccountView({ name }: { name: string }) {
+export function AccountView({ name, frozen }: { name: string, frozen: boolean }) {
   const open = (event: Event) => {
     event.preventDefault()
     const text = new FormData(event.currentTarget as HTMLFormElement).get('account')
@@ -57,10 +55,16 @@ export function AccountView({ name }: { name: string }) {
   return (
     <>
       <form class="choice" onSubmit={open}>
-        <label>Number or address <input key={name} name="account" pattern="[0-9]{1,20}|0x[0-9a-fA-F]{40}" title="A whole number, or 0x and 40 hexadecimal digits" required defaultValue={name} /></label>
+        <label>
+          Number or address
+          <input key={name} name="account" pattern={accountPattern} required defaultValue={name}
+            title="A whole number, or 0x and 40 hexadecimal digits" />
+        </label>
         <button>Show</button>
       </form>
-      {name ? <Balances name={name} /> : <p class="quiet">Deposits from L1 number accounts from 4294967296; a devnet's traders are 1 and up.</p>}
+      {new RegExp(`^(${accountPattern})$`).test(name)
+        ? <Account name={name} frozen={frozen} />
+        : <p class="quiet">Deposits from L1 number accounts from 4294967296; a devnet's traders are 1 and up.</p>}
     </>
   )
 }

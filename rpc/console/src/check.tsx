@@ -1,18 +1,14 @@
+import type { VerifiedBalance } from '@holdfast-rollup/client'
+import { ConnectError, Refuted } from '@holdfast-rollup/client'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import { useRef, useState } from 'preact/hooks'
-import type { Prover, VerifiedBalance } from '@holdfast-rollup/client/verify'
-import { Refuted, verifyBalance } from '@holdfast-rollup/client/verify'
-import { call } from './api'
-import { amount, bytes, grouped } from './format'
+import { counted, grouped } from './format'
 import { Command, Panel } from './parts'
+import { usePoll } from './poll'
+import { api, client, read } from './replica'
+import { assetOf, money } from './units'
 
 // The browser asks L1 itself, and only when the user submits the form. A link may fill the form in, but starts nothing.
-
-const prove: Prover = async keys => {
-  const request = { head: 'HEAD_FINALIZED', keys: keys.map(key => ({ raw: btoa(String.fromCharCode(...key)) })) }
-  const { header, proof } = await call<{ header: string, proof: { encoding: string } }>('VerifyService/Prove', request)
-  return { header: bytes(header), proof: bytes(proof.encoding) }
-}
 
 /** A field's first value: from the page's address, or from the last check in this tab. */
 function suggested(name: string): string {
@@ -21,20 +17,24 @@ function suggested(name: string): string {
 
 interface Outcome { mood: string, text: string, balance?: VerifiedBalance, command?: string }
 
-async function check(account: string, form: FormData): Promise<Outcome> {
+async function check(account: bigint, form: FormData): Promise<Outcome> {
   const [url = '', contract = '', asset = ''] = ['l1', 'contract', 'asset'].map(name => form.get(name) as string)
   sessionStorage.setItem('l1', url)
   sessionStorage.setItem('contract', contract)
   try {
-    const balance = await verifyBalance(prove, { url, contract }, BigInt(account), Number(asset))
-    const [free, locked] = [amount(String(balance.available), balance.decimals), amount(String(balance.locked), balance.decimals)]
+    const balance = await client.verifyBalance({ url, contract }, account, Number(asset))
+    // The decimals are proved. The symbol is the replica's word, so the sentence names the asset's number too.
+    const unit = { ...await assetOf(Number(asset)), decimals: balance.decimals }
+    const had = `${money(balance.available, unit)} free, and ${money(balance.locked, unit)} in orders`
+    const number = unit.symbol && ` (asset ${asset})`
     return {
-      mood: 'well', balance, text: `L1 confirms it: after batch ${grouped(balance.anchor.batch)} the account had ${free} of asset ${asset} free, and ${locked} in orders.`,
+      mood: 'well', balance,
+      text: `L1 confirms it: after batch ${grouped(balance.anchor.batch)} the account had ${had}${number}.`,
       command: `holdfast verify record balance/${account}/${asset} --at finalized --level finalized --l1 '${url.replaceAll("'", '%27')}' --chain-id ${balance.anchor.chainId} --contract ${contract}`,
     }
   } catch (error) {
     if (error instanceof Refuted) return { mood: 'broken', text: `Do not trust this replica: ${error.message}.` }
-    return { mood: 'warned', text: `Not checked: ${error instanceof Error ? error.message : String(error)}.` }
+    return { mood: 'warned', text: `Not checked: ${ConnectError.from(error).rawMessage}.` }
   }
 }
 
@@ -50,7 +50,7 @@ function Proof({ balance: { record, anchor, proof } }: { balance: VerifiedBalanc
         </dl>
       </li>
       <li>
-        <b>This browser hashed it with {record.path.length} neighbours, up to the root.</b>
+        <b>This browser hashed it with {counted(record.path.length, 'neighbour')}, up to the root.</b>
         <table>
           <thead><tr><th scope="col">Branch</th><th scope="col">Neighbour</th><th scope="col">Hash of both</th></tr></thead>
           <tbody>{record.path.map(s => <tr key={s.bit}><td>bit {s.bit}</td><td>{s.side === 'left' ? '←' : '→'} {s.sibling}</td><td>{s.commitment}</td></tr>)}</tbody>
@@ -70,8 +70,9 @@ function Proof({ balance: { record, anchor, proof } }: { balance: VerifiedBalanc
   )
 }
 
-export function Check({ account }: { account: string }) {
+export function Check({ account }: { account: bigint }) {
   const [outcome, setOutcome] = useState<Outcome>()
+  const { value: known } = usePoll('assets', 60_000, o => api.state.listAssets({ limit: 1000, read }, o))
   const newest = useRef<FormData>(undefined)
   const submit = (event: Event) => {
     event.preventDefault()
@@ -85,7 +86,14 @@ export function Check({ account }: { account: string }) {
         <form onSubmit={submit}>
           <label>L1 endpoint that you trust <input name="l1" type="url" required placeholder="https://…" defaultValue={suggested('l1')} /></label>
           <label>Contract <input name="contract" required pattern="0x[0-9a-fA-F]{40}" title="0x and 40 hexadecimal digits" placeholder="0x…" defaultValue={suggested('contract')} /></label>
-          <label>Asset <input name="asset" type="number" min="1" max="4294967295" required defaultValue="1" /></label>
+          <label>
+            Asset number
+            <input name="asset" list="assets" pattern="[1-9][0-9]{0,9}"
+              title="A number above 0" required defaultValue="1" />
+          </label>
+          <datalist id="assets">
+            {known?.assets.map(a => <option key={a.id} value={a.id}>{a.symbol}</option>)}
+          </datalist>
           <button class="primary">Check in this browser</button>
         </form>
       </Panel>

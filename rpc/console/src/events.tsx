@@ -1,60 +1,90 @@
-import { call } from './api'
-import { clock } from './format'
-import type { Audit, AuditEntry } from './messages'
-import { Panel, Prose, Trouble } from './parts'
+// "What happened" merges two records: the replica's own journal, and the replicated audit trail.
+import type { AuditEntry, GetJournalResponse, JournalEvent } from '@holdfast-rollup/client'
+import { JournalEventKind } from '@holdfast-rollup/client'
+import { useState } from 'preact/hooks'
+import { clock, duration } from './format'
+import { denied, Details, Panel, Trouble } from './parts'
+import type { Heard } from './poll'
 import { usePoll } from './poll'
+import { api } from './replica'
+import type { Told } from './trail'
+import { tellEntry } from './trail'
 
-// The replicated audit trail says what happened to the layers. Verdicts and calls of operators are in `holdfast cluster audit`.
+const searched = 300n // newest entries of the trail
+const pageRows = 10
 
-const titles: Record<string, string> = {
-  genesis: 'This history began',
-  epoch: 'A new leader took over anchoring',
-  rollback: 'Batches were rolled back',
-  reorg: 'L1 was reorganized',
-  taken_back: 'L1 reverted batches',
-  halt: 'Halt',
-  resume: 'Halt ended',
-  quarantine: 'Replica quarantined',
-  reconciliation: 'Reconciliation with L1',
-  adoption: 'Batch adopted from L1',
-  anchor_failed: 'A transaction to L1 failed',
-  lease: "The sequencer's lease",
-  activation: 'New version in use',
+export function useTrail(): Heard<AuditEntry[]> {
+  return usePoll('trail', 3000, async o => {
+    const { count } = await api.audit.audit({ limit: 1 }, o)
+    return (await api.audit.audit({ after: count > searched ? count - searched : 0n }, o)).entries
+  })
 }
 
-const searched = 300 // newest entries of the trail
-const shown = 20
-
-async function newest(signal: AbortSignal): Promise<AuditEntry[]> {
-  const { count } = await call<Audit>('AuditService/Audit', { limit: 1 }, signal)
-  const after = String(Math.max(0, Number(count) - searched))
-  const { entries } = await call<Audit>('AuditService/Audit', { after }, signal)
-  return entries.filter(e => titles[e.kind]).reverse().slice(0, shown)
+function elected({ subject, previous, outageMs }: JournalEvent, self: string): Told {
+  const says = outageMs ? `${self} had no leader for ${duration(outageMs)}.` : ''
+  const first = subject === self ? `${subject} became the leader.` : `${self} began to follow the leader, ${subject}.`
+  if (!previous) return { mood: 'well', title: first, says }
+  if (previous === subject) return { mood: 'well', title: `${subject} is the leader again.`, says }
+  return { mood: 'well', title: `${subject} took over as leader from ${previous}.`, says }
 }
 
-/** Hashes are there to be told apart, which their beginnings do. */
-function shortened(text: string): string {
-  return text.replace(/\b([0-9a-f]{12})[0-9a-f]{20,}\b/g, '$1…')
+function tellEvent(event: JournalEvent, self: string): Told | undefined {
+  const { subject, previous } = event, outage = duration(event.outageMs)
+  const layer = subject === 'l1' ? 'L1' : 'The DA store'
+  switch (event.kind) {
+    case JournalEventKind.STARTED: return { mood: 'unknown', title: `${subject} started.` }
+    case JournalEventKind.LEADER_ELECTED: return elected(event, self)
+    case JournalEventKind.LEADER_LOST: return {
+      mood: 'broken', title: previous ? `${subject} lost its leader, ${previous}.` : `${subject} found no leader.`,
+      says: 'An election needs a majority of the replicas.',
+    }
+    case JournalEventKind.REPLICA_LOST: return { mood: 'broken', title: `${self} lost contact with ${subject}.` }
+    case JournalEventKind.REPLICA_BACK: return { mood: 'well', title: `${subject} is back after ${outage}.` }
+    case JournalEventKind.REPLICA_ADDED: return { mood: 'unknown', title: `${subject} was added to the cluster.` }
+    case JournalEventKind.REPLICA_REMOVED: return { mood: 'unknown', title: `${subject} was removed from the cluster.` }
+    case JournalEventKind.LAYER_LOST: return {
+      mood: 'broken', title: `${layer} stopped answering.`, says: 'Batches wait for it.', raw: event.error,
+    }
+    case JournalEventKind.LAYER_BACK: return { mood: 'well', title: `${layer} answers again after ${outage}.` }
+    default: return undefined
+  }
 }
 
-export function Events() {
-  const { value: entries, error } = usePoll('events', 3000, newest)
+interface Records { journal: Heard<GetJournalResponse>, trail: Heard<AuditEntry[]>, self: string }
+
+/** All events, the newest first. */
+function merged({ journal, trail, self }: Records) {
+  const noticed = (journal.value?.events ?? []).map(e => {
+    const kind = JournalEventKind[e.kind].toLowerCase()
+    return { key: `${kind} ${e.subject} ${e.timeMs}`, kind, timeMs: e.timeMs, told: tellEvent(e, self) }
+  })
+  const recorded = (trail.value ?? []).map((e, i, all) =>
+    ({ key: e.number, kind: e.kind, timeMs: e.timeMs, told: tellEntry(e, all.slice(0, i)) }))
+  return [...recorded, ...noticed].flatMap(({ told, ...e }) => told ? [{ ...e, ...told }] : [])
+    .reverse().sort((a, b) => Number(b.timeMs - a.timeMs))
+}
+
+export function Events(records: Records) {
+  const [shown, setShown] = useState(pageRows)
+  const all = merged(records), { journal, trail } = records
+  const reader = trail.error && denied(trail.error)
   return (
     <Panel title="What happened" name="events">
-      {error && !entries ? error.code === 'permission_denied'
-        ? <p class="trouble">Your certificate lacks the role guardian, which the audit trail needs.</p>
-        : <Trouble error={error} what="events" /> : null}
+      <Trouble error={journal.error ?? (reader ? undefined : trail.error)} what="all events" />
       <ol>
-        {entries?.map((e, row) => (
-          <li key={row} data-event={e.kind}>
-            <time>{Number(e.timeMs) ? clock(Number(e.timeMs)) : ''}</time>
+        {all.slice(0, shown).map(({ key, kind, timeMs, mood, title, says, raw }) => (
+          <li key={key} class={mood} data-event={kind}>
+            <time>{timeMs ? clock(timeMs) : ''}</time>
+            <span class="dot" aria-hidden="true" />
             <div>
-              <b>{titles[e.kind]}</b>{Number(e.batch) ? ` at batch ${e.batch}` : ''}
-              <p class="detail"><Prose text={shortened([e.subject, e.detail].filter(Boolean).join(': '))} /></p>
+              <b>{title}</b> {says}
+              {raw ? <Details>{raw}</Details> : null}
             </div>
           </li>
         ))}
       </ol>
+      {all.length > shown ? <button onClick={() => { setShown(shown + pageRows) }}>Show older events</button> : null}
+      {reader ? <p class="detail">Halts, rollbacks and reorganizations show only to the role guardian.</p> : null}
     </Panel>
   )
 }

@@ -1,4 +1,4 @@
-import type { Latency } from './messages'
+import type { SubmitLatencyResponse as Latency } from '@holdfast-rollup/client'
 
 /**
  * The bound that a share of the submissions between two looks at one leader stayed within, for people. The leader counts

@@ -2,8 +2,14 @@ import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { AccountView } from './account'
 import { BatchView } from './batch'
+import { Gone } from './gone'
 import { Markets } from './markets'
+import type { Cluster } from './overview'
 import { Overview } from './overview'
+import { denied, Trouble } from './parts'
+import { usePoll } from './poll'
+import { api } from './replica'
+import { isWatcher } from './watcher'
 
 /** The view that the address names: #/markets/3 is market 3. */
 function useRoute(): string[] {
@@ -17,17 +23,15 @@ function useRoute(): string[] {
   return route
 }
 
-/** A number from the address; what is none gives the fallback. */
-function numberIn(text: string | undefined, fallback: number): number {
-  return text && /^\d{1,15}$/.test(text) ? Number(text) : fallback
-}
+/** A number above 0 from the address, or else 1. */
+const numberIn = (text = '') => /^[1-9]\d{0,14}$/.test(text) ? Number(text) : 1
 
-function View({ route: [view, of] }: { route: string[] }) {
+function View({ route: [view, of], cluster }: { route: string[], cluster: Cluster }) {
   switch (view) {
-    case 'markets': return <Markets id={numberIn(of, 1)} />
-    case 'account': return <AccountView name={of ?? ''} />
-    case 'batch': return <BatchView number={numberIn(of, 1)} />
-    default: return <Overview />
+    case 'markets': return <Markets id={numberIn(of)} />
+    case 'account': return <AccountView name={of ?? ''} frozen={cluster.status.value?.contract?.frozen ?? false} />
+    case 'batch': return <BatchView number={numberIn(of)} policy={cluster.status.value?.proofPolicy} />
+    default: return <Overview {...cluster} />
   }
 }
 
@@ -35,15 +39,25 @@ const views = [['', 'Overview'], ['markets', 'Markets'], ['account', 'Account']]
 
 function Console() {
   const route = useRoute()
+  const status = usePoll('status', 1000, o => api.admin.status({}, o))
+  const members = usePoll(isWatcher(status.value) ? null : 'members', 1000, o => api.members.listMembers({}, o))
+  const refused = status.error && denied(status.error), gone = status.error && !refused
   return (
     <>
       <header>
         <a class="brand" href="#/"><img src="icon.svg" alt="" width="24" height="24" />Holdfast</a>
         <nav aria-label="Views">
-          {views.map(([view, name]) => <a key={view} href={`#/${view}`} aria-current={(route[0] ?? '') === view ? 'page' : undefined}>{name}</a>)}
+          {views.map(([view, name]) => (
+            <a key={view} href={`#/${view}`} aria-current={route[0] === view ? 'page' : undefined}>{name}</a>
+          ))}
         </nav>
       </header>
-      <main><View route={route} /></main>
+      {gone ? <Gone status={status} members={members.value?.members ?? []} /> : null}
+      <main class={gone ? 'stale' : undefined}>
+        {refused
+          ? <Trouble error={status.error} what="its state" />
+          : <View route={route} cluster={{ status, members }} />}
+      </main>
     </>
   )
 }

@@ -1,11 +1,13 @@
+import type { ConnectError } from '@holdfast-rollup/client'
+import { Code, reasonOf } from '@holdfast-rollup/client'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import type { CallError } from './api'
-import { unreachable } from './api'
 
-export function Panel({ title, children, wide, name }: { title: string, children: ComponentChildren, wide?: boolean, name?: string }) {
+export type Mood = 'well' | 'warned' | 'broken' | 'unknown'
+
+export function Panel({ title, name, children }: { title: string, name: string, children: ComponentChildren }) {
   return (
-    <section class={`panel${wide ? ' wide' : ''}${name ? ` ${name}` : ''}`} aria-label={title}>
+    <section class={`panel ${name}`} aria-label={title}>
       <h2>{title}</h2>
       {children}
     </section>
@@ -35,7 +37,32 @@ export function Prose({ text }: { text: string }) {
   return <>{text.split('`').map((part, i) => i % 2 ? <code key={i}>{part}</code> : part)}</>
 }
 
+/** The replica's own words, such as an error. They are for finding a cause, and stay folded until then. */
+export function Details({ children }: { children: ComponentChildren }) {
+  return <details class="raw"><summary>Details</summary><div>{children}</div></details>
+}
+
+export const denied = ({ code }: ConnectError) => code === Code.PermissionDenied || code === Code.Unauthenticated
+
+/** A sentence for a failure that needs no details. */
+function explained(error: ConnectError, what: string): string | undefined {
+  if (denied(error)) return `This replica refuses to show ${what}: ${error.rawMessage}.`
+  switch (reasonOf(error)) {
+    case 'NOT_FOUND': case 'NOT_SEALED': return `There is no ${what}.`
+    case 'STALE': return `This replica is not up to date, so it cannot show ${what}.`
+    case 'NOT_LEADER': return `No leader answers, so this replica cannot show ${what}.`
+    case 'L1_UNAVAILABLE': return `L1 does not answer, so this replica cannot show ${what}.`
+    default: return undefined
+  }
+}
+
 /** Says why a part of the page has nothing to show. */
-export function Trouble({ error, what }: { error: CallError, what: string }) {
-  return <p class="trouble" role="status">{error.code === unreachable ? `This replica does not answer; it was asked for ${what}.` : `No ${what}: ${error.message}.`}</p>
+export function Trouble({ error, what }: { error?: ConnectError, what: string }) {
+  if (!error) return null
+  const sentence = explained(error, what)
+  return (
+    <div class="trouble" role="status">
+      {sentence ?? <>This replica cannot show {what} now.<Details>{error.rawMessage}</Details></>}
+    </div>
+  )
 }

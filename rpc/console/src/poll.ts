@@ -1,11 +1,13 @@
+import { ConnectError } from '@holdfast-rollup/client'
 import { useEffect, useState } from 'preact/hooks'
-import { call, CallError } from './api'
 
-/** What was last heard. After a failure the value before it stays, next to the error. */
-export interface Heard<T> { value?: T, error?: CallError }
+/** What was last heard, and when. After a failure the value before it stays, next to the error. */
+export interface Heard<T> { value?: T, atMs?: number, error?: ConnectError }
+
+export const answered = (heard: Heard<unknown>) => heard.value !== undefined || heard.error !== undefined
 
 /** Whether anybody can see the page; the replicas are left alone while nobody does. */
-export function useVisible(): boolean {
+function useVisible(): boolean {
   const [visible, setVisible] = useState(!document.hidden)
   useEffect(() => {
     const changed = () => { setVisible(!document.hidden) }
@@ -15,27 +17,28 @@ export function useVisible(): boolean {
   return visible
 }
 
+type Ask<T> = (options: { signal: AbortSignal }, show: (value: T) => void) => Promise<T>
+
 /**
  * Asks again and again, each time `every` ms after the answer, while the page is visible. `key` names what `ask` asks
- * for: once it changes, the value is forgotten.
+ * for: once it changes, the value is forgotten. Null asks for nothing. A watch passes its values to `show`.
  */
-export function usePoll<T>(key: string, every: number, ask: (signal: AbortSignal) => Promise<T>): Heard<T> {
-  const [heard, setHeard] = useState<Heard<T> & { key: string }>({ key })
+export function usePoll<T>(key: string | null, every: number, ask: Ask<T>): Heard<T> {
+  const [heard, setHeard] = useState<Heard<T> & { key: string | null }>({ key })
   const visible = useVisible()
   useEffect(() => {
-    if (!visible) return
-    const ended = new AbortController()
+    if (!visible || key === null) return
+    const ended = new AbortController(), { signal } = ended
     let timer = 0
+    const show = (value: T) => { if (!signal.aborted) setHeard({ key, value, atMs: Date.now() }) }
     const look = async () => {
-      let answer: Heard<T>
       try {
-        answer = { value: await ask(ended.signal) }
-      } catch (error) {
-        answer = { error: error instanceof CallError ? error : new CallError('internal', String(error)) }
+        show(await ask({ signal }, show))
+      } catch (cause) {
+        const error = ConnectError.from(cause)
+        if (!signal.aborted) setHeard(last => ({ ...last.key === key ? last : {}, key, error }))
       }
-      if (ended.signal.aborted) return
-      setHeard(last => ({ ...(last.key === key && answer.error ? { value: last.value } : {}), ...answer, key }))
-      timer = window.setTimeout(() => void look(), every)
+      if (!signal.aborted) timer = window.setTimeout(() => void look(), every)
     }
     void look()
     return () => {
@@ -45,12 +48,3 @@ export function usePoll<T>(key: string, every: number, ask: (signal: AbortSignal
   }, [key, visible])
   return heard.key === key ? heard : {}
 }
-
-/** Polls one method; null for none, where the server does not have it. */
-export function useCall<T>(method: string | null, request: object = {}, every = 1000): Heard<T> {
-  const ask = (signal: AbortSignal) => method ? call<T>(method, request, signal) : new Promise<T>(() => undefined)
-  return usePoll((method ?? '') + JSON.stringify(request), every, ask)
-}
-
-/** Reads the state of this replica, which costs the others nothing. */
-export const local = { read: { consistency: 'CONSISTENCY_LOCAL' } }

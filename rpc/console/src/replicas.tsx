@@ -1,6 +1,7 @@
-import type { Heard } from './poll'
-import type { Member, Members, Status } from './messages'
-import { grouped } from './format'
+import type { ListMembersResponse, Member } from '@holdfast-rollup/client'
+import { duration, grouped } from './format'
+import type { Cluster } from './overview'
+import type { Mood } from './parts'
 import { Command, Panel, Trouble } from './parts'
 
 function role(m: Member): string {
@@ -9,15 +10,15 @@ function role(m: Member): string {
   return m.healthy ? 'follows' : 'does not follow'
 }
 
-function health(m: Member): string {
-  if (m.installing) return 'receives a copy of the state'
-  if (!m.healthy) return m.problem
-  const lag = Number(m.lag)
-  return lag > 100 ? `healthy, ${grouped(lag)} entries behind` : 'healthy'
+function health(m: Member): [Mood, string] {
+  if (m.installing) return ['warned', 'receives a copy of the state']
+  if (m.healthy) return ['well', m.lag > 100 ? `healthy, ${grouped(m.lag)} entries behind` : 'healthy']
+  if (m.lastContactMs < 0) return ['broken', 'has not answered yet']
+  return ['broken', m.problem.startsWith('was not heard of') ? `silent for ${duration(m.lastContactMs)}` : m.problem]
 }
 
 /** How many more voters may fail, in a sentence. */
-export function tolerance(members: Members): string {
+function tolerance(members: ListMembersResponse): string {
   if (members.healthyVoters <= members.voters / 2) return 'No healthy majority: writes stop.'
   switch (members.failureTolerance) {
     case 0: return members.voters > 1 ? 'If one more fails, writes stop.' : 'If this one fails, writes stop.'
@@ -26,28 +27,31 @@ export function tolerance(members: Members): string {
   }
 }
 
-export function Replicas({ members: { value: members, error }, status }: { members: Heard<Members>, status?: Status }) {
+export function Replicas({ members: { value: members, error }, status }: Cluster) {
+  const outdated = error ?? status.error
   const next = members?.members.find(m => m.voter && m.healthy && !m.leader)
+  const row = (m: Member) => {
+    const own = m.id === status.value?.id
+    const unknown: [Mood, string] = own && status.error ? ['broken', 'does not answer'] : ['unknown', 'state unknown']
+    const [mood, text] = outdated ? unknown : health(m)
+    return (
+      <li key={m.id} class={`${mood}${m.leader && !outdated ? ' leader' : ''}`} data-member={m.id}>
+        <span class="dot" aria-hidden="true" />
+        <b>{m.id}</b>
+        <span class="role">{[!outdated && role(m), own && 'serves this page'].filter(Boolean).join(' · ')}</span>
+        <span class="health">{text}</span>
+      </li>
+    )
+  }
   return (
     <Panel title="Replicas" name="replicas">
-      <p class="lead">{members ? tolerance(members) : ' '}</p>
-      {error && !members ? <Trouble error={error} what="members" /> : null}
-      <ul class="members">
-        {members?.members.map(m => (
-          <li key={m.id} class={`${m.healthy ? 'healthy' : 'ill'}${m.leader ? ' leader' : ''}`} data-member={m.id}>
-            <span class="dot" aria-hidden="true" />
-            <b>{m.id}</b>
-            <span class="role">{role(m) + (m.id === status?.id ? ' · this page' : '')}</span>
-            <span class="health" title={health(m)}>
-              {health(m)}
-            </span>
-          </li>
-        ))}
-      </ul>
-      {next ? (
+      <p class="lead">{members && !outdated ? tolerance(members) : 'Unknown.'}</p>
+      {members ? null : <Trouble error={error} what="the members" />}
+      <ul class="members">{members?.members.map(row)}</ul>
+      {next && !outdated ? (
         <details>
           <summary>Have another replica lead</summary>
-          <Command text={`holdfast cluster leader transfer --member ${next.id}`} />
+          <Command text={`holdfast cluster leader transfer --to ${next.id}`} />
         </details>
       ) : null}
     </Panel>

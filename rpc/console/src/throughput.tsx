@@ -1,8 +1,10 @@
+import type { Heads, LayersResponse } from '@holdfast-rollup/client'
+import { Head } from '@holdfast-rollup/client'
 import { useEffect, useState } from 'preact/hooks'
 import { duration, grouped } from './format'
 import { within } from './latency'
-import type { Heads, Latency, Layers } from './messages'
-import { useCall } from './poll'
+import { usePoll } from './poll'
+import { api } from './replica'
 
 interface Look<T> { at: number, value: T }
 
@@ -24,23 +26,21 @@ function rate(looks: Look<Heads>[], to: number, of: 'applied' | 'sealed', over =
   return a && b && b.at > a.at ? Math.max(0, Number(b.value[of]) - Number(a.value[of])) * 1000 / (b.at - a.at) : 0
 }
 
-export function Throughput({ layers, watcher }: { layers?: Layers, watcher: boolean }) {
+export function Throughput({ layers, watcher }: { layers?: LayersResponse, watcher: boolean }) {
   const looks = useLooks(layers?.heads)
-  const latencies = useLooks(useCall<Latency>(watcher ? null : 'AdminService/SubmitLatency').value).slice(-span).map(look => look.value)
-  const latency = (share: number) => within(share, latencies.find(l => l.leader === latencies.at(-1)?.leader), latencies.at(-1))
+  const heard = usePoll(watcher ? null : 'latency', 1000, o => api.admin.submitLatency({}, o))
+  const latencies = useLooks(heard.value).slice(-span).map(look => look.value),
+    now = heard.error ? undefined : heard.value
+  const latency = (share: number) => within(share, latencies.find(l => l.leader === now?.leader), now)
   const newest = looks.length - 1
-  const rates = looks.slice(1).map((_, i) => rate(looks, i + 1, 'applied', 3))
-  const most = Math.max(1, ...rates)
-  const points = rates.map((r, i) => `${i},${(30 - 28 * r / most).toFixed(1)}`).join(' ')
-  const waits = Number(layers?.lags.find(l => l.head === 'HEAD_FINALIZED')?.ageMs ?? 0)
+  const waits = Number(layers?.lags.find(l => l.head === Head.FINALIZED)?.ageMs ?? 0)
   const anchored = layers?.l1Configured ?? false
-  const known = newest > 0
+  const known = layers && newest > 0
   return (
     <dl class={watcher ? 'figures few' : 'figures'} aria-label="Throughput">
       <div>
         <dt>Transitions a second</dt>
         <dd data-rate>{known ? grouped(Math.round(rate(looks, newest, 'applied'))) : '–'}</dd>
-        <svg viewBox={`0 0 ${Math.max(1, rates.length - 1)} 31`} preserveAspectRatio="none" aria-hidden="true"><polyline points={points} /></svg>
       </div>
       {watcher ? null : (
         <>
@@ -64,7 +64,7 @@ export function Throughput({ layers, watcher }: { layers?: Layers, watcher: bool
       </div>
       <div>
         <dt>L1 block</dt>
-        <dd>{layers && anchored ? grouped(BigInt(layers.l1Latest.number)) : '–'}</dd>
+        <dd>{layers && anchored ? grouped(layers.l1Latest?.number ?? 0) : '–'}</dd>
       </div>
     </dl>
   )

@@ -1,29 +1,32 @@
-import { amount, clock } from './format'
-import type { Trade } from './messages'
+import { Side } from '@holdfast-rollup/client'
+import { Units } from './book'
+import { clock } from './format'
 import { Panel, Trouble } from './parts'
-import { local, useCall } from './poll'
+import { usePoll } from './poll'
+import { api, read } from './replica'
+import type { Pair } from './units'
 
-const rows = 21
+const limit = 21
 
-export interface Scale { price: number, priceShown: number, size: number, sizeShown: number }
-
-export function Trades({ market, scale }: { market: number, scale: Scale }) {
-  const { value, error } = useCall<{ trades: Trade[] }>('MarketService/ListTrades', { market, limit: rows, ...local })
+export function Trades({ pair }: { pair: Pair }) {
+  const market = pair.market.id
+  const { value, error } = usePoll(`trades ${market}`, 1000, o => api.market.listTrades({ market, limit, read }, o))
   return (
     <Panel title="Trades" name="trades">
       <table>
-        <thead><tr><th scope="col">Price</th><th scope="col">Size</th><th scope="col">Time</th></tr></thead>
+        <thead><tr><Units pair={pair} /><th scope="col">Time</th></tr></thead>
         <tbody>
-          {value?.trades.map(({ fill: t, timeMs }, row) => (
-            <tr key={row} class={t.takerSide === 'SIDE_BID' ? 'bid' : 'ask'}>
-              <td>{amount(t.price, scale.price, scale.priceShown)}</td>
-              <td>{amount(t.size, scale.size, scale.sizeShown)}</td>
-              <td>{clock(Number(timeMs))}</td>
+          {value?.trades.map(({ fill, timeMs }, row) => fill && (
+            <tr key={row} class={fill.takerSide === Side.BID ? 'bid' : 'ask'}>
+              <td>{pair.price(fill.price)}</td>
+              <td>{pair.size(fill.size)}</td>
+              <td>{clock(timeMs)}</td>
             </tr>
           ))}
         </tbody>
       </table>
-      {error ? <Trouble error={error} what="trades" /> : value?.trades.length === 0 ? <p class="quiet">This market has no recent trades.</p> : null}
+      {value?.trades.length === 0 ? <p class="quiet">This market has no recent trades.</p> : null}
+      <Trouble error={error} what="the trades" />
     </Panel>
   )
 }

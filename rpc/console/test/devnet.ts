@@ -1,6 +1,10 @@
 // The devnet that TestConsoleAndExamples in cmd/holdfast/devnet runs for these tests.
+import type { DescService } from '@bufbuild/protobuf'
+import type { TransitionInit } from '@holdfast-rollup/client'
+import { Consistency, Head, SequencerService, StateService, VerifyService } from '@holdfast-rollup/client'
+import { connect } from '@holdfast-rollup/client/browser'
+import type { Page } from '@playwright/test'
 import { test as base, expect } from '@playwright/test'
-import type { Layers } from '../src/messages'
 
 interface Devnet { http: string[], rpc: string[], l1: string, contract: string, control: string, opening: string }
 
@@ -13,15 +17,15 @@ export const site = (id = 'node1') => `http://${devnet.http[Number(id.slice(-1))
 /** The link of the devnet's opening that leads to the check of a balance. */
 export const checkLink = /^check a balance +(\S+)/m.exec(devnet.opening)?.[1] ?? ''
 
-/** Calls a method until a replica answers it. */
-export async function call<T>(method: string, request: object = {}, id?: string): Promise<T> {
-  let text = ''
-  await expect(async () => {
-    const response = await fetch(`${site(id)}/holdfast.v1.${method}`, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(request) })
-    text = await response.text()
-    expect(response.ok, text).toBe(true)
-  }).toPass()
-  return JSON.parse(text) as T
+const client = connect({ endpoints: devnet.http.map(host => `http://${host}`), timeoutMs: 180_000 })
+
+/** A service of any replica that answers. */
+export const service = <S extends DescService>(of: S) => client.service(of)
+
+/** Submits a transition, which must be accepted. */
+export async function submit(kind: TransitionInit['kind']) {
+  const { receipt } = await service(SequencerService).submitOnce({ key: crypto.randomUUID(), transition: { kind } })
+  expect(receipt?.code, receipt?.codeName).toBe(0)
 }
 
 export async function cause(fault: string) {
@@ -29,12 +33,23 @@ export async function cause(fault: string) {
   expect(response.ok, await response.text()).toBe(true)
 }
 
-export const heads = async (id?: string) => (await call<Layers>('VerifyService/Layers', {}, id)).heads
+export const heads = async () => (await service(VerifyService).layers({})).heads
 
 /** Waits until the flow's setup is final. */
 export async function settled() {
-  const request = { account: '1', read: { consistency: 'CONSISTENCY_ANCHORED', head: 'HEAD_FINALIZED' } }
-  await expect.poll(async () => (await call<{ balances: unknown[] }>('StateService/ListBalances', request)).balances.length).toBeGreaterThan(0)
+  const request = { account: 1n, read: { consistency: Consistency.ANCHORED, head: Head.FINALIZED } }
+  await expect(async () => {
+    expect((await service(StateService).listBalances(request)).balances).not.toEqual([])
+  }).toPass()
+}
+
+/** The text of each element that is too small for its content. */
+export function cutOff(page: Page): Promise<(string | null)[]> {
+  return page.locator('html, body :not(input, svg, svg *, .square)').evaluateAll(all => all.filter(e => {
+    const hidden = getComputedStyle(e).overflowY !== 'visible' || e.matches('.panel, .figures > div')
+    const tooWide = e.scrollWidth > e.clientWidth, tooHigh = e.scrollHeight > e.clientHeight + 1
+    return e.tagName === 'HTML' ? tooWide : hidden && (tooWide || tooHigh)
+  }).map(e => e.textContent))
 }
 
 /** A test that fails if its page throws, breaks its security policy, or asks anybody but the devnet. */

@@ -1,8 +1,10 @@
 // Each test loads its page once, before the fault.
+import {
+  AdminService, CoreService, FinalityService, HaltScope, MembersService, OrderType, Side, TimeInForce, VerifyService,
+} from '@holdfast-rollup/client'
 import type { Page } from '@playwright/test'
 import { expect } from '@playwright/test'
-import type { Layers, Members } from '../src/messages'
-import { call, cause, settled, site, test } from './devnet'
+import { cause, cutOff, service, settled, site, submit, test } from './devnet'
 
 test.beforeAll(settled)
 
@@ -13,38 +15,112 @@ async function advances(page: Page, stage: string) {
   await expect.poll(() => head(page, stage)).toBeGreaterThan(before)
 }
 
-const picture = (page: Page, name: string) => page.screenshot({ path: `../bin/web/screenshots/${name}.png`, fullPage: true })
+/** Takes a phone's and a laptop's picture. Nothing in them may be cut off, or be one of the replica's raw texts. */
+async function picture(page: Page, name: string) {
+  await page.emulateMedia({ reducedMotion: 'reduce' })
+  for (const [size, width] of [['phone', 375], ['wide', 1280]] as const) {
+    await page.setViewportSize({ width, height: 860 })
+    await page.screenshot({ path: `../bin/web/screenshots/${name}-${size}.png`, fullPage: true })
+    expect.soft(await cutOff(page), name).toEqual([])
+  }
+  const raw = /[a-z]_[a-z\d]|\w: \S.*: \S.*: |\b1 transitions/ // an internal name, a chain of errors, a wrong plural
+  expect.soft(await page.locator('body').innerText(), name).not.toMatch(raw)
+}
+
+/** Waits for an event. On a busy machine further elections may have pushed it off the first page. */
+async function happened(page: Page, text: string | RegExp, timeout = 180_000) {
+  await expect.poll(() => page.locator('.events').evaluate((events: HTMLElement) => {
+    events.querySelector('button')?.click()
+    return events.innerText
+  }), { timeout }).toMatch(text)
+}
+
+/** Runs in the page: how many of the elements are painted in a green. */
+function green(elements: Element[]): number {
+  return elements.map(e => getComputedStyle(e)).flatMap(s => [s.backgroundColor, s.borderLeftColor, s.color])
+    .map(color => /^rgb\((\d+), (\d+)/.exec(color)).filter(rgb => Number(rgb?.[2]) > Number(rgb?.[1]) + 40).length
+}
 
 test('a failover, watched live', async ({ page, context }) => {
   let leader = ''
-  await expect.poll(async () => leader = (await call<Members>('MembersService/ListMembers')).leader).not.toBe('')
-  const own = await context.newPage()
-  await own.goto(`${site(leader)}/#/markets/1`)
-  await expect(own.locator('.spread')).toHaveText(/Spread/)
-  await page.goto(site(leader === 'node1' ? 'node2' : 'node1'))
-  await expect(page.locator('.replicas')).toContainText('One may fail')
+  await expect.poll(async () => leader = (await service(MembersService).listMembers({})).leader).not.toBe('')
+  const watching = leader === 'node1' ? 'node2' : 'node1'
+  const [own, book] = [await context.newPage(), await context.newPage()]
+  await book.goto(`${site(leader)}/#/markets/1`)
+  await expect(book.locator('.spread')).toHaveText(/Spread/)
+  for (const [tab, id] of [[own, leader], [page, watching]] as const) {
+    await tab.goto(site(id))
+    await expect(tab.locator('.replicas')).toContainText('One may fail')
+  }
+  expect(await own.locator('main *').evaluateAll(green)).toBeGreaterThan(0)
 
   await cause(`kill/${leader}`)
   await expect(page.locator(`.leader:not([data-member=${leader}])`)).toContainText('leads')
   await expect(page.locator('.replicas')).toContainText('If one more fails, writes stop.')
-  await expect(page.locator('.attention')).toContainText(`holdfast cluster members replace ${leader}`)
-  await expect(page.locator('.summary')).toHaveText('Trading runs on 2 of 3 replicas.')
-  await expect(own.locator('.book')).toContainText('does not answer')
+  await expect(page.locator('.summary p')).toHaveText('Trading runs on 2 of 3 replicas.')
+  await happened(page, new RegExp(`node\\d took over as leader from ${leader}\\.`))
+  await happened(page, `${watching} lost contact with ${leader}.`)
+  const down = page.locator('[data-alert=HoldfastReplicaDown]')
+  await expect(down).toContainText(new RegExp(`^${leader} does not answer.*members replace ${leader}`))
   await advances(page, 'Local')
   await picture(page, 'failover')
+  const [runbook] = await Promise.all([page.waitForEvent('popup'), down.getByRole('link', { name: 'Runbook' }).click()])
+  await expect(runbook.getByRole('heading', { level: 1 })).toHaveText('HoldfastReplicaDown')
+  await picture(runbook, 'runbook')
+  await runbook.close()
+
+  await expect(own.getByRole('alert')).toContainText(`${leader}, which serves this page, does not answer.`)
+  await expect(own.getByRole('link', { name: /^Continue on/ })).toHaveCount(2)
+  await expect.poll(() => own.locator('main *').evaluateAll(green)).toBe(0)
+  await picture(own, 'gone')
+  const onward = `Continue on ${watching}`
+  await expect(book.getByRole('link', { name: onward })).toHaveAttribute('href', `${site(watching)}/#/markets/1`)
+  await own.getByRole('link', { name: onward }).click()
+  await expect(own).toHaveURL(`${site(watching)}/`)
+  await happened(own, `lost contact with ${leader}.`)
+  await own.close()
 
   await cause(`start/${leader}`)
   await expect(page.locator('.replicas')).toContainText('One may fail')
-  await expect(own.locator('.trouble')).toHaveCount(0)
-  await expect(own.locator('.book')).not.toHaveText(await own.locator('.book').textContent() ?? '')
+  await happened(page, new RegExp(`${leader} is back after \\d+\\s(s|min)\\.`))
+  await expect(book.locator('.gone, .trouble')).toHaveCount(0)
+  await expect(book.locator('.book')).not.toHaveText(await book.locator('.book').textContent() ?? '')
 })
 
-test('an L1 outage and a reorganization, watched live', async ({ page }) => {
+/** Opens an account that the flow does not touch. It buys once, and leaves six bids far below the market. */
+async function newTrader() {
+  const account = 900_001n, address = new Uint8Array(20).fill(0xab)
+  await submit({ case: 'openAccount', value: { account, address } })
+  await submit({ case: 'transfer', value: { fromAccount: 7n, toAccount: account, asset: 1, amount: 1000_000_000n } })
+  const bid = { account, market: 1, side: Side.BID, type: OrderType.LIMIT, size: 1_000_000n }
+  await submit({ case: 'place', value: { ...bid, timeInForce: TimeInForce.IOC, price: 50_000_000_000n } })
+  for (let dollars = 1n; dollars <= 6n; dollars++) {
+    await submit({ case: 'place', value: { ...bid, timeInForce: TimeInForce.GTC, price: dollars * 1_000_000n } })
+  }
+  return { account, address }
+}
+
+test('an L1 outage and a reorganization, watched live, and a withdrawal that waits', async ({ page, context }) => {
+  const trader = await newTrader(), account = await context.newPage()
+  await account.goto(`${site()}/#/account/${trader.account}`)
+  await expect(account.locator('.orders li')).toHaveCount(5)
+  await account.getByRole('button', { name: 'Next page of orders' }).click()
+  await expect(account.locator('.orders li')).toHaveText([/^Buy 0\.01\sETH at 6\.00\sUSDCETH-USDC · order \d+$/])
+  await account.getByRole('button', { name: 'Previous page of orders' }).click()
+  await expect(account.locator('.trades li').first())
+    .toHaveText(/^Bought 0\.0\d+\sETH at .* taker · fee 0\.\d+\sUSDC$/)
+
   await page.goto(site())
   await expect(page.locator('.summary.well')).toBeVisible()
   await cause('l1/down')
-  await expect(page.locator('.summary')).toHaveText('Trading runs, but L1 cannot be read. Batches wait for it.')
-  await expect(page.locator('[data-alert=HoldfastLayerUnreadable]').first()).toBeVisible()
+  for (const amount of [12_500_000n, 3_000_000n]) {
+    await submit({ case: 'withdraw', value: { ...trader, asset: 1, amount } })
+  }
+  const withdrawals = account.locator('.withdrawals li')
+  await expect(withdrawals).toHaveText([/^3\sUSDC, waits for L1/, /^12\.5\sUSDC, waits for L1/])
+  await expect(page.locator('.summary p')).toHaveText('Trading runs, but L1 cannot be read. Batches wait for it.')
+  await expect(page.locator('[data-alert=HoldfastLayerUnreadable] h3')).toHaveText('L1 cannot be read')
+  await happened(page, 'L1 stopped answering.')
   await advances(page, 'Local')
   const waiting = await head(page, 'Local')
   expect(await head(page, 'L1')).toBeLessThan(waiting)
@@ -53,33 +129,45 @@ test('an L1 outage and a reorganization, watched live', async ({ page }) => {
   await cause('l1/up')
   await expect.poll(() => head(page, 'Final')).toBeGreaterThanOrEqual(waiting)
   await expect(page.locator('.summary.well')).toBeVisible()
+  await happened(page, /L1 answers again after \d+\s(s|min)\./)
+  await expect(withdrawals).toHaveText([/ready to claim/, /ready to claim/])
+  await picture(account, 'trader')
+  await account.close()
   await expect(async () => { // the leader notices only a reorganization of blocks that it has read
     await cause('l1/reorg')
-    await expect(page.locator('[data-event=reorg]').first()).toBeVisible({ timeout: 8000 })
+    await happened(page, /A reorganization of L1 replaced \d+ blocks?\./, 8000)
   }).toPass()
 })
 
 test('a halt shows its exit, and its reason stays text', async ({ page }) => {
-  const halt = { scope: 'HALT_SCOPE_ANCHORING', reason: '<i>a drill</i>' }
+  const halt = { scope: HaltScope.ANCHORING, reason: '<i>a `drill`</i>' }
+  const alert = page.locator('[data-alert=HoldfastAnchoringHalted]')
   await page.goto(site())
-  await call('AdminService/Halt', halt)
+  await service(AdminService).halt(halt)
   await expect(page.locator('.summary')).toContainText('nothing is sent to L1')
-  await expect(page.locator('[data-alert=HoldfastAnchoringHalted]')).toContainText(/<i>a drill<\/i>.*holdfast resume/)
-  await call('AdminService/Resume', halt)
-  await expect(page.locator('[data-alert=HoldfastAnchoringHalted]')).toHaveCount(0)
+  await expect(alert).toContainText(`An operator gave the reason “${halt.reason}”.`)
+  await expect(alert.locator('code:visible')).toHaveText([/^holdfast .*resume --scope anchoring/])
+  const who = `An operator at 127.0.0.1 gave the reason “${halt.reason}”.`
+  await happened(page, `Anchoring on L1 was halted. ${who}`)
+  await picture(page, 'halt')
+  await service(AdminService).resume(halt)
+  await expect(alert).toHaveCount(0)
+  await happened(page, `Anchoring on L1 resumed. ${who}`)
 })
 
 test('a trading core that differs stops the picture before L1', async ({ page }) => {
   await page.goto(site())
   await advances(page, 'Core')
-  const { heads, cores } = await call<Layers>('VerifyService/Layers')
-  const { finality } = await call<{ finality: { headerHash: string } }>('FinalityService/Finality', { batch: heads.sealed })
-  await call('CoreService/Attest', { core: cores?.counted, headerHash: finality.headerHash, checksums: { orders: '1' } })
+  const { heads, cores } = await service(VerifyService).layers({})
+  const subject = { case: 'batch', value: heads?.sealed ?? 0n } as const
+  const { finality } = await service(FinalityService).finality({ subject })
+  const checksums = { orders: 1n }
+  await service(CoreService).attest({ core: cores?.counted, headerHash: finality?.headerHash, checksums })
   await expect(page.locator('.stage.disputed')).toContainText('The trading core states other checksums.')
-  await expect(page.locator('[data-alert=HoldfastDivergence]')).toContainText('local_core')
+  await expect(page.locator('[data-alert=HoldfastDivergence]')).toContainText('The replicas and the trading core')
   await picture(page, 'core')
 
-  await call('AdminService/Resume', { scope: 'HALT_SCOPE_ANCHORING', reason: 'a drill' })
+  await service(AdminService).resume({ scope: HaltScope.ANCHORING, reason: 'a drill' })
   await expect(page.locator('.stage.disputed')).toHaveCount(0)
   await advances(page, 'Core')
 })

@@ -1,13 +1,24 @@
+import { create } from '@bufbuild/protobuf'
+import { StateService, SubmitLatencyResponseSchema } from '@holdfast-rollup/client'
 import type { Locator, Page } from '@playwright/test'
 import { expect } from '@playwright/test'
+import { amount, counted } from '../src/format'
 import { within } from '../src/latency'
-import { checkLink, heads, settled, site, test } from './devnet'
+import { checkLink, cutOff, heads, service, settled, site, test } from './devnet'
 
 test.beforeAll(settled)
 
 async function changes(part: Locator) {
   const before = await part.textContent()
   await expect.poll(() => part.textContent()).not.toBe(before)
+}
+
+/** Runs in the page: for each stage, where its squares stand, from the oldest batch to the newest. */
+function placesByStage(squares: HTMLElement[]): number[][] {
+  const value = (square: HTMLElement, name: string) => Number(square.style.getPropertyValue(name))
+  const sorted = squares.sort((a, b) => Number(a.textContent) - Number(b.textContent))
+  return [0, 1, 2, 3, 4, 5].map(stage =>
+    sorted.filter(s => value(s, '--stage') === stage).map(s => 4 * value(s, '--row') + value(s, '--column')))
 }
 
 /** Each opens a view, and waits until all its parts have their data. */
@@ -18,6 +29,10 @@ const views: Record<string, (page: Page) => Promise<void>> = {
     await expect(page.locator('.replicas')).toContainText('One may fail')
     await expect(page.locator('.verdicts')).toContainText('Yes, as far as each has come')
     await expect(page.locator('[data-event]').first()).toBeVisible()
+    await expect(page.locator('.history polyline')).toHaveCount(2)
+    const stages = await page.locator('.square').evaluateAll(placesByStage)
+    expect(stages.at(-1)?.length).toBeGreaterThan(1)
+    for (const places of stages) expect(places, 'in the order of the batches').toEqual(places.map((_, i) => i))
     await expect(page.locator('[data-rate]')).toHaveText(/^[1-9]/)
     await expect(page.locator('[data-latency]')).toHaveText(/\d m?s$/)
   },
@@ -32,41 +47,55 @@ const views: Record<string, (page: Page) => Promise<void>> = {
     await page.goto(checkLink)
     await page.getByRole('button', { name: 'Check in this browser' }).click()
     await expect(page.locator('.steps li')).toHaveCount(4)
+    await expect(page.locator('.withdrawals')).toContainText(/Nothing was withdrawn|Withdrawal \d/)
   },
   batch: async page => {
     await expect(async () => { // replicas soon release a final batch
       await page.goto('about:blank')
-      await page.goto(`${site()}/#/batch/${(await heads()).committed}`)
+      await page.goto(`${site()}/#/batch/${(await heads())?.committed ?? 0}`)
       await expect(page.locator('.batch')).toContainText(/Commit on L10x[0-9a-f]{64}, in block/, { timeout: 10_000 })
     }).toPass()
   },
 }
 
+/** Runs in the page: marks when it first shows a fault. A busy machine can cause one, and its news may need space. */
+function markFault() {
+  new MutationObserver((_, observer) => {
+    if (!document.querySelector('.summary:is(.warned, .broken), .gone')) return
+    performance.mark('fault')
+    observer.disconnect()
+  }).observe(document, { childList: true, subtree: true, attributeFilter: ['class'] })
+}
+
 /**
- * Runs in the page: names the elements that the browser has seen move since the page was loaded. A number may grow within
- * its cell, and alerts, events and candles may move within their panel.
+ * Runs in the page: names the elements that the browser has seen move while all was well. A number may grow within
+ * its cell, and alerts, events and charts may move.
  */
 function shifted(): string[] {
   const observer = new PerformanceObserver(() => undefined)
   observer.observe({ type: 'layout-shift', buffered: true })
-  const shifts = observer.takeRecords() as unknown as { sources: { node: Node | null }[] }[]
-  return shifts.flatMap(shift => shift.sources)
-    .flatMap(({ node }) => node instanceof Element && !node.closest('.attention ul, .events ol, .chart > *, .more, polyline') ? [`${node.nodeName} ${node.textContent}`] : [])
+  const shifts = observer.takeRecords() as unknown as { startTime: number, sources: { node: Node | null }[] }[]
+  const free = '.attention ul, .events, .summary button, .chart > *, .history svg, .more'
+  const until = performance.getEntriesByName('fault')[0]?.startTime ?? Infinity
+  return shifts.filter(shift => shift.startTime < until).flatMap(shift => shift.sources)
+    .flatMap(({ node }) => node instanceof Element && !node.closest(free)
+      ? [`${node.nodeName} ${node.textContent}`] : [])
 }
 
 for (const [size, width, height] of [['phone', 375, 812], ['tablet', 820, 1180], ['wide', 1280, 860]] as const) {
   test(`each view on a ${size} screen, light and dark, without a layout shift`, async ({ page }) => {
     await page.setViewportSize({ width, height })
+    await page.addInitScript(markFault)
     for (const [name, open] of Object.entries(views)) {
       await page.goto('about:blank')
       await open(page)
       expect.soft(await page.evaluate(shifted), name).toEqual([])
-      const tooWide = await page.locator('html, .panel, .figures > div').evaluateAll(all => all.filter(e => e.scrollWidth > e.clientWidth).map(e => e.textContent))
-      expect.soft(tooWide, name).toEqual([])
+      expect.soft(await cutOff(page), name).toEqual([])
       for (const [colorScheme, ground] of [['light', 'rgb(243, 245, 242)'], ['dark', 'rgb(14, 21, 20)']] as const) {
         await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })
         await expect(page.locator('html')).toHaveCSS('background-color', ground)
-        await page.screenshot({ path: `../bin/web/screenshots/${name}-${size}-${colorScheme}.png`, fullPage: true })
+        const path = `../bin/web/screenshots/${name}-${size}-${colorScheme}.png`
+        if (colorScheme === 'light' || size === 'wide') await page.screenshot({ path, fullPage: true })
       }
       await page.emulateMedia({ reducedMotion: null })
     }
@@ -101,24 +130,42 @@ test('the keyboard alone leads through the views', async ({ page }) => {
   await page.keyboard.type('2\n')
   await expect(page.getByRole('heading', { name: 'Account 2' })).toBeVisible()
   await press('link', 'Markets')
-  await press('link', 'Market 2')
-  await expect(page.locator('.rules')).toContainText('asset 3')
+  await press('link', 'BTC-USDC')
+  await expect(page.locator('.rules')).toContainText('TradedBTC')
   await press('button', '1 min')
   await expect(page.getByRole('img', { name: /^Newest candle, .*:00: open/ })).toBeVisible()
   await press('link', 'Overview')
-  await reach(page.locator('.square'))
+  await reach(page.locator('.square[href]'))
 })
 
 test('a view of something that the replica does not have says so', async ({ page }) => {
-  for (const [path, text] of [['markets/99', 'No market 99'], ['account/99999', 'No account 99999'], ['batch/99999', 'No batch 99999'], ['batch/1', 'Batch 1 is final']] as const) {
-    await page.goto(`${site()}/#/${path}`)
-    await expect(page.locator('main')).toContainText(text)
+  for (const [view, name] of [['markets', 'market'], ['account', 'account'], ['batch', 'batch']]) {
+    await page.goto(`${site()}/#/${view}/99999`)
+    await expect(page.locator('.trouble')).toHaveText(new RegExp(`^There is no ${name} 99\\s?999\\.$`))
   }
 })
 
+test('a batch that the replica has released is read from the archive', async ({ page }) => {
+  await expect(() => expect(service(StateService).getBatch({ number: 1n })).rejects.toThrow(/out_of_range/)).toPass()
+  await page.goto(`${site()}/#/batch/1`)
+  await expect(page.locator('.batch')).toContainText(/It is final on L1.*transitions?, from number 1 on/)
+  const root = await page.locator('dt:text("Root after it") + dd').innerText()
+  await page.getByRole('link', { name: 'Batch 2' }).click()
+  await expect(page.locator('dt:text("Root before it") + dd')).toHaveText(root)
+})
+
+test('numbers keep all their digits, and nouns agree with them', () => {
+  const amounts = [amount(0n, 6), amount(5n, 6), amount(1_500_000n, 6), amount(100n, 0), amount(1_500_000n, 6, 2)]
+  expect(amounts).toEqual(['0', '0.000005', '1.5', '100', '1.50'])
+  expect(amount(2n ** 64n - 1n, 18)).toBe('18.446744073709551615')
+  expect([0, 1n, 2].map(n => counted(n, 'transition'))).toEqual(['0 transitions', '1 transition', '2 transitions'])
+})
+
 test('latency is that of the time between two looks at one leader', () => {
-  const look = (leader: string, fast: number, slow: number, count: number) =>
-    ({ leader, count: String(count), buckets: [{ withinUs: 500, count: String(fast) }, { withinUs: 1e6, count: String(slow) }] })
+  const look = (leader: string, fast: number, slow: number, count: number) => create(SubmitLatencyResponseSchema, {
+    leader, count: BigInt(count),
+      buckets: [{ withinUs: 500, count: BigInt(fast) }, { withinUs: 1e6, count: BigInt(slow) }],
+  })
   const before = look('a', 1000, 1000, 1000)
   expect([0.4, 0.5, 0.99].map(share => within(share, before, look('a', 1040, 1098, 1100)))).toEqual(['≤ 0.5 ms', '≤ 1 s', '> 1 s'])
   expect([before, look('a', 1, 1, 1), look('b', 2000, 2000, 2000)].map(now => within(0.5, before, now))).toEqual(['–', '–', '–'])

@@ -26,4 +26,5 @@
 //     one of the two is done, and whenever a threshold differs.
 //  3. If the function needs a new fact, add a field to [Facts], and set it in ListAlerts of package server.
 //  4. Add a case that fires, and one that just does not, to TestEvaluate.
+//  5. Give it a title in rpc/console/src/alerts.tsx.
 package alert

@@ -28,6 +28,18 @@ var (
 	}
 )
 
+func TestConsoleWordsEveryAlert(t *testing.T) {
+	source, err := os.ReadFile("../../console/src/alerts.tsx")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range rules {
+		if !strings.Contains(string(source), r.name+": {") {
+			t.Errorf("%s has no row in rpc/console/src/alerts.tsx", r.name)
+		}
+	}
+}
+
 // Each row has a Prometheus rule with the same thresholds, and each Prometheus rule has a row or is listed above.
 func TestRulesMatchPrometheus(t *testing.T) {
 	unmatched := prometheusRules(t)
