@@ -23,7 +23,7 @@ export CGO_ENABLED ?= 0
 # Property tests draw the same cases in every run, so a red run is about the change. `make properties` draws new ones.
 export RAPID_SEED ?= 1
 
-.PHONY: build devnet test test-full test-web wheel test-ethrex prover test-prover prove-range prove-groth16 test-profiles release image test-deploy test-alerts soak-deploy runbooks properties soak mutants jepsen jepsen-mutants bench bench-compare peers gas lint generate fuzz clean
+.PHONY: build devnet test test-full test-web wheel npm-package test-ethrex prover test-prover prove-range prove-groth16 test-profiles release image test-deploy test-alerts soak-deploy runbooks properties soak mutants jepsen jepsen-mutants bench bench-compare peers gas lint generate fuzz clean
 
 build: ## bin/holdfast, a static binary
 	$(GO) build -ldflags "-s -w -X main.version=$(VERSION)" -o bin/holdfast ./cmd/holdfast
@@ -67,6 +67,9 @@ prove-groth16: ## the same, then the Groth16 proof, which the contract must acce
 
 test-profiles: ## the suite of sync/layer1 through the profile of each L1 client and provider, or through PROFILES=
 	@.ci/test-profiles $(PROFILES)
+
+npm-package: ## bin/*.tgz, the TypeScript client for `npm install`; installs what it needs
+	@.ci/typescript pack
 
 release: ## dist/: static binaries, SBOMs, Debian packages and checksums of VERSION=v1.2.3
 	@deploy/release/build '$(VERSION)'

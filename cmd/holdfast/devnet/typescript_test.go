@@ -2,13 +2,13 @@ package devnet
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
 	"testing"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
@@ -23,7 +23,7 @@ func TestTypeScriptPackage(t *testing.T) {
 	}
 	for _, entry := range []string{"node", "browser"} {
 		t.Run(entry, func(t *testing.T) {
-			tests := exec.CommandContext(t.Context(), "node", "--test-reporter", "spec", "cluster.js")
+			tests := exec.CommandContext(t.Context(), "node", "--expose-gc", "--test-reporter", "spec", "cluster.js")
 			tests.Dir, tests.Env = installed, append(os.Environ(), "DEVNET="+startForPackage(t, entry == "node"))
 			tests.Stdout, tests.Stderr = t.Output(), t.Output()
 			if err := tests.Run(); err != nil {
@@ -59,18 +59,28 @@ func startForPackage(t *testing.T, withTLS bool) string {
 	other, err := newIssuer(Options{TLS: true}, t.TempDir())
 	x.must(err)
 	stranger, err := other.issue(mtls.Client, "stranger")
+	x.must(err)
+	cert, key, err := other.authority.Issue(mtls.Request{
+		Identity:  mtls.Identity{Cluster: "foreign", Kind: mtls.Node, Name: "node1"},
+		NotBefore: time.Now().Add(-time.Minute), NotAfter: time.Now().Add(time.Hour),
+	})
+	x.must(err)
 	var setup, endpoints []string
 	for _, transition := range transitions {
 		setup = append(setup, x.json(transition))
 	}
 	for _, m := range x.replicas.members {
-		endpoints = append(endpoints, map[bool]string{true: m.config.RPC.Bind, false: m.config.HTTP.Bind}[withTLS])
+		if withTLS {
+			endpoints = append(endpoints, m.config.RPC.Bind)
+		} else {
+			endpoints = append(endpoints, m.config.HTTP.Bind)
+		}
 	}
-	facts, failed := json.Marshal(map[string]any{
+	facts, err := json.Marshal(map[string]any{
 		"endpoints": endpoints, "credentials": x.replicas.credentials, "stranger": stranger, "setup": setup,
 		"l1":      map[string]string{"url": x.chain.url, "contract": fmt.Sprintf("0x%x", x.chain.contract)},
-		"control": control.URL,
+		"control": control.URL, "foreignReplica": map[string]string{"cert": string(cert), "key": string(key)},
 	})
-	x.must(errors.Join(err, failed))
+	x.must(err)
 	return string(facts)
 }

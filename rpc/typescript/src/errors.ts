@@ -60,8 +60,10 @@ function causedBy(error: unknown, codes: RegExp): boolean {
   return ('code' in error && codes.test(String(error.code))) || causedBy(error.cause, codes)
 }
 
-/** Whether one end refused the other's certificate, or speaks no TLS. */
-export const handshakeFailed = (error: unknown) => causedBy(error, /CERT|SIGNATURE|UNKNOWN_CA|HANDSHAKE|WRONG_VERSION/)
+/** Whether one end refused the other's certificate, or speaks no TLS. The codes are OpenSSL's. */
+export function handshakeFailed(error: unknown): boolean {
+  return causedBy(error, /CERT|SIGNATURE|_CA$|PURPOSE|PATH_LENGTH|HANDSHAKE|WRONG_VERSION/)
+}
 
 const passingReasons = [
   'NOT_LEADER', 'NOT_APPLIED', 'OVERLOADED', 'DISK_FULL', 'UNKNOWN_OUTCOME', 'SHUTTING_DOWN', 'BROKEN', 'STALE',

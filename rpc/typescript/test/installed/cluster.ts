@@ -8,7 +8,11 @@ import {
 } from '@holdfast-rollup/client'
 import * as node from '@holdfast-rollup/client/node'
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { createSecureServer } from 'node:http2'
+import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { cause, connect, devnet, startRelay, until } from './devnet.js'
 
@@ -89,6 +93,12 @@ await test('the death of the leader loses and repeats no order, and leaves no ga
   await until(() => connect(t, endpoints.slice(0, 1)).service(StateService).getMarket({ market: 1 }))
 })
 
+await test("the README's program runs, and exits", { skip: !devnet.credentials }, () => {
+  const env = { HOLDFAST_ENDPOINTS: devnet.endpoints.join(), HOLDFAST_CREDENTIALS: devnet.credentials }
+  const output = execFileSync(process.execPath, ['readme.js'], { env, encoding: 'utf8', timeout: 180_000 })
+  assert.match(output, /^accepted \d+n\nbest bid \d+n\n$/)
+})
+
 await test('a replica that executes an order and falls silent is left for another one', async t => {
   const relay = await startRelay(t), direct = connect(t), before = await accepted(direct)
   const client = connect(t, [relay.endpoint, ...devnet.endpoints], { tryTimeoutMs: 1000 })
@@ -102,6 +112,7 @@ await test('the history continues at another replica if its own falls silent', {
   const relay = await startRelay(t), client = connect(t, [relay.endpoint, ...devnet.endpoints])
   const items = await collect(client.follow(), ({ item, mark }) => item.case === 'caughtUp' ? [mark?.sequence] : [])
   await until(() => items.length > 0)
+  globalThis.gc?.() // see `abortable` in src/browser.ts
   relay.mute = true
   const { acceptedSequence } = await (await connect(t).openSession('trader')).submit(bid())
   await until(() => items.includes(acceptedSequence))
@@ -164,7 +175,7 @@ await test('errors name their cause', async t => {
   await assert.rejects(client.watchReverted({}, { signal: AbortSignal.timeout(100) }).next(), { name: 'TimeoutError' })
 })
 
-await test('each end refuses a certificate of another authority', { skip: !devnet.credentials }, async t => {
+await test('TLS refuses another authority, another cluster, and a client as server', { skip: !devnet.credentials }, async t => {
   const read = (directory: string, name: string) => readFileSync(`${directory}/${name}`, 'utf8')
   const { endpoints, credentials: own, stranger } = devnet
   for (const [authority, holder] of [[stranger, own], [own, stranger]] as const) {
@@ -172,6 +183,15 @@ await test('each end refuses a certificate of another authority', { skip: !devne
     const client = node.connect({ endpoints, credentials })
     t.after(() => { client.close() })
     await assert.rejects(client.openSession('stranger'), { code: Code.Unauthenticated, message: /TLS with/ })
+  }
+  const strangerPem = { cert: read(stranger, 'tls.crt'), key: read(stranger, 'tls.key') }
+  for (const [pem, message] of [[devnet.foreignReplica, /not of a replica/], [strangerPem, /purpose/]] as const) {
+    const impostor = createSecureServer(pem, (_, response) => response.end())
+    await once(impostor.listen(0, '127.0.0.1'), 'listening')
+    const { port } = impostor.address() as AddressInfo
+    const client = node.connect({ endpoints: [`127.0.0.1:${port}`], credentials: stranger })
+    t.after(() => { client.close(); impostor.close() })
+    await assert.rejects(client.openSession('stranger'), { code: Code.Unauthenticated, message })
   }
   assert.throws(() => node.connect({ endpoints, credentials: `${own}/missing` }), /read the credentials in .*ENOENT/)
 })

@@ -9,9 +9,11 @@ import { createConnection, createServer } from 'node:net'
 import type { TestContext } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** With credentials the endpoints are those of gRPC, and without them those of HTTP. `stranger` has another CA. */
+/** With credentials the endpoints are those of gRPC, and without them those of HTTP. */
 interface Devnet {
-  endpoints: string[], credentials: string, stranger: string, setup: string[], l1: L1, control: string
+  endpoints: string[], credentials: string, setup: string[], l1: L1, control: string
+  /** Another authority has signed these: the credentials of a client, and those of a replica of another cluster. */
+  stranger: string, foreignReplica: { cert: string, key: string }
 }
 
 if (!process.env.DEVNET) throw new Error('these tests need a devnet: run .ci/typescript')
