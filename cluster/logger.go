@@ -10,6 +10,8 @@ import (
 	"unicode"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 )
 
 // Raft's log lines go to slog with their own message as an attribute, so that messages stay constant and searchable.
@@ -104,6 +106,11 @@ func (l *raftLogger) emit(level slog.Level, msg string, args []any) {
 		value := args[i+1]
 		if f, ok := value.(hclog.Format); ok && len(f) > 0 {
 			value = fmt.Sprintf(fmt.Sprint(f[0]), f[1:]...)
+		}
+		// A replica refuses Raft's messages until it is admitted, as at every first start. If that is a fault, it logs an
+		// error itself. A peer's refusal arrives as text.
+		if err, ok := value.(error); ok && strings.Contains(err.Error(), transport.ErrExcluded.Error()) {
+			level = min(level, slog.LevelWarn)
 		}
 		attrs = append(attrs, slog.Any(fmt.Sprint(args[i]), value))
 	}

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 )
 
 // A warning that Raft repeats is logged once a minute for each peer and cause, with the number of repetitions.
@@ -33,6 +35,10 @@ func TestRaftsRepeatedWarnings(t *testing.T) {
 		l.Error("failed to heartbeat to", "peer", "node2", "error", errors.New("it waits for its invitation"))
 		if lines("waits for its invitation") != 1 {
 			t.Error("another cause is not logged at once")
+		}
+		l.Error("failed to make requestVote RPC", "error", errors.New(transport.ErrExcluded.Error()))
+		if lines(`level=WARN msg="raft log" source=raft event="failed to make requestVote`) != 1 {
+			t.Errorf("a peer that is not admitted yet is no warning:\n%s", out.String())
 		}
 	})
 }

@@ -80,6 +80,10 @@ func (r *replica) renew(s Standing) error {
 	if err := r.ensureVersions(s.Committed); err != nil {
 		return err
 	}
+	var previous [16]byte
+	if b := r.sealed.newest(); b != nil {
+		previous = b.Header.Lineage
+	}
 	r.genesis.Lineage, r.adopting = s.Lineage, nil
 	r.sealed = r.sealed.withLineage(s.Lineage, s.Committed)
 	records, err := r.cursorRecords(s)
@@ -90,7 +94,7 @@ func (r *replica) renew(s Standing) error {
 	err = r.cursor.Renew(cursor.Standing{
 		Lineage: s.Lineage, Batches: records, Applied: r.store.Counters().Sequence,
 		Committed: s.Committed, Proven: s.Proven, Finalized: s.Finalized,
-		InboxNext: inbox.Next, InboxHash: inbox.Hash,
+		InboxNext: inbox.Next, InboxHash: inbox.Hash, Previous: previous,
 		Detail: fmt.Sprintf("batch %d, header %x, is the newest on L1; newest sealed is %d",
 			s.Committed, s.HeaderHash, r.newestBatch()),
 	}, r.at())

@@ -32,9 +32,10 @@ func newBatchList(a *app) *cobra.Command {
 				return err
 			}
 			return a.print(document(resp), func(w io.Writer) {
+				name := a.headNamer(cmd.Context())
 				row(w, "BATCH", "HEAD", "TRANSITIONS", "SEQUENCES", "SEALED", "ROOT", "HEADER", "L1 BLOCK")
 				for _, b := range resp.GetBatches() {
-					row(w, b.GetNumber(), nameOf(b.GetHead()), b.GetTransitions(), sequencesText(b), timeText(b.GetSealTimeMs()),
+					row(w, b.GetNumber(), name(b.GetHead()), b.GetTransitions(), sequencesText(b), timeText(b.GetSealTimeMs()),
 						shortHash(b.GetPostRoot()), shortHash(b.GetHeaderHash()), dashZero(b.GetCommitBlock()))
 				}
 			})
@@ -79,7 +80,7 @@ not keep old batches: Show reads those from L1 and the archive alone.`,
 				doc["evidence"] = found
 			}
 			err = a.print(doc, func(w io.Writer) {
-				batchTable(w, resp.GetBatch())
+				batchTable(w, resp.GetBatch(), a.headNamer(cmd.Context()))
 				if found != nil {
 					found.table(w)
 				}
@@ -94,9 +95,9 @@ not keep old batches: Show reads those from L1 and the archive alone.`,
 	return c
 }
 
-func batchTable(w io.Writer, b *pb.Batch) {
+func batchTable(w io.Writer, b *pb.Batch, name func(pb.Head) string) {
 	row(w, "batch", b.GetNumber())
-	row(w, "head", nameOf(b.GetHead()))
+	row(w, "head", name(b.GetHead()))
 	row(w, "header hash", hex.EncodeToString(b.GetHeaderHash()))
 	row(w, "root before", hex.EncodeToString(b.GetPreRoot()))
 	row(w, "root after", hex.EncodeToString(b.GetPostRoot()))

@@ -302,9 +302,9 @@ func newCheckpointPrune(a *app) *cobra.Command {
 				}
 				return a.print(p, func(w io.Writer) {
 					for _, name := range p.Checkpoints {
-						row(w, "removed", name)
+						row(w, removedText(dry), name)
 					}
-					row(w, "chunks", fmt.Sprintf("%d of %d bytes", p.Chunks, p.Bytes))
+					row(w, removedText(dry), fmt.Sprintf("%d chunks of %d bytes", p.Chunks, p.Bytes))
 				})
 			})
 		},

@@ -26,7 +26,7 @@ token or unit than the rollup has. Lag is no inconsistency.`,
 			err = a.print(document(resp), func(w io.Writer) {
 				row(w, "LAYERS", "BATCH", "VERDICT", "CAUSE", "SINCE", "DETAIL")
 				for _, v := range resp.GetVerdicts() {
-					row(w, v.GetLayers(), dashZero(v.GetBatch()), nameOf(v.GetKind()),
+					row(w, v.GetLayers(), verdictBatches(v), nameOf(v.GetKind()),
 						causeName(v), timeText(v.GetSinceMs()), v.GetDetail())
 				}
 				if s := resp.GetSolvency(); s != nil {
@@ -47,6 +47,15 @@ token or unit than the rollup has. Lag is no inconsistency.`,
 			return err
 		},
 	}
+}
+
+// verdictBatches names the batches of a verdict. The cluster records "consistent" only when it begins, so its batch is
+// not the newest one that was compared.
+func verdictBatches(v *pb.Verdict) string {
+	if v.GetKind() == pb.VerdictKind_VERDICT_KIND_CONSISTENT && v.GetBatch() > 0 {
+		return "since " + dashZero(v.GetBatch())
+	}
+	return dashZero(v.GetBatch())
 }
 
 // causeName returns the cause of a verdict, and says whether a cause needs an operator.

@@ -48,7 +48,8 @@ type batchEvidence struct {
 }
 
 func (e *batchEvidence) table(w io.Writer) {
-	row(w, "L1 says", fmt.Sprintf("committed %s, verified %s, finalized %s, the same %s", yesNo(e.Committed), yesNo(e.Verified), yesNo(e.Finalized), yesNo(e.Matches)))
+	row(w, "L1 says", fmt.Sprintf("committed %s, commit finalized %s, verified %s, the same %s",
+		yesNo(e.Committed), yesNo(e.Finalized), yesNo(e.Verified), yesNo(e.Matches)))
 	if !e.Committed {
 		return
 	}
@@ -104,9 +105,8 @@ func askEvidence(ctx context.Context, a *app, file string, n uint64, shown *pb.G
 		return e, nil
 	}
 	if b := shown.GetBatch(); b.GetHead() == pb.Head_HEAD_UNSPECIFIED { // no replica knows the batch
-		b.Head = pb.Head_HEAD_COMMITTED
-		if e.Verified {
-			b.Head = pb.Head_HEAD_PROVEN
+		if b.Head, err = h.headOnL1(ctx, header.Number, e.Verified); err != nil {
+			return nil, err
 		}
 	}
 	event, err := h.contract.CommitOf(ctx, seen)

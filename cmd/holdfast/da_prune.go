@@ -42,11 +42,7 @@ is of the first release: that one removes pinned checkpoints.`,
 				return recoveryError(err)
 			}
 			return a.print(p, func(w io.Writer) {
-				verb := "removed"
-				if f.dry {
-					verb = "would remove"
-				}
-				row(w, verb, fmt.Sprintf("%d payloads of %d bytes, up to batch %d", p.Batches, p.Bytes, p.Last))
+				row(w, removedText(f.dry), fmt.Sprintf("%d payloads of %d bytes, up to batch %d", p.Batches, p.Bytes, p.Last))
 				row(w, "kept for withdrawals", p.Withdrawing)
 				row(w, "checkpoints in their place", strings.Join(p.Checkpoints, ", "))
 			})

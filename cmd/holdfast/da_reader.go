@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
@@ -105,6 +106,22 @@ func (h *daReader) committed(ctx context.Context, n uint64) (batch.Header, layer
 		return header, event, fmt.Errorf("the header of batch %d is neither in the archive (%w) nor on L1: %w", n, err, l1Err)
 	}
 	return header, event, nil
+}
+
+// headOnL1 returns the furthest head that a committed batch has reached.
+func (h *daReader) headOnL1(ctx context.Context, n uint64, verified bool) (pb.Head, error) {
+	if !verified {
+		return pb.Head_HEAD_COMMITTED, nil
+	}
+	final, err := h.contract.Inspect(ctx, n, layer1.Finalized)
+	switch {
+	case err == nil && final.Verified():
+		return pb.Head_HEAD_FINALIZED, nil
+	case err == nil, errors.Is(err, layer1.ErrNoFinality), errors.Is(err, layer1.ErrNoContract):
+		return pb.Head_HEAD_PROVEN, nil
+	default:
+		return 0, err
+	}
 }
 
 // refsOf returns the archive's reference to a payload, and the one on L1 if it names another provider.

@@ -128,7 +128,8 @@ func nextStep(rem *remote, err error, code int) string {
 	case wire.ReasonVersionReleased:
 		return "replicas keep only the newest batches: `holdfast batch list` shows them"
 	case wire.ReasonDenied:
-		return "`holdfast cluster tls inspect` shows your identity; `holdfast cluster tls issue --client NAME --role ROLE`, or tls.roles of the replicas, gives it a role"
+		return "`holdfast cluster tls inspect` shows your identity; " +
+			"`holdfast cluster tls issue --authority DIR --client NAME --role ROLE --out DIR`, or tls.roles of the replicas, gives it a role"
 	case wire.ReasonUnauthenticated:
 		return "use --credentials with a client certificate of the cluster's authority; `holdfast cluster tls inspect` shows a certificate"
 	case wire.ReasonDiskFull:

@@ -36,7 +36,7 @@ rollback has removed the subject, or after --timeout.`,
 			}
 			return a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				resp, err := c.WaitFor(ctx, of, head)
-				return printFinality(a.output, args[0], head, resp, err)
+				return printFinality(cmd.Context(), a, args[0], head, resp, err)
 			})
 		},
 	}
@@ -67,14 +67,21 @@ func subjectNamed(name string) (*pb.FinalityRequest, error) {
 }
 
 // printFinality prints the known finality, even if the wait failed.
-func printFinality(out *output, name string, head pb.Head, resp *pb.FinalityResponse, err error) error {
+func printFinality(
+	ctx context.Context, a *app, name string, head pb.Head, resp *pb.FinalityResponse, err error,
+) error {
 	f := resp.GetFinality()
 	if f != nil {
-		perr := out.print(document(resp), func(w io.Writer) {
+		perr := a.print(document(resp), func(w io.Writer) {
 			row(w, name, nameOf(f.GetOutcome()))
-			row(w, "head", nameOf(f.GetHead()))
+			row(w, "head", a.headNamer(ctx)(f.GetHead()))
 			row(w, "batch", dashZero(f.GetBatch()))
-			row(w, "header hash", hex.EncodeToString(f.GetHeaderHash()))
+			if len(f.GetHeaderHash()) > 0 {
+				row(w, "header hash", hex.EncodeToString(f.GetHeaderHash()))
+			} else if f.GetHead() == pb.Head_HEAD_FINALIZED && f.GetBatch() > 0 {
+				row(w, "header hash", fmt.Sprintf("no longer kept: `holdfast batch show %d --config FILE` reads it from L1",
+					f.GetBatch()))
+			}
 			if at := resp.GetHeads().GetAttested(); at > 0 && f.GetBatch() > 0 {
 				row(w, "attested", yesNo(at >= f.GetBatch()))
 			}

@@ -36,6 +36,13 @@ func yesNo(b bool) string {
 	return "no"
 }
 
+func removedText(dryRun bool) string {
+	if dryRun {
+		return "would remove"
+	}
+	return "removed"
+}
+
 func addressText(a [20]byte) string { return "0x" + hex.EncodeToString(a[:]) }
 
 // tokenText is the inverse of tokenFlag.

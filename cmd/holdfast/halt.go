@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -160,7 +161,7 @@ func intakeHalts(ctx context.Context, c *client.Client) ([]string, error) {
 
 // haltedError returns the error of a command that cannot submit because of these halts of intake.
 func haltedError(halts []string) error {
-	return errors.New("the cluster takes no transitions: " + strings.Join(halts, "; "))
+	return errors.New("the cluster takes no transitions: " + textfile.Printable(strings.Join(halts, "; ")))
 }
 
 // hasL1 reports whether the cluster anchors. A replica of the first release shows that only by the L1 block that it follows.

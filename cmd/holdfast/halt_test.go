@@ -1,6 +1,7 @@
 package main
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -25,5 +26,11 @@ func TestHaltDrainsToAnL1ThatWasNeverReached(t *testing.T) {
 	heads := mustRun(t, "halt", "--reason", "test", "--endpoints", x.endpoint)["heads"].(map[string]any)
 	if heads["finalized"] != heads["sealed"] {
 		t.Errorf("with L1: %v", heads)
+	}
+}
+
+func TestHaltReasonStaysOnItsLine(t *testing.T) {
+	if text := haltedError([]string{"intake halted: one\ntwo"}).Error(); strings.Contains(text, "\n") {
+		t.Errorf("%q has a line break", text)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -31,6 +32,8 @@ type memberFlags struct {
 	wait    time.Duration
 	id      string // of replace: the new member's
 	address string
+
+	awaitStart bool // --wait is given
 }
 
 // add defines the flags of every change.
@@ -40,7 +43,29 @@ func (f *memberFlags) add(c *cobra.Command) {
 }
 
 func (f *memberFlags) addWait(c *cobra.Command) {
-	c.Flags().DurationVar(&f.wait, "wait", 30*time.Minute, "how long to wait until the replica has caught up")
+	c.Flags().DurationVar(&f.wait, "wait", 30*time.Minute,
+		"how long to wait until the replica has caught up; if given, also for one that is silent for 25 s")
+	c.PreRun = func(c *cobra.Command, _ []string) { f.awaitStart = c.Flags().Changed("wait") }
+}
+
+// silentText is in the error with which a leader of any release gives up on a silent replica.
+const silentText = " has not answered for "
+
+// untilStarted runs a change that the leader gives up if the new replica is silent. With --wait it repeats the change
+// for that long.
+func (f *memberFlags) untilStarted(ctx context.Context, out *output, change func() error) error {
+	var silent error
+	for {
+		err := change()
+		switch {
+		case err != nil && silent != nil && exitCode(err) == exitUnreachable && !errors.Is(ctx.Err(), context.Canceled):
+			return silent // --wait has passed, and the silence is why
+		case err == nil || !f.awaitStart || !strings.Contains(err.Error(), silentText):
+			return err
+		}
+		silent = err
+		out.progress("the replica does not answer yet; start it")
+	}
 }
 
 func listMembers(ctx context.Context, c *client.Client) (*pb.ListMembersResponse, error) {
@@ -106,7 +131,9 @@ func newMembersList(a *app) *cobra.Command {
 				if resp == nil {
 					return err
 				}
-				return errors.Join(a.print(document(resp), func(w io.Writer) { membersTable(w, resp) }), err)
+				return errors.Join(a.print(document(resp), func(w io.Writer) {
+					membersTable(w, resp, askBuilds(cmd.Context(), c, resp))
+				}), err)
 			})
 		},
 	}
@@ -146,15 +173,35 @@ func awaitHealth(
 	}
 }
 
-func membersTable(w io.Writer, r *pb.ListMembersResponse) {
-	row(w, "MEMBER", "RAFT", "RPC", "VOTES", "LEADS", "CONTACT", "TERM", "APPLIED", "LAG", "LAST WRITE", "VERSION", "HEALTH")
+// askBuilds returns the builds of the members that answer, by name. It asks each one, because the leader does not know
+// them.
+func askBuilds(ctx context.Context, c *client.Client, r *pb.ListMembersResponse) map[string]string {
+	var all sync.WaitGroup
+	answers := make([]replicaStatus, len(r.GetMembers()))
+	for i, m := range r.GetMembers() {
+		if answers[i].Endpoint = m.GetRpcAddress(); m.GetRpcAddress() != "" {
+			all.Go(func() { askStatus(ctx, c, &answers[i]) })
+		}
+	}
+	all.Wait()
+	builds := map[string]string{}
+	for _, answer := range answers {
+		builds[answer.reply.GetId()] = answer.reply.GetVersion()
+	}
+	return builds
+}
+
+func membersTable(w io.Writer, r *pb.ListMembersResponse, builds map[string]string) {
+	row(w, "MEMBER", "RAFT", "RPC", "VOTES", "LEADS", "CONTACT", "TERM", "APPLIED", "LAG", "LAST WRITE", "VERSION",
+		"BUILD", "HEALTH")
 	for _, m := range r.GetMembers() {
 		health := "good"
 		if !m.GetHealthy() {
 			health = m.GetProblem()
 		}
 		row(w, m.GetId(), m.GetAddress(), orDash(m.GetRpcAddress()), yesNo(m.GetVoter()), yesNo(m.GetLeader()), contactText(m.GetLastContactMs()), m.GetTerm(),
-			m.GetAppliedIndex(), m.GetLag(), time.Duration(m.GetLastWriteUs())*time.Microsecond, m.GetVersion(), health)
+			m.GetAppliedIndex(), m.GetLag(), time.Duration(m.GetLastWriteUs())*time.Microsecond, m.GetVersion(),
+			orDash(builds[m.GetId()]), health)
 	}
 	_, _ = fmt.Fprintln(w)
 	row(w, "configuration", r.GetConfigurationIndex())
@@ -179,11 +226,15 @@ func contactText(ms int64) string {
 	return (time.Duration(ms) * time.Millisecond).String()
 }
 
-func promoteMember(ctx context.Context, out *output, c *client.Client, req *pb.PromoteMemberRequest) (index uint64, err error) {
-	err = c.PromoteMember(ctx, req, func(m *pb.PromoteMemberResponse) error {
-		printCatchUp(out, m.GetProgress())
-		index = m.GetConfigurationIndex()
-		return nil
+func (f *memberFlags) promoteMember(
+	ctx context.Context, out *output, c *client.Client, req *pb.PromoteMemberRequest,
+) (index uint64, err error) {
+	err = f.untilStarted(ctx, out, func() error {
+		return c.PromoteMember(ctx, req, func(m *pb.PromoteMemberResponse) error {
+			printCatchUp(out, m.GetProgress())
+			index = m.GetConfigurationIndex()
+			return nil
+		})
 	})
 	return index, err
 }
@@ -200,7 +251,7 @@ func newMembersPromote(a *app) *cobra.Command {
 		Use: "promote NAME", Short: "Wait until a member has caught up, and give it its vote", Args: exactArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return changeMember(cmd.Context(), a, &f, args[0]+" votes", func(ctx context.Context, c *client.Client, seen uint64) (uint64, error) {
-				return promoteMember(ctx, a.output, c, &pb.PromoteMemberRequest{Id: args[0], ConfigurationIndex: seen, Force: f.force})
+				return f.promoteMember(ctx, a.output, c, &pb.PromoteMemberRequest{Id: args[0], ConfigurationIndex: seen, Force: f.force})
 			})
 		},
 	}
@@ -256,12 +307,15 @@ data. After an interruption run the same command again: it resumes where it stop
 				return usage("--with needs --raft-address: the Raft address of the replica that replaces %s", args[0])
 			}
 			return changeMember(cmd.Context(), a, &f, args[0]+" is replaced", func(ctx context.Context, c *client.Client, seen uint64) (index uint64, err error) {
-				err = c.ReplaceMember(ctx, &pb.ReplaceMemberRequest{
+				req := &pb.ReplaceMemberRequest{
 					Id: args[0], NewId: f.id, NewAddress: f.address, ConfigurationIndex: seen, Force: f.force,
-				}, func(m *pb.ReplaceMemberResponse) error {
-					printCatchUp(a.output, m.GetProgress())
-					index = m.GetConfigurationIndex()
-					return nil
+				}
+				err = f.untilStarted(ctx, a.output, func() error {
+					return c.ReplaceMember(ctx, req, func(m *pb.ReplaceMemberResponse) error {
+						printCatchUp(a.output, m.GetProgress())
+						index = m.GetConfigurationIndex()
+						return nil
+					})
 				})
 				return index, err
 			})

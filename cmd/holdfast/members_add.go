@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -33,7 +34,8 @@ func newMembersAdd(a *app) *cobra.Command {
 		Use: "add NAME ADDRESS", Short: "Invite a replica, which does not vote yet", Args: exactArgs("NAME", "ADDRESS"),
 		Long: `Add makes the replica NAME, whose Raft address is ADDRESS, a member without a vote. It prints the
 replica's configuration, or writes it with --write. Start the replica with this configuration and
-an empty data directory. Then give it its vote with members promote, or use --promote here.`,
+an empty data directory. Then give it its vote with members promote, or use --promote here, with
+--wait if the replica needs more than 25 s to start.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !f.promote {
 				f.wait = 0
@@ -68,6 +70,9 @@ func addMember(ctx context.Context, a *app, c *client.Client, f *addFlags, name,
 	if _, err = os.Lstat(f.write); err == nil { // before the membership changes
 		return done, fmt.Errorf("--write %s: %w", f.write, os.ErrExist)
 	}
+	if err = os.MkdirAll(filepath.Dir(f.write), 0o750); err != nil {
+		return done, fmt.Errorf("--write: %w", err)
+	}
 	seen, err := baseIndex(ctx, a.remote, c, &f.memberFlags)
 	if err != nil {
 		return done, err
@@ -84,7 +89,7 @@ func addMember(ctx context.Context, a *app, c *client.Client, f *addFlags, name,
 		return done, fmt.Errorf("%s is a member; write its configuration: %w", name, err)
 	}
 	if f.promote {
-		done.Index, err = promoteMember(ctx, a.output, c,
+		done.Index, err = f.promoteMember(ctx, a.output, c,
 			&pb.PromoteMemberRequest{Id: name, ConfigurationIndex: done.Index, Force: f.force})
 		if err != nil {
 			err = fmt.Errorf("%s was added without a vote; promote it: %w", name, err)

@@ -3,11 +3,13 @@ package main
 // A long operation of a replica is a stream: messages of progress, and then a result.
 
 import (
+	"cmp"
 	"context"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // awaitResult runs an operation that reports its progress and ends with a result. It may take as long as wait.
@@ -49,8 +51,21 @@ func (s *stagePrinter) print(p *pb.Progress) {
 	}
 	s.stage, s.printed = p.GetStage(), time.Now()
 	if p.GetTotal() > 0 {
-		s.out.progress("%s %d/%d: %s", p.GetStage(), p.GetDone(), p.GetTotal(), p.GetText())
+		s.out.progress("%s, %d of %d: %s", stageText(p.GetStage()), p.GetDone(), p.GetTotal(), p.GetText())
 		return
 	}
-	s.out.progress("%s: %s", p.GetStage(), p.GetText())
+	s.out.progress("%s: %s", stageText(p.GetStage()), p.GetText())
+}
+
+// stageText returns the words for a stage of a replica's operation or of a recovery. The stages of synchronize are
+// heads, whose names need none.
+func stageText(stage string) string {
+	return cmp.Or(map[string]string{
+		"recover_status": "checking recovery", "verify": "verifying", "wait": "waiting", "reconcile": "reconciling",
+		"read": "reading", "compare": "comparing", "execute": "executing",
+
+		string(recovery.StageAnchors): "reading L1", string(recovery.StageCheckpoint): "loading the checkpoint",
+		string(recovery.StagePayloads): "reading payloads", string(recovery.StageReplay): "executing batches",
+		string(recovery.StageTakeOver): "taking over the contract", string(recovery.StageWrite): "writing the state",
+	}[stage], stage)
 }

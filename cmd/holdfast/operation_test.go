@@ -17,7 +17,7 @@ func TestToldOnceAStage(t *testing.T) {
 	}
 	stages.print(&pb.Progress{Stage: "committed", Done: 200, Total: 200, Text: "is there"})
 	stages.print(&pb.Progress{Stage: "finalized", Text: "waits"})
-	if got := strings.Count(out.String(), "\n"); got != 3 || !strings.Contains(out.String(), "committed 200/200: is there") {
+	if got := strings.Count(out.String(), "\n"); got != 3 || !strings.Contains(out.String(), "committed, 200 of 200: is there") {
 		t.Errorf("%d lines:\n%s", got, &out)
 	}
 }

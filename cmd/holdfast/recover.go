@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -149,7 +148,7 @@ func recoveryProgress(out *output) func(recovery.Progress) {
 			return
 		}
 		last = now
-		text := strings.ReplaceAll(string(p.Stage), "_", "-")
+		text := stageText(string(p.Stage))
 		if p.Total > 0 {
 			text += fmt.Sprintf(": %d of %d (%d %%)", p.Done, p.Total, p.Done*100/p.Total)
 			if took := now.Sub(began); p.Done > 0 && p.Done < p.Total {
@@ -345,7 +344,10 @@ command reads its directory and does not change it.
 			if err = f.needsDir(); err != nil {
 				return err
 			}
-			return f.quorum(cmd.Context(), a, survivor)
+			ctx := cmd.Context()
+			return withPlan(ctx, a, &f,
+				func(c recovery.Config) (*recovery.QuorumPlan, error) { return recovery.PlanQuorum(ctx, c, survivor) },
+				func(plan *recovery.QuorumPlan) error { return f.runQuorum(ctx, a, plan) })
 		},
 	}
 	f.add(c, true)
@@ -353,8 +355,11 @@ command reads its directory and does not change it.
 	return c
 }
 
-func (f *recoverFlags) quorum(ctx context.Context, a *app, survivor string) (err error) {
-	cfg, err := a.loadConfig(f.file, nil)
+// withPlan makes a plan from the configuration's sources, which need no L1, and passes it to use.
+func withPlan[P interface{ Close() }](
+	ctx context.Context, a *app, f *recoverFlags, makePlan func(recovery.Config) (P, error), use func(P) error,
+) (err error) {
+	cfg, _, err := a.readConfig(f.file, nil) // open prints the warnings
 	if err != nil {
 		return err
 	}
@@ -363,16 +368,20 @@ func (f *recoverFlags) quorum(ctx context.Context, a *app, survivor string) (err
 		return err
 	}
 	defer func() { err = errors.Join(err, s.close()) }()
-	plan, err := recovery.PlanQuorum(ctx, s.config, survivor)
+	plan, err := makePlan(s.config)
 	if err != nil {
 		return recoveryError(err)
 	}
 	defer plan.Close()
+	return use(plan)
+}
+
+func (f *recoverFlags) runQuorum(ctx context.Context, a *app, plan *recovery.QuorumPlan) error {
 	if f.dry {
 		plan.Report.DryRun = true
 		return a.printReport(plan.Report, plan.Report.Text)
 	}
-	if err = f.requireConsent(a.output, &plan.Report); err != nil {
+	if err := f.requireConsent(a.output, &plan.Report); err != nil {
 		return err
 	}
 	r, err := plan.Run(ctx)

@@ -1,9 +1,6 @@
 package main
 
 import (
-	"context"
-	"errors"
-
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
@@ -25,33 +22,15 @@ Stop the replicas first. Their sessions end.
 			if err := f.needsDir(); err != nil {
 				return err
 			}
-			return withBackup(cmd.Context(), args[0], func(b *recovery.Backup) error {
-				return f.restore(cmd.Context(), a, b)
+			ctx := cmd.Context()
+			return withBackup(ctx, args[0], func(b *recovery.Backup) error {
+				return withPlan(ctx, a, &f,
+					func(c recovery.Config) (*recovery.RestorePlan, error) { return recovery.PlanRestore(ctx, c, b) },
+					func(plan *recovery.RestorePlan) error { return f.runPlan(ctx, a.output, plan) })
 			})
 		},
 	}
 	f.add(c, true)
 	c.Flags().StringVar(&f.evidence, "evidence", "", "data directory of an old replica, to report exactly what is lost")
 	return c
-}
-
-func (f *recoverFlags) restore(ctx context.Context, a *app, b *recovery.Backup) (err error) {
-	if f.file == "" {
-		return usage("--config must name a voter's configuration")
-	}
-	cfg, err := a.loadConfig(f.file, nil)
-	if err != nil {
-		return err
-	}
-	s, err := f.open(ctx, a, cfg.Anchoring())
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, s.close()) }()
-	plan, err := recovery.PlanRestore(ctx, s.config, b)
-	if err != nil {
-		return err
-	}
-	defer plan.Close()
-	return f.runPlan(ctx, a.output, plan)
 }

@@ -3,6 +3,9 @@ package main
 import (
 	"bytes"
 	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -99,5 +102,32 @@ func TestFormerNamesAreTheSameCommands(t *testing.T) {
 	got := withCurrentNames("`holdfast " + "reconcile --to 7`, `holdfast " + "resume` or `holdfast status`")
 	if want := "`holdfast recover reconcile --batch 7`, `holdfast cluster resume` or `holdfast status`"; got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// Hints and errors quote commands by today's names. Those of fsm are replicated, so they keep theirs.
+func TestHintsUseCurrentNames(t *testing.T) {
+	program, quoted, seen := allCommands(), regexp.MustCompile("`holdfast ([a-z][\\w -]*)"), 0
+	for _, top := range []string{"cluster", "sync", "rpc/server", "rpc/client", "rpc/internal", "cmd/holdfast"} {
+		tree := os.DirFS(filepath.Join(root, top))
+		err := fs.WalkDir(tree, ".", func(path string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+				return err
+			}
+			source, err := fs.ReadFile(tree, path)
+			for _, line := range quoted.FindAllSubmatch(source, -1) {
+				seen++
+				if problem := unknownPart(program, strings.Fields(string(line[1]))); problem != "" {
+					t.Errorf("%s/%s: `holdfast %s`: %s", top, path, line[1], problem)
+				}
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if seen < 100 {
+		t.Errorf("found only %d commands: the pattern misses them", seen)
 	}
 }

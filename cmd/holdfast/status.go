@@ -136,15 +136,17 @@ func (r *statusReport) checkLeader() error {
 }
 
 func statusTable(w io.Writer, r *statusReport) {
-	row(w, "REPLICA", "ENDPOINT", "STATE", "TERM", "LEADER", "APPLIED", "COMMIT", "SEALED", "ROOT", "SESSIONS", "READY")
+	row(w, "REPLICA", "ENDPOINT", "STATE", "TERM", "LEADER", "APPLIED", "COMMIT", "SEALED", "ROOT", "SESSIONS", "READY",
+		"BUILD")
 	for _, rs := range r.Replicas {
 		if rs.Error != "" {
-			row(w, "-", rs.Endpoint, "unreachable", "-", "-", "-", "-", "-", "-", "-", "no")
+			row(w, "-", rs.Endpoint, "unreachable", "-", "-", "-", "-", "-", "-", "-", "no", "-")
 			continue
 		}
 		s := rs.reply
 		row(w, s.GetId(), rs.Endpoint, s.GetState(), s.GetTerm(), orDash(s.GetLeader()), s.GetAppliedIndex(), s.GetCommitIndex(),
-			s.GetPosition().GetBatch(), shortHash(s.GetPosition().GetRoot()), s.GetSessions(), yesNo(s.GetReady()))
+			s.GetPosition().GetBatch(), shortHash(s.GetPosition().GetRoot()), s.GetSessions(), yesNo(s.GetReady()),
+			orDash(s.GetVersion()))
 	}
 	for _, rs := range r.Replicas {
 		for _, h := range rs.reply.GetHalts() {
@@ -218,11 +220,30 @@ func headRows(w io.Writer, l *pb.LayersResponse) {
 		pb.Head_HEAD_ATTESTED: h.GetAttested(),
 	}
 	for _, lag := range l.GetLags() {
-		name := nameOf(lag.GetHead())
-		if caveat := config.Caveat(l.GetProofPolicy()); lag.GetHead() == pb.Head_HEAD_PROVEN && caveat != "" {
-			name += " (" + caveat + ")"
+		row(w, headText(lag.GetHead(), l.GetProofPolicy()), at[lag.GetHead()], lag.GetBatches(),
+			time.Duration(lag.GetAgeMs())*time.Millisecond)
+	}
+}
+
+// headText names a head. It qualifies "proven" under a policy that needs no real proofs.
+func headText(head pb.Head, policy string) string {
+	if caveat := config.Caveat(policy); head == pb.Head_HEAD_PROVEN && caveat != "" {
+		return nameOf(head) + " (" + caveat + ")"
+	}
+	return nameOf(head)
+}
+
+// headNamer returns headText for the cluster's policy, which it asks for when it first needs it.
+func (rem *remote) headNamer(ctx context.Context) func(pb.Head) string {
+	policy := sync.OnceValue(func() string {
+		l, _ := ask(ctx, rem, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Layers, &pb.LayersRequest{})
+		return l.GetProofPolicy()
+	})
+	return func(head pb.Head) string {
+		if head != pb.Head_HEAD_PROVEN {
+			return nameOf(head)
 		}
-		row(w, name, at[lag.GetHead()], lag.GetBatches(), time.Duration(lag.GetAgeMs())*time.Millisecond)
+		return headText(head, policy())
 	}
 }
 

@@ -37,7 +37,7 @@ func newSynchronize(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.print(document(heads), func(w io.Writer) { printHeads(w, heads) })
+			return a.print(document(heads), func(w io.Writer) { printHeads(w, heads, a.headNamer(cmd.Context())) })
 		},
 	}
 	c.Flags().StringVar(&until, "until", "committed", "head to wait for: "+batchHeadsText())
@@ -86,7 +86,7 @@ func awaitHead(ctx context.Context, out *output, c *client.Client, until pb.Head
 	return heads, err
 }
 
-func printHeads(w io.Writer, h *pb.Heads) {
+func printHeads(w io.Writer, h *pb.Heads, name func(pb.Head) string) {
 	row(w, "HEAD", "BATCH")
 	row(w, "sealed", h.GetSealed())
 	if h.GetAttested() > 0 {
@@ -95,6 +95,6 @@ func printHeads(w io.Writer, h *pb.Heads) {
 	row(w, "executed", h.GetExecuted())
 	row(w, "published", h.GetPublished())
 	row(w, "committed", h.GetCommitted())
-	row(w, "proven", h.GetProven())
+	row(w, name(pb.Head_HEAD_PROVEN), h.GetProven())
 	row(w, "finalized", h.GetFinalized())
 }

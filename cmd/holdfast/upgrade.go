@@ -1,12 +1,15 @@
 package main
 
 import (
+	"context"
 	"io"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/grpc/status"
 
+	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
@@ -17,8 +20,7 @@ func newUpgrade(a *app) *cobra.Command {
 func newUpgradeStatus(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "status", Short: "Show the versions in use", Args: noArgs,
-		Long: "Status shows the versions in use, and those that the program of the answering replica has. `holdfast cluster members list` shows the\n" +
-			"version of every member.",
+		Long: "Status shows the versions in use, and the version and the build of every member.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			resp, err := ask(cmd.Context(), a.remote, pb.NewUpgradeServiceClient, pb.UpgradeServiceClient.Versions, &pb.VersionsRequest{})
 			if err != nil {
@@ -35,8 +37,29 @@ func newUpgradeStatus(a *app) *cobra.Command {
 				for _, x := range resp.GetActivations() {
 					activationRow(w, x)
 				}
+				buildsTable(cmd.Context(), w, a.remote)
 			})
 		},
+	}
+}
+
+// buildsTable lists the members with their builds, or says why it cannot.
+func buildsTable(ctx context.Context, w io.Writer, rem *remote) {
+	row(w)
+	err := rem.withClient(ctx, func(ctx context.Context, c *client.Client) error {
+		list, err := listMembers(ctx, c)
+		if err != nil {
+			return err
+		}
+		builds := askBuilds(ctx, c, list)
+		row(w, "MEMBER", "VERSION", "BUILD")
+		for _, m := range list.GetMembers() {
+			row(w, m.GetId(), dashZero(uint64(m.GetVersion())), orDash(builds[m.GetId()]))
+		}
+		return nil
+	})
+	if err != nil {
+		row(w, "the members are not known: "+status.Convert(err).Message())
 	}
 }
 

@@ -36,6 +36,7 @@ func newWithdrawalsList(a *app) *cobra.Command {
 			}
 			return a.print(document(resp), func(w io.Writer) {
 				names := a.shown(cmd.Context())
+				head := a.headNamer(cmd.Context())
 				row(w, "WITHDRAWAL", "ASSET", "AMOUNT", "ADDRESS", "BATCH", "HEAD", "PAID")
 				for _, x := range resp.GetWithdrawals() {
 					paid := "-"
@@ -44,7 +45,7 @@ func newWithdrawalsList(a *app) *cobra.Command {
 					}
 					asset := names.Asset(x.GetAsset())
 					row(w, x.GetIndex(), asset, asset.Format(x.GetAmount()), "0x"+hex.EncodeToString(x.GetAddress()),
-						dashZero(x.GetBatch()), nameOf(x.GetHead()), paid)
+						dashZero(x.GetBatch()), head(x.GetHead()), paid)
 				}
 			})
 		},

@@ -1,6 +1,9 @@
 package cursor
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 // Epoch names the leadership that may anchor, by lineage and counter, with the evidence for the counter.
 type Epoch struct {
@@ -57,6 +60,8 @@ type Standing struct {
 	InboxNext                    uint64 // entries of the L1 queue that the state has consumed
 	InboxHash                    Hash   // the queue's rolling hash there
 	Detail                       string // a description for the audit trail
+
+	Previous [16]byte // lineage of the newest batch, for a cursor that has none because its state was replayed
 }
 
 // Renew moves the cursor to a new lineage. The audit trail, halts, quarantines,
@@ -95,12 +100,14 @@ func (c *Cursor) Renew(s Standing, at Context) error {
 	if err := next.wellFormed(); err != nil {
 		return fmt.Errorf("renew: %w", err)
 	}
-	before := c.epoch.Lineage
+	origin := "begins without an earlier lineage"
+	if before := cmp.Or(c.epoch.Lineage, s.Previous); before != [16]byte{} {
+		origin = fmt.Sprintf("goes on from lineage %x", before)
+	}
 	*c = *next
 	c.shared = true // earlier clones share the slices that stayed
 	c.unshare()
 	c.rollBackCore(c.heads.Sealed, at)
-	c.addAudit(at, AuditGenesis, s.Committed, fmt.Sprintf("%x", s.Lineage),
-		fmt.Sprintf("goes on from lineage %x: %s", before, s.Detail))
+	c.addAudit(at, AuditGenesis, s.Committed, fmt.Sprintf("%x", s.Lineage), origin+": "+s.Detail)
 	return nil
 }

@@ -166,3 +166,22 @@ func TestSettingsTakeNoFormOfTheFirstRelease(t *testing.T) {
 		}
 	}
 }
+
+// A file or a key that says nothing is valid, but probably not what its author meant.
+func TestNothingGivenIsAWarning(t *testing.T) {
+	for text, want := range map[string]string{
+		"":                    "(file) (node.yaml): has no keys",
+		"# later\n":           "(file) (node.yaml): has no keys",
+		"---\n":               "(file) (node.yaml): has no keys",
+		"node:\n  cluster:\n": "node.cluster (node.yaml:2): has no value",
+		"rpc:\n":              "rpc (node.yaml:1): has no keys",
+	} {
+		if _, warnings := warned(t, config.Sources{File: write(t, text)}); !strings.Contains(warnings, want) {
+			t.Errorf("%q: warnings %q, want %q", text, warnings, want)
+		}
+	}
+	_, err := config.Load(config.Sources{File: write(t, "rpc.bind: 127.0.0.1:1\n")})
+	if err == nil || !strings.Contains(err.Error(), `write "rpc:", and "bind:" on the next line`) {
+		t.Errorf("a dotted key: %v", err)
+	}
+}

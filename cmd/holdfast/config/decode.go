@@ -7,11 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/parser"
+	yamltoken "github.com/goccy/go-yaml/token"
 )
 
 // decoder reads the sources of one configuration, and collects their faults.
@@ -65,8 +67,10 @@ func (d *decoder) document(name, text string) {
 		d.faults = append(d.faults, syntaxFault(name, text, err))
 	case len(file.Docs) > 1:
 		d.faults = append(d.faults, Fault{Path: "(file)", Source: name, Problem: "holds more than one document"})
-	case len(file.Docs) == 1 && file.Docs[0].Body != nil:
+	case len(file.Docs) == 1 && file.Docs[0].Body != nil && file.Docs[0].Body.Type() != ast.NullType:
 		d.object(file.Docs[0].Body, reflect.ValueOf(d.config).Elem(), "")
+	default:
+		d.warn(Fault{Path: "(file)", Source: name, Problem: "has no keys, so all have their defaults"})
 	}
 }
 
@@ -131,6 +135,10 @@ func (d *decoder) object(n ast.Node, v reflect.Value, path string) {
 
 // suggestKey suggests the key that the user may have meant, and lists the known ones.
 func suggestKey(v reflect.Value, path, key string) string {
+	if section, rest, dotted := strings.Cut(key, "."); dotted && slices.Contains(keys(v), section) {
+		return fmt.Sprintf("a file nests the parts of a key: write \"%s:\", and \"%s:\" on the next line, indented by two spaces",
+			section, rest)
+	}
 	var below []string
 	for _, p := range Paths() {
 		if section, last := cutLast(p); last == key && path == "" {
@@ -156,7 +164,11 @@ func cutLast(path string) (section, key string) {
 func (d *decoder) value(n ast.Node, v reflect.Value, path string) {
 	d.given[path] = true
 	switch {
-	case n.Type() == ast.NullType: // a key without a value keeps its default
+	case n.Type() == ast.NullType && n.GetToken().Type != yamltoken.ImplicitNullType: // null asks for the default
+	case n.Type() == ast.NullType && isSection(v):
+		d.warn(d.at(n, path, "has no keys, so all have their defaults: indent its keys by two spaces, or remove the line"))
+	case n.Type() == ast.NullType:
+		d.warn(d.at(n, path, "has no value, so it keeps its default: give it one, or remove the line"))
 	case isSection(v):
 		d.object(n, v, path)
 	case v.Type() == reflect.TypeFor[Key]():

@@ -48,7 +48,9 @@ func Joining(reported, name, address string, members []Peer) (string, error) {
 	c.Raft.Peers = append(members, Peer{ID: name, Address: address, RPCAddress: cmp.Or(c.RPC.Advertise, c.RPC.Bind)})
 	text, err := c.FileYAML()
 	if c.TLS.Given() {
-		text = fmt.Sprintf("# Put the replica's certificate into %s: `holdfast cluster tls issue --node %s` makes one.\n%s", c.TLS.Directory, name, text)
+		text = fmt.Sprintf("# Make the replica's certificate, in this file's directory:\n"+
+			"# `holdfast cluster tls issue --authority CA_DIR --cluster %s --node %s --out %s`\n%s",
+			c.Node.Cluster, name, c.TLS.Directory, text)
 	}
 	if strings.Contains(text, "****") {
 		text = "# Replace each **** by the value in another member's file: members do not show secrets.\n" + text

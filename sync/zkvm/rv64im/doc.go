@@ -6,7 +6,7 @@
 //	// run.Output is the journal, run.Hints the diff, run.Cycles the number of instructions
 //
 // The interpreter makes no proof and needs no Rust. Tests use it to compare the zkVM's program with the wasm guest, and
-// `holdfast bench prove` to count cycles.
+// `holdfast debug bench prove` to count cycles.
 //
 // # Stricter than SP1
 //
