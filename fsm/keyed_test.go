@@ -112,7 +112,8 @@ func TestKeysAcrossTheActivation(t *testing.T) {
 func TestKeysUnderALease(t *testing.T) {
 	h, _, core := beginChecked(t)
 	r := h.submitKeyed(core.claimed(restingBid), keyed("a", restingBid))
-	if r.Receipts[0].Code != state.Accepted || r.Receipts[1].Code != state.LeaseRequired || h.lease().State != fsm.LeaseHeld {
+	if r.Receipts[0].Code != state.Accepted || r.Receipts[1].Code != state.LeaseRequired ||
+		h.lease().State != fsm.LeaseHeld {
 		t.Fatalf("%+v, lease %+v", r.Receipts, h.lease())
 	}
 	cancel := command.Transition{Kind: command.CancelAll, Account: 1}

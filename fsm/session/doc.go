@@ -50,11 +50,11 @@
 //     receipts, expiry and close.
 //   - A session may ask to be stopped by such a rollback ([Table.StopOnRollback]). The table then rejects its
 //     submissions, until its owner acknowledges the rollback ([Table.Continue]).
-//   - A submission may have a key instead of a session ([NewKey]), and is then recorded by [Table.RecordKeyed]. The table
-//     gives it a sequence number of a reserved session. While the key is kept, a repetition gets the first receipt,
-//     [Reverted] or [Conflict]. A key is kept for ExpiryMs after its last use, but only for MinKeyMs while its caller has
-//     more than half of MaxSessions keys, or more than MaxKeyedLong with their fills and reductions. At MaxKeyed, or at
-//     MaxKeyedOfCaller of one caller, the answer to a new key is [WindowFull].
+//   - A submission may have a key instead of a session ([NewKey]), and is then recorded by [Table.RecordKeyed]. The
+//     table gives it a sequence number of a reserved session. While the key is kept, a repetition gets the first
+//     receipt, [Reverted] or [Conflict]. A key is kept for ExpiryMs after its last use, but only for MinKeyMs while its
+//     caller has more than half of MaxSessions keys, or more than MaxKeyedLong with their fills and reductions. At
+//     MaxKeyed, or at MaxKeyedOfCaller of one caller, the answer to a new key is [WindowFull].
 //
 // # Why not an id for each submission
 //

@@ -125,7 +125,8 @@ func (t *Table) RecordKeyed(receipt Receipt, of *command.Submission, nowMs int64
 		w := &t.keys.scratch
 		w.Buf = w.Buf[:0]
 		writeReceipt(w, &stored)
-		t.keepKey(&keptKey{keyRecord: keyRecord{of.Key, receipt.Sequence, nowMs, slices.Clone(w.Buf)}, weight: stored.weight()})
+		kept := keyRecord{key: of.Key, sequence: receipt.Sequence, lastMs: nowMs, receipt: slices.Clone(w.Buf)}
+		t.keepKey(&keptKey{keyRecord: kept, weight: stored.weight()})
 	}
 }
 

@@ -20,7 +20,7 @@ const dayMs = 24 * 60 * 60 * 1000
 
 // once submits a transition of a size with a key, and executes it with these fills if the table lets it through.
 func once(t *session.Table, caller, key string, size uint64, now int64, fills []state.Fill) session.Receipt {
-	s := &command.Submission{Key: session.NewKey(caller, key), Transition: command.Transition{Kind: command.Amend, Size: size}}
+	s := &command.Submission{Key: session.NewKey(caller, key), Transition: submission(0, size).Transition}
 	r, execute := t.Check(s, now)
 	if execute {
 		r.Status, r.TimeMs, r.Order, r.Fills = session.Executed, now, size, fills
@@ -29,8 +29,8 @@ func once(t *session.Table, caller, key string, size uint64, now int64, fills []
 	return r
 }
 
-// Within its stated time a key gets its first receipt, whatever other callers do, also in a table that was loaded from a
-// capture. After the expiry it is a new key.
+// Within its stated time a key gets its first receipt, whatever other callers do, also in a table that was loaded from
+// a capture. After the expiry it is a new key.
 func TestKeysAgainstAModel(t *testing.T) {
 	const longKept = 2
 	limits := session.Limits{MaxInFlight: 1, MaxSessions: 2 * longKept, ExpiryMs: 3 * session.MinKeyMs, Owners: true}

@@ -1,6 +1,6 @@
 package main
 
-// The comparison under cloud conditions is this program again, started by `delayed`, so that the clients are inside too.
+// The comparison under cloud conditions is this program again, started by `delayed`, so the clients are inside too.
 
 import (
 	"bytes"
@@ -45,8 +45,8 @@ func compareInside(ctx context.Context, s settings, stdout io.Writer, say progre
 	line("\n## Replication under cloud conditions\n")
 	line("The same, with %v added to every sync and %v to every round trip, between members and from clients.", cloudSync,
 		cloudRoundTrip)
-	line("Measured under these delays: **fdatasync %.2f ms, round trip %.2f ms** (medians). The process that adds", m.fdatasync,
-		m.roundTrip)
+	line("Measured under these delays: **fdatasync %.2f ms, round trip %.2f ms** (medians). The process that adds",
+		m.fdatasync, m.roundTrip)
 	line("them took %.0f %% of the CPU time, which includes the kernel's work to receive every packet.\n", 100*share)
 	c.write(line)
 	for _, what := range c.missing {

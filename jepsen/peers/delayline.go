@@ -115,7 +115,8 @@ func divertPackets(ctx context.Context, oneWay time.Duration) (*line, error) {
 	}
 	// With the virtio header and this offload, nobody computes checksums, as on loopback.
 	request.SetUint16(unix.IFF_TUN | unix.IFF_NO_PI | unix.IFF_VNET_HDR)
-	err = errors.Join(unix.IoctlIfreq(fd, unix.TUNSETIFF, request), unix.IoctlSetInt(fd, unix.TUNSETOFFLOAD, unix.TUN_F_CSUM))
+	err = errors.Join(unix.IoctlIfreq(fd, unix.TUNSETIFF, request),
+		unix.IoctlSetInt(fd, unix.TUNSETOFFLOAD, unix.TUN_F_CSUM))
 	if err != nil {
 		return nil, fmt.Errorf("make a TUN device: %w", err)
 	}

@@ -28,7 +28,7 @@
 // namespaces. Only root can give that process the priority that keeps the delays exact on busy CPUs.
 //
 // Sustained: `holdfast devnet --processes` with the L1, the archive and the executor on. Alone: figures without a peer,
-// by `holdfast debug bench`, such as the leader's CPU time for an order, keyed orders over HTTP, streams, and a restart.
+// by `holdfast debug bench`, such as the leader's CPU time for an order, keyed orders over HTTP, streams and a restart.
 //
 // Tree: a batch of changes and the root after it, on the same records and changes, turn by turn in one process. Codec:
 // the accepted transitions of the flows, as rows and as columns, through each packing.

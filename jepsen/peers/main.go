@@ -106,7 +106,7 @@ func parse(args []string, stderr io.Writer) (s settings, err error) {
 	f.StringVar(&s.out, "o", "", "file to write (default: standard output)")
 	f.StringVar(&s.root, "root", "../..", "directory of the Holdfast checkout")
 	f.BoolVar(&s.short, "short", false, "few rounds of little: a look, no measurement")
-	f.DurationVar(&s.limit, "limit", 12*time.Minute, "about how long a run of all topics may take; less means fewer rounds")
+	f.DurationVar(&s.limit, "limit", 12*time.Minute, "about how long all topics may take; less means fewer rounds")
 	only := f.String("only", strings.Join(topics(), ","), "topics to measure")
 	match := f.String("contenders", "", "regular expression for the names of the contenders in replication and cloud")
 	if err = f.Parse(args); err != nil {
@@ -174,7 +174,8 @@ func measure(ctx context.Context, s settings, to io.Writer) (*report, error) {
 			return nil, fmt.Errorf("build holdfast: %w", err)
 		}
 	}
-	if (slices.Contains(s.only, topicReplication) || slices.Contains(s.only, topicCloud)) && s.match.MatchString(dragonboat) {
+	compares := slices.Contains(s.only, topicReplication) || slices.Contains(s.only, topicCloud)
+	if compares && s.match.MatchString(dragonboat) {
 		say("building the dragonboat store")
 		if err := build(ctx, filepath.Join(s.root, "jepsen", "peers", "dragonboat"), ".", s.dragonboat()); err != nil {
 			r.missing = append(r.missing, fmt.Sprintf("dragonboat cannot be built here: %v", err))

@@ -125,7 +125,8 @@ func contenders(s settings, cloud bool) ([]*contender, error) {
 	}
 	all = append(all,
 		holdfast("wal", "three `holdfast node` processes with their defaults, executor **paused**; `Session.Submit` of the "+
-			"Go client, which shares a stream; matching, balances, receipts, sealed roots and the archive included", s.holdfast()),
+			"Go client, which shares a stream; matching, balances, receipts, sealed roots and the archive included",
+			s.holdfast()),
 		holdfast("executor running", "wal, and the zkVM executor executes the sealed batches on the same CPUs",
 			s.holdfast(), "--executor", "run"),
 		holdfast("separate calls", "wal, and one unary gRPC call for each order, as the peers' clients and those of "+

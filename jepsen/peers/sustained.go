@@ -33,7 +33,8 @@ func (r *report) measureSustained(ctx context.Context, say progress) {
 	if r.settings.short {
 		length = 5 * time.Second
 	}
-	for _, flow := range [][2]string{{"generated", "market"}, {"recorded (Bitstamp)", "bitstamp:" + dataset.OrderFlow.Path()}} {
+	flows := [][2]string{{"generated", "market"}, {"recorded (Bitstamp)", "bitstamp:" + dataset.OrderFlow.Path()}}
+	for _, flow := range flows {
 		say("sustained: devnet at full speed, flow %s", flow[0])
 		got := sustained{flow: flow[0]}
 		err := runJSON(ctx, &got, r.settings.holdfast(), "devnet", "--base-port", "0",

@@ -166,10 +166,13 @@ func keyMutants() []coreMutant {
 	const keys, activation = "session/keys.go", "TestKeysAcrossTheActivation"
 	return []coreMutant{
 		{mutant: without("a rollback leaves a key's receipt", keys, "!t.Reverted(t.keys.session, k.sequence)", "true")},
-		{without("a snapshot lacks the keys", "session/keycodec.go", "k != nil && err == nil", "false"), "fsm", "TestKeyTakesEffectOnce"},
-		{without("a key's earlier session is ignored", keys, "ok && hashCaller(", "false && ok && hashCaller("), "fsm", activation},
+		{
+			without("a snapshot lacks the keys", "session/keycodec.go", "k != nil && err == nil", "false"),
+			"fsm", "TestKeyTakesEffectOnce",
+		},
+		{without("a key's earlier session is ignored", keys, "ok && hash", "false && ok && hash"), "fsm", activation},
 		{without("a used key gets a session", "session/session.go", "return 0, ErrKeyed", ""), "fsm", activation},
-		{without("a busy caller's keys are forgotten early", keys, "min(keepMs, MinKeyMs)", "0"), "fsm/session", "TestKeysAgainstAModel"},
+		{without("keys are forgotten early", keys, "min(keepMs, MinKeyMs)", "0"), "fsm/session", "TestKeysAgainstAModel"},
 	}
 }
 

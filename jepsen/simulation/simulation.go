@@ -196,7 +196,8 @@ func (s *simulation) awaitImportSealed(ctx context.Context) error {
 	return nil
 }
 
-// trade is one client's life, which lasts as long as the faults. Where the cluster takes keys, every second group has them.
+// trade is one client's life, which lasts as long as the faults. Where the cluster takes keys, every second
+// group has them.
 func (s *simulation) trade(ctx, faulty context.Context, nonce byte, longestPause time.Duration) error {
 	c := &client{sim: s}
 	if err := c.open(ctx, nonce); err != nil {

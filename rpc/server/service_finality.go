@@ -33,7 +33,7 @@ type subject struct {
 	accepted          uint64
 	batch             uint64
 	removals          uint32           // when the wait began, for a subject that is known by its number alone
-	receipt           *session.Receipt // of a submission, if the caller has it: the session table may forget it during the wait
+	receipt           *session.Receipt // of a submission, if known: the session table may forget it during the wait
 }
 
 // The answer needs time to reach the caller: one tenth (returnShare) of the remaining time, and at most returnLimit.

@@ -24,7 +24,9 @@ import (
 // maxKey is the longest key of a transition, in bytes.
 const maxKey = 64
 
-func (q *sequencerService) SubmitOnce(ctx context.Context, req *pb.SubmitOnceRequest) (resp *pb.SubmitOnceResponse, err error) {
+func (q *sequencerService) SubmitOnce(
+	ctx context.Context, req *pb.SubmitOnceRequest,
+) (resp *pb.SubmitOnceResponse, err error) {
 	if err = checkName("key", req.GetKey(), maxKey); err != nil {
 		return nil, err
 	}
@@ -50,7 +52,9 @@ func (q *sequencerService) SubmitOnce(ctx context.Context, req *pb.SubmitOnceReq
 }
 
 // onceOnLeader submits the one transition of a checked request.
-func (q *sequencerService) onceOnLeader(ctx context.Context, key string, one wire.Request) (*pb.SubmitOnceResponse, error) {
+func (q *sequencerService) onceOnLeader(
+	ctx context.Context, key string, one wire.Request,
+) (*pb.SubmitOnceResponse, error) {
 	s, status := &one.Submissions[0], q.cfg.Machine.Status()
 	t := s.Transition
 	if err := cmp.Or(q.cfg.authorizeKind(callerOf(ctx), t.Kind), checkActive(&status, t.Kind)); err != nil {

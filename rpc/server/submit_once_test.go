@@ -85,8 +85,8 @@ func TestSingleTransitionIsOneEntry(t *testing.T) {
 	}
 }
 
-// Below the minimum version fsm.KeyedEntries, a transition with a key keeps its session until the session expires. These
-// sessions take at most half of the table. A repeated call gets its first receipt even then (invariant 8).
+// Below the minimum version fsm.KeyedEntries, a transition with a key keeps its session until the session expires.
+// These sessions take at most half of the table. A repeated call gets its first receipt (invariant 8).
 func TestTransitionsWithAKeyTakeHalfOfTheSessions(t *testing.T) {
 	const most, expiry = 4, 1000
 	c := &soloCluster{machine: fsm.New(fsm.Config{NodeID: "n1"}), ms: 1}

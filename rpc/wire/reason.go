@@ -97,8 +97,8 @@ const (
 // HeaderFirstRollback is the response header of WatchReverted that names the rollback at which the stream begins.
 const HeaderFirstRollback = "holdfast-first-rollback"
 
-// HeaderRefuseReusedKey is the request header with which SubmitOnce answers ReasonKeyReused instead of a receipt with the
-// status CONFLICT. The REST routes set it.
+// HeaderRefuseReusedKey is the request header with which SubmitOnce answers ReasonKeyReused instead of a receipt with
+// the status CONFLICT. The REST routes set it.
 const HeaderRefuseReusedKey = "holdfast-refuse-reused-key"
 
 // Details are the parts of a protocol error beside its code and message.

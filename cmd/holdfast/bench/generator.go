@@ -252,7 +252,9 @@ func (g *generator) report(s *measurement, tallies []*tally) *LoadReport {
 type submitFunc func(context.Context, command.Transition) (*pb.Receipt, error)
 
 // unaryFlow submits one transition at a time until sendCtx or the flow ends.
-func unaryFlow(ctx, sendCtx context.Context, submit submitFunc, flow workload.Flow, pace *rate.Limiter, t *tally) error {
+func unaryFlow(
+	ctx, sendCtx context.Context, submit submitFunc, flow workload.Flow, pace *rate.Limiter, t *tally,
+) error {
 	var next command.Transition
 	for pace.Wait(sendCtx) == nil && flow.Next(&next) {
 		start := time.Now()

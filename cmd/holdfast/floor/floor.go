@@ -5,8 +5,8 @@
 //	roundTrip, err := floor.RoundTrip()
 //	fastestCommit := 2*fdatasync + roundTrip
 //
-// Both figures are medians, by default of up to 301 tries, in milliseconds, on the machine under its present load. [Stream]
-// measures the disk's sequential rate, which bounds the speed of a snapshot.
+// Both figures are medians, by default of up to 301 tries, in milliseconds, on the machine under its present load.
+// [Stream] measures the disk's sequential rate, which bounds the speed of a snapshot.
 package floor
 
 import (

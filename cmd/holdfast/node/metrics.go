@@ -264,7 +264,7 @@ func (w writer) outflows(all []cursor.Outflow) {
 func (w writer) machine(s fsm.Status, t fsm.Stats) {
 	w.gauge("sessions", "Open sessions.", float64(s.Sessions))
 	w.gauge("sessions_limit", "Sessions that may be open at a time.", float64(s.Limits.Sessions))
-	w.gauge("idempotency_keys", "Idempotency keys that are kept, with the fills and reductions of their receipts.", float64(s.Keys))
+	w.gauge("idempotency_keys", "Idempotency keys that are kept, with their fills and reductions.", float64(s.Keys))
 	w.gauge("records", "Records of the state at the newest seal.", float64(s.Records))
 	w.gauge("records_limit", "Most records of the state. At this number, transitions that add one are rejected.", float64(s.MaxRecords))
 	w.gauge("versions_kept", "Batches whose state is kept.", float64(len(s.Versions)))
