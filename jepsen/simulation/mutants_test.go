@@ -189,7 +189,8 @@ func (m mutant) run(t *testing.T, pkg, pattern string) (output string, err error
 	t.Helper()
 	run := exec.CommandContext(t.Context(), "go", "test", "-overlay", m.overlay(t), "-vet=off", "-count=1", "-failfast", "-timeout=30m",
 		"-run="+pattern, "../../"+pkg)
-	run.Env = append(os.Environ(), "TMPDIR="+t.TempDir(), seeds.One+"=", fmt.Sprint(seeds.Many, "=", mutantSeeds))
+	run.Env = append(os.Environ(), "TMPDIR="+t.TempDir(), seeds.One+"=", fmt.Sprint(seeds.Many, "=", mutantSeeds),
+		"RAPID_NOFAILFILE=true") // or a property test that flags the mutant writes into the checkout
 	out, err := run.CombinedOutput()
 	return string(out), err
 }
