@@ -96,7 +96,7 @@ properties: ## the packages with property tests, with CASES new cases of each; a
 	RAPID_SEED=0 RAPID_CHECKS=$(CASES) $(GO) test -count 1 -timeout 0 \
 		$$(git grep -l pgregory.net/rapid -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)
 
-soak: ## simulated clusters under faults for SOAKTIME, from SEED= or a random seed on; prints each seed (cluster/README.md)
+soak: ## simulated clusters under faults for SOAKTIME, from SEED= or a random seed on; prints each seed (jepsen/simulation/README.md)
 	$(GO) test -count 1 -v -timeout 0 -run '^TestSoak$$' ./jepsen/simulation -soak '$(SOAKTIME)' -seed '$(or $(SEED),0)'
 
 mutants: ## removes each safeguard of cluster/README.md and of an anchor, and prints the first seed of the simulation that flags it

@@ -4,8 +4,7 @@
 //
 //	go test ./jepsen/simulation -v -run Seeds -seed 12   # one seed, with the replicas' logs
 //
-// cluster/README.md has the other commands, and README.md the mutants of an anchor's fences. A caller of [Run] must be
-// inside a testing/synctest bubble.
+// README.md has the other commands, and the mutants. A caller of [Run] must be inside a testing/synctest bubble.
 //
 // # A run
 //

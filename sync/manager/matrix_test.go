@@ -191,7 +191,7 @@ type row struct {
 	run    func(w *world)
 }
 
-// rows of the matrix, by the names that sync/README.md has.
+// rows of the matrix.
 var rows = []row{
 	{"zkVM root wrong once", wrongRoot, nil, func(w *world) {
 		w.executor.answer = func(result *zkvm.Result) (*zkvm.Result, error) { // nothing is executed yet
