@@ -51,17 +51,18 @@ export class Sequencer<C extends Core = Core> {
 
   /** Runs until `stop` is aborted, and then hands over. It throws after an error that a retry cannot fix. */
   async serve(stop: AbortSignal): Promise<void> {
-    const { cluster } = this.client, options = { leaseMs: 2000, log: console.log, ...this.options }
+    const { cluster } = this.client, { leaseMs = 2000, log = console.log } = this.options
+    const options = { ...this.options, leaseMs, log }
     const exit = new AbortController() // ends the handover if the cluster does not answer; the lease then expires
     let timer: ReturnType<typeof setTimeout> | undefined
-    const limitHandover = () => { timer = setTimeout(() => { exit.abort() }, options.leaseMs + cluster.tryTimeoutMs) }
+    const limitHandover = () => { timer = setTimeout(() => { exit.abort() }, leaseMs + cluster.tryTimeoutMs) }
     stop.addEventListener('abort', limitHandover)
     try {
       for (let pauseMs = 0; !stop.aborted;) {
         this.run = new Run(cluster, options, stop, exit.signal, this.run?.sawLease ?? false)
         const cause = await this.run.ended
         if (cause !== stop.reason && cause instanceof ConnectError && fatal.includes(cause.code)) throw cause
-        options.log(`discarding the core: ${messageOf(cause)}`)
+        log(`discarding the core: ${messageOf(cause)}`)
         pauseMs = this.run.agreed ? 0 : Math.min(2 * pauseMs + 100, 5000)
         await sleep(pauseMs, stop)
       }
