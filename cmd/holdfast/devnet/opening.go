@@ -163,8 +163,8 @@ func (o *Opening) writeMarkets(row func(name, format string, args ...any), catal
 		row(fmt.Sprint("market ", m.ID), "%s", strings.TrimSpace(fmt.Sprintf("%s\ttick %s, lot %s",
 			m.Symbol, m.Quote.Describe(m.Terms.Tick), m.Base.Describe(m.Terms.Lot))))
 	}
-	if more := len(o.Markets) - shownMarkets; more > 0 {
-		row("", "and %d more", more)
+	if len(o.Markets) > shownMarkets {
+		row("", "and more: %s", commandLine("market", "list"))
 	}
 }
 
