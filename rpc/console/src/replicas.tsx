@@ -51,7 +51,7 @@ export function Replicas({ members: { value: members, error }, status }: Cluster
       {next && !outdated ? (
         <details>
           <summary>Have another replica lead</summary>
-          <Command text={`holdfast cluster leader transfer --to ${next.id}`} />
+          <Command text={`holdfast cluster leader transfer --member ${next.id}`} />
         </details>
       ) : null}
     </Panel>
