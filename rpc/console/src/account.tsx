@@ -64,7 +64,7 @@ export function AccountView({ name, frozen }: { name: string, frozen: boolean })
       </form>
       {new RegExp(`^(${accountPattern})$`).test(name)
         ? <Account name={name} frozen={frozen} />
-        : <p class="quiet">Deposits from L1 number accounts from 4294967296; a devnet's traders are 1 and up.</p>}
+        : <p class="quiet">Give an account's number, or its address on L1. A devnet's accounts are 1 and up.</p>}
     </>
   )
 }

@@ -51,10 +51,19 @@ function Proof({ balance: { record, anchor, proof } }: { balance: VerifiedBalanc
       </li>
       <li>
         <b>This browser hashed it with {counted(record.path.length, 'neighbour')}, up to the root.</b>
-        <table>
-          <thead><tr><th scope="col">Branch</th><th scope="col">Neighbour</th><th scope="col">Hash of both</th></tr></thead>
-          <tbody>{record.path.map(s => <tr key={s.bit}><td>bit {s.bit}</td><td>{s.side === 'left' ? '←' : '→'} {s.sibling}</td><td>{s.commitment}</td></tr>)}</tbody>
-        </table>
+        <details>
+          <summary>Each hash</summary>
+          <table>
+            <thead>
+              <tr>{['Branch', 'Neighbour', 'Hash of both'].map(h => <th key={h} scope="col">{h}</th>)}</tr>
+            </thead>
+            <tbody>
+              {record.path.map(s => (
+                <tr key={s.bit}><td>bit {s.bit}, {s.side}</td><td>{s.sibling}</td><td>{s.commitment}</td></tr>
+              ))}
+            </tbody>
+          </table>
+        </details>
         <details><summary>The proof's {grouped(proof.length)} bytes</summary><code>{bytesToHex(proof)}</code></details>
       </li>
       <li>

@@ -92,7 +92,7 @@ export function Overview({ status, members }: Cluster) {
         {firing && !status.error ? <button onClick={showAlerts}>{counted(firing, 'alert')}</button> : null}
       </div>
       {laidOut ? <Pipeline layers={layers.value} status={status.value} disputed={disputed(consistency.value)} /> : null}
-      {laidOut ? <Throughput layers={layers.error ? undefined : layers.value} watcher={!!watcher} /> : null}
+      {laidOut ? <Throughput polled={layers} watcher={!!watcher} /> : null}
       {laidOut ? <History samples={journal.value?.samples ?? []} /> : null}
       {complete ? (
         <div class="columns">

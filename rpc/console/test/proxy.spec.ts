@@ -14,7 +14,7 @@ test('the book is live under a sub-path, and shows no trouble when the proxy clo
   await Promise.all(proxies.map(async proxy => {
     const page = await context.newPage()
     await page.goto(`${proxy}#/markets/1`)
-    await expect(page.locator('.book table')).toContainText(/\d/) // the stream's first message has come
+    await expect(page.locator('.spread')).not.toHaveText('') // the stream's first message has come
     await page.evaluate(() => {
       new MutationObserver(() => {
         if (document.querySelector('.trouble')) sessionStorage.setItem('trouble', 'shown')
