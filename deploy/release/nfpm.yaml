@@ -18,10 +18,8 @@ contents:
   - {src: deploy/systemd/holdfast@.service, dst: /usr/lib/systemd/system/holdfast@.service, file_info: {mode: 0644}}
   - {src: deploy/systemd/sysusers.conf, dst: /usr/lib/sysusers.d/holdfast.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/tmpfiles.conf, dst: /usr/lib/tmpfiles.d/holdfast.conf, file_info: {mode: 0644}}
+  - {src: "${PAGES}/", dst: /usr/share/doc/holdfast, expand: true, file_info: {mode: 0644}}
   - {src: deploy/prometheus/rules/holdfast.yml, dst: /usr/share/doc/holdfast/prometheus/holdfast.yml, file_info: {mode: 0644}}
-  - {src: deploy/dashboards/*.json, dst: /usr/share/doc/holdfast/dashboards/, file_info: {mode: 0644}}
-  - {src: deploy/logs.md, dst: /usr/share/doc/holdfast/logs.md, file_info: {mode: 0644}}
-  - {src: deploy/runbooks/*.md, dst: /usr/share/doc/holdfast/runbooks/, file_info: {mode: 0644}}
   - {src: LICENSE, dst: /usr/share/doc/holdfast/copyright, file_info: {mode: 0644}}
 scripts:
   postinstall: deploy/release/postinstall

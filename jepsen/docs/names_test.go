@@ -3,6 +3,7 @@ package docs
 import (
 	"maps"
 	"os"
+	"os/exec"
 	"path"
 	"regexp"
 	"slices"
@@ -70,8 +71,27 @@ func TestNamedInvariantsExist(t *testing.T) {
 	}
 }
 
-func TestLinksLeadSomewhere(t *testing.T) {
-	pages := read(t, ".md")
+func TestLinksLeadSomewhere(t *testing.T) { checkLinks(t, checkout) }
+
+func TestLinksOfThePackageLeadSomewhere(t *testing.T) {
+	dir := t.TempDir()
+	if out, err := exec.CommandContext(t.Context(), checkout+"/deploy/release/pages", "v1.2.3", dir).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	checkLinks(t, dir)
+	online := regexp.MustCompile(`/blob/v1\.2\.3/([^)#]+)`)
+	for name, text := range readBelow(t, dir, ".md") {
+		for _, file := range find(online, text) {
+			if _, err := os.Stat(path.Join(checkout, file)); err != nil {
+				t.Errorf("%s links to %s in the repository, which does not exist", name, file)
+			}
+		}
+	}
+}
+
+func checkLinks(t *testing.T, dir string) {
+	t.Helper()
+	pages := readBelow(t, dir, ".md")
 	link, heading := regexp.MustCompile(`\]\(([^):]+)\)`), regexp.MustCompile(`(?m)^#+ (.*)$`)
 	punctuation := regexp.MustCompile(`[^a-z0-9 _-]`)
 	links := 0
@@ -86,7 +106,7 @@ func TestLinksLeadSomewhere(t *testing.T) {
 			hasID := func(title string) bool {
 				return strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(title), ""), " ", "-") == id
 			}
-			if _, err := os.Stat(path.Join("../..", file)); err != nil {
+			if _, err := os.Stat(path.Join(dir, file)); err != nil {
 				t.Errorf("%s links to %s, which does not exist", name, target)
 			} else if id != "" && !slices.ContainsFunc(find(heading, pages[file]), hasID) {
 				t.Errorf("%s links to %s, but the page has no such heading", name, target)

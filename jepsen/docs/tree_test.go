@@ -11,19 +11,27 @@ import (
 	"testing"
 )
 
+const checkout = "../.."
+
 // read returns the text of each file of the checkout that has one of the extensions, by its path from the top level.
 func read(t *testing.T, extensions ...string) map[string]string {
 	t.Helper()
-	checkout, texts := os.DirFS("../.."), map[string]string{}
+	return readBelow(t, checkout, extensions...)
+}
+
+// readBelow is read for any directory.
+func readBelow(t *testing.T, dir string, extensions ...string) map[string]string {
+	t.Helper()
+	tree, texts := os.DirFS(dir), map[string]string{}
 	made := []string{".git", "bin", "data", "dist", "node_modules", "target"}
-	err := fs.WalkDir(checkout, ".", func(name string, entry fs.DirEntry, err error) error {
+	err := fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() && slices.Contains(made, entry.Name()) {
 			return cmp.Or(err, fs.SkipDir)
 		}
 		if entry.IsDir() || !slices.Contains(extensions, path.Ext(name)) {
 			return nil
 		}
-		text, err := fs.ReadFile(checkout, name)
+		text, err := fs.ReadFile(tree, name)
 		texts[name] = string(text)
 		return err
 	})
