@@ -88,9 +88,9 @@ soak-deploy: build ## two hours of a steady load under Prometheus, recorded in b
 	.ci/deploy/soak bin/holdfast bin/soak 7260
 	.ci/deploy/soak-report bin/soak
 
-runbooks: ## every procedure of deploy/runbooks, by running its commands, on clusters of processes; rolling upgrades from the release, and to the next version
+runbooks: ## the four paths of README.md and every procedure of deploy/runbooks, by running its commands, on clusters of processes; rolling upgrades from the release, and to the next version
 	HOLDFAST_RUNBOOKS=1 $(GO) test -count 1 -v -timeout 40m \
-		-run 'Bootstrap|Lost|Disputed|Corrupted|Migration|Rolling|Replace|RotateKeys|StolenKeys|WithdrawnVerifier|Production|ProofsAndBack' ./jepsen/process
+		-run 'Bootstrap|Lost|Disputed|Corrupted|Migration|Rolling|Replace|RotateKeys|StolenKeys|WithdrawnVerifier|Production|Path|ProofsAndBack' ./jepsen/process
 
 properties: ## the packages with property tests, with CASES new cases of each; a failure prints its seed
 	RAPID_SEED=0 RAPID_CHECKS=$(CASES) $(GO) test -count 1 -timeout 0 \

@@ -145,6 +145,8 @@ type cluster struct {
 	client   *client.Client
 	dial     []grpc.DialOption // of every client; empty for plaintext
 	replicas []*replica
+	// shellEnv has the variables and functions that the lines of a page have defined.
+	shellEnv []string
 	// program is options.program.
 	program string
 	// recovered says that the history goes on under another lineage than it began with.

@@ -3,14 +3,12 @@
 package process_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -24,7 +22,7 @@ import (
 // blobs. The replicas wait less than the page's, and the prover is a program that fails: no test can make its proof.
 func TestGoingToProduction(t *testing.T) {
 	skipWithoutRunbooks(t)
-	page := runbook(t, "../production.md", 6)
+	page := readerPath(t, "deploy/production.md", 6)
 	binary(t)
 	chain, err := embedded.Start(t.Context(),
 		embedded.Config{ChainID: 4242, Interval: time.Second, SafeDepth: 1, FinalizedDepth: 2})
@@ -62,15 +60,8 @@ func TestGoingToProduction(t *testing.T) {
 	if found := fmt.Sprint(ours.FindAllString(out, -1)); strings.Contains(found, "wrong") || !strings.Contains(found, "production") {
 		t.Errorf("doctor:\n%s", out)
 	}
-	t.Chdir(c.dir)
-	worker := run(t, binary(t), filepath.Join(c.dir, "worker.txt"), nil, strings.Fields(adapted(c.replicas[0], prove)[0])[1:]...)
-	defer func() { _ = worker.Signal(syscall.SIGKILL) }()
+	awaitWorker := c.startLine(adapted(c.replicas[0], prove)[0])
 	c.runBlock(first)
-	await(t, "a prover to lease the batch", func(context.Context) error {
-		if log, _ := os.ReadFile(filepath.Join(c.dir, "worker.txt")); !strings.Contains(string(log), "leased batch 1") {
-			return fmt.Errorf("the worker printed: %s", log)
-		}
-		return nil
-	})
+	awaitWorker("leased batch 1")
 	c.expectOutput(list[0], "call data")
 }

@@ -13,30 +13,51 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 )
 
-// These helpers read the commands of a runbook, and run command lines as an operator would type them.
+// These helpers read the commands of a page, and run them in bash, as a reader would type them.
 
-// runnable matches the lines of a runbook that are shell commands.
-var runnable = regexp.MustCompile(`^(?:[A-Z0-9_]+=\S+ )*(?:holdfast|cp|mv|sed) `)
+// runnable matches the commands to run in a block that is not marked as sh.
+var runnable = regexp.MustCompile(`^(?:[A-Z0-9_]+=\S+ )*(?:holdfast|cp|mv|sed|export) `)
 
-// commandBlocks returns the commands of a runbook: one list for each code block that has any.
-func commandBlocks(t *testing.T, page string) [][]string {
+// codeBlock is a fenced block of a page.
+type codeBlock struct{ language, text string }
+
+// codeBlocks returns the blocks of a page, whose path begins at deploy/runbooks.
+func codeBlocks(t *testing.T, page string) (blocks []codeBlock) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("..", "..", "deploy", "runbooks", page))
 	must(t, err)
-	var out [][]string
 	for i, part := range strings.Split(string(text), "```") {
-		if i%2 == 0 {
-			continue
+		if language, rest, _ := strings.Cut(part, "\n"); i%2 == 1 {
+			blocks = append(blocks, codeBlock{language, rest})
 		}
-		var commands []string
-		for line := range strings.Lines(strings.ReplaceAll(part, "\\\n", "")) {
-			if line = strings.TrimSpace(line); runnable.MatchString(line) {
-				commands = append(commands, line)
-			}
+	}
+	return blocks
+}
+
+// commands returns the block's commands. In a block marked as sh that is every line, and an indented line continues the
+// one before it.
+func (b codeBlock) commands() (commands []string) {
+	text := strings.ReplaceAll(b.text, "\\\n", "")
+	if b.language == "sh" {
+		text = strings.ReplaceAll(text, "\n ", " ")
+	}
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); runnable.MatchString(line) || b.language == "sh" && line != "" {
+			commands = append(commands, line)
 		}
-		if len(commands) > 0 {
+	}
+	return commands
+}
+
+// commandBlocks returns the commands of a page: one list for each code block that has any.
+func commandBlocks(t *testing.T, page string) (out [][]string) {
+	t.Helper()
+	for _, b := range codeBlocks(t, page) {
+		if commands := b.commands(); len(commands) > 0 {
 			out = append(out, commands)
 		}
 	}
@@ -62,41 +83,91 @@ func adapted(r *replica, commands []string, names ...string) []string {
 	return out
 }
 
-// runBlock runs the commands of one block, from the directory above the cluster's.
-func (c *cluster) runBlock(commands []string) {
+// runBlock runs the commands of one block, from the directory above the cluster's, and returns their output.
+func (c *cluster) runBlock(commands []string) (output string) {
 	c.t.Helper()
 	for _, command := range commands {
 		if strings.HasPrefix(command, "holdfast cluster leader transfer ") { // the leader refuses it while the successor is busy
 			c.repeat(command)
 		} else if out, err := c.runLine(command); err != nil {
 			c.t.Fatalf("%s: %v\n%s", command, err, out)
+		} else {
+			output += out
 		}
 	}
+	return output
 }
+
+var (
+	// startsNode matches a line that starts a replica: its variables, and its configuration.
+	startsNode = regexp.MustCompile(`^((?:\w+=\S+ )*)holdfast node --config (\S+)`)
+	// defines matches a line that sets a variable or a function for the later lines.
+	defines = regexp.MustCompile(`^(?:export |\w+\(\)|\w+=(?:\$\(|"|\S+$))`)
+)
 
 // runLine runs one command line. For `holdfast node` it starts the cluster's replica with that configuration, and returns at
 // once.
 func (c *cluster) runLine(line string) (string, error) {
 	c.t.Helper()
-	words := strings.Fields(strings.ReplaceAll(line, "127.0.0.1:7101", c.replicas[0].rpc))
-	program := slices.IndexFunc(words, func(w string) bool { return !strings.Contains(w, "=") })
-	env, args := words[:program], words[program:]
-	if args[0] == "holdfast" && args[1] == "node" {
-		i := slices.IndexFunc(c.replicas, func(r *replica) bool { return r.config == filepath.Join(c.dir, args[3]) })
+	if len(c.replicas) > 0 {
+		line = strings.ReplaceAll(line, "127.0.0.1:7101", c.replicas[0].rpc)
+	}
+	if node := startsNode.FindStringSubmatch(line); node != nil {
+		i := slices.IndexFunc(c.replicas, func(r *replica) bool { return r.config == filepath.Join(c.dir, node[2]) })
 		if i < 0 {
-			return "", fmt.Errorf("%s is nobody's configuration", args[3])
+			return "", fmt.Errorf("%s is nobody's configuration", node[2])
 		}
-		c.replicas[i].env = append(c.replicas[i].env, env...)
+		c.replicas[i].env = append(c.replicas[i].env, strings.Fields(node[1])...)
 		c.start(c.replicas[i])
 		return "", nil
 	}
-	if args[0] == "holdfast" {
-		args[0] = binary(c.t)
+	if !defines.MatchString(line) {
+		out, err := c.shell(line).CombinedOutput()
+		return string(out), err
 	}
-	cmd := exec.CommandContext(c.t.Context(), args[0], args[1:]...)
-	cmd.Dir, cmd.Env = c.dir, environment(env...)
-	out, err := cmd.CombinedOutput()
+	saved := filepath.Join(c.t.TempDir(), "environment")
+	out, err := c.shell("set -a; "+line+"\nenv -0 > \"$0\"", saved).CombinedOutput()
+	if err == nil {
+		var env []byte
+		env, err = os.ReadFile(saved)
+		c.shellEnv = strings.FieldsFunc(string(env), func(r rune) bool { return r == 0 })
+	}
 	return string(out), err
+}
+
+// shell returns a command that runs a script with the program under test in its PATH. It has no context but the one
+// that a page exports.
+func (c *cluster) shell(script string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(c.t.Context(), "bash", append([]string{"-e", "-c", script}, args...)...)
+	path := filepath.Dir(binary(c.t)) + string(filepath.ListSeparator) + os.Getenv("PATH")
+	cmd.Dir, cmd.Env = c.dir, append(environment("PATH="+path, "HOLDFAST_CONTEXT=none"), c.shellEnv...)
+	return cmd
+}
+
+// startLine starts a line that runs until the test ends, and returns a function that waits for a pattern in its output.
+func (c *cluster) startLine(line string) (awaitOutput func(pattern string) []string) {
+	c.t.Helper()
+	log := filepath.Join(c.t.TempDir(), "output.txt")
+	cmd := c.shell("exec " + line)
+	cmd.Env = append(cmd.Env, "TMPDIR="+filepath.Dir(log)) // a killed program leaves its files behind
+	process, err := harness.Start(cmd, log, nil)
+	must(c.t, err)
+	c.t.Cleanup(func() { process.Wait() }) // the test's context kills it
+	return func(pattern string) (match []string) {
+		c.t.Helper()
+		await(c.t, pattern, func(context.Context) error {
+			running := process.Running()
+			out, _ := os.ReadFile(log)
+			if match = regexp.MustCompile(pattern).FindStringSubmatch(string(out)); match != nil {
+				return nil
+			}
+			if !running {
+				c.t.Fatalf("%s has exited:\n%s", line, out)
+			}
+			return fmt.Errorf("%s printed: %s", line, out)
+		})
+		return match
+	}
 }
 
 // repeat runs a line until it succeeds: a busy machine may cause an election at any time.

@@ -274,8 +274,7 @@ type L1 struct {
 	ChainID uint64 `yaml:"chain_id" replicated:"true"`
 	// Contract is the address of the Holdfast contract, 0x and 40 hex digits.
 	Contract string `yaml:"contract" replicated:"true"`
-	// SubmitterKey signs the commits. An external signer that demands a client certificate also takes `tls: DIR`,
-	// a directory with tls.crt, tls.key and the signer's authority in ca.crt.
+	// SubmitterKey signs the commits.
 	SubmitterKey Key `yaml:"submitter_key"`
 	// ProverKey signs the verifications. It must be another account than the submitter's, because each account has its own
 	// nonces.

@@ -22,30 +22,38 @@ import (
 
 var update = flag.Bool("update", false, "write deploy/configuration.md")
 
-const pageHead = `# Configuration
+const pagePath = "../../../deploy/configuration.md"
 
-Every key of a replica's configuration. ` + "`go generate ./cmd/holdfast/config`" + ` writes this page from the code.
+// readPage returns the page, and its part before the first section, which is not generated.
+func readPage(t *testing.T) (whole, head string) {
+	t.Helper()
+	text, err := os.ReadFile(pagePath)
+	if err != nil {
+		t.Fatal(err)
+	}
+	head, _, _ = strings.Cut(string(text), "\n## node\n")
+	return string(text), head
+}
 
-- A replica reads one YAML file (` + "`holdfast node --config FILE`" + `). The environment variable ` + "`HOLDFAST_RPC_BIND`" + ` goes over the file's
-  ` + "`rpc.bind`" + `, and ` + "`--set rpc.bind=127.0.0.1:7101`" + ` over both. An unknown key is a fault, an unknown variable a warning.
-- What an earlier release accepted still works, with a warning if it should be changed. A replica logs the warnings when it starts,
-  and ` + "`holdfast config check`" + ` prints them. Where releases read a value differently, the newer meaning applies.
-- Paths and URLs stay as typed. If a path is missing or an empty directory, and an earlier release read it as one that
-  is not, that one is used.
-- Leave out what you do not change: later releases may have better defaults. ` + "`holdfast config print`" + ` shows the values in force.
-- A duration has a unit: ` + "`250ms`, `10s`, `1.5h`, `2d`" + `. Bytes are a number, or have one: ` + "`1GiB`, `500 MB`" + `.
-- Relative paths begin at the file's directory.
-- Whose is **cluster**: the value is replicated. The first leader's becomes the cluster's. A replica that is configured
-  otherwise follows it with a warning; with another chain or contract it does not start. All other values are the replica's own.
-- A key that is **live** can be changed while the cluster runs: ` + "`holdfast config set KEY VALUE`" + `. That value is replicated, and goes
-  over every replica's file and the first leader's value until ` + "`holdfast config unset KEY`" + `.
-`
+func TestExampleOfThePageLoads(t *testing.T) {
+	_, head := readPage(t)
+	_, example, _ := strings.Cut(head, "```yaml\n")
+	example, _, _ = strings.Cut(example, "```")
+	file := filepath.Join(t.TempDir(), "holdfast.yaml")
+	if err := os.WriteFile(file, []byte(example), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if c, err := config.Load(config.Sources{File: file}); err != nil || !c.L1.SubmitterKey.Given() {
+		t.Errorf("the example is refused, or names no key: %v", err)
+	}
+}
 
 // deploy/configuration.md matches the code: every key, its unit, its effective default, and its meaning.
 func TestConfigurationPage(t *testing.T) {
 	docs := comments(t)
 	var page bytes.Buffer
-	page.WriteString(pageHead)
+	there, head := readPage(t)
+	page.WriteString(head)
 	defaults := config.Default()
 	inForce := defaults.InForce()
 	v := reflect.ValueOf(inForce)
@@ -54,18 +62,17 @@ func TestConfigurationPage(t *testing.T) {
 		fmt.Fprintf(&page, "\n## %s\n\n%s\n\n| key | value | default | whose | meaning |\n| --- | --- | --- | --- | --- |\n", name, sectionText(docs[v.Type().Field(i).Type.Name()]))
 		describe(&page, docs, v.Field(i), name)
 	}
-	path := filepath.Join("..", "..", "..", "deploy", "configuration.md")
 	if *update {
-		if err := os.WriteFile(path, page.Bytes(), 0o644); err != nil { //nolint:gosec // a page for everybody
+		there = page.String()
+		if err := os.WriteFile(pagePath, page.Bytes(), 0o644); err != nil { //nolint:gosec // a page for everybody
 			t.Fatal(err)
 		}
 	}
-	there, err := os.ReadFile(path)
-	if err != nil || !bytes.Equal(there, page.Bytes()) {
-		t.Errorf("%s is not what the code says (%v): run `go generate ./cmd/holdfast/config`", path, err)
+	if there != page.String() {
+		t.Errorf("%s is not what the code says: run `go generate ./cmd/holdfast/config`", pagePath)
 	}
 	for _, key := range config.Paths() {
-		if !bytes.Contains(there, []byte("| `"+key+"` |")) {
+		if !strings.Contains(there, "| `"+key+"` |") {
 			t.Errorf("no row for %s", key)
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-func TestIntegratorsPageHasEveryRejectionCode(t *testing.T) {
-	page, err := os.ReadFile("../INTEGRATING.md")
+func TestReadmeHasEveryRejectionCode(t *testing.T) {
+	page, err := os.ReadFile("../README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
