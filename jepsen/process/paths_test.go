@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
 const repository = "../../" // from deploy/runbooks
@@ -111,4 +113,26 @@ func TestPathToGetYourMoneyOut(t *testing.T) {
 	base := freePorts(t)
 	c.startLine(fmt.Sprintf("%s --rpc 127.0.0.1:%d --http 127.0.0.1:%d", watcher[0], base+101, base+201))
 	c.repeat(fmt.Sprintf("curl -s 127.0.0.1:%d/v1/alerts | grep HoldfastContractFrozen", base+201))
+}
+
+// The test's own chain and keys stand in for anvil's.
+func TestPathToOperate(t *testing.T) {
+	skipWithoutRunbooks(t)
+	page := readerPath(t, "deploy/operating.md", 5)
+	c := &cluster{t: t, dir: workDir(t), l1: startL1(t, blockInterval)}
+	setup := page[0][1:]
+	for i := range 4 {
+		setup[i] = strings.Replace(setup[i], strings.Fields(setup[i])[1], fmt.Sprintf("%x", embedded.DevKey(i)), 1)
+	}
+	c.initialize("trial", adapted(&replica{}, setup, "31337", "1337 --base-port 7000",
+		"0x3c44cdddb6a900fa2b585dd299e03d12fa4293bc", devAddress(2)), options{})
+	c.runBlock(page[1])
+	c.awaitLeader()
+	c.runBlock(page[2])
+	if out := c.runBlock(page[3]); strings.Count(out, "available 300000000") < 2 {
+		t.Errorf("the proofs do not show 0.3 ETH:\n%s", out)
+	}
+	// Doctor also finds faults of this machine.
+	c.runBlock(adapted(c.replicas[0], page[4], "cluster top", "cluster top --count 1",
+		"node1/holdfast.yaml", "node1/holdfast.yaml || [ $? = 1 ]"))
 }
