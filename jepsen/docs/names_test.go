@@ -75,7 +75,8 @@ func TestLinksLeadSomewhere(t *testing.T) { checkLinks(t, checkout) }
 
 func TestLinksOfThePackageLeadSomewhere(t *testing.T) {
 	dir := t.TempDir()
-	if out, err := exec.CommandContext(t.Context(), checkout+"/deploy/release/pages", "v1.2.3", dir).CombinedOutput(); err != nil {
+	pages := exec.CommandContext(t.Context(), checkout+"/deploy/release/pages", "v1.2.3", dir)
+	if out, err := pages.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	checkLinks(t, dir)

@@ -2,8 +2,8 @@
 
 package process_test
 
-// README.md has four paths for a new reader. These tests, and production_test.go, run each shell block of them in an empty
-// directory.
+// README.md has four paths for a new reader. These tests, and production_test.go, run each shell block of them in an
+// empty directory.
 
 import (
 	"fmt"
@@ -30,8 +30,8 @@ func readerPath(t *testing.T, page string, want int) [][]string {
 	return runbook(t, repository+page, want)
 }
 
-// startDevnet runs a page's devnet on free ports. It returns a shell with that devnet's context, and the replacements for
-// the page's other lines.
+// startDevnet runs a page's devnet on free ports. It returns a shell with that devnet's context, and the replacements
+// for the page's other lines.
 func startDevnet(t *testing.T, line string) (*cluster, []string) {
 	t.Helper()
 	c := &cluster{t: t, dir: workDir(t)}
@@ -86,7 +86,8 @@ func TestPathToGetYourMoneyOut(t *testing.T) {
 	status, claim, request, freeze, watcher := blocks[0], blocks[1], blocks[2], blocks[3], blocks[4]
 	c := newCluster(t, options{guarded: true, init: []string{"--rollup", "--exit-deadline", "1s"}})
 	user := c.key("user", userKey)
-	saved := strings.NewReplacer("https://YOUR-ENDPOINT", c.l1.URL(), "chain-id: 1", fmt.Sprint("chain-id: ", c.l1.ChainID()),
+	saved := strings.NewReplacer("https://YOUR-ENDPOINT", c.l1.URL(),
+		"chain-id: 1", fmt.Sprint("chain-id: ", c.l1.ChainID()),
 		"CONTRACT", fmt.Sprintf("%x", c.contract.Address()), "keystore: me.json, passphrase: me.txt", "file: keys/user",
 		"127.0.0.1:7101", c.replicas[0].rpc).Replace(codeBlocks(t, repository+page)[0].text)
 	must(t, os.WriteFile(filepath.Join(c.dir, "context.yaml"), []byte(saved), 0o600))
@@ -106,7 +107,8 @@ func TestPathToGetYourMoneyOut(t *testing.T) {
 	c.runBlock(request)
 	c.repeat(freeze[0]) // until the deadline has passed
 	c.runBlock(freeze[1:])
-	held := fmt.Sprintf(`curl -s --json '{"jsonrpc":"2.0","id":1,"method":"eth_getBalance","params":["0x%x","latest"]}' %s`,
+	held := fmt.Sprintf(
+		`curl -s --json '{"jsonrpc":"2.0","id":1,"method":"eth_getBalance","params":["0x%x","latest"]}' %s`,
 		c.contract.Address(), c.l1.URL())
 	c.expectOutput(held, `"result":"0x0"`)
 

@@ -83,7 +83,7 @@ func adapted(r *replica, commands []string, names ...string) []string {
 	return out
 }
 
-// runBlock runs the commands of one block, from the directory above the cluster's, and returns their output.
+// runBlock runs the commands of a block in the directory above the cluster's, and returns their output.
 func (c *cluster) runBlock(commands []string) (output string) {
 	c.t.Helper()
 	for _, command := range commands {
@@ -105,8 +105,8 @@ var (
 	defines = regexp.MustCompile(`^(?:export |\w+\(\)|\w+=(?:\$\(|"|\S+$))`)
 )
 
-// runLine runs one command line. For `holdfast node` it starts the cluster's replica with that configuration, and returns at
-// once.
+// runLine runs one command line. For `holdfast node` it starts the cluster's replica with that configuration, and
+// returns at once.
 func (c *cluster) runLine(line string) (string, error) {
 	c.t.Helper()
 	if len(c.replicas) > 0 {
