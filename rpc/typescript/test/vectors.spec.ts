@@ -24,8 +24,11 @@ const published = (JSON.parse(readFileSync('../fsm/vectors.json', 'utf8')) as { 
   })
 
 /** Each proof that holds, once for each of its bytes with a bit of that byte changed. */
-const damaged = published.filter(c => c.values !== 'refuted').flatMap(c => Array.from(hexToBytes(c.proof), (byte, i): Case =>
-  ({ ...c, name: `${c.name}, byte ${i}`, proof: bytesToHex(hexToBytes(c.proof).with(i, byte ^ 1 << i % 8)), values: 'refuted' })))
+const damaged = published.filter(c => c.values !== 'refuted').flatMap(c =>
+  Array.from(hexToBytes(c.proof), (byte, i): Case => {
+    const proof = bytesToHex(hexToBytes(c.proof).with(i, byte ^ 1 << i % 8))
+    return { ...c, name: `${c.name}, byte ${i}`, proof, values: 'refuted' }
+  }))
 
 function compare(cases: Case[], results: Case['values'][]) {
   expect(cases.length).toBeGreaterThan(100)
@@ -36,7 +39,8 @@ test('the TypeScript verifier agrees with the vectors', () => {
   const cases = [...published, ...damaged]
   compare(cases, cases.map(c => {
     try {
-      return verifyKeys(hexToBytes(c.root), c.keys.map(key => hexToBytes(key)), hexToBytes(c.proof)).map(({ value }) => value ? bytesToHex(value) : null)
+      return verifyKeys(hexToBytes(c.root), c.keys.map(key => hexToBytes(key)), hexToBytes(c.proof))
+        .map(({ value }) => value ? bytesToHex(value) : null)
     } catch (error) {
       if (error instanceof Refuted) return 'refuted'
       throw error

@@ -14,7 +14,9 @@ export interface VerifiedBalance {
 }
 
 function field(name: string, value: bigint, bytes: number): string {
-  if (BigInt.asUintN(8 * bytes, value) !== value) throw new RangeError(`the ${name} is ${value}; must be from 0 to 2^${8 * bytes} - 1`)
+  if (BigInt.asUintN(8 * bytes, value) !== value) {
+    throw new RangeError(`the ${name} is ${value}; must be from 0 to 2^${8 * bytes} - 1`)
+  }
   return value.toString(16).padStart(2 * bytes, '0')
 }
 
@@ -27,7 +29,9 @@ export async function verifyBalance(prove: Prover, l1: L1, account: bigint, asse
   const anchor = await anchorOf(l1, header)
   const [unit, record] = verifyKeys(anchor.root, keys, proof)
   const decimals = unit?.value?.[0]
-  if (decimals === undefined || !record) throw new Error(`asset ${asset} does not exist in the final batch ${anchor.batch}`)
+  if (decimals === undefined || !record) {
+    throw new Error(`asset ${asset} does not exist in the final batch ${anchor.batch}`)
+  }
   const value = record.value ?? new Uint8Array() // a balance of zero has no record
   return { available: number(value.subarray(0, 8)), locked: number(value.subarray(8)), decimals, anchor, record, proof }
 }

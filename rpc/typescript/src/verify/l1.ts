@@ -6,7 +6,7 @@ import { Refuted } from './proof.js'
 /** The two things that the user trusts: a JSON-RPC endpoint, and the contract's address. */
 export interface L1 { url: string, contract: string }
 
-/** A batch that is verified in a finalized block. `newest` is the last one of these: a replica may offer an older one. */
+/** A batch that is verified in a finalized block. `newest` is the last such batch: a replica may offer an older one. */
 export interface VerifiedAnchor {
   chainId: bigint, batch: bigint, newest: bigint, headerHash: string, root: Uint8Array
 }
@@ -27,7 +27,8 @@ async function ask(url: string, method: string, params: unknown[]): Promise<stri
   })
   const answer = await response.json().catch(() => null) as { result?: unknown, error?: { message?: string } } | null
   if (typeof answer?.result === 'string' && /^0x[0-9a-f]*$/i.test(answer.result)) return answer.result.toLowerCase()
-  throw new Error(`the L1 endpoint has no result for ${method}: ${answer?.error?.message ?? `HTTP status ${response.status}`}`)
+  const problem = answer?.error?.message ?? `HTTP status ${response.status}`
+  throw new Error(`the L1 endpoint has no result for ${method}: ${problem}`)
 }
 
 /** Checks a header, from any source, against the hash that the contract holds. */
@@ -38,10 +39,16 @@ export async function anchorOf(l1: L1, header: Uint8Array): Promise<VerifiedAnch
     ask(l1.url, 'eth_chainId', []),
     ask(l1.url, 'eth_call', [{ to: l1.contract, data: inspect + bytesToHex(digits).padStart(64, '0') }, 'finalized']),
   ])
-  if (answer.length !== 2 + 14 * 64) throw new Error(`chain ${BigInt(chainId)} has no Holdfast contract at ${l1.contract}`)
+  if (answer.length !== 2 + 14 * 64) {
+    throw new Error(`chain ${BigInt(chainId)} has no Holdfast contract at ${l1.contract}`)
+  }
   const word = (i: number) => answer.slice(2 + 64 * i, 66 + 64 * i)
   const newest = BigInt(`0x${word(3)}`), headerHash = word(13)
-  if (batch > newest) throw new Error(`batch ${batch} is not final at this L1 endpoint, whose newest final batch is ${newest}`)
-  if (bytesToHex(sha256(header)) !== headerHash) throw new Refuted(`L1 holds another header for batch ${batch} than the replica`)
+  if (batch > newest) {
+    throw new Error(`batch ${batch} is not final at this L1 endpoint, whose newest final batch is ${newest}`)
+  }
+  if (bytesToHex(sha256(header)) !== headerHash) {
+    throw new Refuted(`L1 holds another header for batch ${batch} than the replica`)
+  }
   return { chainId: BigInt(chainId), batch, newest, headerHash, root: header.subarray(89, 121) }
 }

@@ -63,7 +63,8 @@ function node(input: Reader, asked: Shown[], turns: Turns): Subtree {
 function leaf(input: Reader, asked: Shown[], turns: Turns): Subtree {
   const key = input.take(input.byte()), value = input.take(input.byte())
   must(key.length >= 1 && key.length <= 31 && value.length <= 30, 'has a record of a length that none can have')
-  must(turns.every(({ label, side }) => label < 8 * key.length && bit(key, label) === side), 'has a record in the wrong place')
+  must(turns.every(({ label, side }) => label < 8 * key.length && bit(key, label) === side),
+    'has a record in the wrong place')
   const padded = new Uint8Array(64)
   padded.set([key.length, ...key])
   padded.set([1, value.length, ...value], 32)
@@ -78,9 +79,12 @@ function leaf(input: Reader, asked: Shown[], turns: Turns): Subtree {
 function branch(input: Reader, asked: Shown[], turns: Turns): Subtree {
   const label = input.byte()
   checkLabel(label, turns) // labels rise, which bounds the recursion
-  const child = (side: number) => node(input, asked.filter(({ key }) => bit(key, label) === side), [...turns, { label, side }])
+  const child = (side: number) =>
+    node(input, asked.filter(({ key }) => bit(key, label) === side), [...turns, { label, side }])
   const left = child(0), right = child(1)
-  for (let i = 0; left.key && right.key && i < label; i++) must(bit(left.key, i) === bit(right.key, i), 'splits keys that differ earlier')
+  for (let i = 0; left.key && right.key && i < label; i++) {
+    must(bit(left.key, i) === bit(right.key, i), 'splits keys that differ earlier')
+  }
   const commitment = commit(label, concatBytes(left.commitment, right.commitment))
   for (const { key, path } of asked) {
     const [side, sibling] = bit(key, label) ? ['left', left] as const : ['right', right] as const
