@@ -3,6 +3,7 @@ import { fromBinary } from '@bufbuild/protobuf'
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire'
 import { DurationSchema } from '@bufbuild/protobuf/wkt'
 import { Code, ConnectError } from '@connectrpc/connect'
+import type { Receipt } from './gen/index.js'
 import { ReceiptStatus } from './gen/index.js'
 
 /** The transition has not run and never will, so it may be submitted again. `cause` says why. */
@@ -13,6 +14,18 @@ export class NotExecuted extends Error {
 /** The transition or call may or may not have taken effect. `cause` says why. */
 export class UnknownOutcome extends Error {
   override name = 'UnknownOutcome'
+}
+
+/**
+ * The transition ran, and a rollback removed it. It returns if its batch still reaches L1, so submitting it again at
+ * once may execute it twice.
+ */
+export class Reverted extends Error {
+  override name = 'Reverted'
+
+  constructor(readonly receipt: Receipt) {
+    super(`a rollback removed sequence ${receipt.sequence}; it returns if its batch reaches L1`)
+  }
 }
 
 /**

@@ -75,7 +75,7 @@ export class Sequencer<C extends Core = Core> {
 
   /**
    * Resolves with Holdfast's receipt. In checked mode the core matches first, during this call. It throws the core's
-   * Rejection, NotExecuted (send the transition to the other sequencer, or later), or UnknownOutcome.
+   * Rejection, NotExecuted (send the transition to the other sequencer, or later), UnknownOutcome or Reverted.
    */
   async submit(init: TransitionInit): Promise<Receipt> {
     if (!this.run) throw new NotExecuted('this sequencer has not started')

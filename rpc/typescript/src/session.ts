@@ -55,14 +55,14 @@ export class Session {
     return new Session(cluster, id, { reference, maxInFlight, next: next || nextSequence, used: nextSequence - 1n })
   }
 
-  get state(): SessionState { return { id: this.id, next: this.submitter.next } }
+  get state(): SessionState { return { id: this.id, next: this.submitter.resumeAt } }
 
   /**
    * Executes a transition once, and resolves with its receipt: accepted if `code` is 0, and rejected otherwise.
    * Transitions run in the order of the calls, so there is no need to wait for one before the next.
    *
-   * It throws NotExecuted or UnknownOutcome. If the cluster did not answer in time, pass `state` to `resumeSession`,
-   * and submit the transitions of unknown outcome again, first and in the same order.
+   * It throws NotExecuted, UnknownOutcome or Reverted. If the cluster did not answer in time, pass `state` to
+   * `resumeSession`, and submit the transitions of unknown outcome again, first and in the same order.
    */
   submit(transition: TransitionInit): Promise<Receipt> {
     return this.submitter.submit({ transition })

@@ -4,7 +4,9 @@ import type { MessageInitShape } from '@bufbuild/protobuf'
 import { Code, ConnectError, createClient } from '@connectrpc/connect'
 import { createAsyncIterable } from '@connectrpc/connect/protocol'
 import type { Attempt, CallOptions, Cluster } from './cluster.js'
-import { messageOf, NotExecuted, perhapsApplied, reasonOf, retryable, SessionLost, UnknownOutcome } from './errors.js'
+import {
+  messageOf, NotExecuted, perhapsApplied, reasonOf, retryable, Reverted, SessionLost, UnknownOutcome,
+} from './errors.js'
 import type { Receipt, Submission } from './gen/index.js'
 import { ReceiptStatus, SequencerService, SubmissionSchema } from './gen/index.js'
 import { frozen } from './transport.js'
@@ -29,10 +31,12 @@ const maxGroup = 2048
 const sendAgain = [ReceiptStatus.HALTED, ReceiptStatus.WINDOW_FULL, ReceiptStatus.GAP]
 
 export class Submitter {
-  /** The number of the first transition in the queue. */
-  next: bigint
   /** Why no further transition is taken. */
   ended: Error | undefined
+  /** The number of the first transition in the queue. */
+  private next: bigint
+  /** The first number that was answered with the loss of the session. */
+  private lostAt: bigint | undefined
   /** The highest number that a try without an answer may have used. */
   private doubtful: bigint
   private readonly queue: Pending[] = []
@@ -42,6 +46,9 @@ export class Submitter {
     this.next = options.next
     this.doubtful = options.used
   }
+
+  /** The first number without a receipt. Resuming at a later one would execute a repeated transition twice. */
+  get resumeAt(): bigint { return this.lostAt ?? this.next }
 
   get full(): boolean { return this.queue.length >= this.options.maxInFlight }
 
@@ -131,13 +138,14 @@ export class Submitter {
       if (status === ReceiptStatus.EXECUTED || status === ReceiptStatus.DUPLICATE) {
         pending?.resolve(receipt)
       } else if (status === ReceiptStatus.REVERTED) {
-        pending?.reject(new UnknownOutcome('a rollback removed the transition; it returns if its batch reaches L1'))
+        pending?.reject(new Reverted(receipt))
       } else {
         // A lease's session answers retries with their first receipts, so what it fences has never run.
         if (status === ReceiptStatus.FENCED && this.options.leaseEnd) this.doubtful = 0n
         const cause = new SessionLost(status)
         pending?.reject(status === ReceiptStatus.CONFLICT ? notExecuted(cause) : this.failure(sequence, cause))
         lost ??= cause
+        this.lostAt ??= sequence
       }
     }
     this.next += BigInt(settled.length)

@@ -3,7 +3,7 @@ import { createClient } from '@connectrpc/connect'
 import type { CallOptions, Cluster } from './cluster.js'
 import { sleep } from './cluster.js'
 import type { Sums } from './core.js'
-import { messageOf, UnknownOutcome } from './errors.js'
+import { messageOf, Reverted, UnknownOutcome } from './errors.js'
 import type { LeadResponse, Receipt, Transition } from './gen/index.js'
 import { CoreService } from './gen/index.js'
 import { Submitter } from './submitter.js'
@@ -42,8 +42,9 @@ export class Tenure {
       if (receipt.code === claimDiffers) this.closing.abort('Holdfast disputes a claim')
       return receipt
     } catch (error) {
+      const mayDiffer = error instanceof UnknownOutcome || error instanceof Reverted
       // With a claim, the core has executed what Holdfast has not.
-      if (claim || this.submitter.ended || error instanceof UnknownOutcome) this.closing.abort(messageOf(error))
+      if (claim || this.submitter.ended || mayDiffer) this.closing.abort(messageOf(error))
       throw error
     }
   }

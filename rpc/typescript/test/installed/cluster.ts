@@ -130,6 +130,7 @@ await test('an unknown outcome ends the session, and resuming it gives the first
   await assert.rejects(session.submit(bid()), /resume the session/)
   const forgetful = await direct.resumeSession(session.state)
   await assert.rejects(forgetful.submit(bid(3)), lost(ReceiptStatus.CONFLICT))
+  assert.deepEqual(forgetful.state, session.state)
   const resumed = await direct.resumeSession(session.state), receipt = await resumed.submit(bid(2))
   assert.deepEqual([receipt.status, receipt.acceptedSequence], [ReceiptStatus.DUPLICATE, before + 1n])
   const successor = await direct.resumeSession({ id: session.state.id })
@@ -175,7 +176,9 @@ await test('errors name their cause', async t => {
   await assert.rejects(client.watchReverted({}, { signal: AbortSignal.timeout(100) }).next(), { name: 'TimeoutError' })
 })
 
-await test('TLS refuses another authority, another cluster, and a client as server', { skip: !devnet.credentials }, async t => {
+await test('TLS refuses another authority, another cluster, and a client as server', {
+  skip: !devnet.credentials,
+}, async t => {
   const read = (directory: string, name: string) => readFileSync(`${directory}/${name}`, 'utf8')
   const { endpoints, credentials: own, stranger } = devnet
   for (const [authority, holder] of [[stranger, own], [own, stranger]] as const) {
