@@ -53,7 +53,8 @@ func (r *run) writeContext(ctx context.Context) (path string, published bool, er
 	if path, err = contextfile.Write(r.dir, c); err != nil {
 		return "", false, err
 	}
-	// This fails for a devnet on other ports than the default ones. The opening then says how to select the context.
+	// This fails on other ports than the default ones, and in a directory that others can write. The opening then says
+	// how to select the context.
 	if withdraw, refused := contextfile.Publish(ctx, r.o.PublishIn, path); refused == nil {
 		r.atClose(withdraw)
 		published = true

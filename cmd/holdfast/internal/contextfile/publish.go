@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/gofrs/flock"
@@ -42,10 +43,13 @@ func Publish(ctx context.Context, dir, path string) (withdraw func() error, _ er
 		return nil, err
 	case dir == "":
 		return nil, errors.New("publish context: neither HOME nor XDG_CACHE_HOME is set")
-	case !slices.Contains(c.Endpoints, config.Default().RPC.Bind):
+	case !c.hasDefaultEndpoint():
 		return nil, fmt.Errorf("publish context: the cluster is not at %s", config.Default().RPC.Bind)
 	}
-	if err = os.MkdirAll(dir, 0o700); err != nil {
+	if err = os.MkdirAll(dir, 0o700); err == nil {
+		err = checkPrivate(dir)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("publish context: %w", err)
 	}
 	link, lock := filepath.Join(dir, linkName), flock.New(filepath.Join(dir, lockName))
@@ -65,8 +69,11 @@ func Publish(ctx context.Context, dir, path string) (withdraw func() error, _ er
 
 // Published returns the path of the context that a running devnet has published in dir, or "". It writes nothing.
 func Published(dir string) string {
+	if checkPrivate(dir) != nil {
+		return ""
+	}
 	path, err := os.Readlink(filepath.Join(dir, linkName))
-	if dir == "" || err != nil {
+	if err != nil {
 		return ""
 	}
 	lock := flock.New(filepath.Join(dir, lockName), flock.SetFlag(os.O_RDONLY))
@@ -74,5 +81,26 @@ func Published(dir string) string {
 	if free, failed := lock.TryRLock(); free || failed != nil {
 		return ""
 	}
+	if c, failed := Read(path); failed != nil || !c.hasDefaultEndpoint() {
+		return ""
+	}
 	return path
+}
+
+func (c *Context) hasDefaultEndpoint() bool {
+	return slices.Contains(c.Endpoints, config.Default().RPC.Bind)
+}
+
+// checkPrivate refuses a directory in which another user could plant a context, as with XDG_CACHE_HOME=/tmp. It also
+// refuses a symbolic link, whose owner could redirect it after the check.
+func checkPrivate(dir string) error {
+	info, err := os.Lstat(dir)
+	if err != nil {
+		return fmt.Errorf("check the directory: %w", err)
+	}
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	if !ok || int(stat.Uid) != os.Geteuid() || !info.IsDir() || info.Mode().Perm()&0o022 != 0 {
+		return fmt.Errorf("%s must be a directory that this user owns and no other can write", dir)
+	}
+	return nil
 }
