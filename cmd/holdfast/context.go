@@ -64,9 +64,12 @@ func isAmong(command string, list ...string) bool {
 }
 
 // ignoresContext reports whether a command asks no cluster. A wrong context must not stop it.
-func ignoresContext(command string) bool {
-	if command == "debug bench submit" {
-		return false
+func ignoresContext(command string, flags *pflag.FlagSet) bool {
+	switch command { // these start their own cluster or use a running one
+	case "debug bench submit":
+		return flags.Lookup("replicas").Value.String() != "0"
+	case "debug drill":
+		return flags.Lookup("named").Value.String() != "true"
 	}
 	return command == "" || isAmong(command, "init", "devnet", "node", "executor", "version", "debug", "config check",
 		"config print", "cluster tls", "cluster members readdress", "market book check", "proof verify")
@@ -96,7 +99,7 @@ func (a *app) useContext(cmd *cobra.Command) error {
 		}
 		return nil
 	}
-	if ignoresContext(command) {
+	if ignoresContext(command, flags) {
 		return nil
 	}
 	c, err := a.findContext(flags)

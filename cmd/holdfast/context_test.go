@@ -66,7 +66,8 @@ func TestContextFillsFlags(t *testing.T) {
 		"context.yaml": "endpoints: [a:1, b:1]\ncredentials: me\nconfig: node.yaml\nkey: {file: k}\n",
 		"node.yaml": "l1:\n  endpoints: [http://127.0.0.1:1]\n  chain_id: 31337\n  contract: " + contract +
 			"\n  submitter_key: {file: s}\n  prover_key: {file: p}\n",
-		"user.yaml": "\ufeffendpoints: [w:1]\r\nl1: [\"file:url\"]\r\nchain-id: 5\r\narchive: copy\r\ncontract: " + contract,
+		"user.yaml": "\ufeffendpoints: [w:1]\r\nl1: [\"file:url\"]\r\nchain-id: 5\r\narchive: copy\r\n" +
+			"contract: " + contract,
 		"typo.yaml": "endpoint: [a:1]\n",
 		"half.yaml": "endpoints: [a:1]\nl1: [http://127.0.0.1:1]\n",
 		"url.yaml":  "endpoints: [http://a:1]\n",
@@ -107,6 +108,12 @@ func TestContextFillsFlags(t *testing.T) {
 		"HOLDFAST_ENDPOINTS=c:1 halt --context .": {"[a:1 b:1]"},
 
 		"HOLDFAST_ENDPOINTS=c:1 HOLDFAST_CONTEXT=. halt": {"not using context", "[c:1]"},
+
+		"debug drill leader-transfer --named --context .":       {using, "[a:1 b:1]"},
+		"HOLDFAST_CONTEXT=. drill leader-transfer --named":      {using, "[a:1 b:1]"},
+		"HOLDFAST_CONTEXT=gone debug drill leader-transfer":     {"status 0"},
+		"HOLDFAST_CONTEXT=. debug bench submit":                 {using, "[a:1 b:1]"},
+		"HOLDFAST_CONTEXT=gone debug bench submit --replicas 1": {"status 0"},
 	})
 }
 
