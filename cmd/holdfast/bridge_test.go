@@ -3,6 +3,8 @@ package main
 import (
 	"bytes"
 	"context"
+	"fmt"
+	"io"
 	"path/filepath"
 	"reflect"
 	"strconv"
@@ -106,6 +108,16 @@ func TestBridgeByCommand(t *testing.T) {
 	}
 	proof := mustRun(t, "withdrawals", "prove", "0", "--endpoints", x.endpoint)
 	x.checkProofsWithoutReplica(t, proof)
+	for endpoint, want := range map[string]string{x.endpoint: "(executed, not proven)", "": "(verified on L1;"} {
+		var out strings.Builder
+		run(t.Context(), []string{
+			"claim", "prove", "0", "--batch", fmt.Sprint(proof["batch"]), "--timeout=1m",
+			"--config", x.config, "--endpoints=" + endpoint,
+		}, &out, io.Discard)
+		if text := out.String(); !strings.Contains(text, want) && !strings.Contains(text, "finalized") {
+			t.Errorf("want %q in\n%s", want, text)
+		}
+	}
 	claimed := mustRun(t, x.on(x.trader, "claim", "0")...)
 	if claimed["batch"] != proof["batch"] || claimed["paid_to"] != addressText(embedded.DevAddress(traderKey)) {
 		t.Errorf("claimed %v, proved %v", claimed, proof)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"encoding/hex"
 	"fmt"
 	"io"
@@ -76,7 +77,7 @@ func newWithdrawalsProve(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printClaim(a.output, &claim)
+			return printClaim(cmd.Context(), a, &claim)
 		},
 	}
 	chain.add(c, true)
@@ -93,7 +94,7 @@ func withdrawalIndex(s string) (uint64, error) {
 	return n, nil
 }
 
-func printClaim(out *output, claim *client.Claim) error {
+func printClaim(ctx context.Context, a *app, claim *client.Claim) error {
 	header, x, p := hex.EncodeToString(claim.Header.Append(nil)), &claim.Withdrawal, &claim.Proof
 	siblings := make([]string, len(p.Siblings))
 	for i := range p.Siblings {
@@ -104,13 +105,17 @@ func printClaim(out *output, claim *client.Claim) error {
 		"withdrawal": map[string]any{"index": x.Index, "asset": x.Asset, "account": hex.EncodeToString(x.Address[:]), "amount": x.Amount},
 		"proof":      map[string]any{"position": p.Position, "count": p.Count, "siblings": siblings},
 	}
-	return out.print(doc, func(w io.Writer) {
+	return a.print(doc, func(w io.Writer) {
 		row(w, "withdrawal", x.Index)
 		row(w, "asset", x.Asset)
 		row(w, "amount", x.Amount)
 		row(w, "account", hex.EncodeToString(x.Address[:]))
 		row(w, "batch", claim.Header.Number)
-		row(w, "head", nameOf(claim.Head))
+		if claim.Head == pb.Head_HEAD_PROVEN && !*a.asked { // no server has answered
+			row(w, "head", "proven (verified on L1; only a replica can say whether that took a proof)")
+		} else {
+			row(w, "head", a.headNamer(ctx)(claim.Head))
+		}
 		row(w, "header", header)
 		row(w, "position", fmt.Sprintf("%d of %d", p.Position, p.Count))
 		for _, s := range siblings {
