@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
 // A leader without a history begins one only if it finds none elsewhere. Empty replicas
@@ -34,6 +35,8 @@ type Beginning struct {
 	Empty   []string // voters that answered and hold no history either
 	Holding []string // voters that hold a history, of some lineage
 	Silent  []string // voters that have not answered within five seconds
+	// Genesis is that of a new history. Config.Begin may change it.
+	Genesis *command.Genesis
 }
 
 // beginInterval is how often a leader that waits looks at the voters.
@@ -42,13 +45,13 @@ const beginInterval = time.Second
 // begin asks Config.Begin whether a new history may begin here. It reports whether an old
 // one was restored instead. ErrHistoryExists exits the process, because only an operator
 // can decide how to continue.
-func (ls *leadership) begin(ctx context.Context) (restored bool, err error) {
+func (ls *leadership) begin(ctx context.Context, genesis *command.Genesis) (restored bool, err error) {
 	if ls.cfg.Begin == nil {
 		return false, nil
 	}
 	said := ""
 	for {
-		write, err := ls.cfg.Begin(ctx, ls.beginning())
+		write, err := ls.cfg.Begin(ctx, ls.beginning(genesis))
 		switch {
 		case errors.Is(err, ErrWaitForVoters):
 			if said != err.Error() {
@@ -75,8 +78,8 @@ func (ls *leadership) begin(ctx context.Context) (restored bool, err error) {
 	}
 }
 
-func (ls *leadership) beginning() Beginning {
-	b := Beginning{Index: ls.machine.AppliedIndex()}
+func (ls *leadership) beginning(genesis *command.Genesis) Beginning {
+	b := Beginning{Index: ls.machine.AppliedIndex(), Genesis: genesis}
 	for _, id := range ls.raft.Voters() {
 		if id == ls.cfg.NodeID {
 			continue

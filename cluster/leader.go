@@ -212,10 +212,10 @@ func (ls *leadership) ensureGenesis(ctx context.Context) error {
 	if ls.machine.Position().Lineage != ([16]byte{}) {
 		return nil
 	}
-	if restored, err := ls.begin(ctx); restored || err != nil {
+	g := ls.cfg.Genesis
+	if restored, err := ls.begin(ctx, &g); restored || err != nil {
 		return err
 	}
-	g := ls.cfg.Genesis
 	_, _ = rand.Read(g.Lineage[:]) // never fails
 	ls.clock.AwaitVoters(ctx, ls.peers.PresenceTimeout())
 	g.TimeMs = ls.clock.NowMs()

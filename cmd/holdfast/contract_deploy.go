@@ -32,8 +32,8 @@ func newContractDeploy(a *app) *cobra.Command {
 the execution-only adapter. Submitter and prover must be two accounts, because each
 needs nonces of its own. Owner and guardian default to the account that deploys.
 
-With program version 2 it creates version 2 of the contract, from which users can get
-their money out without the operator.`,
+Program version 1 gets version 1 of the contract, from which users cannot get their
+money out without the operator.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd.Context(), a) },
 	}
 	f.chain.add(c, false)
@@ -42,12 +42,12 @@ their money out without the operator.`,
 	for i, role := range []string{"owner", "submitter", "prover", "guardian"} {
 		c.Flags().StringVar(&f.roles[i], role, "", "address of the "+role)
 	}
-	c.Flags().StringVar(&f.program, "program", "", "first program version (default: the one whose key --verifier has, or else 1)")
+	c.Flags().StringVar(&f.program, "program", "", "first program version (default: the one whose key --verifier has, 1 for an unknown key, 2 without a key)")
 	c.Flags().StringVar(&f.verifier, "verifier", "", "address of the verifier's adapter; without one, development chains get the execution-only adapter")
-	c.Flags().StringVar(&f.spare, "spare-verifier", "", "with --program 2: address of a second adapter, which takes over if the first one's verifier is withdrawn")
+	c.Flags().StringVar(&f.spare, "spare-verifier", "", "address of a second adapter, which takes over if the first one's verifier is withdrawn")
 	c.Flags().StringVar(&f.root, "genesis-root", "", "root of the book that the cluster begins with, from holdfast market book check; without it the cluster begins empty")
 	c.Flags().DurationVar(&f.delay, "program-delay", 0, "delay between scheduling a program version and its use; it cannot be changed later "+
-		"(default: none on development chains, elsewhere seven days, or 30 with --program 2)")
+		"(default: none on development chains, elsewhere 30 days, or seven with --program 1)")
 	c.Flags().BoolVar(&f.sign.dry, "dry-run", false, "print call data and estimate, and send nothing; --signer-address is then enough")
 	return c
 }

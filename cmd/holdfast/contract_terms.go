@@ -78,7 +78,8 @@ func parseProgramVersion(text string) (uint32, error) {
 }
 
 // programVersionFor returns the program version of a deployment: the one that --program names, or else the one that a
-// verifier's key belongs to, or else the first. It refuses a key of another version than the named one.
+// verifier's key belongs to. Another key means the first version, and no key the newest. It refuses a key of another
+// version than the named one.
 func programVersionFor(named uint32, key [32]byte) (uint32, error) {
 	for _, v := range zkvm.Versions() {
 		id, err := zkvm.ID(v)
@@ -97,5 +98,8 @@ func programVersionFor(named uint32, key [32]byte) (uint32, error) {
 		}
 		return v, nil
 	}
-	return cmp.Or(named, zkvm.FirstVersion), nil
+	if key != [32]byte{} {
+		return cmp.Or(named, zkvm.FirstVersion), nil
+	}
+	return cmp.Or(named, zkvm.ProgramVersion), nil
 }

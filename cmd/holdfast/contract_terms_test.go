@@ -31,15 +31,18 @@ func TestContractVersion2ByCommand(t *testing.T) {
 	on := func(deployed map[string]any, args ...string) []string {
 		return slices.Concat([]string{"contract"}, args, l1, []string{"--contract", deployed["contract"].(string)})
 	}
-	mustRefuse(t, exitUsage, "need --program 2", deploy(append(key, "--rollup")...)...)
+	mustRefuse(t, exitUsage, "need --program 2", deploy(append(key, "--program", "1", "--rollup")...)...)
 	mustRefuse(t, exitUsage, "this build has", deploy(append(key, "--program", "9")...)...)
 	mustRefuse(t, exitUsage, "whole seconds", deploy(append(key, "--program", "2", "--exit-deadline", "1.5s")...)...)
 	mustRefuse(t, exitUsage, "must name one of", deploy("--account", devAddress(0))...)
 	mustRun(t, deploy("--account", devAddress(0), "--program", "2", "--dry-run")...)
 
-	first := mustRun(t, deploy(key...)...)
-	if doc := mustRun(t, on(first, "inspect")...); doc["version"] != 1.0 || doc["rollup"] != false || doc["treasury"] != nil {
+	if doc := mustRun(t, on(mustRun(t, deploy(key...)...), "inspect")...); doc["version"] != 2.0 {
 		t.Errorf("the default contract: %v", doc)
+	}
+	first := mustRun(t, deploy(append(key, "--program", "1")...)...)
+	if doc := mustRun(t, on(first, "inspect")...); doc["version"] != 1.0 || doc["rollup"] != false || doc["treasury"] != nil {
+		t.Errorf("contract 1: %v", doc)
 	}
 	if doc := mustRun(t, on(first, "pause", "--dry-run", "--account", devAddress(0))...); doc["call_data"] != "0x8456cb59" {
 		t.Errorf("a dry run without a key: %v", doc)
@@ -116,9 +119,10 @@ func TestInitOfVersion2(t *testing.T) {
 		if got := node.Genesis(cfg).ProgramVersion; got != 1 {
 			t.Errorf("a cluster that joins contract 1 begins with program %d", got)
 		}
-		cfg.ZKVM.GenesisVersion = 0 // as a release wrote it
-		if got := node.Genesis(cfg).ProgramVersion; got != 1 {
-			t.Errorf("a configuration without a version begins with program %d", got)
+		cfg.ZKVM.GenesisVersion = 2
+		contract := layer1.NewContract(dialChain(t, chain), cfg.ContractAddress())
+		if _, err := node.FirstProgram(t.Context(), contract, cfg); err == nil {
+			t.Error("a history of program 2 may begin on a contract that does not verify it")
 		}
 	})
 

@@ -24,7 +24,7 @@ func TestContractByCommand(t *testing.T) {
 		"contract", "deploy", "--key-file", owner, "--submitter", addressText(embedded.DevAddress(1)), "--prover", addressText(embedded.DevAddress(2)),
 	}, l1...)
 	dry := mustRun(t, append(deploy, "--dry-run")...)
-	if dry["gas"].(float64) < 100_000 || !strings.HasPrefix(dry["call_data"].(string), "0x60") {
+	if dry["gas"].(float64) < 100_000 || !strings.HasPrefix(dry["call_data"].(string), contract.Holdfast2MetaData.Bin) {
 		t.Errorf("dry run: %.200v", dry)
 	}
 	deployed := mustRun(t, deploy...)
@@ -85,7 +85,7 @@ func TestRevertWithoutReplicas(t *testing.T) {
 	for n := uint64(1); n <= 3; n++ {
 		h := batch.Header{
 			Lineage: [16]byte{1}, Number: n, ParentHash: parent, PreRoot: root, PostRoot: [32]byte{byte(n)}, PayloadKind: batch.PayloadTransitions,
-			Transitions: 1, FirstSequence: n, LastSequence: n, ProgramVersion: zkvm.FirstVersion,
+			Transitions: 1, FirstSequence: n, LastSequence: n, ProgramVersion: zkvm.ProgramVersion,
 		}
 		parent, root = h.Hash(), h.PostRoot
 		data := contract.NewHoldfast().PackCommitBatches(1, [][]byte{h.Append(nil)}, []contract.DaRef{{Provider: 1}})

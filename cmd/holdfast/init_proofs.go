@@ -99,17 +99,13 @@ func (f *policyFlags) parseProgram() error {
 	if err != nil {
 		key = number
 	}
-	f.versionNamed = named != 0
-	if key == "" {
-		named = cmp.Or(named, zkvm.ProgramVersion)
-	}
 	if key == "" && f.real() {
-		if key, err = f.ownKey(named); err != nil {
+		if key, err = f.ownKey(cmp.Or(named, zkvm.ProgramVersion)); err != nil {
 			return err
 		}
 	}
 	hash, _ := (config.Program{Key: key}).Hash() // validate reports a malformed key
-	f.programKey = key
+	f.programKey, f.versionNamed = key, named != 0
 	f.programVersion, err = programVersionFor(named, hash)
 	return err
 }

@@ -214,7 +214,9 @@ func (x *anchoredReplica) editConfig(t *testing.T, edits ...func(*config.Config)
 func startAnchoring(t *testing.T, edits ...func(*config.Config)) *anchoredReplica {
 	t.Helper()
 	x := initReplica(t, startChain(t, embedded.Config{Interval: 200 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4}))
-	x.editConfig(t, append(edits, func(c *config.Config) { c.DA.Primary = "calldata" })...)
+	x.editConfig(t, append(edits, func(c *config.Config) {
+		c.DA.Primary, c.ZKVM.GenesisVersion = "calldata", 0 // the replica must take the version from the contract
+	})...)
 	startNode(t, x.config)
 	mustTrade(t, x.endpoint, true)
 	x.awaitHead(t, "committed")

@@ -25,7 +25,7 @@ import (
 // ProgramVersion is the newest released program version, which `holdfast init` gives a new cluster; headers name it.
 const ProgramVersion = 2
 
-// FirstVersion is the version of a configuration or a program key that names none: they date from when it was the only one.
+// FirstVersion is assumed where a contract or a program key comes without a version: it was once the only one.
 const FirstVersion = 1
 
 // NewestVersion is the version of the newest embedded guest, which may be unreleased.

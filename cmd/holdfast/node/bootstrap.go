@@ -53,8 +53,9 @@ func (b *bootstrapper) begin(ctx context.Context, of cluster.Beginning) (func(io
 		}
 		return nil, err
 	}
-	if seen.State.LastCommitted == 0 && seen.State.LastRoot == ([32]byte{}) {
-		return nil, nil // the contract has neither a batch nor an opening book
+	if seen.State.LastCommitted == 0 && seen.State.LastRoot == ([32]byte{}) { // neither a batch nor an opening book
+		of.Genesis.ProgramVersion, err = FirstProgram(limited, contract, b.cfg)
+		return nil, err
 	}
 	if err = b.mayRestore(of, seen.State.LastCommitted); err != nil {
 		return nil, err

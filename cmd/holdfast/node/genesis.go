@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
@@ -22,9 +23,13 @@ var ErrOtherAnchor = errors.New("the cluster anchors on another contract than th
 
 // Genesis returns the genesis that a replica with this configuration commits if it is the first leader.
 func Genesis(cfg *config.Config) command.Genesis {
+	program := uint32(zkvm.ProgramVersion)
+	if cfg.Anchoring() {
+		program = zkvm.FirstVersion // unless the contract names another: see FirstProgram
+	}
 	return command.Genesis{
 		ChainID: cfg.L1.ChainID, Contract: cfg.ContractAddress(),
-		ProgramVersion: cmp.Or(cfg.ZKVM.GenesisVersion, zkvm.FirstVersion),
+		ProgramVersion: cmp.Or(cfg.ZKVM.GenesisVersion, program),
 		PayloadKind:    uint8(batch.PayloadTransitions),
 		Limits: command.Limits{
 			SessionInFlight: uint32(cfg.Sessions.MaxInFlight), Sessions: uint32(cfg.Sessions.MaxSessions),
@@ -34,6 +39,23 @@ func Genesis(cfg *config.Config) command.Genesis {
 		DepositDepth: cfg.Risk.DepositDepth, MinVersion: fsm.Version,
 		CoreRequired: cfg.Core.Required, CoreName: cfg.Core.Name,
 	}
+}
+
+// FirstProgram returns the program version that a new history on a contract begins with: the configured one, or else the
+// oldest that the contract verifies. Batches of any other version could never be committed.
+func FirstProgram(ctx context.Context, contract *layer1.Contract, cfg *config.Config) (uint32, error) {
+	versions := zkvm.Versions()
+	if v := cfg.ZKVM.GenesisVersion; v != 0 {
+		versions = []uint32{v}
+	}
+	for _, v := range versions {
+		p, err := contract.Program(ctx, v)
+		if err != nil || p.Kind != layer1.AdapterNone {
+			return v, err
+		}
+	}
+	return 0, fmt.Errorf("the contract has no verifier for the program versions %d: correct zkvm.genesis_version, "+
+		"or schedule one (`holdfast contract program schedule`)", versions)
 }
 
 // compareGenesis waits for the cluster's genesis and compares the configuration's contract with it.
