@@ -46,8 +46,12 @@ func newConfigContext(a *app) *cobra.Command {
 			}
 			return a.print(doc, func(w io.Writer) {
 				for _, r := range [][2]string{
-					{"context", c.Path}, {"endpoints", strings.Join(a.endpoints, ",")}, {"credentials", a.credentials},
-					{"config", c.Config}, {"contract", c.Contract}, {"key", yesNo(c.Key.Given())},
+					{"context", c.Path},
+					{"endpoints", strings.Join(a.endpoints, ",")},
+					{"credentials", a.credentials},
+					{"config", c.Config},
+					{"contract", c.Contract},
+					{"key", yesNo(c.Key.Given())},
 				} {
 					if r[1] != "" {
 						row(w, r[0], r[1])

@@ -416,8 +416,11 @@ func placeInOneRequest(t *testing.T, minVersion uint32, sessions int) {
 		size   int
 		status string
 	}{
-		{0, "a", 1, "EXECUTED"}, {1, "a", 1, "DUPLICATE"}, {0, "b", 1, "EXECUTED"},
-		{0, "", 1, "EXECUTED"}, {0, "", 1, "EXECUTED"},
+		{0, "a", 1, "EXECUTED"},
+		{1, "a", 1, "DUPLICATE"},
+		{0, "b", 1, "EXECUTED"},
+		{0, "", 1, "EXECUTED"},
+		{0, "", 1, "EXECUTED"},
 	} {
 		if a := place(sites[c.site], c.key, c.size); a.status != http.StatusOK || !strings.Contains(a.body, "RECEIPT_STATUS_"+c.status) {
 			t.Errorf("%+v: %+v", c, a)

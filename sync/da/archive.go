@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ethereum/go-ethereum/common/lru"
+	"github.com/ethereum/go-ethereum/common/lru" //nolint:depguard // a cache, which does not speak to L1
 	"gocloud.dev/blob"
 	"gocloud.dev/gcerrors"
 

@@ -191,9 +191,9 @@ func (o *Opening) commands(catalog units.Catalog) (lines []string) {
 
 // commandLine returns a command of this program for a shell.
 func commandLine(args ...string) string {
-	line := shell.Word(os.Args[0])
+	words := []string{shell.Word(os.Args[0])}
 	for _, arg := range args {
-		line += " " + shell.Word(arg)
+		words = append(words, shell.Word(arg))
 	}
-	return line
+	return strings.Join(words, " ")
 }
