@@ -88,7 +88,7 @@ func synopsis(c *cobra.Command, sets []flagSet) string {
 	return line + "\n" + rest.FlagUsages()
 }
 
-func writeFormerNames(page *strings.Builder) {
+func writeFormerNames(page *bytes.Buffer) {
 	fmt.Fprint(page, "\n## Former names\n\nEvery released command and flag keeps working under its former name.\n\n",
 		"| former | now |\n| --- | --- |\n")
 	moved := map[string][]string{}
