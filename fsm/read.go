@@ -264,6 +264,9 @@ func (r *Reader) Receipt(id, sequence uint64) session.Receipt {
 	return r.r.sessions.Receipt(id, sequence)
 }
 
+// KeyRetentionMs returns how long after its last use an idempotency key can be expected to be kept.
+func (r *Reader) KeyRetentionMs(id [16]byte) int64 { return r.r.sessions.KeyRetentionMs(id) }
+
 // BatchOf finds the batch that holds a submission, even a rejected one. It searches all batches that are not finalized,
 // sealed or not, and the finalized ones that are retained. It does not find submissions that a rollback removed.
 func (r *Reader) BatchOf(id, sequence uint64) (batch uint64, found bool) {

@@ -85,6 +85,21 @@ type keyTable struct {
 // Keyed returns how many keys, with their fills and reductions, the table keeps.
 func (t *Table) Keyed() int { return t.keys.weight }
 
+// KeyRetentionMs returns how long after its last use a key can be expected to be kept. It reports the shorter time once
+// the key's caller has used three quarters of the room for the longer one, so that a warning precedes the loss.
+func (t *Table) KeyRetentionMs(id [16]byte) int64 {
+	long := t.byNonce[id] != 0 // the key has a session from before keyed entries
+	if k := t.keys.byID[id]; k != nil {
+		c := t.keysOf(k.key.Caller)
+		since := min(c.count, c.dropped+len(c.queue)-k.place) // this key and the newer ones, or more
+		long = since <= t.limits.MaxSessions/2*3/4 && c.weight <= MaxKeyedLong*3/4
+	}
+	if long {
+		return t.limits.ExpiryMs
+	}
+	return min(t.limits.ExpiryMs, MinKeyMs)
+}
+
 // checkKey is Check for a submission with a key.
 func (t *Table) checkKey(s *command.Submission, nowMs int64) (answer Receipt, execute bool) {
 	if t.keys.session == 0 {

@@ -19,8 +19,33 @@ type Method[S, Q, A any] = func(service S, ctx context.Context, req *Q, opts ...
 // Ask calls a method on some replica, and tries others if that fails, so the method must be safe to repeat. For example
 //
 //	client.Ask(ctx, c, pb.NewAuditServiceClient, pb.AuditServiceClient.Audit, &pb.AuditRequest{})
+//
+// It repeats SubmitOnce for at most two minutes after a try that may have taken effect, because the cluster may forget
+// the key. The error then matches ErrUnknownOutcome.
 func Ask[S, Q, A any](ctx context.Context, c *Client, service func(grpc.ClientConnInterface) S, method Method[S, Q, A], req *Q) (*A, error) {
+	if _, once := any(req).(*pb.SubmitOnceRequest); once {
+		method = whileKeyKept(method)
+	}
 	return ask(ctx, c.Read, service, method, req)
+}
+
+// keyResendLimit is well below the five minutes for which a cluster keeps every idempotency key.
+const keyResendLimit = 2 * time.Minute
+
+// whileKeyKept returns a method that refuses to send a key again when the cluster may soon forget it.
+func whileKeyKept[S, Q, A any](method Method[S, Q, A]) Method[S, Q, A] {
+	var used time.Time // by the wall clock, which also runs while the machine sleeps
+	return func(service S, ctx context.Context, req *Q, opts ...grpc.CallOption) (*A, error) {
+		now := time.Now().Round(0)
+		if !used.IsZero() && now.Sub(used) > keyResendLimit {
+			return nil, fmt.Errorf("%w: no answer within %v, and the key may expire", ErrUnknownOutcome, keyResendLimit)
+		}
+		resp, err := method(service, ctx, req, opts...)
+		if err != nil && used.IsZero() && perhapsApplied(err) {
+			used = now
+		}
+		return resp, err
+	}
 }
 
 // AskAt calls a method once, on exactly the replica at addr.

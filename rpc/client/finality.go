@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,7 @@ type RevertedError struct{ Subject string }
 func (e *RevertedError) Error() string { return e.Subject + " was reverted by a rollback" }
 
 // OfReceipt names the submission of a receipt. The answer then takes at least the state of the receipt into account.
+// A cluster forgets a finalized submission some time after its session or key has ended; then use OfAccepted.
 func OfReceipt(r *pb.Receipt) *pb.FinalityRequest {
 	q := OfSubmission(r.GetSession(), r.GetSequence())
 	q.MinIndex = r.GetIndex()
@@ -76,6 +78,10 @@ func (c *Client) WaitFor(ctx context.Context, of *pb.FinalityRequest, head pb.He
 		case pb.FinalityOutcome_FINALITY_OUTCOME_REJECTED:
 			return resp, fmt.Errorf("%s: %w", subjectText(of), ErrRejected)
 		case pb.FinalityOutcome_FINALITY_OUTCOME_UNKNOWN:
+			if number := numberOf(last, resp); number != nil && req.GetSubmission() != nil {
+				req.Subject = number.GetSubject()
+				continue
+			}
 			if req.MinIndex == 0 { // a replica of 0.2.0 says so even if it is behind
 				if req.MinIndex, err = c.currentIndex(ctx); err != nil {
 					return nil, cannotTell(of, err)
@@ -90,6 +96,22 @@ func (c *Client) WaitFor(ctx context.Context, of *pb.FinalityRequest, head pb.He
 		if last = resp; ctx.Err() != nil {
 			return resp, context.Cause(ctx)
 		}
+	}
+}
+
+// numberOf names a submission that the cluster has forgotten by a number from the last answer; nil if there is none. A
+// cluster never forgets that a submission was reverted, so within a lineage the number still belongs to it.
+func numberOf(last, unknown *pb.FinalityResponse) *pb.FinalityRequest {
+	was, now := last.GetPosition(), unknown.GetPosition()
+	switch f := last.GetFinality(); {
+	case !bytes.Equal(was.GetLineage(), now.GetLineage()) || now.GetIndex() < was.GetIndex():
+		return nil
+	case f.GetAcceptedSequence() != 0:
+		return OfAccepted(f.GetAcceptedSequence())
+	case f.GetBatch() != 0:
+		return OfBatch(f.GetBatch())
+	default:
+		return nil
 	}
 }
 

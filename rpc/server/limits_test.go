@@ -633,6 +633,14 @@ sustain 2,600 keys a second, or 1,300 with a fill or a reduction each. An order 
 Keys survive failovers, restarts, rollbacks and ` + "`" + `holdfast recover quorum` + "`" + `. They end with the sessions in a recovery from L1
 or from a backup.
 
+A key that is sent after it was forgotten executes again. The Go, TypeScript and Python clients resend one for at most two
+minutes, and then report an unknown outcome, so keep ` + "`" + `sessions.expiry` + "`" + ` well above that. A SubmitOnce that waits for a head
+answers PENDING, with the receipt, after four fifths of its key's time. For this the shorter time applies once three quarters
+of the first row are used by newer keys. Continue such a wait with Finality.
+
+Finality answers UNKNOWN for a submission whose key is forgotten and whose batch is finalized and no longer retained. Then ask
+for the receipt's accepted sequence, which names the same transition unless the cluster was recovered (a new lineage).
+
 ## CPU shares
 
 Work other than orders waits for its share, and identities take turns. So background load slows only itself.

@@ -31,7 +31,7 @@ type finalityService struct {
 type subject struct {
 	session, sequence uint64
 	accepted          uint64
-	batch             uint64
+	batch             uint64           // for a submission, once found: the replica may drop the batch during the wait
 	removals          uint32           // when the wait began, for a subject that is known by its number alone
 	receipt           *session.Receipt // of a submission, if known: the session table may forget it during the wait
 }
@@ -194,7 +194,7 @@ func finalityOf(r *fsm.Reader, what *subject, head pb.Head, first bool) *pb.Fina
 
 // submissionFinality looks a submission up by its receipt. If the session no longer has the receipt, it asks the batches, which
 // record the submissions that they hold; this record goes back to the newest finalized batch. Only the session can say that
-// a submission was reverted.
+// a submission was reverted, and it says so for ever. So the subject may remember what was found.
 func submissionFinality(r *fsm.Reader, what *subject) *pb.Finality {
 	receipt := r.Receipt(what.session, what.sequence)
 	if receipt.Status == session.Expired && what.receipt != nil {
@@ -207,10 +207,14 @@ func submissionFinality(r *fsm.Reader, what *subject) *pb.Finality {
 		if receipt.Code != state.Accepted {
 			return &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_REJECTED}
 		}
+		what.receipt = &receipt
 		return finalityInBatch(r, receipt.Batch, receipt.Receipt.Sequence)
 	case session.Acknowledged, session.Expired:
 		if n, found := r.BatchOf(what.session, what.sequence); found {
-			return finalityInBatch(r, n, 0)
+			what.batch = n
+		}
+		if what.batch != 0 {
+			return finalityInBatch(r, what.batch, 0)
 		}
 		if receipt.Status == session.Acknowledged { // it took effect, and no batch that is not final holds it
 			head := furthestHead(r.Status().Heads, r.Cursor().Heads().Finalized) // unless L1 has contradicted that
@@ -316,7 +320,13 @@ func (q *sequencerService) waitForGroup(ctx context.Context, g *group, receipts 
 			continue
 		}
 		what := &subject{session: r.Session, sequence: r.Sequence, receipt: r}
-		if err := q.awaitHead(ctx, what, g.waitFor, cmp.Or(fromMs(g.waitMs), unlimitedWait), answer); err != nil {
+		var err error
+		if limit := cmp.Or(fromMs(g.waitMs), unlimitedWait); g.key != [16]byte{} {
+			err = q.awaitWhileKeyKept(ctx, g, what, limit, answer)
+		} else {
+			err = q.awaitHead(ctx, what, g.waitFor, limit, answer)
+		}
+		if err != nil {
 			return nil, err
 		}
 		break

@@ -101,6 +101,7 @@ type group struct {
 	outcome chan cluster.Outcome // gets exactly one outcome
 	waitFor pb.Head              // the head to wait for before the answer
 	waitMs  int64
+	key     [16]byte // ID of SubmitOnce's idempotency key; zero without one
 
 	sessions []uint64 // of a shared request: the session of each call, 0 for a call that is not among subs
 }

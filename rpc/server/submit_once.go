@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"time"
 
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
@@ -73,6 +74,7 @@ func (q *sequencerService) onceOnLeader(
 	}
 	raw, err := q.submitGroup(ctx, &group{
 		count: 1, subs: one.Submissions, outcome: make(chan cluster.Outcome, 1), waitFor: one.WaitFor, waitMs: one.WaitMs,
+		key: s.Key.ID,
 	})
 	if err != nil {
 		return nil, err
@@ -92,6 +94,32 @@ func (q *sequencerService) onceOnLeader(
 	}
 	resp.Advice = q.advise(ctx, t, resp.GetReceipt())
 	return resp, nil
+}
+
+// keyCheckGap is the time between two checks of a waiting call's key.
+const keyCheckGap = time.Second
+
+// awaitWhileKeyKept is awaitHead for a transition with a key. A caller whose call fails sends it again, which is safe
+// only while the key is kept. So the wait ends, and the caller gets its receipt, after four fifths of the key's time.
+func (q *sequencerService) awaitWhileKeyKept(
+	ctx context.Context, g *group, what *subject, limit time.Duration, into *pb.FinalityResponse,
+) error {
+	limit = beforeDeadline(ctx, limit)
+	for began := time.Now(); ; {
+		var kept time.Duration
+		if err := q.cfg.Machine.Read(func(r *fsm.Reader) error {
+			kept = fromMs(r.KeyRetentionMs(g.key))
+			return nil
+		}); err != nil {
+			return err
+		}
+		left := min(limit-time.Since(began), kept/5*4-time.Since(g.started))
+		err := q.awaitHead(ctx, what, g.waitFor, min(left, keyCheckGap), into)
+		pending := into.GetFinality().GetOutcome() == pb.FinalityOutcome_FINALITY_OUTCOME_PENDING
+		if err != nil || !pending || left <= keyCheckGap || q.contact.isCutOff() {
+			return err
+		}
+	}
 }
 
 // refusalOfOnce returns the error that stands for the status of a single transition's receipt, if there is one.

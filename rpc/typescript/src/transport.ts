@@ -5,6 +5,9 @@ import type { Transport } from '@connectrpc/connect'
 import { Code, ConnectError } from '@connectrpc/connect'
 import type { Cluster } from './cluster.js'
 import { messageOf, perhapsApplied, reasonOf, UnknownOutcome } from './errors.js'
+import type { SubmitOnceRequest } from './gen/index.js'
+import { SequencerService } from './gen/index.js'
+import { submitThenWait } from './once.js'
 
 /**
  * A deep copy of a request, so that each try sends the same. It throws for what cannot be encoded, such as a negative
@@ -28,7 +31,24 @@ function isIdempotent({ name, parent }: DescMethod, request: object): boolean {
   return parent.name === 'SequencerService' || (parent.name === 'CoreService' && name !== 'Release')
 }
 
+/** Well below the five minutes for which a cluster keeps every idempotency key. */
+const keyResendMs = 120_000
+
 export function failover(cluster: Cluster): Transport {
+  const plain = repeating(cluster)
+  return {
+    ...plain,
+    async unary(method, signal, timeoutMs, header, input, values) {
+      const call = (request: typeof input) => plain.unary(method, signal, timeoutMs, header, request, values)
+      if (method.parent.typeName !== SequencerService.typeName || method.name !== 'SubmitOnce') return call(input)
+      const request = frozen(method.input, input) as unknown as SubmitOnceRequest
+      const response = await submitThenWait(plain, request, cluster.tryTimeoutMs, { signal, timeoutMs, header, values })
+      return response as unknown as Awaited<ReturnType<typeof call>>
+    },
+  }
+}
+
+function repeating(cluster: Cluster): Transport {
   return {
     async unary(method, signal, timeoutMs, header, input, values) {
       const request = frozen(method.input, input), waitMs = 'waitMs' in request ? Number(request.waitMs) : 0
@@ -36,9 +56,14 @@ export function failover(cluster: Cluster): Transport {
       const totalMs = timeoutMs ?? cluster.timeoutMs + waitMs
       // A call that is sent only once may take all of the time.
       const tryTimeoutMs = repeatable ? cluster.tryTimeoutMs + waitMs : totalMs
-      const tries = { perhapsApplied: false }
+      const tries = { perhapsApplied: false, sentAt: 0 }
       try {
         return await cluster.call(async (replica, options) => {
+          // The wall clock also runs while the machine sleeps.
+          if (!tries.perhapsApplied) tries.sentAt = Date.now()
+          if (method.name === 'SubmitOnce' && Date.now() - tries.sentAt > keyResendMs) {
+            throw unknown(method, 'no replica has answered for two minutes, and the cluster may forget the key')
+          }
           try {
             return await replica.unary(method, options.signal, options.timeoutMs, header, request, values)
           } catch (error) {

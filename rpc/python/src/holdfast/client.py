@@ -22,6 +22,7 @@ from .session import Session, SessionState
 T = TypeVar("T")
 
 FOLLOW_SILENCE = 5.0  # a replica sends caught_up every second
+KEY_RESEND = 120.0  # well below the five minutes for which a cluster keeps every idempotency key
 
 
 def milliseconds(seconds: float) -> int:
@@ -107,7 +108,10 @@ class Client:
         return Session(self._cluster, SessionState(state.id, state.next or resumed.next_sequence), resumed)
 
     async def submit_once(self, transition: pb.Transition, key: str | None = None) -> pb.Receipt:
-        """Submits a transition without a session. Under one key it runs once; the default is a random key."""
+        """Submits a transition without a session. Under one key it runs once; the default is a random key.
+
+        The cluster may forget a key after five minutes. So whatever the timeout, resending ends after two.
+        """
         request = pb.SubmitOnceRequest(transition=transition, key=key or str(uuid.uuid4()))
 
         async def attempt(channel: Channel) -> pb.Receipt:
@@ -117,17 +121,26 @@ class Client:
             check_settled(receipt)
             return receipt
 
-        return await self._cluster.call(attempt, submits=True)
+        return await self._cluster.call(attempt, submits=True, resend_for=KEY_RESEND)
 
     async def wait_for(self, receipt: pb.Receipt, head: pb.Head.ValueType) -> pb.Finality:
-        """Waits until a submission has reached a head, or never will: the result's outcome says which."""
+        """Waits until a submission has reached a head, or never will: the result's outcome says which.
+
+        If the cluster has forgotten the submission, this asks for the receipt's accepted_sequence. So do not pass a
+        receipt from before a recovery of the cluster, which uses such numbers again.
+        """
         request = pb.FinalityRequest(
             min_index=receipt.index, wait_for=head, wait_ms=milliseconds(self._cluster.try_timeout / 2)
         )
         request.submission.session, request.submission.sequence = receipt.session, receipt.sequence
+        lineages = set[bytes]()
         while True:
             answer = await self.call(lambda c: pb.FinalityServiceStub(c).Finality(request), timeout=math.inf)
-            if answer.finality.outcome != pb.FINALITY_OUTCOME_PENDING:
+            lineages.add(answer.position.lineage)
+            forgotten = answer.finality.outcome == pb.FINALITY_OUTCOME_UNKNOWN and request.HasField("submission")
+            if forgotten and receipt.accepted_sequence and len(lineages) == 1:
+                request.accepted_sequence = receipt.accepted_sequence  # it would have remembered a rollback
+            elif answer.finality.outcome != pb.FINALITY_OUTCOME_PENDING:
                 return answer.finality
 
     # Each watch keeps the mark of its last message in its request. So it continues at the next replica, and no message

@@ -6,6 +6,7 @@ import logging
 import math
 import random
 import ssl
+import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
 from pathlib import Path
 from typing import Any, TypeVar
@@ -83,17 +84,27 @@ class Cluster:
             await channel.close()
 
     async def call(
-        self, attempt: Callable[[Channel], Awaitable[T]], *, timeout: float | None = None, submits: bool = False
+        self,
+        attempt: Callable[[Channel], Awaitable[T]],
+        *,
+        timeout: float | None = None,
+        submits: bool = False,
+        resend_for: float = math.inf,
     ) -> T:
         """Repeats attempt until it succeeds, fails for good, or the timeout has passed.
 
-        With submits, the error is an UnknownOutcome if one of the attempts may have taken effect.
+        With submits, the error is an UnknownOutcome if one of the attempts may have taken effect. No attempt
+        begins more than resend_for seconds after the first such one.
         """
         clock, perhaps_applied = asyncio.get_running_loop().time, False
         deadline = clock() + (self.timeout if timeout is None else timeout)
-        informative = ""
+        informative, sent = "", 0.0
         for failures in itertools.count():
             address, channel = self._connect()
+            if not perhaps_applied:
+                sent = time.time()  # the wall clock also runs while the machine sleeps
+            elif time.time() - sent > resend_for:
+                raise UnknownOutcome(f"the outcome is unknown, and it is too late to send again; {informative}")
             try:
                 return await self._within(min(self.try_timeout, deadline - clock()), attempt(channel))
             except CallError as failure:

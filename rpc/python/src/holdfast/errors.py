@@ -36,7 +36,7 @@ class CallError(HoldfastError):
 
 
 class UnknownOutcome(HoldfastError):
-    """The transition may or may not have run. Repeat it under the same key, or in the resumed session."""
+    """The transition may or may not have run. Repeat it in the resumed session, or under its key while that lasts."""
 
 
 class SessionLost(HoldfastError):

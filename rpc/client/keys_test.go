@@ -1,0 +1,75 @@
+package client_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+func TestAKeyIsResentForTwoMinutes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, err := client.New(client.Config{Endpoints: []string{"127.0.0.1:1"}}) // never dialed
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = c.Close() }()
+		began := time.Now()
+		var last time.Duration
+		outage := func(
+			pb.SequencerServiceClient, context.Context, *pb.SubmitOnceRequest, ...grpc.CallOption,
+		) (*pb.SubmitOnceResponse, error) {
+			if last = time.Since(began); last < 6*time.Minute {
+				return nil, status.Error(codes.Unavailable, "the connection broke")
+			}
+			return &pb.SubmitOnceResponse{}, nil
+		}
+		_, err = client.Ask(t.Context(), c, pb.NewSequencerServiceClient, outage, &pb.SubmitOnceRequest{Key: "k"})
+		if !errors.Is(err, client.ErrUnknownOutcome) || last < time.Minute || last > 2*time.Minute {
+			t.Errorf("last sent after %v: %v", last, err)
+		}
+	})
+}
+
+// forgetful answers once that a submission is pending, and then only knows its numbers.
+type forgetful struct {
+	pb.UnimplementedFinalityServiceServer
+	pending chan *pb.Finality
+	lineage string // after the first answer
+}
+
+func (f forgetful) Finality(_ context.Context, req *pb.FinalityRequest) (*pb.FinalityResponse, error) {
+	resp := &pb.FinalityResponse{
+		Finality: &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_UNKNOWN},
+		Position: &pb.Position{Lineage: []byte(f.lineage)},
+	}
+	if len(f.pending) > 0 {
+		resp.Finality, resp.Position.Lineage = <-f.pending, []byte("first")
+	} else if req.GetAcceptedSequence() == 7 || req.GetBatch() == 3 {
+		resp.Finality.Outcome = pb.FinalityOutcome_FINALITY_OUTCOME_REACHED
+	}
+	return resp, nil
+}
+
+func TestAWaitOutlastsTheRecordOfItsSubmission(t *testing.T) {
+	for lineage, want := range map[string]error{"first": nil, "recovered": client.ErrUnknownTransition} {
+		for _, pending := range []*pb.Finality{{AcceptedSequence: 7}, {Batch: 3}} {
+			pending.Outcome = pb.FinalityOutcome_FINALITY_OUTCOME_PENDING
+			fake := forgetful{pending: make(chan *pb.Finality, 1), lineage: lineage}
+			fake.pending <- pending
+			c, _ := clientOfFake(t, client.Config{}, &pb.FinalityService_ServiceDesc, fake)
+			of := client.OfReceipt(&pb.Receipt{Session: 1, Sequence: 2, Index: 9})
+			if _, err := c.WaitFor(t.Context(), of, pb.Head_HEAD_FINALIZED); !errors.Is(err, want) {
+				t.Errorf("%v, then lineage %s: %v, want %v", pending, lineage, err, want)
+			}
+		}
+	}
+}

@@ -1,0 +1,61 @@
+// SubmitOnce against a replica that fails at a time of the test's choice.
+import type { ServiceImpl } from '@connectrpc/connect'
+import { Code, ConnectError, createRouterTransport } from '@connectrpc/connect'
+import { expect, test } from '@playwright/test'
+import { Client } from '../src/client'
+import { Cluster } from '../src/cluster'
+import { UnknownOutcome } from '../src/errors'
+import { FinalityOutcome, FinalityService, Head, ReceiptStatus, SequencerService } from '../src/gen'
+
+const realNow = Date.now, position = { lineage: Uint8Array.of(1) }
+const order = { key: 'k', waitFor: Head.FINALIZED, waitMs: 30n * 60_000n }
+const executed = {
+  receipt: { status: ReceiptStatus.EXECUTED, session: 1n, sequence: 2n, acceptedSequence: 7n },
+  finality: { outcome: FinalityOutcome.REACHED, head: Head.APPLIED }, position,
+}
+
+test.afterEach(() => { Date.now = realNow })
+
+function restartAfter(minutes: number): never {
+  const later = Date.now() + minutes * 60_000
+  Date.now = () => later
+  throw new ConnectError('the leader restarts', Code.Unavailable)
+}
+
+const refuse = () => { throw new ConnectError('not allowed', Code.PermissionDenied) }
+
+function sequencer(
+  submitOnce: ServiceImpl<typeof SequencerService>['submitOnce'],
+  finality: ServiceImpl<typeof FinalityService>['finality'] = refuse,
+) {
+  const transport = createRouterTransport(router => {
+    router.service(SequencerService, { submitOnce }).service(FinalityService, { finality })
+  })
+  return new Client(new Cluster([{ endpoint: 'n1', transport }], true, {})).service(SequencerService)
+}
+
+test('a key is resent for two minutes', async () => {
+  let sent = 0
+  const call = sequencer(() => ++sent > 5 ? executed : restartAfter(1.5)).submitOnce(order)
+  await expect(call).rejects.toThrow(UnknownOutcome)
+  expect(sent).toBe(2)
+})
+
+for (const [lineage, outcome] of [[1, FinalityOutcome.REACHED], [2, FinalityOutcome.UNKNOWN]] as const) {
+  test(`a wait outlasts the key and a restart, and ends in lineage ${lineage}`, async () => {
+    let sent = 0, asked = 0
+    const { finality } = await sequencer(
+      ({ waitFor }) => ++sent === 1 && waitFor === Head.FINALIZED ? restartAfter(6) : executed,
+      ({ subject }) => ++asked === 1 ? restartAfter(6) : {
+        finality: { outcome: subject.value === 7n ? FinalityOutcome.REACHED : FinalityOutcome.UNKNOWN },
+        position: { lineage: Uint8Array.of(lineage) },
+      },
+    ).submitOnce(order)
+    expect([sent, finality?.outcome]).toEqual([1, outcome])
+  })
+}
+
+test('a wait that fails returns the receipt', async () => {
+  const { receipt, finality } = await sequencer(() => executed).submitOnce(order)
+  expect([receipt?.acceptedSequence, finality?.outcome]).toEqual([7n, FinalityOutcome.PENDING])
+})
