@@ -15,12 +15,13 @@ RECEIPT = pb.Receipt(session=1, sequence=2, accepted_sequence=7)
 
 class Replica:
     def __init__(self) -> None:
-        self.now, self.sent = time.time(), 0
+        self.now, self.keys = time.time(), list[str]()
         self.answers: list[tuple[pb.FinalityOutcome.ValueType, bytes]] = []  # about the submission, with the lineage
 
-    async def submit_once(self, _: bytes, context: grpc.aio.ServicerContext[Any, Any]) -> bytes:
-        self.now, self.sent = self.now + 90, self.sent + 1
-        if self.sent < 5:
+    async def submit_once(self, request: bytes, context: grpc.aio.ServicerContext[Any, Any]) -> bytes:
+        self.now += 90
+        self.keys.append(pb.SubmitOnceRequest.FromString(request).key)
+        if len(self.keys) < 5:
             await context.abort(grpc.StatusCode.UNAVAILABLE, "the leader restarts")
         return pb.SubmitOnceResponse(receipt=pb.Receipt(status=pb.RECEIPT_STATUS_EXECUTED)).SerializeToString()
 
@@ -56,9 +57,10 @@ async def test_a_key_is_resent_for_two_minutes(
     client: Client, replica: Replica, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(time, "time", lambda: replica.now)
-    with pytest.raises(UnknownOutcome):
+    with pytest.raises(UnknownOutcome) as unknown:
         await client.submit_once(bid())
-    assert replica.sent == 2
+    assert replica.keys == [unknown.value.key] * 2
+    assert replica.keys[0] in str(unknown.value)
 
 
 async def test_a_forgotten_submission_is_found_by_its_number_within_a_lineage(client: Client, replica: Replica) -> None:

@@ -15,7 +15,7 @@ from grpc.aio import Channel, UnaryStreamCall
 from . import v1 as pb
 from .book import Book
 from .cluster import Cluster
-from .errors import CallError, SessionLost, StaleState
+from .errors import CallError, SessionLost, StaleState, UnknownOutcome
 from .pipeline import check_settled
 from .session import Session, SessionState
 
@@ -111,6 +111,7 @@ class Client:
         """Submits a transition without a session. Under one key it runs once; the default is a random key.
 
         The cluster may forget a key after five minutes. So whatever the timeout, resending ends after two.
+        An UnknownOutcome has the key in `key`.
         """
         request = pb.SubmitOnceRequest(transition=transition, key=key or str(uuid.uuid4()))
 
@@ -121,7 +122,10 @@ class Client:
             check_settled(receipt)
             return receipt
 
-        return await self._cluster.call(attempt, submits=True, resend_for=KEY_RESEND)
+        try:
+            return await self._cluster.call(attempt, submits=True, resend_for=KEY_RESEND)
+        except UnknownOutcome as error:
+            raise UnknownOutcome(f"{error}; the key is {request.key!r}", request.key) from error
 
     async def wait_for(self, receipt: pb.Receipt, head: pb.Head.ValueType) -> pb.Finality:
         """Waits until a submission has reached a head, or never will: the result's outcome says which.

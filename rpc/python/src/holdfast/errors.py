@@ -38,6 +38,10 @@ class CallError(HoldfastError):
 class UnknownOutcome(HoldfastError):
     """The transition may or may not have run. Repeat it in the resumed session, or under its key while that lasts."""
 
+    def __init__(self, message: str, key: str | None = None) -> None:
+        super().__init__(message)
+        self.key = key  # of submit_once
+
 
 class SessionLost(HoldfastError):
     """The session has expired or was closed. Unless it is Fenced, an unanswered submission may have run."""
