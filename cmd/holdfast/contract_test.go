@@ -113,7 +113,7 @@ func TestProgramsByCommand(t *testing.T) {
 	}
 	schedule := program("schedule", "--version", "9", "--verifier", deployed["verifier"].(string))
 	mustRun(t, schedule...)
-	mustRefuse(t, exitFailed, "ProgramExists", schedule...)
+	mustRefuse(t, exitFailed, "VerifierExists", schedule...)
 	mustRun(t, program("retire", "--version", "9")...)
 	mustRefuse(t, exitFailed, "ProgramUnknown", program("retire", "--version", "10")...)
 	mustRefuse(t, exitUsage, "--verifier", program("schedule", "--version", "10")...)

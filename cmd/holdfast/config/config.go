@@ -376,7 +376,7 @@ type ZKVM struct {
 	Program []Program `yaml:"program"`
 	// GenesisVersion is the program version that a new cluster begins with; 0 for the oldest that the contract verifies, or
 	// without L1 for the newest. A running cluster changes its version with `holdfast cluster upgrade activate`.
-	GenesisVersion uint32 `yaml:"genesis_version,omitempty"`
+	GenesisVersion uint32 `yaml:"genesis_version,omitempty" replicated:"true"`
 	// Rehearsal makes batches wait for proofs although the contract takes them without. The leader verifies each proof, and L1
 	// gets none. It is for trying provers on a development chain whose cluster began with "execution".
 	Rehearsal bool `yaml:"rehearsal"`
