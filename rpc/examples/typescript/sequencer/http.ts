@@ -12,13 +12,16 @@ import type { Engine } from './engine'
 const maxBody = 4096
 
 export function api(sequencer: Sequencer<Engine>) {
-  return createServer((request, response) => {
+  const server = createServer((request, response) => {
     void route(sequencer, request).then(([status, body]) => {
       const json = typeof body !== 'string'
+      // A closed server waits for its connections, and a busy client would keep one open for ever.
+      if (!server.listening) response.setHeader('Connection', 'close')
       response.writeHead(status, { 'Content-Type': json ? 'application/json' : 'text/plain' })
       response.end(json ? `${JSON.stringify(body, (_, v: unknown) => typeof v === 'bigint' ? String(v) : v)}\n` : body)
     })
   })
+  return server
 }
 
 async function route(sequencer: Sequencer<Engine>, request: IncomingMessage): Promise<[number, unknown]> {
