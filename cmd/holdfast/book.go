@@ -159,6 +159,11 @@ created with this book's root.`,
 			if root != imported.Root {
 				return inconsistent("the contract was created with root %x, the book has %x: it is another book", root, imported.Root)
 			}
+			if cfg.ZKVM.GenesisVersion == 0 {
+				if cfg.ZKVM.GenesisVersion, err = node.FirstProgram(cmd.Context(), h.contract, cfg); err != nil {
+					return err
+				}
+			}
 			m, err := archiveBook(cmd.Context(), recovery.NewCheckpoints(h.set.Archive()), state, newGenesis(cfg))
 			if err != nil {
 				return err

@@ -98,3 +98,21 @@ func TestBeginWithABook(t *testing.T) {
 	}
 	mustRun(t, "prove", best, "--at", "finalized", "--endpoints", endpoint)
 }
+
+// A cluster that begins from the archived book takes the contract's program version, like one that begins empty.
+func TestArchivedBookFollowsTheContract(t *testing.T) {
+	t.Parallel()
+	chain := startChain(t, embedded.Config{Interval: 100 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4})
+	book := writeBook(t, 1)
+	x := initReplica(t, chain, "--book", book)
+	x.editConfig(t, func(c *config.Config) { c.ZKVM.GenesisVersion = 0 })
+	if err := os.RemoveAll(filepath.Join(x.archive, "checkpoints")); err != nil {
+		t.Fatal(err)
+	}
+	mustRun(t, "market", "book", "archive", book, "--config", x.config)
+	defer runNode(t, x.config, filepath.Join(t.TempDir(), "empty"), "recovery.automatic=true")()
+	mustRun(t, "cluster", "members", "list", "--wait", "1m", "--endpoints", x.endpoint)
+	if doc := mustRun(t, "cluster", "upgrade", "status", "--endpoints", x.endpoint); doc["program_version"] != 2.0 {
+		t.Errorf("on contract 2: %v", doc)
+	}
+}
