@@ -10,8 +10,6 @@ import (
 	"os"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -115,16 +113,7 @@ func (ls *leadership) restore(ctx context.Context, write func(io.Writer) error) 
 	if err != nil {
 		return fmt.Errorf("cluster: restore: %w", err)
 	}
-	done := make(chan error, 1)
-	go func() {
-		done <- ls.raft.Restore(&raft.SnapshotMeta{Version: 1, Size: size}, f, 0)
-	}()
-	select {
-	case err = <-done:
-	case <-ls.tasks.Done():
-		return ErrClosed
-	}
-	if err != nil {
+	if err = ls.raft.Restore(f, size); err != nil {
 		return fmt.Errorf("cluster: restore: %w", err)
 	}
 	ls.logger.InfoContext(ctx, "a recovered history was restored", slog.Int64("bytes", size))

@@ -47,7 +47,7 @@ func (n *Node) stop(ctx context.Context) error {
 	}
 	raftDown := make(chan error, 1)
 	go func() {
-		err := n.raft.Shutdown().Error()
+		err := n.raft.Shutdown()
 		_ = n.stores.AwaitDurable(n.raft.LastIndex()) // a failure has been reported as fatal
 		raftDown <- err
 	}()

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"io"
+
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
@@ -11,6 +13,24 @@ import (
 type consensus struct {
 	*raft.Raft
 	config *storage.ConfigWatch
+	// exclusive is held by one restore or shutdown at a time: Raft panics if it is shut down while its state machine
+	// restores a snapshot that Restore was given.
+	exclusive chan struct{}
+}
+
+// Restore replaces the state of the whole group by a snapshot of that size. It returns when a majority has installed
+// it, or this replica no longer leads.
+func (c *consensus) Restore(content io.Reader, size int64) error {
+	c.exclusive <- struct{}{}
+	defer func() { <-c.exclusive }()
+	return c.Raft.Restore(&raft.SnapshotMeta{Version: 1, Size: size}, content, 0)
+}
+
+// Shutdown waits for a running Restore, and returns when Raft has stopped.
+func (c *consensus) Shutdown() error {
+	c.exclusive <- struct{}{}
+	defer func() { <-c.exclusive }()
+	return c.Raft.Shutdown().Error()
 }
 
 // Leads reports whether Raft is in the leader state.

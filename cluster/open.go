@@ -163,7 +163,7 @@ func (n *Node) openRaft(raftLog *raftLogger) (err error) {
 	if err != nil {
 		return fmt.Errorf("cluster: start Raft: %w", errors.Join(err, n.stores.DamagedSnapshot(cfg.DataDir)))
 	}
-	n.raft = &consensus{Raft: r, config: n.stores.Config}
+	n.raft = &consensus{Raft: r, config: n.stores.Config, exclusive: make(chan struct{}, 1)}
 	aside, err := n.stores.Started(r, cfg.DataDir)
 	if err != nil {
 		return err

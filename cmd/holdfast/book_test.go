@@ -111,8 +111,13 @@ func TestArchivedBookFollowsTheContract(t *testing.T) {
 	}
 	mustRun(t, "market", "book", "archive", book, "--config", x.config)
 	defer runNode(t, x.config, filepath.Join(t.TempDir(), "empty"), "recovery.automatic=true")()
-	mustRun(t, "cluster", "members", "list", "--wait", "1m", "--endpoints", x.endpoint)
-	if doc := mustRun(t, "cluster", "upgrade", "status", "--endpoints", x.endpoint); doc["program_version"] != 2.0 {
-		t.Errorf("on contract 2: %v", doc)
+	var version float64
+	eventuallyHolds(t, "the book is restored", func() bool {
+		doc, _, _ := runJSON(t, "cluster", "upgrade", "status", "--endpoints", x.endpoint)
+		version, _ = doc["program_version"].(float64)
+		return version != 0
+	})
+	if version != 2 {
+		t.Errorf("program %v on contract 2", version)
 	}
 }
