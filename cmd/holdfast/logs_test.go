@@ -85,32 +85,55 @@ func message(args []ast.Expr) (string, bool) {
 	return "", false
 }
 
-var explained = regexp.MustCompile("(?m)^\\| (error|warning) \\| `([^`]+)` \\| [^|]+ \\|$")
+var (
+	// logEntry matches an item of the page: one or more messages, a colon, and an explanation.
+	logEntry = regexp.MustCompile("(?m)^- ((?:`[^`]+`,\\s+)*`[^`]+`):\\s+\\S")
+	// logQuote matches one of these messages. One that ends with "…" is the beginning of a message.
+	logQuote = regexp.MustCompile("`([^`]+)`")
+)
 
+// quotedMessages returns the messages that a part of the page explains.
+func quotedMessages(part string) (quotes []string) {
+	for _, entry := range logEntry.FindAllStringSubmatch(part, -1) {
+		for _, quote := range logQuote.FindAllStringSubmatch(entry[1], -1) {
+			quotes = append(quotes, quote[1])
+		}
+	}
+	return quotes
+}
+
+// Each message is explained exactly once, under its level, and each quote on the page stands for exactly one message.
 func TestEveryLogMessageIsExplained(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join(root, "deploy", "logs.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows := map[string]string{}
-	for _, r := range explained.FindAllStringSubmatch(string(page), -1) {
-		if rows[r[2]] != "" {
-			t.Errorf("%q is explained twice", r[2])
-		}
-		rows[r[2]] = r[1]
-	}
 	messages := loggedMessages(t)
 	if len(messages) < 60 {
 		t.Errorf("only %d messages are found in the source", len(messages))
 	}
-	for text, level := range messages {
-		if rows[text] != level {
-			t.Errorf("deploy/logs.md does not explain the %s %q", level, text)
+	messages["raft log"] = "warning" // its level is Raft's own
+	errorPart, warningPart, _ := strings.Cut(string(page), "\n## Warnings\n")
+	explained := map[string]int{}
+	for level, part := range map[string]string{"error": errorPart, "warning": warningPart} {
+		for _, quote := range quotedMessages(part) {
+			beginning, shortened := strings.CutSuffix(quote, "…")
+			var found []string
+			for text := range messages {
+				if text == quote || shortened && strings.HasPrefix(text, beginning) {
+					found = append(found, text)
+				}
+			}
+			if len(found) != 1 || messages[found[0]] != level {
+				t.Errorf("deploy/logs.md explains %q, which must be one %s of a replica, and matches %q", quote, level, found)
+				continue
+			}
+			explained[found[0]]++
 		}
-		delete(rows, text)
 	}
-	delete(rows, "raft log") // its level is Raft's own
-	for text := range rows {
-		t.Errorf("deploy/logs.md explains %q, which no replica logs", text)
+	for text, level := range messages {
+		if explained[text] != 1 {
+			t.Errorf("deploy/logs.md explains the %s %q %d times, want once", level, text, explained[text])
+		}
 	}
 }

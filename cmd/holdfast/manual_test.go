@@ -54,22 +54,38 @@ func alerts(t *testing.T) []alertRule {
 	return all
 }
 
+// forwarding matches the page of an alert that shares another's runbook. The console and released rules link to it.
+var forwarding = regexp.MustCompile(`^# (\w+)\n\nSee \[\w+\]\((\w+\.md)\)\.\n$`)
+
+// runbookOf returns the path and the text of an alert's runbook: its own page, or the one to which that forwards.
+func runbookOf(alert string) (link string, text []byte, err error) {
+	link = "deploy/runbooks/" + alert + ".md"
+	text, err = os.ReadFile(filepath.Join(root, filepath.FromSlash(link)))
+	if to := forwarding.FindStringSubmatch(string(text)); to != nil && to[1] == alert {
+		link = "deploy/runbooks/" + to[2]
+		text, err = os.ReadFile(filepath.Join(root, filepath.FromSlash(link)))
+	}
+	return link, text, err
+}
+
 // Every alert has a severity, a summary, a description and a runbook. Every runbook with an alert's name has its alert.
 func TestEveryAlertHasItsRunbook(t *testing.T) {
 	const published = "https://github.com/holdfast-rollup/holdfast/blob/main/" // a pager needs an absolute URL
 	pages := map[string]bool{}
 	for _, a := range alerts(t) {
-		link := "deploy/runbooks/" + a.Alert + ".md"
-		if got := a.Annotations["runbook_url"]; got != published+link {
-			t.Errorf("%s: runbook_url is %q, want %q", a.Alert, got, published+link)
-		}
 		pages[a.Alert+".md"] = true
-		text, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(link)))
+		link, text, err := runbookOf(a.Alert)
 		if err != nil {
 			t.Errorf("%s: %v", a.Alert, err)
 			continue
 		}
-		for _, want := range []string{"# " + a.Alert + "\n", "\n## What it means\n", "\n## How to look\n", "\n## What to do\n", "\n## How it ends\n"} {
+		if got := a.Annotations["runbook_url"]; got != published+link {
+			t.Errorf("%s: runbook_url is %q, want %q", a.Alert, got, published+link)
+		}
+		if !regexp.MustCompile(`^# (\w+, )*` + a.Alert + `[,\n]`).Match(text) {
+			t.Errorf("the title of %s does not name %s", link, a.Alert)
+		}
+		for _, want := range []string{"\n## What it means\n", "\n## How to look\n", "\n## What to do\n", "\n## How it ends\n"} {
 			if !strings.Contains(string(text), want) {
 				t.Errorf("%s has no %q", link, want)
 			}

@@ -105,7 +105,7 @@ groups:
           description: >-
             An operator halted it, or the checker found something that forbids anchoring. Orders are still taken.
             `holdfast status` shows the reason and the remedy.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastAnchoringHalted.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastIntakeHalted.md
       - alert: HoldfastRollback
         expr: sum by (job, instance) (increase(holdfast_rollbacks_total[15m])) > 0
         labels: {severity: warning}
@@ -124,7 +124,7 @@ groups:
           description: >-
             The consistency checker does not run, so a divergence would not be seen. Look at the replicas'
             logs, then restart them one after another.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastChecksStopped.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastLayerUnreadable.md
       - alert: HoldfastAuditDisagreement
         # Either the leader's record of the other replicas shows it, or a replica reports it itself.
         expr: >-
@@ -182,7 +182,7 @@ groups:
           description: >-
             On every replica a check takes longer than consistency.verification_interval, so a divergence is found later
             than it should be. Mostly an L1 endpoint or a DA provider is slow.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastVerificationSlow.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastLayerUnreadable.md
 
   - name: holdfast-heads
     rules:
@@ -253,7 +253,7 @@ groups:
           description: >-
             At 100 % new resting orders are rejected with `state_full`; trades with the book, cancels and withdrawals
             continue. Raise `state.max_records` if the replicas have the memory.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastStateFilling.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastMemoryHigh.md
       - alert: HoldfastWithdrawalsHigh
         expr: >-
           max by (job, asset)
@@ -274,7 +274,7 @@ groups:
             More transitions wait for their execution or their commit than intake.max_unexecuted or
             intake.max_uncommitted allows. Orders beyond intake.slow_rate are refused as overload until it has caught
             up. `holdfast status` shows which head lags.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastIntakeSlowed.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastBacklogFilling.md
       - alert: HoldfastBacklogFilling
         expr: max by (job) (holdfast_backlog_fill) >= 0.5 and max by (job) (holdfast_backlog_fill) < 1
         for: 1m
@@ -293,7 +293,7 @@ groups:
           description: >-
             The batches that are not final have reached their limit. Orders are taken again as soon as the head that
             lags moves. `holdfast status` shows which one it is.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastBacklogFull.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastBacklogFilling.md
       - alert: HoldfastMemoryHigh
         expr: holdfast_memory_live_bytes / (holdfast_memory_limit_bytes > 0) > 0.75
         for: 5m
@@ -318,7 +318,7 @@ groups:
           description: >-
             The open batch has had transitions for ten minutes. Nothing reaches the zkVM, the DA layer or L1 before it is
             sealed. The leader's log says why the duty seal fails; hand over leadership if it does not.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastSealStalled.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastHeadStalled.md
       - alert: HoldfastHeadLagging
         # With proofs it allows the same waits as HoldfastHeadStalled, and leaves the proven head to HoldfastProofsWaiting.
         expr: >-
@@ -359,7 +359,7 @@ groups:
           description: >-
             The head moves, but more slowly than batches are sealed. Compare holdfast_head_lag_batches over the last
             hour: if it grows, add capacity to the layer or lower the load.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastHeadLagging.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastHeadStalled.md
       - alert: HoldfastDutyFailing
         expr: holdfast_duty_failures >= 5 and on (job, instance) holdfast_raft_accepting == 1
         for: 1m
@@ -390,7 +390,7 @@ groups:
           description: >-
             A step takes seconds; only a checkpoint of a large state takes longer. The head behind this duty stalls.
             After an hour the leader cancels the step and tries again.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDutyHangs.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDutyFailing.md
       - alert: HoldfastProofsWaiting
         # A proof by a real prover may take an hour; while batches wait for one, the proven head is this alert's matter.
         expr: max by (job) (holdfast_proof_queue_age_seconds) > 7200
@@ -411,7 +411,7 @@ groups:
           description: >-
             A prover hangs or crashes, and no later batch becomes final. `holdfast proof queue` shows the job, its
             provers and its last failure.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastProofStuck.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastProofsWaiting.md
       - alert: HoldfastProofsRefused
         expr: sum by (job) (increase(holdfast_proof_leases_total{outcome=~"invalid|malformed"}[15m])) > 3
         labels: {severity: warning}
@@ -420,7 +420,7 @@ groups:
           description: >-
             A prover runs another program or version than zkvm.program names, is broken, or is hostile. Its proofs are
             refused and it waits longer each time; others get its batches. `holdfast proof queue` names it.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastProofsRefused.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastProofsWaiting.md
       - alert: HoldfastDepositsWaiting
         # Finality takes L1 about 13 minutes; an hour means that it has stopped, or that a deposit cannot be credited.
         expr: min by (job) (holdfast_deposit_lag_seconds) > 3600
@@ -492,7 +492,7 @@ groups:
           description: >-
             The leader {{ $labels.instance }} reaches no more voters than the majority needs. Bring the missing replica
             back before anything else is touched; do not restart another one.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastQuorumAtRisk.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastReplicaDown.md
       - alert: HoldfastReplicaDown
         expr: up{job=~"holdfast.*"} == 0 or (up == 0 and on (job) holdfast_raft_accepting)
         for: 30s
@@ -513,7 +513,7 @@ groups:
           description: >-
             It is down, or applies more slowly than the leader commits: look at its disk (holdfast_raft_log_write_seconds)
             and CPU. It does not count towards a safe restart of another replica until it has caught up.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastReplicaBehind.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastReplicaDown.md
       - alert: HoldfastClockSkewed
         expr: >-
           abs(holdfast_clock_skew_seconds) > 2
@@ -554,7 +554,7 @@ groups:
           description: >-
             Soon it takes no transitions any more. Free some space or enlarge the file system before that: `holdfast status`
             shows what the Raft store takes, the rest is the archive's or others'.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDiskFilling.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDiskFull.md
       - alert: HoldfastArchiveFilling
         # As HoldfastDiskFilling, for an archive in a directory. A bucket reports no free space.
         expr: >-
@@ -614,7 +614,7 @@ groups:
           description: >-
             Every other provider was asked and does not return the batch's payload. What the archive lost is archived
             again by itself; what the primary lost is only in the archive. Find out why the provider lost it.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastSingleCopy.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDataMissing.md
       - alert: HoldfastCheckpointOld
         expr: max by (job) (holdfast_checkpoint_age_seconds and holdfast_checkpoint_due == 1)
         for: 30m
@@ -644,7 +644,7 @@ groups:
           description: >-
             The chain was reset, another network answers behind the same URL, or the contract is gone. Nothing is anchored.
             `holdfast status` names what shows it, and how the halt ends.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastL1AnotherChain.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastL1Stalled.md
       - alert: HoldfastL1FeeCapReached
         expr: max by (job) (holdfast_l1_base_fee_gwei / (holdfast_l1_max_fee_gwei > 0)) >= 1
         for: 5m
@@ -654,7 +654,7 @@ groups:
           description: >-
             Orders are taken, sealed and executed. Anchoring resumes by itself when L1 is cheaper. If that takes too long,
             raise l1.max_fee_gwei on every replica.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastL1FeeCapReached.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastAnchorPending.md
       - alert: HoldfastL1KeyUsedElsewhere
         expr: sum by (job) (increase(holdfast_l1_transactions_total{outcome="foreign_nonce"}[1h])) > 0
         labels: {severity: critical}
@@ -680,7 +680,7 @@ groups:
           description: >-
             The account on L1 that sends these anchors is empty, or will be then at the pace of the last day. Without ether
             anchoring stops. Send it some.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastL1FundsLow.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastAnchorPending.md
       - alert: HoldfastL1BudgetLow
         expr: max by (job) (sum by (job, instance) (holdfast_l1_spent_ether) / on (job, instance) (holdfast_l1_budget_ether > 0)) > 0.8
         for: 1m
@@ -689,7 +689,7 @@ groups:
           summary: "{{ $labels.job }} has spent {{ $value | humanizePercentage }} of its L1 budget of the day"
           description: >-
             At 100 % no new anchor is begun until the day's spending is below l1.daily_budget_gwei again.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastL1BudgetLow.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastAnchorPending.md
 
   - name: holdfast-security
     rules:
@@ -712,4 +712,4 @@ groups:
           description: >-
             The old certificate stays in use until it expires, and would not survive a restart. The replica's log says
             what is wrong with the new files.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastCertificateReloadFailing.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastCertificateExpiring.md
