@@ -6,7 +6,7 @@
 //	cargo, err := set.Load([]da.Parcel{{Header: header, Payload: payload, Refs: refs}})
 //	got, err := set.Reader.Fetch(ctx, header, cargo.Refs) // checked against the header
 //
-// The package's example runs this. README.md lists the files, and the faults with their tests.
+// The package's example runs this. README.md leads to the faults and their tests.
 //
 // # Duties of the caller
 //

@@ -7,7 +7,7 @@
 //	err = follower.Poll(ctx) // records new blocks, deposits and receipts
 //
 // The package's example runs this on an L1 in the process (package embedded). Package anchor is the small reader for clients.
-// README.md lists the files, and the faults with their tests.
+// README.md leads to the faults and their tests.
 //
 // # Duties of the caller
 //
