@@ -125,7 +125,7 @@ func TestEveryLogMessageIsExplained(t *testing.T) {
 				}
 			}
 			if len(found) != 1 || messages[found[0]] != level {
-				t.Errorf("deploy/logs.md explains %q, which must be one %s of a replica, and matches %q", quote, level, found)
+				t.Errorf("deploy/logs.md quotes %q, which must be one %s, and matches %q", quote, level, found)
 				continue
 			}
 			explained[found[0]]++
