@@ -2,7 +2,7 @@
 
 import time
 from collections.abc import AsyncIterator
-from typing import Any
+from typing import Any, TypeAlias
 
 import grpc
 import pytest
@@ -10,13 +10,15 @@ import pytest
 from holdfast import Client, UnknownOutcome, pb
 from rig import bid
 
-RECEIPT = pb.Receipt(session=1, sequence=2, accepted_sequence=7)
+RECEIPT = pb.Receipt(session=1, sequence=2, accepted_sequence=7, batch=3)
+Outcome: TypeAlias = pb.FinalityOutcome.ValueType
+REACHED, PENDING, UNKNOWN = pb.FINALITY_OUTCOME_REACHED, pb.FINALITY_OUTCOME_PENDING, pb.FINALITY_OUTCOME_UNKNOWN
 
 
 class Replica:
     def __init__(self) -> None:
         self.now, self.keys = time.time(), list[str]()
-        self.answers: list[tuple[pb.FinalityOutcome.ValueType, bytes]] = []  # about the submission, with the lineage
+        self.answers: list[pb.FinalityResponse] = []  # about the submission
 
     async def submit_once(self, request: bytes, context: grpc.aio.ServicerContext[Any, Any]) -> bytes:
         self.now += 90
@@ -26,10 +28,10 @@ class Replica:
         return pb.SubmitOnceResponse(receipt=pb.Receipt(status=pb.RECEIPT_STATUS_EXECUTED)).SerializeToString()
 
     async def finality(self, request: bytes, _: object) -> bytes:
-        answer = pb.FinalityResponse(finality=pb.Finality(outcome=pb.FINALITY_OUTCOME_REACHED))
-        if pb.FinalityRequest.FromString(request).accepted_sequence != RECEIPT.accepted_sequence:
-            answer.finality.outcome, answer.position.lineage = self.answers.pop(0)
-        return answer.SerializeToString()
+        asked = pb.FinalityRequest.FromString(request)
+        if asked.accepted_sequence == RECEIPT.accepted_sequence or asked.batch == RECEIPT.batch:
+            return answer(REACHED, b"").SerializeToString()  # every lineage has a transition with that number
+        return self.answers.pop(0).SerializeToString()
 
 
 @pytest.fixture
@@ -63,7 +65,25 @@ async def test_a_key_is_resent_for_two_minutes(
     assert replica.keys[0] in str(unknown.value)
 
 
-async def test_a_forgotten_submission_is_found_by_its_number_within_a_lineage(client: Client, replica: Replica) -> None:
-    for lineage, outcome in (b"a", pb.FINALITY_OUTCOME_REACHED), (b"b", pb.FINALITY_OUTCOME_UNKNOWN):
-        replica.answers = [(pb.FINALITY_OUTCOME_PENDING, b"a"), (pb.FINALITY_OUTCOME_UNKNOWN, lineage)]
-        assert (await client.wait_for(RECEIPT, pb.HEAD_FINALIZED)).outcome == outcome
+def answer(outcome: Outcome, lineage: bytes, index: int = 5, **numbers: Any) -> pb.FinalityResponse:
+    position = pb.Position(lineage=lineage, index=index)
+    return pb.FinalityResponse(finality=pb.Finality(outcome=outcome, **numbers), position=position)
+
+
+@pytest.mark.parametrize(
+    ("answers", "outcome"),
+    [
+        ([answer(PENDING, b"a", accepted_sequence=7), answer(UNKNOWN, b"a")], REACHED),
+        ([answer(PENDING, b"a", batch=3), answer(UNKNOWN, b"a")], REACHED),
+        ([answer(PENDING, b"a"), answer(UNKNOWN, b"a")], UNKNOWN),
+        ([answer(PENDING, b"a", accepted_sequence=7), answer(UNKNOWN, b"a", index=4)], UNKNOWN),
+        ([answer(PENDING, b"a", accepted_sequence=7), answer(UNKNOWN, b"b")], UNKNOWN),
+        ([answer(UNKNOWN, b"b")], UNKNOWN),
+    ],
+    ids=["by number", "by batch", "no number", "older state", "recovery in the wait", "recovery before the wait"],
+)
+async def test_a_forgotten_submission_is_found_by_its_number_only_within_a_lineage(
+    client: Client, replica: Replica, answers: list[pb.FinalityResponse], outcome: Outcome
+) -> None:
+    replica.answers = list(answers)
+    assert (await client.wait_for(RECEIPT, pb.HEAD_FINALIZED)).outcome == outcome

@@ -29,6 +29,10 @@ def milliseconds(seconds: float) -> int:
     return math.ceil(seconds * 1000)
 
 
+def continues(earlier: pb.Position, later: pb.Position) -> bool:
+    return later.lineage == earlier.lineage and later.index >= earlier.index
+
+
 class Client:
     """The client of one cluster. It connects when it is first used.
 
@@ -130,21 +134,28 @@ class Client:
     async def wait_for(self, receipt: pb.Receipt, head: pb.Head.ValueType) -> pb.Finality:
         """Waits until a submission has reached a head, or never will: the result's outcome says which.
 
-        If the cluster has forgotten the submission, this asks for the receipt's accepted_sequence. So do not pass a
-        receipt from before a recovery of the cluster, which uses such numbers again.
+        The outcome is UNKNOWN if the cluster had forgotten the submission before this call, or has lost it in a
+        recovery. A receipt does not tell which, and after a recovery its accepted_sequence may name another transition.
         """
         request = pb.FinalityRequest(
             min_index=receipt.index, wait_for=head, wait_ms=milliseconds(self._cluster.try_timeout / 2)
         )
         request.submission.session, request.submission.sequence = receipt.session, receipt.sequence
-        lineages = set[bytes]()
+        last = pb.FinalityResponse()
         while True:
             answer = await self.call(lambda c: pb.FinalityServiceStub(c).Finality(request), timeout=math.inf)
-            lineages.add(answer.position.lineage)
+            if answer.finality.outcome == pb.FINALITY_OUTCOME_PENDING:
+                last = answer
+                continue
+            # A cluster never forgets a reverted submission. So in one lineage the last answer's numbers still name it.
             forgotten = answer.finality.outcome == pb.FINALITY_OUTCOME_UNKNOWN and request.HasField("submission")
-            if forgotten and receipt.accepted_sequence and len(lineages) == 1:
-                request.accepted_sequence = receipt.accepted_sequence  # it would have remembered a rollback
-            elif answer.finality.outcome != pb.FINALITY_OUTCOME_PENDING:
+            if not forgotten or not continues(last.position, answer.position):
+                return answer.finality
+            if last.finality.accepted_sequence:
+                request.accepted_sequence = last.finality.accepted_sequence
+            elif last.finality.batch:
+                request.batch = last.finality.batch
+            else:
                 return answer.finality
 
     # Each watch keeps the mark of its last message in its request. So it continues at the next replica, and no message
