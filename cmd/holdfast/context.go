@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/contextfile"
+	"github.com/holdfast-rollup/holdfast/sync/usercache"
 )
 
 const contextHelp = `A context is a file that names a cluster, your credentials and the L1, so that commands need no
@@ -138,7 +139,7 @@ func (a *app) findContext(flags *pflag.FlagSet) (*contextfile.Context, error) {
 		return nil, usage("--context is empty; name a file or a directory, or none")
 	}
 	if place == "" && a.credentials == "" && !slices.ContainsFunc(append(l1Flags(), "config"), flags.Changed) {
-		place = contextfile.Published(contextfile.Directory(a.getenv))
+		place = contextfile.Published(usercache.Dir(a.getenv))
 	}
 	if place == "" || place == "none" {
 		return nil, nil //nolint:nilnil // most commands have none

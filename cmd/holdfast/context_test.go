@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/contextfile"
+	"github.com/holdfast-rollup/holdfast/sync/usercache"
 )
 
 // resolve returns what a command would run with, and what is printed before that. It does not run the command. Leading
@@ -120,7 +121,7 @@ func TestContextFillsFlags(t *testing.T) {
 // A devnet's context applies while the devnet runs, and only to commands that name no other cluster.
 func TestPublishedContext(t *testing.T) {
 	home, cluster := t.TempDir(), t.TempDir()
-	published := contextfile.Directory(func(name string) string { return map[string]string{"HOME": home}[name] })
+	published := usercache.Dir(func(name string) string { return map[string]string{"HOME": home}[name] })
 	publish := func(endpoints ...string) (func() error, error) {
 		path, err := contextfile.Write(cluster, &contextfile.Context{Endpoints: endpoints, Config: "/devnet.yaml"})
 		if err != nil {

@@ -17,8 +17,8 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/devnet"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/contextfile"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
+	"github.com/holdfast-rollup/holdfast/sync/usercache"
 )
 
 // The live view goes to standard error. Standard output gets the summary alone.
@@ -104,7 +104,7 @@ func devnetContextDirectory(a *app) string {
 	if a.getenv("HOLDFAST_CONTEXT")+a.getenv("HOLDFAST_ENDPOINTS")+a.getenv("HOLDFAST_CREDENTIALS") != "" {
 		return ""
 	}
-	return contextfile.Directory(a.getenv)
+	return usercache.Dir(a.getenv)
 }
 
 // productionSpeed fills three ranges in a minute at the default --rate.

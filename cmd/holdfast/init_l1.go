@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
-	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
@@ -178,25 +178,21 @@ func followTerms(ctx context.Context, contract *layer1.Contract, policy *policyF
 	if terms.Rollup && len(base.DA.Beacon) == 0 {
 		base.DA.Primary = da.ProviderCalldata.String()
 	}
-	if !policy.versionNamed {
-		version := uint32(state.Version2)
-		if terms.Version == layer1.ContractVersion1 {
-			version = zkvm.FirstVersion
-		}
-		if policy.program == "" || version > policy.programVersion {
-			base.ZKVM.GenesisVersion = version
-			for i := range base.ZKVM.Program {
-				p := &base.ZKVM.Program[i]
-				if p.Version = version; policy.program == "" {
-					p.Key, err = policy.ownKey(p.Version)
-				}
-			}
-		}
+	// Without --program the contract decides. So it does for a bare key, unless that is of a later version.
+	if !policy.versionNamed && (policy.program == "" || policy.programVersion == zkvm.FirstVersion) {
+		base.ZKVM.GenesisVersion = 0
+	}
+	base.ZKVM.GenesisVersion, err = node.FirstProgram(ctx, contract, base)
+	if errors.Is(err, node.ErrNoVerifier) {
+		return usage("%v for program version %d: name another with --program",
+			node.ErrNoVerifier, policy.programVersion)
+	}
+	if err != nil || !policy.real() {
 		return err
 	}
-	scheduled, err := contract.Program(ctx, policy.programVersion)
-	if err == nil && scheduled.Kind == layer1.AdapterNone {
-		err = usage("the contract has no verifier for program version %d: name another with --program", policy.programVersion)
+	p := &base.ZKVM.Program[0]
+	if p.Version = base.ZKVM.GenesisVersion; policy.program == "" {
+		p.Key, err = policy.ownKey(p.Version)
 	}
 	return err
 }

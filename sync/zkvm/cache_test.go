@@ -9,11 +9,7 @@ import (
 )
 
 func TestSharedCacheHoldsTheCompiledGuest(t *testing.T) {
-	home := func(dir string) { // where Unix systems and macOS look for a cache
-		t.Setenv("XDG_CACHE_HOME", dir)
-		t.Setenv("HOME", dir)
-	}
-	home(t.TempDir())
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	dir := zkvm.SharedCache(t.Context())
 	compiled, err := filepath.Glob(filepath.Join(dir, "*", "*"))
 	if err != nil || dir == "" || len(compiled) != 1 {
@@ -31,7 +27,14 @@ func TestSharedCacheHoldsTheCompiledGuest(t *testing.T) {
 	}
 	executor(t, zkvm.Config{CacheDir: dir})
 
-	home(filepath.Join(compiled[0], "below a file"))
+	if err = os.Chmod(dir, 0o707); err != nil {
+		t.Fatal(err)
+	}
+	if zkvm.SharedCache(t.Context()) != "" {
+		t.Error("code is loaded from a directory that other users can write")
+	}
+
+	t.Setenv("XDG_CACHE_HOME", filepath.Join(compiled[0], "below a file"))
 	if dir := zkvm.SharedCache(t.Context()); dir != "" {
 		t.Errorf("where there can be no directory: %q", dir)
 	}

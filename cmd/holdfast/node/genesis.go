@@ -21,6 +21,9 @@ import (
 // ErrOtherAnchor says that the cluster anchors on another contract than the configuration names.
 var ErrOtherAnchor = errors.New("the cluster anchors on another contract than this configuration names")
 
+// ErrNoVerifier says that a new history could not commit its batches to the contract.
+var ErrNoVerifier = errors.New("the contract has no verifier")
+
 // Genesis returns the genesis that a replica with this configuration commits if it is the first leader.
 func Genesis(cfg *config.Config) command.Genesis {
 	program := uint32(zkvm.ProgramVersion)
@@ -54,8 +57,8 @@ func FirstProgram(ctx context.Context, contract *layer1.Contract, cfg *config.Co
 			return v, err
 		}
 	}
-	return 0, fmt.Errorf("the contract has no verifier for the program versions %d: correct zkvm.genesis_version, "+
-		"or schedule one (`holdfast contract program schedule`)", versions)
+	return 0, fmt.Errorf("%w for the program versions %d: correct zkvm.genesis_version, "+
+		"or schedule one (`holdfast contract program schedule`)", ErrNoVerifier, versions)
 }
 
 // compareGenesis waits for the cluster's genesis and compares the configuration's contract with it.
