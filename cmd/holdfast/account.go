@@ -36,7 +36,8 @@ func listBalances(ctx context.Context, rem *remote, account uint64) (*pb.ListBal
 func newAccount(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "account ID|ADDRESS", Short: "Show or open an account, or transfer between accounts",
-		Long: "Account shows an account's id, L1 address and balances.", Args: exactArgs("ID|ADDRESS"),
+		Annotations: traits(onlyReads),
+		Long:        "Account shows an account's id, L1 address and balances.", Args: exactArgs("ID|ADDRESS"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			found, err := findAccount(cmd.Context(), a.remote, args[0])
 			if err != nil {
@@ -63,6 +64,7 @@ func newAccount(a *app) *cobra.Command {
 func newBalances(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "balances ID|ADDRESS", Short: "Show an account's balances; account 0 has the fees", Args: exactArgs("ID|ADDRESS"),
+		Annotations: traits(onlyReads),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			id := state.FeeAccount // it has balances, and no record of an account
 			if args[0] != "0" {

@@ -34,6 +34,7 @@ func listAnchors(ctx context.Context, rem *remote) (*pb.ListAnchorsResponse, err
 func newAnchorList(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List L1 transactions whose block is not finalized", Args: noArgs,
+		Annotations: traits(onlyReads),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			resp, err := listAnchors(cmd.Context(), a.remote)
 			if err != nil {
@@ -98,6 +99,7 @@ func anchorArgs(args []string) (pb.AnchorKind, uint64, error) {
 func newAnchorShow(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "show KIND NONCE", Short: "Show one transaction with all its attempts and its estimate (KIND: commit or verify)", Args: exactArgs("KIND", "NONCE"),
+		Annotations: traits(onlyReads),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			kind, nonce, err := anchorArgs(args)
 			if err != nil {

@@ -93,6 +93,7 @@ problem, register asks if it runs on a terminal. Elsewhere it warns, or with --s
 func newAssetList(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List all assets with their symbols, tokens and supplies", Args: noArgs,
+		Annotations: traits(onlyReads),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			all, err := obtain(cmd.Context(), a.remote, listAssets)
 			if err != nil {

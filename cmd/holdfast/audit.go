@@ -22,6 +22,7 @@ func newAudit(a *app) *cobra.Command {
 	var follow bool
 	c := &cobra.Command{
 		Use: "audit", Short: "Show the replicated audit trail: administrative calls and events of the layers", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: "Audit shows each call of an administrative method with its caller (kind operator), and then how it ended (kind\n" +
 			"outcome: done, failed or unknown). A call has no outcome if its replica died or found no leader. Audit also shows each halt, rollback,\n" +
 			"reorganization, verdict and other event that the cluster recorded. The archive keeps the older entries. The digest\n" +

@@ -30,6 +30,7 @@ func newBackup(a *app) *cobra.Command {
 	var repair bool
 	c := &cobra.Command{
 		Use: "backup", Short: "Back a running cluster up, restore it, or manage checkpoints", Args: noArgs,
+		Annotations: traits(takesL1),
 		Long: `Backup has the leader make a checkpoint, which holds every transition that was acknowledged
 before the command began. It copies that and the archive's payloads to --out, reads them
 back, and builds the state from the copy. The cluster keeps trading meanwhile.
@@ -121,6 +122,7 @@ func leaderCheckpoint(ctx context.Context, a *app, archive *da.Archive) (*recove
 func newBackupVerify(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "verify BACKUP", Short: "Read a backup whole, and build its state", Args: exactArgs("BACKUP"),
+		Annotations: traits(onlyReads),
 		Long: `Verify reads a backup from a file, a directory or a bucket. It builds the state, recomputes
 every root, and compares each payload with its header. It needs no cluster, no
 configuration and no L1, and exits with status 5 if the backup is damaged.`,

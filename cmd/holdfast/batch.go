@@ -25,6 +25,7 @@ func newBatchList(a *app) *cobra.Command {
 	var newest uint64
 	c := &cobra.Command{
 		Use: "list", Short: "List sealed batches, newest first, with the furthest head that reached each", Args: noArgs,
+		Annotations: traits(onlyReads),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			resp, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.ListBatches,
 				&pb.ListBatchesRequest{Newest: newest, Limit: limit})
@@ -50,6 +51,7 @@ func newBatchShow(a *app) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use: "show NUMBER", Short: "Show one batch (0 or \"latest\": the newest) with its evidence on L1 and from DA", Args: exactArgs("NUMBER"),
+		Annotations: traits(onlyReads),
 		Long: `Show prints a batch as a replica has it: its header, the places of its payload,
 and the transactions that commit and verify it. With --config it also asks L1 and
 every DA provider of that configuration itself, and trusts no replica. Replicas do

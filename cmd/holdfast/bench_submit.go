@@ -25,6 +25,12 @@ The cluster must be empty, because submit first imports assets, markets and acco
 cluster that an earlier run set up, use --setup=false. Submit checks this before it writes,
 and refuses a cluster that is not on a development chain. If intake stays halted, it exits
 with the reason for the halt and the remedy.`,
+		PreRunE: func(cmd *cobra.Command, _ []string) error {
+			if o.Rig.Replicas != 0 {
+				return nil
+			}
+			return a.useContext(cmd, takesCluster)
+		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return bench.Submit(cmd.Context(), benchEnv(a), o, func(r *bench.LoadReport) error {
 				err := a.print(r, func(w io.Writer) { loadTable(w, r) })

@@ -94,6 +94,7 @@ func readBook(out *output, path string) (*fsm.Replayer, fsm.Imported, error) {
 func newBookCheck(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "check FILE", Short: "Read a book file, and show its root and its content", Args: exactArgs("FILE"),
+		Annotations: traits(takesNothing),
 		Long: `Check reads a book as ` + "`holdfast init --book`" + ` would, and writes nothing. Create the
 contract with the root that it prints (` + "`holdfast contract deploy --genesis-root`" + `).
 
@@ -135,6 +136,7 @@ func newBookArchive(a *app) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use: "archive FILE", Short: "Put the book that the cluster began with into its archive again", Args: exactArgs("FILE"),
+		Annotations: traits(takesL1),
 		Long: `Archive puts a book into the archive as the checkpoint of batch 0, like ` + "`holdfast init`" + ` does.
 Use it when the archive has lost the book. The contract of --config must have been
 created with this book's root.`,

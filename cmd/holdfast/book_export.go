@@ -29,6 +29,7 @@ func newBookExport(a *app) *cobra.Command {
 	var chain chainFlags
 	c := &cobra.Command{
 		Use: "export", Short: "Write the order book of a snapshot as a file that a new cluster can begin with", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: `Export writes the order book of a snapshot's newest batch to a file, with all balances
 and open orders. (` + "`holdfast backup checkpoint export`" + ` writes a snapshot to a file.) It verifies the
 snapshot first, and then imports the book again to show its root. It refuses a snapshot

@@ -17,6 +17,7 @@ func addBookView(a *app, c *cobra.Command) *cobra.Command {
 	var byOrder bool
 	c.Long = "Book shows the best price levels of a market, or its best orders. Its subcommands work on files with all books."
 	c.Example = "  holdfast market book ETH-USDC --by-order --limit 5"
+	c.Annotations = traits(onlyReads)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 {
 			return usage("%v; or give one market's id or symbol", needsCommand(cmd, args))

@@ -75,6 +75,7 @@ func newCheckpointList(a *app) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use: "list", Short: "List the archive's checkpoints, newest first", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: `List shows the archive's checkpoints. ON L1 says whether the contract holds a checkpoint's
 batch now, and is "unknown" if L1 does not answer.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -169,6 +170,7 @@ func newCheckpointInspect(a *app) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use: "inspect NAME", Short: "Show a checkpoint's manifest", Args: exactArgs("NAME"),
+		Annotations: traits(onlyReads),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withCheckpoints(cmd.Context(), a, file, func(_ *config.Config, cs *recovery.Checkpoints) error {
 				m, err := cs.Load(cmd.Context(), args[0])
@@ -200,6 +202,7 @@ func newCheckpointVerify(a *app) *cobra.Command {
 	var noL1 bool
 	c := &cobra.Command{
 		Use: "verify NAME", Short: "Read a checkpoint whole, build its state, and compare it with L1", Args: exactArgs("NAME"),
+		Annotations: traits(onlyReads),
 		Long: `Verify reads every chunk and names each that is damaged, builds the state, recomputes
 every root and digest, and compares the batch's header hash with the contract's
 (--no-l1 leaves that out).`,
@@ -258,6 +261,7 @@ func newCheckpointExport(a *app) *cobra.Command {
 	var file, out string
 	c := &cobra.Command{
 		Use: "export NAME", Short: "Write a checkpoint's snapshot into a file", Args: exactArgs("NAME"),
+		Annotations: traits(onlyReads),
 		Long: `Export checks each chunk of a checkpoint and writes its snapshot to --out. An
 interrupted export resumes after the last whole chunk when it is run again.`,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -22,7 +22,8 @@ func newClaim(a *app) *cobra.Command {
 	var batch uint64
 	c := &cobra.Command{
 		Use: "claim WITHDRAWAL|all", Short: "Have the contract pay a withdrawal; list or prove withdrawals",
-		Args: exactArgs("WITHDRAWAL"),
+		Args:        exactArgs("WITHDRAWAL"),
+		Annotations: traits(takesL1),
 		Long: `Claim gets the proof of the withdrawal with this index, checks it, and sends it to the contract.
 "all" claims every unpaid withdrawal to the signer's address, or to --address.
 With a devnet's context, claim first waits until the batch is verified.

@@ -27,6 +27,7 @@ func newConfigCheck(a *app) *cobra.Command {
 	var flags configFlags
 	c := &cobra.Command{
 		Use: "check", Short: "Report everything that is wrong with a configuration", Args: noArgs,
+		Annotations: traits(takesNothing),
 		RunE: func(*cobra.Command, []string) error {
 			_, warnings, err := a.readConfig(flags.file, flags.set)
 			if a.printWarnings(warnings); err != nil {
@@ -47,6 +48,7 @@ func newConfigPrint(a *app) *cobra.Command {
 	var flags configFlags
 	c := &cobra.Command{
 		Use: "print", Short: "Print the effective configuration, secrets masked", Args: noArgs,
+		Annotations: traits(takesNothing),
 		RunE: func(*cobra.Command, []string) error {
 			cfg, err := a.loadConfig(flags.file, flags.set)
 			if err != nil {

@@ -18,6 +18,7 @@ import (
 func newConfigDiff(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "diff", Short: "Show the keys in which the running replicas' configurations differ", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: "Diff compares the configurations that the replicas started with. It leaves out addresses, directories and other\n" +
 			"keys of a host. It exits with status 1 if a key differs, and with 3 if a replica does not answer.",
 		RunE: func(cmd *cobra.Command, _ []string) error {

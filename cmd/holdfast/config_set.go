@@ -20,6 +20,7 @@ import (
 func newConfigList(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "Show the keys that can be changed while the cluster runs, and their values", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: "List shows each effective value at the leader, and its source: an operator's `config set`, the cluster's genesis,\n" +
 			"the replica's own file, or the default of a key that no file has.",
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -13,6 +13,7 @@ import (
 func newConsistency(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "consistency", Short: "Show the verdicts about the layers", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: `Consistency shows the last verdict about each pair of layers, and for each asset what the
 rollup owes and what the contract can pay. It exits with status 5 if a batch diverges, is
 foreign or was reverted, if money is missing, or if the contract lists an asset with another

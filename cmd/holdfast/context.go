@@ -4,6 +4,7 @@ package main
 // command line always wins.
 
 import (
+	"cmp"
 	"io"
 	"maps"
 	"slices"
@@ -35,6 +36,7 @@ Errors, and commands that change something, name the context on standard error.`
 func newConfigContext(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "context", Short: "Show the context that commands use", Long: contextHelp, Args: noArgs,
+		Annotations: traits(onlyReads),
 		RunE: func(*cobra.Command, []string) error {
 			c := a.context
 			if c == nil {
@@ -63,48 +65,51 @@ func newConfigContext(a *app) *cobra.Command {
 	}
 }
 
-// isAmong reports whether a command is one of a list, or below one of them.
-func isAmong(command string, list ...string) bool {
-	return slices.ContainsFunc(list, func(name string) bool { return strings.HasPrefix(command+" ", name+" ") })
-}
+// trait says how a command uses the context. A command declares its traits with Annotations: traits(...).
+type trait string
 
-// ignoresContext reports whether a command asks no cluster. A wrong context must not stop it.
-func ignoresContext(command string, flags *pflag.FlagSet) bool {
-	switch command { // these start their own cluster or use a running one
-	case "debug bench submit":
-		return flags.Lookup("replicas").Value.String() != "0"
-	case "debug drill":
-		return flags.Lookup("named").Value.String() != "true"
+// A command takes one of the first three. Unless it says so, it takes what its parent does, or else the cluster.
+const (
+	// takesNothing is for a command that asks no cluster. A wrong context must not stop it.
+	takesNothing trait = "nothing"
+	// takesCluster fills --endpoints and --credentials.
+	takesCluster trait = "cluster"
+	// takesL1 also fills the L1, the archive and the signer. It is not for a command that writes a replica's data, nor
+	// for one whose L1 is optional, because that would then do something else.
+	takesL1 trait = "l1"
+	// onlyReads is for a command that changes nothing in the cluster or on L1. Others name the context before they run.
+	onlyReads trait = "only reads"
+)
+
+const takesAnnotation = "takes"
+
+func traits(list ...trait) map[string]string {
+	annotations := map[string]string{}
+	for _, t := range list {
+		if t == onlyReads {
+			annotations[string(t)] = "yes"
+		} else {
+			annotations[takesAnnotation] = string(t)
+		}
 	}
-	return command == "" || isAmong(command, "init", "devnet", "node", "executor", "version", "debug", "config check",
-		"config print", "cluster tls", "cluster members readdress", "market book check", "proof verify")
+	return annotations
 }
 
-// takesL1 reports whether a command gets its L1 and its archive from the context. Those that write a replica's data do
-// not. Nor do those for which an L1 is optional, because they would then do something else.
-func takesL1(command string) bool {
-	return isAmong(command, "backup", "batch da", "claim", "contract", "deposit", "exit", "market book archive",
-		"recover range", "verify file", "verify record") && !isAmong(command, "backup restore", "claim prove")
-}
-
-// onlyReads reports whether a command is known to change nothing in the cluster or on L1.
-func onlyReads(command string) bool {
-	return command == "account" || command == "market book" || isAmong(command, "verify") || slices.Contains([]string{
-		"audit", "balances", "candles", "check", "context", "diff", "doctor", "export", "fetch", "finality", "follow",
-		"inspect", "list", "prove", "queue", "range", "show", "space", "status", "top", "trades", "verify", "watch",
-	}, command[strings.LastIndexByte(command, ' ')+1:])
+// taken returns what a command takes from the context. Those that cobra adds, such as help, have no annotations.
+func taken(cmd *cobra.Command) trait {
+	return cmp.Or(trait(cmd.Annotations[takesAnnotation]), takesNothing)
 }
 
 // useContext fills the flags of a command that the user has not given from the context, if one applies.
-func (a *app) useContext(cmd *cobra.Command) error {
-	command, flags := cmd.Annotations[nameAnnotation], cmd.Flags()
+func (a *app) useContext(cmd *cobra.Command, takes trait) error {
+	flags := cmd.Flags()
 	if cmd.Name() == cobra.ShellCompRequestCmd {
 		if c, _ := a.findContext(flags); c != nil { // completion never fails
 			a.takeCluster(c, flags)
 		}
 		return nil
 	}
-	if ignoresContext(command, flags) {
+	if takes == takesNothing {
 		return nil
 	}
 	c, err := a.findContext(flags)
@@ -113,12 +118,12 @@ func (a *app) useContext(cmd *cobra.Command) error {
 	}
 	a.context = c
 	a.takeCluster(c, flags)
-	if takesL1(command) {
+	if takes == takesL1 {
 		if err = a.takeL1(c, flags); err != nil {
 			return err
 		}
 	}
-	if !onlyReads(command) {
+	if cmd.Annotations[string(onlyReads)] == "" {
 		a.nameContext()
 	}
 	return nil

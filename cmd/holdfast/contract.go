@@ -9,10 +9,12 @@ import (
 )
 
 func newContract(a *app) *cobra.Command {
-	return group("contract", "Deploy the contract, inspect it, or act in one of its roles",
+	c := group("contract", "Deploy the contract, inspect it, or act in one of its roles",
 		newContractDeploy(a), newContractVerifier(a), newContractInspect(a), newContractRoles(a), newContractPause(a), newContractUnpause(a),
 		newContractTakeOver(a), newContractRevert(a), newContractListToken(a), newContractDeposits(a), newContractFund(a), newContractProgram(a),
 		newContractSweep(a))
+	c.Annotations = traits(takesL1)
+	return c
 }
 
 // newPlainOrder is a command for an order without parameters.

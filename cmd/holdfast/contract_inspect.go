@@ -89,6 +89,7 @@ func newContractInspect(a *app) *cobra.Command {
 	var level, path string
 	c := &cobra.Command{
 		Use: "inspect", Short: "Show the contract's state and roles, and the amounts that it holds and owes", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: `Inspect reads the contract at one block. For each asset it shows the amount that the
 contract holds, the amount that it can really pay, and the amount that it owes. Imported
 balances are owed too, and L1 does not know them. So inspect asks a replica: one of

@@ -35,6 +35,7 @@ func newProgramShow(a *app) *cobra.Command {
 	var chain chainFlags
 	c := &cobra.Command{
 		Use: "show", Short: "Show each program version's key for SP1, and how the contract verifies the version", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: `Show lists the program versions of this build. For each it prints the key under which SP1
 proves it, and the contract's adapter: none, execution (takes batches without proofs), sp1
 (also for Ziren and development proofs) or risc0.`,

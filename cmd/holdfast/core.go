@@ -21,6 +21,7 @@ func newCore(a *app) *cobra.Command {
 func newCoreStatus(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "status", Short: "Show who may trade, and the checksums of the state", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: `Status shows the lease: its epoch, its holder and terms, and why it has ended if it has.
 The checksums are those that a trading core must have at the accepted sequence shown.
 ` + "`holdfast cluster audit` lists earlier leases.",

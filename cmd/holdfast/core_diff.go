@@ -28,7 +28,8 @@ func newCoreDiff(a *app) *cobra.Command {
 	var batch uint64
 	c := &cobra.Command{
 		Use: "diff FILE", Short: "Show the records in which a trading core's state differs from Holdfast's",
-		Args: exactArgs("FILE"),
+		Args:        exactArgs("FILE"),
+		Annotations: traits(onlyReads),
 		Long: `Diff compares the core's state with Holdfast's at the end of a sealed batch, and exits with status 5 if they differ.
 FILE is in the text form of a book, with the orders of each price in the order in which they trade; balances may include
 account 0. Orders are always compared. Assets, markets, accounts and balances are each compared if FILE has any.`,

@@ -27,7 +27,9 @@ import (
 )
 
 func newDA(a *app) *cobra.Command {
-	return group("da", "Check payloads at their DA providers, fetch one, and keep the archive small", newDACheck(a), newDAFetch(a), newDASpace(a), newDAPrune(a))
+	c := group("da", "Check payloads at their DA providers, fetch one, and keep the archive small", newDACheck(a), newDAFetch(a), newDASpace(a), newDAPrune(a))
+	c.Annotations = traits(takesL1)
+	return c
 }
 
 // batchEvidence is the answer of L1 and of the DA providers about one batch.
@@ -122,6 +124,7 @@ func newDACheck(a *app) *cobra.Command {
 	var from, to uint64
 	c := &cobra.Command{
 		Use: "check", Short: "Ask every DA provider for a range of batches, and show which ones have the right content", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: `Check reads from L1 where the payloads of a range of batches are. It fetches each payload
 from every provider of the configuration, and compares it with the header. The exit
 status is 5 if no provider has a batch.`,
@@ -206,6 +209,7 @@ func newDAFetch(a *app) *cobra.Command {
 	var file, out, provider string
 	c := &cobra.Command{
 		Use: "fetch NUMBER", Short: "Fetch a batch's payload to a file, checked against L1", Args: exactArgs("NUMBER"),
+		Annotations: traits(onlyReads),
 		Long: `Fetch writes the payload of a batch that L1 holds to a new file: the canonical
 columns, whose SHA-256 is the header's payload hash.`,
 		RunE: func(cmd *cobra.Command, args []string) error {

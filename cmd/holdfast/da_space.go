@@ -31,6 +31,7 @@ func newDASpace(a *app) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use: "space", Short: "Show what the archive holds, how fast it grows, and how long its disk lasts", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: "Space lists the archive, and needs neither L1 nor a replica. In a directory it counts whole blocks of 4 KiB. It says\n" +
 			"how many days the disk lasts once the archive is a day old. `da prune` and `checkpoint prune` free space.",
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -23,6 +23,7 @@ func newDeposit(a *app) *cobra.Command {
 	var wait time.Duration
 	c := &cobra.Command{
 		Use: "deposit AMOUNT", Short: "Queue a deposit on L1, for development", Args: exactArgs("AMOUNT"),
+		Annotations: traits(takesL1),
 		Long: "Deposit sends AMOUNT to the contract's queue. The cluster credits it to the account\n" +
 			"that has the address once its block is finalized (or as deep as the cluster's risk.deposit_depth says).\n" +
 			"The command asks the cluster at --endpoints for the id of that account. The first deposit to an address\n" +

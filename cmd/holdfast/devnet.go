@@ -33,6 +33,7 @@ func newDevnet(a *app) *cobra.Command {
 	var basePort int
 	c := &cobra.Command{
 		Use: "devnet", Short: "Run a whole cluster with an L1 and an order flow, and audit it", Args: noArgs,
+		Annotations: traits(takesNothing),
 		Long: `Devnet starts an L1 in this process, or uses your own development chain (--l1 URL).
 It deploys the contract, starts the replicas, and runs an order flow through the
 public API until --duration has passed, the flow ends, or you interrupt it. Then it

@@ -20,6 +20,7 @@ func newDoctor(a *app) *cobra.Command {
 	var production bool
 	c := &cobra.Command{
 		Use: "doctor", Short: "Check a replica's machine, configuration and peers", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: `Doctor checks everything that a replica's configuration names, before the replica starts
 or while it runs: disk, ports, certificate, L1 endpoints, contract, accounts, archive, DA
 providers, the other members, their clocks, and differences between configurations.

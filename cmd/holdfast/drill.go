@@ -31,6 +31,12 @@ With --named it drills the running cluster of --endpoints instead. Only leader-t
 is safe there, under submissions that change nothing, and only on a development chain.
 
 The exit status is 5 if an invariant broke.`,
+		PreRunE: func(cmd *cobra.Command, _ []string) error {
+			if !named {
+				return nil
+			}
+			return a.useContext(cmd, takesCluster)
+		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.Name = args[0]
 			if named {

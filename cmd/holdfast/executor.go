@@ -25,6 +25,7 @@ func newExecutor(a *app) *cobra.Command {
 	var back bool
 	c := &cobra.Command{
 		Use: "executor", Short: "Execute batches for the replica that started this process", Args: noArgs, Hidden: true,
+		Annotations: traits(takesNothing),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ready := func() {
 				if !back {

@@ -18,6 +18,7 @@ import (
 func newExit(a *app) *cobra.Command {
 	c := group("exit", "Get your money out without the operator",
 		newExitStatus(a), newExitRequest(a), newExitFreeze(a), newExitWithdraw(a), newExitRefund(a), newWatcher(a))
+	c.Annotations = traits(takesL1)
 	c.Long = "Begin with `holdfast exit status ADDRESS`, which shows your money and the next step."
 	return c
 }

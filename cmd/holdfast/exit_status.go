@@ -48,7 +48,8 @@ func newExitStatus(a *app) *cobra.Command {
 	var history historyFlags
 	c := &cobra.Command{
 		Use: "status ADDRESS", Short: "Show what the contract owes an address, and how to get it",
-		Args: exactArgs("ADDRESS"),
+		Args:        exactArgs("ADDRESS"),
+		Annotations: traits(onlyReads),
 		Long: `Status lists an address's balances at the last verified batch, its unclaimed withdrawals, its
 deposits that are not credited, and its pending exit requests, each with the next step.
 

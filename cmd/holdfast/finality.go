@@ -22,6 +22,7 @@ func newFinality(a *app) *cobra.Command {
 	var wait string
 	c := &cobra.Command{
 		Use: "finality SUBJECT", Short: "Show which head a transition or a batch has reached, or wait for one", Args: exactArgs("SUBJECT, the name of a transition or batch"),
+		Annotations: traits(onlyReads),
 		Long: subjectHelp + `
 With --until the command returns when that head is reached. It exits with status 1 if a
 rollback has removed the subject, or after --timeout.`,

@@ -21,6 +21,7 @@ func newFollow(a *app) *cobra.Command {
 	)
 	c := &cobra.Command{
 		Use: "follow", Short: "Print the state and then every accepted transition, as JSON lines", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: `Follow begins with a snapshot, unless a flag names another start. If a replica fails,
 it continues at another one without a gap. It ends with ^C, or after --timeout if that
 is given. A line is a FollowResponse in protobuf's JSON, which omits fields that are 0.

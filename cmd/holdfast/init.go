@@ -52,6 +52,7 @@ func newInit(a *app) *cobra.Command {
 	var f initFlags
 	c := &cobra.Command{
 		Use: "init", Short: "Write the configurations of a cluster, ready to start", Args: noArgs,
+		Annotations: traits(takesNothing),
 		Long: `Init writes one directory per replica with its configuration, and a context for the other
 commands (` + "`holdfast config context --help`" + `). By default all replicas
 are on one machine. If --host names a host for each replica, copy each replica's

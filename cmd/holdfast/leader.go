@@ -34,6 +34,7 @@ func newLeader(a *app) *cobra.Command {
 func newLeaderShow(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "show", Short: "Show the leader", Args: noArgs,
+		Annotations: traits(onlyReads),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
 				var r leaderReport

@@ -51,8 +51,8 @@
 //  2. Check arguments and flags before the first call, and refuse them with usage. Print results only with print and row,
 //     because they serve -o json and escape control characters.
 //  3. Add the command to the group of its noun, and the values of its flags to completion.go. A flag that other
-//     commands have must mean the same: see TestEachFlagHasOneMeaning. context.go lists the commands that take
-//     their L1 from the context, and those that only read.
+//     commands have must mean the same: see TestEachFlagHasOneMeaning. Declare the command's traits (context.go)
+//     if it only reads, takes its L1 from the context, or asks no cluster.
 //  4. Test it in a script of testdata/script, and run `go generate ./cmd/holdfast` to write cmd/README.md.
 package main
 

@@ -112,6 +112,7 @@ func newMarketUpdate(a *app) *cobra.Command {
 func newMarketList(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List all markets with their rules", Args: noArgs,
+		Annotations: traits(onlyReads),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			all, err := obtain(cmd.Context(), a.remote, listMarkets)
 			if err != nil {
@@ -135,6 +136,7 @@ func newMarketShow(a *app) *cobra.Command {
 	var levels uint32
 	c := &cobra.Command{
 		Use: "show MARKET", Short: "Show a market's rules and its best prices", Args: exactArgs("MARKET"),
+		Annotations: traits(onlyReads),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			id, err := a.argumentID(cmd.Context(), args[0], true)
 			if err != nil {
@@ -195,6 +197,7 @@ func newMarketCandles(a *app) *cobra.Command {
 	var interval time.Duration
 	c := &cobra.Command{
 		Use: "candles MARKET", Short: "Show a market's recent candles, newest first", Args: exactArgs("MARKET"),
+		Annotations: traits(onlyReads),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if req.Market, err = a.argumentID(cmd.Context(), args[0], true); err != nil {
 				return err

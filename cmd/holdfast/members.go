@@ -119,6 +119,7 @@ func newMembersList(a *app) *cobra.Command {
 	var wait time.Duration
 	c := &cobra.Command{
 		Use: "list", Short: "Show the members, their health, and how many may fail", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: "List asks the leader. With --wait it repeats this until every member is healthy, and exits with status 1 if that takes\n" +
 			"longer. Use it between two steps of a rolling restart.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -332,6 +333,7 @@ func newMembersReaddress(a *app) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use: "readdress", Short: "Apply the addresses of raft.peers to a stopped replica", Args: noArgs,
+		Annotations: traits(takesNothing),
 		Long: `Readdress is for a cluster that has moved as a whole, so that no member finds another. Stop every
 replica, put the new addresses into raft.peers of every configuration, and run this command for
 each replica. Then start them: they elect a leader, which commits the new addresses. Log, lineage

@@ -19,6 +19,7 @@ func newNode(a *app) *cobra.Command {
 	var flags configFlags
 	c := &cobra.Command{
 		Use: "node", Short: "Run a replica", Args: noArgs,
+		Annotations: traits(takesNothing),
 		Long: "Node runs one replica until it is interrupted. It then hands over leadership, waits for pending calls, and stops.\n" +
 			"Every key of the configuration is also an environment variable: rpc.bind is HOLDFAST_RPC_BIND.",
 		RunE: func(cmd *cobra.Command, _ []string) error {

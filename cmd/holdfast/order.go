@@ -170,6 +170,7 @@ func newOrderList(a *app) *cobra.Command {
 	var only reference
 	c := &cobra.Command{
 		Use: "list", Short: "List an account's resting orders, oldest first", Args: noArgs,
+		Annotations: traits(onlyReads),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if account == "" {
 				return usage("--account must name the owner; `holdfast market book MARKET --by-order` shows a market's orders")
@@ -216,6 +217,7 @@ func newOrderShow(a *app) *cobra.Command {
 	var t command.Transition
 	c := &cobra.Command{
 		Use: "show", Short: "Show a resting order, by its id or by its client id", Args: noArgs,
+		Annotations: traits(onlyReads),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if t.Order == 0 {
 				if err := checkOrderName(&t); err != nil {

@@ -50,6 +50,7 @@ func newProofVerify(a *app) *cobra.Command {
 	var f proofFlags
 	c := &cobra.Command{
 		Use: "verify", Short: "Check a proof of a zkVM with its published key", Long: proofVerifyHelp, Args: noArgs,
+		Annotations: traits(takesNothing),
 		RunE: func(c *cobra.Command, _ []string) error {
 			for _, name := range []string{"system", "vk", "program", "public", "proof"} {
 				if !c.Flags().Changed(name) {

@@ -20,7 +20,8 @@ import (
 func newProofQueue(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "queue", Short: "Show the batches that wait for a proof, with the provers that lease them", Args: noArgs,
-		Long: "Queue asks the leader. The list of provers and their counts begin anew with each leader.",
+		Annotations: traits(onlyReads),
+		Long:        "Queue asks the leader. The list of provers and their counts begin anew with each leader.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			resp, err := obtain(cmd.Context(), a.remote, func(ctx context.Context, c *client.Client) (*pb.ProofQueueResponse, error) {
 				return c.ProofQueue(ctx)

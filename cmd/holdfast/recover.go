@@ -396,6 +396,7 @@ func newRecoverRange(a *app) *cobra.Command {
 	var from, to, out string
 	c := &cobra.Command{
 		Use: "range", Short: "Read a period of time with its proofs, without the cluster", Args: noArgs,
+		Annotations: traits(takesL1, onlyReads),
 		Long: `Range writes a period of time to --out: its batches, transitions and receipts, the
 states at both ends, and the evidence that binds each batch to L1. It asks no cluster.
 From DA it reads only the period, and the batches between the nearest checkpoint and the

@@ -10,7 +10,8 @@ func newRestore(a *app) *cobra.Command {
 	var f recoverFlags
 	c := &cobra.Command{
 		Use: "restore BACKUP", Short: "Bring a cluster back from a backup, and catch up from the archive and L1",
-		Args: exactArgs("BACKUP"),
+		Args:        exactArgs("BACKUP"),
+		Annotations: traits(takesCluster),
 		Long: `Restore reads a backup that ` + "`holdfast backup`" + ` made: a file, a directory or a bucket. It
 executes every later batch that L1 or the archive has, also those that had not reached
 L1, and writes the state to a new data directory. It puts the backup's payloads back

@@ -20,6 +20,7 @@ func newRevertedWatch(a *app) *cobra.Command {
 	var rollback uint64
 	c := &cobra.Command{
 		Use: "watch", Short: "Print the transitions that rollbacks remove, as it happens, one JSON line for each entry", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: "Watch begins at the oldest rollback that is not acknowledged, and ends with --timeout or ^C. The printed transitions\n" +
 			"are not part of the history: their submissions answer REVERTED. Submit them again under new numbers.",
 		RunE: func(cmd *cobra.Command, _ []string) error {

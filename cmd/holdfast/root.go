@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -40,7 +41,7 @@ func newProgram(a *app) *cobra.Command {
 			if a.endpoints, err = checkEndpoints(a.endpoints); err != nil {
 				return err
 			}
-			return a.useContext(c)
+			return a.useContext(c, taken(c))
 		},
 	}
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
@@ -76,16 +77,19 @@ func addCommands(a *app, root *cobra.Command) {
 		}
 	}
 	root.AddCommand(newVersion(a), newExecutor(a))
-	recordNames(root, "")
+	annotate(root, "", takesCluster)
 }
 
 // nameAnnotation is the key of today's name of a command, such as "cluster halt". It has it under a former name too.
 const nameAnnotation = "name"
 
-func recordNames(c *cobra.Command, name string) {
-	c.Annotations = map[string]string{nameAnnotation: name}
+// annotate records in each command what follows from its place in the tree, because a former name gives it another.
+func annotate(c *cobra.Command, name string, inherited trait) {
+	own := c.Annotations
+	c.Annotations = map[string]string{nameAnnotation: name, takesAnnotation: string(inherited)}
+	maps.Copy(c.Annotations, own)
 	for _, sub := range c.Commands() {
-		recordNames(sub, strings.TrimSpace(name+" "+sub.Name()))
+		annotate(sub, strings.TrimSpace(name+" "+sub.Name()), taken(c))
 	}
 }
 
@@ -126,12 +130,15 @@ func helpSections(a *app) []helpSection {
 				newMembers(a), newLeader(a), newSessions(a), newCore(a), newTLS(a), newUpgrade(a), newHalt(a),
 				newResume(a), newTop(a), newAudit(a), newFollow(a)),
 		}},
-		{"Repair", []*cobra.Command{
-			newBackup(a), newRecover(a),
-			group("debug", "Run benchmarks and fault drills; inspect a replica's files",
-				newBench(a), newDrill(a), newEvidence(a), newLog(a), newSnapshot(a)),
-		}},
+		{"Repair", []*cobra.Command{newBackup(a), newRecover(a), newDebug(a)}},
 	}
+}
+
+func newDebug(a *app) *cobra.Command {
+	c := group("debug", "Run benchmarks and fault drills; inspect a replica's files",
+		newBench(a), newDrill(a), newEvidence(a), newLog(a), newSnapshot(a))
+	c.Annotations = traits(takesNothing)
+	return c
 }
 
 // strictDefaults makes the commands that cobra adds refuse unknown arguments, with the exit status of a wrong command

@@ -38,7 +38,8 @@ type statusReport struct {
 func newStatus(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "status", Short: "Show the replicas, the heads of all layers and their lags", Args: noArgs,
-		Long: "Status asks the replicas of --endpoints, and those that they name, for their state.\nIt exits with status 3 if no replica answers or none knows a leader.",
+		Annotations: traits(onlyReads),
+		Long:        "Status asks the replicas of --endpoints, and those that they name, for their state.\nIt exits with status 3 if no replica answers or none knows a leader.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				r := collectStatus(ctx, a.remote, c)

@@ -29,8 +29,10 @@ const (
 func days(n int) time.Duration { return time.Duration(n) * 24 * time.Hour }
 
 func newTLS(a *app) *cobra.Command {
-	return group("tls", "Issue, inspect and rotate certificates",
+	c := group("tls", "Issue, inspect and rotate certificates",
 		newTLSAuthority(a), newTLSIssue(a), newTLSInspect(a), newTLSRotate(a), newTLSTrust(a))
+	c.Annotations = traits(takesNothing)
+	return c
 }
 
 // tlsAuthority is the result of `tls authority`.

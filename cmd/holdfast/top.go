@@ -40,6 +40,7 @@ func newTop(a *app) *cobra.Command {
 	var count int
 	c := &cobra.Command{
 		Use: "top", Short: "Watch the replicas, the heads, the lags, the throughput and the alerts", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: `Top asks the replicas of --endpoints, and those that they name, every --interval. It ends
 when you interrupt it, or after --count looks. On a terminal each picture replaces the one
 before it. Elsewhere one follows the other. With -o json each is a document on one line.

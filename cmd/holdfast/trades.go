@@ -15,7 +15,8 @@ func newTrades(a *app) *cobra.Command {
 	var market reference
 	c := &cobra.Command{
 		Use: "trades", Short: "Show the recent trades of a market or an account, newest first", Args: noArgs,
-		Example: "  holdfast market trades --market ETH-USDC",
+		Annotations: traits(onlyReads),
+		Example:     "  holdfast market trades --market ETH-USDC",
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if err = checkLimit(req.GetLimit()); err != nil {
 				return err

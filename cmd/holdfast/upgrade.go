@@ -20,7 +20,8 @@ func newUpgrade(a *app) *cobra.Command {
 func newUpgradeStatus(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "status", Short: "Show the versions in use", Args: noArgs,
-		Long: "Status shows the versions in use, and the version and the build of every member.",
+		Annotations: traits(onlyReads),
+		Long:        "Status shows the versions in use, and the version and the build of every member.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			resp, err := ask(cmd.Context(), a.remote, pb.NewUpgradeServiceClient, pb.UpgradeServiceClient.Versions, &pb.VersionsRequest{})
 			if err != nil {

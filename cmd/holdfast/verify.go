@@ -89,7 +89,8 @@ func newVerifyRecord(a *app) *cobra.Command {
 	var l1 trustedL1Flags
 	c := &cobra.Command{
 		Use: "record RECORD...", Short: "Get a proof of records and check it against L1",
-		Long: "Record gets a proof from a replica, and checks it in this process against the root on L1.\n" + recordHelp,
+		Annotations: traits(takesL1, onlyReads),
+		Long:        "Record gets a proof from a replica, and checks it in this process against the root on L1.\n" + recordHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := a.selectNamedRecords(cmd.Context(), args)
 			if err != nil {
@@ -128,6 +129,7 @@ func newVerifyProof(a *app) *cobra.Command {
 	var l1 trustedL1Flags
 	c := &cobra.Command{
 		Use: "file FILE", Short: "Check a proof from a file against L1, without a replica", Args: exactArgs("FILE"),
+		Annotations: traits(takesL1, onlyReads),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b, err := textfile.Read(args[0], maxProofFile)
 			if err != nil {
@@ -174,7 +176,8 @@ func newVerifyBatch(a *app) *cobra.Command {
 	var l1 trustedL1Flags
 	c := &cobra.Command{
 		Use: "batch NUMBER", Short: "Compare every replica's header hash and root of a batch with L1's", Args: exactArgs("NUMBER"),
-		Long: "Without --l1 a replica compares the batch with its own L1.",
+		Annotations: traits(onlyReads),
+		Long:        "Without --l1 a replica compares the batch with its own L1.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			n, err := batchNumber(args[0])
 			if err != nil {

@@ -20,6 +20,7 @@ func newVerifyLayers(a *app) *cobra.Command {
 	var wait time.Duration
 	c := &cobra.Command{
 		Use: "layers", Short: "Have a replica compare all layers now", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: "Layers compares, on the replica that answers, its state with the zkVM's, with DA, with L1,\n" +
 			"with the other replicas' and with the attestations of the trading core. It also counts\n" +
 			"again what the rollup owes, and compares that with what the contract can pay.\n" +
@@ -64,6 +65,7 @@ func newVerifyRecoverable(a *app) *cobra.Command {
 	var wait time.Duration
 	c := &cobra.Command{
 		Use: "recoverable", Short: "Check whether this history could be recovered now", Args: noArgs,
+		Annotations: traits(onlyReads),
 		Long: "Recoverable has a replica read what `recover l1` would read: the newest intact checkpoint that L1 anchors, and every\n" +
 			"batch that L1 holds after it. Without an L1 it reads up to the newest published batch. It executes no batch.",
 		RunE: func(cmd *cobra.Command, _ []string) error {

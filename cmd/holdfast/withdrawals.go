@@ -19,7 +19,8 @@ func newWithdrawalsList(a *app) *cobra.Command {
 	var limit uint32
 	c := &cobra.Command{
 		Use: "list", Short: "List withdrawals with the furthest head that reached each, and whether it is paid",
-		Args: noArgs,
+		Args:        noArgs,
+		Annotations: traits(onlyReads),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			req := &pb.ListWithdrawalsRequest{First: first, Limit: limit, AskL1: true}
 			if address != "" {
@@ -63,6 +64,7 @@ func newWithdrawalsProve(a *app) *cobra.Command {
 	var batch uint64
 	c := &cobra.Command{
 		Use: "prove WITHDRAWAL", Short: "Print the arguments of the contract's claim", Args: exactArgs("WITHDRAWAL"),
+		Annotations: traits(takesCluster, onlyReads),
 		Long: "Prove asks the server at --endpoints. If none answers and the L1 is named, it makes the proof\n" +
 			"from L1 and its data, as `holdfast claim` does.",
 		RunE: func(cmd *cobra.Command, args []string) error {
