@@ -117,6 +117,7 @@ func warnOfUnclaimed(ctx context.Context, a *app, chain *chainFlags, imported fs
 		if err != nil {
 			return err
 		}
+		names := bookCatalog(imported.Assets)
 		listings, err := c.Listings(ctx, head)
 		for _, l := range listings {
 			beyond := l.Held
@@ -124,8 +125,8 @@ func warnOfUnclaimed(ctx context.Context, a *app, chain *chainFlags, imported fs
 				beyond -= min(beyond, imported.Assets[i].Supply)
 			}
 			if beyond > 0 {
-				a.progress("warning: %d units of asset %d are unclaimed withdrawals or queued deposits, which are not in the book; %s",
-					beyond, l.Asset, advice)
+				a.progress("warning: %s are unclaimed withdrawals or queued deposits, which are not in the book; %s",
+					names.Asset(l.Asset).Describe(beyond), advice)
 			}
 		}
 		return err

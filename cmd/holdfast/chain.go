@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -150,15 +151,15 @@ func (x *wallet) role() string {
 }
 
 // covers converts listed units to the token's smallest units, and checks that the account has that amount.
-func (x *wallet) covers(ctx context.Context, token layer1.Token, asset uint32, units uint64) (*big.Int, error) {
-	amount := token.Amount(units)
+func (x *wallet) covers(ctx context.Context, token layer1.Token, asset units.Asset, n uint64) (*big.Int, error) {
+	amount := token.Amount(n)
 	have, err := x.client.TokenBalance(ctx, token.Address, x.signer.Address(), layer1.Latest)
 	if err != nil {
 		return nil, err
 	}
 	if have.Cmp(amount) < 0 {
-		return nil, fmt.Errorf("nothing was sent: %d units of asset %d are %s of the token's smallest units, but %s has only %s",
-			units, asset, amount, addressText(x.signer.Address()), have)
+		return nil, fmt.Errorf("nothing was sent: %s are %s of the token's smallest units, but %s has only %s",
+			asset.Describe(n), amount, addressText(x.signer.Address()), have)
 	}
 	return amount, nil
 }

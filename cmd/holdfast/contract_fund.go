@@ -3,6 +3,7 @@ package main
 // Imported balances were never deposited, but the contract owes them like deposits. So an account must fund them.
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 )
@@ -39,41 +41,52 @@ With --asset it funds one asset, and with --amount a part of it, again at each r
 Without --book, --asset is needed, and a replica (of --endpoints, or of --config) says how
 much was imported. With --asset and --amount alone, fund does not check that so much is
 missing. Money that a token has lost or blocked is not counted as missing here.` + amountHelp,
-		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			if amount.Symbol() != "" && amount.IsZero() {
-				return usage("--amount is %s; leave it out to pay all that is missing", amount.Amount)
-			}
-			if f.asset, f.units, err = a.assetAmount(cmd.Context(), asset, amount.Amount); err != nil {
-				return err
-			}
-			if f.asset == 0 && (f.units != 0 || f.book == "") {
-				return usage("name the book that the history began with (--book FILE), or an asset (--asset ID)")
-			}
-			book, err := readImports(a.output, f.book)
-			if err != nil {
-				return err
-			}
-			return f.start(cmd.Context(), a, func(ctx context.Context, x *wallet) error {
-				if failed := a.checkOnL1(ctx, x, f.asset); failed != nil {
-					return failed
-				}
-				if f.book == "" && f.units == 0 {
-					report, failed := askSolvency(ctx, cmd, a, f.chain.config, x.client.ChainID(), x.contract.Address())
-					if failed != nil {
-						return usage("no replica says how much is missing: %v; "+
-							"name one, or give --book FILE or --amount UNITS", failed)
-					}
-					book.learn(report)
-				}
-				return fundAssets(ctx, a.output, &f, x, book)
-			})
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return runFund(cmd, a, &f, asset, amount.Amount) },
 	}
 	f.add(c)
 	c.Flags().StringVar(&f.book, "book", "", "book that the history began with, the file of holdfast init --book")
 	c.Flags().Var(&asset, "asset", "fund this asset alone, by id or symbol")
 	c.Flags().Var(&amount, "amount", "with --asset or a symbol: the amount to pay (default: the missing one)")
 	return c
+}
+
+func runFund(cmd *cobra.Command, a *app, f *fundFlags, asset reference, amount units.Amount) error {
+	if amount.Symbol() != "" && amount.IsZero() {
+		return usage("--amount is %s; leave it out to pay all that is missing", amount)
+	}
+	book, err := readImports(a.output, f.book)
+	if err != nil {
+		return err
+	}
+	inBook := bookCatalog(book.assets) // a book is often funded before its cluster starts
+	if _, found := inBook.Find(cmp.Or(amount.Symbol(), string(asset))); found {
+		a.listed = &inBook
+	}
+	if f.asset, f.units, err = a.assetAmount(cmd.Context(), asset, amount); err != nil {
+		return err
+	}
+	if f.asset == 0 && (f.units != 0 || f.book == "") {
+		return usage("name the book that the history began with (--book FILE), or an asset (--asset ID)")
+	}
+	return f.start(cmd.Context(), a, func(ctx context.Context, x *wallet) error {
+		if failed := a.checkOnL1(ctx, x, f.asset); failed != nil {
+			return failed
+		}
+		switch chain, contract := x.client.ChainID(), x.contract.Address(); {
+		case f.book == "" && f.units == 0:
+			report, failed := askSolvency(ctx, cmd, a, f.chain.config, chain, contract)
+			if failed != nil {
+				return usage("no replica says how much is missing: %v; "+
+					"name one, or give --book FILE or --amount AMOUNT", failed)
+			}
+			book.learn(report)
+		case inBook.HasSymbols():
+			a.listed = cmp.Or(a.listed, &inBook)
+		default:
+			a.lookUp(ctx, cmd, f.chain.config, chain, contract)
+		}
+		return fundAssets(ctx, a, f, x, book)
+	})
 }
 
 // funding is the payment for one asset.
@@ -98,25 +111,27 @@ type fundingDocument struct {
 }
 
 // fundAssets pays for one asset after the other.
-func fundAssets(ctx context.Context, out *output, f *fundFlags, x *wallet, book *imports) error {
-	plan, err := planFunding(ctx, f, x, book)
+func fundAssets(ctx context.Context, a *app, f *fundFlags, x *wallet, book *imports) error {
+	names := a.known()
+	plan, err := planFunding(ctx, f, x, book, names)
 	if err != nil {
 		return err
 	}
 	docs := []fundingDocument{}
 	for i := range plan {
-		doc, err := fundAsset(ctx, out, f.dry, x, &plan[i])
+		doc, err := fundAsset(ctx, a, f.dry, x, &plan[i])
 		if err != nil {
 			return err
 		}
 		docs = append(docs, doc)
 	}
-	return out.print(map[string]any{"dry_run": f.dry, "funded": docs}, func(w io.Writer) {
+	return a.print(map[string]any{"dry_run": f.dry, "funded": docs}, func(w io.Writer) {
 		if len(docs) == 0 {
 			row(w, "nothing is missing: all imported balances are funded")
 		}
 		for _, d := range docs {
-			text := fmt.Sprintf("%d units, %s of the smallest of %s", d.Units, d.Amount, d.Token)
+			text := fmt.Sprintf("%s, %s of the smallest units of %s",
+				names.Asset(d.Asset).Quantity(d.Units), d.Amount, d.Token)
 			switch {
 			case !f.dry:
 				text += fmt.Sprintf(", in block %d by %s", d.Block, d.Tx)
@@ -131,7 +146,7 @@ func fundAssets(ctx context.Context, out *output, f *fundFlags, x *wallet, book 
 }
 
 // planFunding returns the payments to make. It checks everything before the first one is sent.
-func planFunding(ctx context.Context, f *fundFlags, x *wallet, book *imports) ([]funding, error) {
+func planFunding(ctx context.Context, f *fundFlags, x *wallet, book *imports, names units.Catalog) ([]funding, error) {
 	if err := book.check(ctx, x.contract, x.now.Block); err != nil {
 		return nil, err
 	}
@@ -151,24 +166,25 @@ func planFunding(ctx context.Context, f *fundFlags, x *wallet, book *imports) ([
 			continue
 		}
 		found = true
-		units := h.unfunded()
+		asset, due := names.Asset(h.Asset), h.unfunded()
 		if f.units != 0 {
-			if book.source == fromBook && f.units > units {
-				return nil, usage("--amount is %d, but of asset %d only %d units are missing", f.units, h.Asset, units)
+			if book.source == fromBook && f.units > due {
+				return nil, usage("--amount is %s, but of asset %d only %s are missing",
+					asset.Format(f.units), h.Asset, asset.Quantity(due))
 			}
-			units = f.units
+			due = f.units
 		}
 		switch {
-		case units == 0:
+		case due == 0:
 			continue
 		case !h.Listed:
 			return nil, notListed(h.Asset)
 		}
-		amount, err := x.covers(ctx, h.Token, h.Asset, units)
+		amount, err := x.covers(ctx, h.Token, asset, due)
 		if err != nil {
 			return nil, err
 		}
-		plan = append(plan, funding{h, units, amount})
+		plan = append(plan, funding{h, due, amount})
 	}
 	if !found && f.asset != 0 {
 		return nil, notListed(f.asset)
@@ -176,7 +192,7 @@ func planFunding(ctx context.Context, f *fundFlags, x *wallet, book *imports) ([
 	return plan, nil
 }
 
-func fundAsset(ctx context.Context, out *output, dry bool, x *wallet, p *funding) (fundingDocument, error) {
+func fundAsset(ctx context.Context, a *app, dry bool, x *wallet, p *funding) (fundingDocument, error) {
 	o := x.contract.FundOrder(p.Listing, p.units)
 	doc := fundingDocument{Asset: p.Asset, Token: tokenText(p.Address), Units: p.units, Amount: p.amount.String()}
 	if dry {
@@ -187,11 +203,11 @@ func fundAsset(ctx context.Context, out *output, dry bool, x *wallet, p *funding
 		}
 		return doc, err
 	}
-	what := fmt.Sprintf("%d units of asset %d", p.units, p.Asset)
-	if err := allowPayment(ctx, out, x, what, p.amount, p.Address); err != nil {
+	what := a.known().Asset(p.Asset).Describe(p.units)
+	if err := allowPayment(ctx, a.output, x, what, p.amount, p.Address); err != nil {
 		return doc, err
 	}
-	r, err := sendOrder(ctx, out, x, o)
+	r, err := sendOrder(ctx, a.output, x, o)
 	doc.Tx, doc.Block, doc.GasUsed = "0x"+hex.EncodeToString(r.TxHash[:]), r.Block, r.GasUsed
 	return doc, err
 }

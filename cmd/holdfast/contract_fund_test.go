@@ -63,7 +63,7 @@ func newFundFixture(t *testing.T) *fundFixture {
 	x.owner, x.payer = signerOf(t, ownerKey), signerOf(t, traderKey)
 	x.token = x.deployToken(t)
 	x.book = filepath.Join(t.TempDir(), "book")
-	text := fmt.Sprintf("holdfast book 1\nasset,1,9,%s,700\nasset,2,6,%s,500\nasset,3,0,%s,0\nasset,4,0,%s,9\naccount,7,%s\n"+
+	text := fmt.Sprintf("holdfast book 1\nasset,1,9,%s,700,ETH\nasset,2,6,%s,500\nasset,3,0,%s,0\nasset,4,0,%s,9\naccount,7,%s\n"+
 		"balance,7,1,700\nbalance,7,2,500\nbalance,7,4,9\nend,8\n",
 		addressText([20]byte{}), addressText(x.token), addressText([20]byte{3}), addressText([20]byte{4}), addressText([20]byte{7}))
 	if err := os.WriteFile(x.book, []byte(text), 0o600); err != nil {
@@ -161,6 +161,12 @@ func TestFundABook(t *testing.T) {
 	mustRefuse(t, exitInconsistent, "another book", x.fund("--book", writeBook(t, 1))...)
 	mustRefuse(t, exitInconsistent, "another book", x.command("inspect", "--book", writeBook(t, 1))...)
 	mustRefuse(t, exitUsage, "500 units are missing", x.fund("--book", x.book, "--asset", "2", "--amount", "501")...)
+	mustRefuse(t, exitUsage, "only 0.0000007ETH are missing", x.fund("--book", x.book, "--amount", "0.5ETH")...)
+	var table strings.Builder
+	run(ctx, x.fund("--book", x.book, "--asset", "1", "--dry-run"), &table, &table)
+	if !strings.Contains(table.String(), "0.0000007ETH, 700000000000 of the smallest") {
+		t.Errorf("the table lacks the book's symbol:\n%s", &table)
+	}
 	mustRefuse(t, exitNotFound, "list-token", x.fund("--book", x.book)...) // the fourth asset; nothing is paid for the others
 	mustRefuse(t, exitNotFound, "list-token", x.fund("--asset", "8", "--amount", "1")...)
 	mustRefuse(t, exitFailed, "nothing was sent", x.command("fund", "--key-file", writeKey(t, embedded.DevKey(ownerKey)), "--book", x.book, "--asset", "2")...)

@@ -128,6 +128,9 @@ with, if any: --book FILE. Otherwise the owed amount is only a lower bound, or a
 				if err != nil {
 					return err
 				}
+				if inBook := bookCatalog(book.assets); a.listed == nil {
+					a.listed = &inBook
+				}
 				return printContract(a, c, seen, terms, book, assets, unanswered)
 			})
 		},

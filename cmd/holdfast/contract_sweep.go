@@ -99,7 +99,9 @@ func (s *sweep) run(ctx context.Context, path string) error {
 	}
 	return s.app.print(map[string]any{"assets": docs}, func(w io.Writer) {
 		for _, d := range docs {
-			row(w, fmt.Sprintf("asset %d", d.Asset), fmt.Sprintf("%d units swept, %d left in the contract", d.Swept, d.Left))
+			asset := s.app.shown(ctx).Asset(d.Asset)
+			row(w, fmt.Sprintf("asset %d", d.Asset),
+				fmt.Sprintf("%s swept, %s left in the contract", asset.Quantity(d.Swept), asset.Format(d.Left)))
 		}
 	})
 }
@@ -208,8 +210,10 @@ func (s *sweep) planWithdrawals(ctx context.Context) error {
 	})
 	for asset, want := range s.supply {
 		if err == nil && found[asset] != want {
-			err = inconsistent("nothing was swept: the book has %d units of asset %d, but the balances and the signer's withdrawals "+
-				"come to %d; export the book again, or sign with an account that never withdrew", want, asset, found[asset])
+			named := s.app.shown(ctx).Asset(asset)
+			err = inconsistent("nothing was swept: the book has %s, but the balances and the signer's withdrawals "+
+				"come to %s; export the book again, or sign with an account that never withdrew",
+				named.Describe(want), named.Format(found[asset]))
 		}
 	}
 	return err
@@ -253,7 +257,8 @@ func (s *sweep) claimAll(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s.app.progress("withdrawal %d: %d units of asset %d to 0x%x", w.GetIndex(), w.GetAmount(), w.GetAsset(), w.GetAddress())
+		s.app.progress("withdrawal %d: %s to 0x%x",
+			w.GetIndex(), s.app.shown(ctx).Asset(w.GetAsset()).Describe(w.GetAmount()), w.GetAddress())
 		_, err = x.contract.Claim(ctx, x.signer, claim.Header, claim.Withdrawal, claim.Proof, claim.Withdrawal.Address)
 		if is[*layer1.RevertError](err) {
 			s.app.progress("warning: %v", err)

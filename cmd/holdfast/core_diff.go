@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/statediff"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/book"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -47,7 +48,11 @@ account 0. Orders are always compared. Assets, markets, accounts and balances ar
 				return err
 			}
 			d := coreDiffDocument{Batch: at.GetBatch(), Sequence: at.GetSequence()}
-			d.Differences, d.Skipped = states.Result()
+			var names units.Catalog // JSON has ids and base units
+			if a.format != "json" {
+				names = a.shown(cmd.Context())
+			}
+			d.Differences, d.Skipped = states.Result(names)
 			if err = a.print(d, d.rows); err != nil || len(d.Differences) == 0 {
 				return err
 			}

@@ -80,7 +80,7 @@ func sendDeposit(
 	if !token.Open {
 		return fmt.Errorf("the contract takes no deposits of asset %d: its owner closed them with `holdfast contract deposits close`", asset)
 	}
-	amount, err := x.covers(ctx, token, asset, units)
+	amount, err := x.covers(ctx, token, a.known().Asset(asset), units)
 	if err != nil {
 		return err
 	}

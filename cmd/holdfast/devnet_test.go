@@ -185,13 +185,14 @@ func TestDevnetPrintsCommandsThatWork(t *testing.T) {
 			account := net.await(`^your account +(\d+)`)
 			address := net.await(`^L1 accounts +(0x\w+)`)
 			for command, want := range map[string]string{
-				"claim list --address " + address:   `(?m)^\d+ +ETH +0\.01ETH +` + address + ` .* yes$`,
-				"account " + account:                `(?m)^USDC +4[7-9]\d\d[.\d]*USDC +0USDC$`,
-				"verify record asset/1 --at proven": `present`,
-				exampleOf(t, "order", "place"):      `(?m)^order +\d+$`,
-				exampleOf(t, "withdraw"):            `(?m)^withdrawal +\d+$`,
-				exampleOf(t, "market", "trades"):    `ETH`,
-				exampleOf(t, "market", "book"):      `USDC`,
+				"claim list --address " + address:                 `(?m)^\d+ +ETH +0\.01ETH +` + address + ` .* yes$`,
+				"account " + account:                              `(?m)^USDC +4[7-9]\d\d[.\d]*USDC +0USDC$`,
+				"verify record asset/1 --at proven":               `present .* \([\d.]+[A-Z]+\)`,
+				"contract fund --amount 1000 --asset 2 --dry-run": `(?m)^asset 2 +[\d.]+[A-Z]+, 1000 of`,
+				exampleOf(t, "order", "place"):                    `(?m)^order +\d+$`,
+				exampleOf(t, "withdraw"):                          `(?m)^withdrawal +\d+$`,
+				exampleOf(t, "market", "trades"):                  `ETH`,
+				exampleOf(t, "market", "book"):                    `USDC`,
 			} {
 				if out := u.run(export + "\nholdfast " + command); !regexp.MustCompile(want).MatchString(out) {
 					t.Errorf("%s: no %q in:\n%s", command, want, out)

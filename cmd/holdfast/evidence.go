@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
@@ -211,7 +212,7 @@ func changeText(key []byte, c *tree.Change) string {
 	case c.Delete:
 		return "deleted"
 	}
-	return describeRecord(key, c.Value)
+	return describeRecord(units.Catalog{}, key, c.Value)
 }
 
 func newEvidenceReplay(a *app) *cobra.Command {

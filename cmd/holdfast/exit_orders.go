@@ -252,10 +252,14 @@ func findExits(ctx context.Context, p *payer, only balanceFilter) (payments []pa
 
 func newExitRefund(a *app) *cobra.Command {
 	var f payerFlags
-	c := exitCommand(a, &f, true, &cobra.Command{
+	c := &cobra.Command{
 		Use: "refund", Short: "After a freeze, have the contract return your deposits that were not credited",
 		Long: "Refund pays back each deposit to an address that no verified batch consumed. The command needs L1 alone.",
-	}, findRefunds)
+	}
+	exitCommand(a, &f, true, c, func(ctx context.Context, p *payer) ([]payment, error) {
+		a.lookUp(ctx, c, f.chain.config, p.client.ChainID(), p.contract.Address())
+		return findRefunds(ctx, p)
+	})
 	f.addPayee(c)
 	return c
 }
@@ -274,7 +278,7 @@ func findRefunds(ctx context.Context, p *payer) (payments []payment, _ error) {
 		payments = append(payments, payment{
 			Index: &d.Index, Asset: d.Asset, Amount: d.Amount, PaidTo: addressText(to),
 			order: p.contract.RefundOrder(d, to),
-			what:  fmt.Sprintf("deposit %d, %d units of asset %d", d.Index, d.Amount, d.Asset),
+			what:  fmt.Sprintf("deposit %d, %s", d.Index, p.app.known().Asset(d.Asset).Describe(d.Amount)),
 		})
 	}
 	if err == nil && len(payments) == 0 {

@@ -1,7 +1,7 @@
 package main
 
-// Commands take a symbol in place of an id, and amounts in the forms of package units. Only a replica knows symbols. It
-// is asked if an argument has one, or for a table; ids and base units need no replica.
+// Commands take a symbol in place of an id, and amounts in the forms of package units. A replica knows the symbols, and
+// is asked if an argument has one, or for a table; ids and base units need no replica. A book has symbols too.
 
 import (
 	"cmp"
@@ -10,9 +10,11 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/spf13/cobra"
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -142,7 +144,27 @@ func (a *app) learn(ctx context.Context, c *client.Client) {
 	}
 }
 
-// known is shown for such a command. It asks nobody.
+// lookUp reads the catalog for the table of a command that needs no replica, if the user has named one that belongs to
+// the contract. config is the file of --config, if any.
+func (a *app) lookUp(ctx context.Context, cmd *cobra.Command, config string, chain uint64, contract [20]byte) {
+	if a.listed != nil || a.format == "json" {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
+	defer cancel()
+	_, _ = askSolvency(ctx, cmd, a, config, chain, contract) // it learns from the replica that answers
+}
+
+// bookCatalog returns the catalog of a book's assets.
+func bookCatalog(assets []fsm.ImportedAsset) units.Catalog {
+	list := make([]*pb.Asset, len(assets))
+	for i, x := range assets {
+		list[i] = &pb.Asset{Id: x.ID, Symbol: x.Symbol, Decimals: uint32(x.Decimals), Token: x.Token[:]}
+	}
+	return units.NewCatalog(list, nil)
+}
+
+// known is shown for a command that works without a replica. It asks nobody.
 func (a *app) known() units.Catalog { return *cmp.Or(a.listed, new(units.Catalog)) }
 
 // withoutReplica explains why a command that may need no replica has asked one.
@@ -254,7 +276,7 @@ func (a *app) convert(
 	return n, nil
 }
 
-// checkOnL1 refuses an asset that the replica describes otherwise than the contract lists it: its symbol would then
+// checkOnL1 refuses an asset that the catalog describes otherwise than the contract lists it: its symbol would then
 // stand for another token, or its whole unit for another amount. Call it once the arguments are read. If they had no
 // symbol, it checks nothing.
 func (a *app) checkOnL1(ctx context.Context, x *wallet, id uint32) error {
@@ -267,13 +289,13 @@ func (a *app) checkOnL1(ctx context.Context, x *wallet, id uint32) error {
 		return err
 	}
 	if token.Address != asset.Token {
-		return inconsistent("nothing was sent: %s is token %s at --endpoints, "+
+		return inconsistent("nothing was sent: %s is token %s in the rollup, "+
 			"but the contract lists asset %d with token %s",
 			asset, tokenText(asset.Token), id, tokenText(token.Address))
 	}
 	decimals, stated, err := x.client.TokenDecimals(ctx, token.Address, layer1.Latest)
 	if listed := int(decimals) - int(token.Scale); err == nil && stated && listed != int(asset.Decimals) {
-		return inconsistent("nothing was sent: %s has %d decimals at --endpoints, but %d as the contract lists it; "+
+		return inconsistent("nothing was sent: %s has %d decimals in the rollup, but %d as the contract lists it; "+
 			"give its id and base units", asset, asset.Decimals, listed)
 	}
 	return err

@@ -20,7 +20,7 @@ func TestDepositInWholeUnits(t *testing.T) {
 	at := func(endpoint string, args ...string) []string {
 		return append(args, "--config", x.config, "--endpoints", endpoint, "--key-file", x.trader)
 	}
-	mustRefuse(t, exitInconsistent, "12 decimals at --endpoints, but 9", at(other.endpoint, "deposit", "1.5ETH")...)
+	mustRefuse(t, exitInconsistent, "12 decimals in the rollup, but 9", at(other.endpoint, "deposit", "1.5ETH")...)
 	mustRefuse(t, exitInconsistent, "12 decimals", at(other.endpoint, "contract", "fund", "--amount", "1ETH")...)
 	mustRefuse(t, exitUnreachable, "only a replica knows the symbol ETH",
 		at(freeAddress(t), "deposit", "1ETH", "--timeout", "100ms")...)

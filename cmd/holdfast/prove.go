@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -41,7 +42,7 @@ func newProve(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "fetch RECORD...", Short: "Get a proof that records are, or are not, in a batch's state",
 		Annotations: traits(onlyReads),
-		Long: "Prove asks a replica for a proof at a head or batch.\n" + recordHelp +
+		Long: "Fetch asks a replica for a proof at a head or batch.\n" + recordHelp +
 			"\nWith --proof-out it also writes the proof to a file for `holdfast verify file`, which checks it against L1.\nA replica's own word is no evidence.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			head, err := at.value()
@@ -93,7 +94,7 @@ func runProve(ctx context.Context, a *app, req *pb.ProveRequest, file string) er
 		row(w, "batch", p.GetBatch())
 		row(w, "root", hex.EncodeToString(p.GetRoot()))
 		row(w, "proof", fmt.Sprintf("%d bytes", len(p.GetEncoding())))
-		recordsTable(w, wire.ProofRange(p), records)
+		recordsTable(w, a.shown(ctx), wire.ProofRange(p), records)
 		if file != "" {
 			row(w, "written to", file)
 		}
@@ -118,16 +119,19 @@ func recordDocuments(records []wire.Record) []recordDocument {
 }
 
 // recordsTable prints what a proof shows. span is nil for a proof of single keys.
-func recordsTable(w io.Writer, span *pb.KeyRange, records []wire.Record) {
+func recordsTable(w io.Writer, names units.Catalog, span *pb.KeyRange, records []wire.Record) {
 	if span != nil {
-		rangeTable(w, span, records)
+		rangeTable(w, names, span, records)
 	}
 	for _, r := range records {
 		if r.Present {
-			row(w, "present", describeRecord(r.Key, r.Value))
+			row(w, "present", describeRecord(names, r.Key, r.Value))
 		} else {
 			row(w, "absent", state.KeyName(r.Key))
 		}
 		row(w, "  key", hex.EncodeToString(r.Key))
+	}
+	if names.HasSymbols() {
+		row(w, "not proved", "symbols and whole units, in parentheses: a replica states them")
 	}
 }

@@ -23,7 +23,7 @@ or, alone, a range, whose proof also shows that it has no other records:
   best/MARKET/bid|ask  the best order of one side, and so the best price
   range/HEX/HEX        from a key up to, and without, a higher one; an empty one is no bound
 An asset, a market or a price may be given with its symbol. No proof covers symbols, so the
-result has ids and base units.`
+result has ids and base units, with a replica's symbols and whole units in parentheses.`
 
 // selectNamedRecords is selectRecords for names that may have symbols.
 func (a *app) selectNamedRecords(ctx context.Context, names []string) (selection, error) {
@@ -116,31 +116,57 @@ func recordKey(name string) ([]byte, error) {
 	}
 }
 
+// A proof covers ids and base units, but no symbol. So a proved record keeps those, and gets in parentheses what a
+// replica's catalog makes of them.
+
+func provedID(id uint32, symbol string) string {
+	if symbol == "" {
+		return fmt.Sprint(id)
+	}
+	return fmt.Sprintf("%d (%s)", id, symbol)
+}
+
+func provedAmount(asset units.Asset, n uint64) string {
+	if asset.Symbol == "" || n == 0 {
+		return fmt.Sprint(n)
+	}
+	return fmt.Sprintf("%d (%s)", n, asset.Format(n))
+}
+
 // describeRecord decodes a record for people. It shows an unknown one in hexadecimal digits.
-func describeRecord(key, value []byte) string {
+func describeRecord(names units.Catalog, key, value []byte) string {
 	if id, err := state.DecodeAccountKey(key); err == nil {
 		if v, err := state.DecodeAccount(value); err == nil {
 			return fmt.Sprintf("account %d: address 0x%x", id, v.Address)
 		}
 	}
-	if account, asset, err := state.DecodeBalanceKey(key); err == nil {
+	if account, id, err := state.DecodeBalanceKey(key); err == nil {
 		if v, err := state.DecodeBalance(value); err == nil {
-			return fmt.Sprintf("balance of account %d, asset %d: available %d, locked %d", account, asset, v.Available, v.Locked)
+			asset := names.Asset(id)
+			return fmt.Sprintf("balance of account %d, asset %s: available %s, locked %s",
+				account, provedID(id, asset.Symbol), provedAmount(asset, v.Available), provedAmount(asset, v.Locked))
 		}
 	}
 	if k, err := state.DecodeOrderKey(key); err == nil {
 		if v, err := state.DecodeOrder(value); err == nil {
-			return fmt.Sprintf("order %d: market %d, %s at %d, account %d, remaining %d", k.ID, k.Market, k.Side, k.Price, v.Account, v.Remaining)
+			m := names.Market(k.Market)
+			return fmt.Sprintf("order %d: market %s, %s at %s, account %d, remaining %s", k.ID,
+				provedID(m.ID, m.Symbol), k.Side, provedAmount(m.Quote, k.Price), v.Account,
+				provedAmount(m.Base, v.Remaining))
 		}
 	}
 	if id, err := state.DecodeMarketKey(key); err == nil {
 		if v, err := state.DecodeMarket(value); err == nil {
-			return fmt.Sprintf("market %d: base %d, quote %d, tick %d, lot %d", id, v.Base, v.Quote, v.Tick, v.Lot)
+			base, quote := names.Asset(v.Base), names.Asset(v.Quote)
+			return fmt.Sprintf("market %s: base %d, quote %d, tick %s, lot %s", provedID(id, names.Market(id).Symbol),
+				v.Base, v.Quote, provedAmount(quote, v.Tick), provedAmount(base, v.Lot))
 		}
 	}
 	if id, err := state.DecodeAssetKey(key); err == nil {
 		if v, err := state.DecodeAsset(value); err == nil {
-			return fmt.Sprintf("asset %d: %d decimals, supply %d", id, v.Decimals, v.Supply)
+			asset := names.Asset(id)
+			return fmt.Sprintf("asset %s: %d decimals, supply %s",
+				provedID(id, asset.Symbol), v.Decimals, provedAmount(asset, v.Supply))
 		}
 	}
 	return hex.EncodeToString(value)

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
@@ -72,7 +73,7 @@ func keyRange(kind string, parts []string) *pb.KeyRange {
 }
 
 // rangeTable prints a proved range, and the best price if the range shows one.
-func rangeTable(w io.Writer, span *pb.KeyRange, records []wire.Record) {
+func rangeTable(w io.Writer, names units.Catalog, span *pb.KeyRange, records []wire.Record) {
 	from, to := span.GetFrom(), span.GetTo()
 	row(w, "complete", fmt.Sprintf("range/%x/%x has these records and no others: %d", from, to, len(records)))
 	if len(from) != len(state.AppendBookPrefix(nil, 0, 0)) {
@@ -82,11 +83,13 @@ func rangeTable(w io.Writer, span *pb.KeyRange, records []wire.Record) {
 	if side > command.Ask || !bytes.Equal(from, state.AppendBookPrefix(nil, market, side)) {
 		return
 	}
+	m := names.Market(market)
+	in := " in market " + provedID(market, m.Symbol)
 	if len(records) > 0 && bytes.HasPrefix(records[0].Key, from) {
 		if k, err := state.DecodeOrderKey(records[0].Key); err == nil {
-			row(w, "best "+side.String(), fmt.Sprintf("%d in market %d", k.Price, market))
+			row(w, "best "+side.String(), provedAmount(m.Quote, k.Price)+in)
 		}
 	} else if len(to) == 0 || bytes.Compare(to, tree.PrefixEnd(from)) >= 0 {
-		row(w, "best "+side.String(), fmt.Sprintf("none in market %d", market))
+		row(w, "best "+side.String(), "none"+in)
 	}
 }

@@ -62,19 +62,21 @@ func (f *trustedL1Flags) open() (*anchor.Reader, anchor.Level, error) {
 
 // check runs fn with a client that reads this L1, and prints the records that it has verified.
 func (f *trustedL1Flags) check(
-	ctx context.Context, a *app, fn func(context.Context, *client.Client, anchor.Level) (*client.Verified, error),
+	cmd *cobra.Command, a *app, fn func(context.Context, *client.Client, anchor.Level) (*client.Verified, error),
 ) error {
 	reader, level, err := f.open()
 	if err != nil {
 		return err
 	}
 	defer reader.Close()
-	return a.trusting(reader).withClient(ctx, func(ctx context.Context, c *client.Client) error {
+	return a.trusting(reader).withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 		v, err := fn(ctx, c, level)
 		if err != nil {
 			return err
 		}
-		return printVerified(a.output, v)
+		contract, _ := hexOf(f.contract, 20) // open has checked it
+		a.lookUp(ctx, cmd, "", f.chainID, [20]byte(contract))
+		return printVerified(a, v)
 	})
 }
 
@@ -100,8 +102,14 @@ func newVerifyRecord(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return l1.check(cmd.Context(), a, func(ctx context.Context, c *client.Client, l anchor.Level) (*client.Verified, error) {
-				return s.verify(ctx, c, client.At{Head: head, Batch: at.batch}, l)
+			return l1.check(cmd, a, func(
+				ctx context.Context, c *client.Client, l anchor.Level,
+			) (*client.Verified, error) {
+				v, failed := s.verify(ctx, c, client.At{Head: head, Batch: at.batch}, l)
+				if failed == nil {
+					a.learn(ctx, c)
+				}
+				return v, failed
 			})
 		},
 	}
@@ -142,7 +150,9 @@ func newVerifyProof(a *app) *cobra.Command {
 			if p.GetVersion() > wire.ProofVersion {
 				return usage("%s has version %d, and this program reads version %d; use a newer holdfast", args[0], p.GetVersion(), wire.ProofVersion)
 			}
-			return l1.check(cmd.Context(), a, func(ctx context.Context, c *client.Client, l anchor.Level) (*client.Verified, error) {
+			return l1.check(cmd, a, func(
+				ctx context.Context, c *client.Client, l anchor.Level,
+			) (*client.Verified, error) {
 				return c.VerifyProof(ctx, p, l)
 			})
 		},
@@ -151,16 +161,16 @@ func newVerifyProof(a *app) *cobra.Command {
 	return c
 }
 
-func printVerified(out *output, v *client.Verified) error {
+func printVerified(a *app, v *client.Verified) error {
 	doc := map[string]any{"verified": true, "anchor": anchorDocument(v.Anchor), "records": recordDocuments(v.Records)}
 	if v.Range != nil {
 		doc["range"] = document(v.Range)
 	}
-	return out.print(doc, func(w io.Writer) {
+	return a.print(doc, func(w io.Writer) {
 		row(w, "verified against L1", fmt.Sprintf("block %d (%s)", v.Anchor.BlockNumber, v.Anchor.Level))
 		row(w, "batch", v.Anchor.Number)
 		row(w, "root on L1", hex.EncodeToString(v.Anchor.PostRoot[:]))
-		recordsTable(w, v.Range, v.Records)
+		recordsTable(w, a.known(), v.Range, v.Records)
 	})
 }
 

@@ -3,7 +3,7 @@
 //	var c statediff.Comparison
 //	c.Add(statediff.Core, record) // for each record of the core's book
 //	c.AddPage(page)               // for each page of Holdfast's snapshot
-//	differences, skipped := c.Result()
+//	differences, skipped := c.Result(catalog)
 //
 // # Duties of the caller
 //

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/book"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
@@ -30,7 +30,7 @@ type Difference struct {
 
 // Comparison collects the records of both states. The zero value is empty.
 type Comparison struct {
-	settings map[setting]*[2]string // assets, markets and accounts, as text
+	settings map[setting]*[2]description // assets, markets and accounts
 	balances map[balanceKey]*[2]uint64
 	queues   map[level]*[2][]order
 	inCore   map[command.Kind]bool
@@ -39,6 +39,16 @@ type Comparison struct {
 type setting struct {
 	kind command.Kind
 	id   uint64
+}
+
+// description writes a record with the symbols of a catalog. It is nil if a state lacks the record.
+type description func(units.Catalog) string
+
+func (d description) text(names units.Catalog) string {
+	if d == nil {
+		return ""
+	}
+	return d(names)
 }
 
 type balanceKey struct {
@@ -51,8 +61,6 @@ type level struct {
 	side   command.Side
 	price  uint64
 }
-
-func (l level) String() string { return fmt.Sprintf("market %d %s at %d", l.market, l.side, l.price) }
 
 type owner struct{ account, clientID uint64 }
 
@@ -91,17 +99,15 @@ func (c *Comparison) Add(from Source, r book.Record) {
 		}
 		c.inCore[t.Kind] = true
 	}
-	set := func(id uint64, format string, args ...any) {
-		entry(&c.settings, setting{t.Kind, id})[from] = fmt.Sprintf(format, args...)
-	}
+	set := func(id uint64, d description) { entry(&c.settings, setting{t.Kind, id})[from] = d }
 	switch t.Kind {
 	case command.RegisterAsset:
-		set(uint64(t.Asset), "decimals %d, token %#x, supply %d", t.Decimals, t.Address[:], r.Supply)
+		set(uint64(t.Asset), describeAsset(*t, r.Supply))
 	case command.CreateMarket:
-		set(uint64(t.Market), "base %d, quote %d, tick %d, lot %d, fees %d and %d, %s",
-			t.Asset, t.Quote, t.Tick, t.Lot, t.MakerFee, t.TakerFee, t.Status)
+		set(uint64(t.Market), describeMarket(*t))
 	case command.ImportAccount:
-		set(t.Account, "%#x", t.Address[:])
+		address := t.Address
+		set(t.Account, func(units.Catalog) string { return fmt.Sprintf("%#x", address[:]) })
 	case command.ImportBalance:
 		entry(&c.balances, balanceKey{t.Account, t.Asset})[from] += t.Amount
 	case command.ImportOrder:
@@ -111,36 +117,55 @@ func (c *Comparison) Add(from Source, r book.Record) {
 	}
 }
 
+func describeAsset(t command.Transition, supply uint64) description {
+	return func(names units.Catalog) string {
+		return fmt.Sprintf("decimals %d, token %#x, supply %s",
+			t.Decimals, t.Address[:], names.Asset(t.Asset).Format(supply))
+	}
+}
+
+func describeMarket(t command.Transition) description {
+	return func(names units.Catalog) string {
+		base, quote := names.Asset(t.Asset), names.Asset(t.Quote)
+		return fmt.Sprintf("base %s, quote %s, tick %s, lot %s, fees %d and %d, %s",
+			base, quote, quote.Format(t.Tick), base.Format(t.Lot), t.MakerFee, t.TakerFee, t.Status)
+	}
+}
+
 // Result returns the differences, sorted by kind and record. Orders are always compared. Any other kind is compared only
 // if the core has a record of it, because a core need not have a ledger; skipped names the kinds that were left out.
-func (c *Comparison) Result() (differences []Difference, skipped []string) {
+// The texts have symbols and whole units where the catalog has them.
+func (c *Comparison) Result(names units.Catalog) (differences []Difference, skipped []string) {
 	differences, skipped = []Difference{}, []string{} // lists in JSON, not null
 	for _, kind := range slices.Sorted(maps.Keys(optionalKinds)) {
 		if !c.inCore[kind] {
 			skipped = append(skipped, optionalKinds[kind])
 		}
 	}
-	for _, k := range differing(c.settings, func(v *[2]string) bool { return v[Core] != v[Holdfast] }, compareSettings) {
+	for _, k := range differing(c.settings, descriptionsDiffer, compareSettings) {
 		if v := c.settings[k]; c.inCore[k.kind] {
-			differences = append(differences, Difference{optionalKinds[k.kind], fmt.Sprint(k.id), v[Core], v[Holdfast]})
+			differences = append(differences,
+				Difference{optionalKinds[k.kind], fmt.Sprint(k.id), v[Core].text(names), v[Holdfast].text(names)})
 		}
 	}
 	if c.inCore[command.ImportBalance] {
 		for _, k := range differing(c.balances, amountsDiffer, compareBalances) {
-			record := fmt.Sprintf("account %d asset %d", k.account, k.asset)
-			differences = append(differences, amounts("balance", record, c.balances[k]))
+			asset := names.Asset(k.asset)
+			record := fmt.Sprintf("account %d asset %s", k.account, asset)
+			differences = append(differences, amounts("balance", record, asset, c.balances[k]))
 		}
 	}
 	unequal := func(q *[2][]order) bool { return !slices.Equal(q[Core], q[Holdfast]) }
 	for _, l := range differing(c.queues, unequal, compareLevels) {
-		differences = append(differences, compareQueues(l, c.queues[l])...)
+		differences = append(differences, compareQueues(names.Market(l.market), l, c.queues[l])...)
 	}
 	return differences, skipped
 }
 
 // compareQueues explains why the two queues of a price differ: by the orders whose sizes differ or, if there is none, by
 // the first place that does.
-func compareQueues(l level, queues *[2][]order) (differences []Difference) {
+func compareQueues(m units.Market, l level, queues *[2][]order) (differences []Difference) {
+	place := fmt.Sprintf("market %s %s at %s", m, l.side, m.Quote.Format(l.price))
 	var sizes map[owner]*[2]uint64
 	for from, queue := range queues {
 		for _, o := range queue {
@@ -148,7 +173,7 @@ func compareQueues(l level, queues *[2][]order) (differences []Difference) {
 		}
 	}
 	for _, o := range differing(sizes, amountsDiffer, compareOwners) {
-		differences = append(differences, amounts("order", l.String()+", "+o.String(), sizes[o]))
+		differences = append(differences, amounts("order", place+", "+o.String(), m.Base, sizes[o]))
 	}
 	if len(differences) > 0 {
 		return differences
@@ -162,9 +187,9 @@ func compareQueues(l level, queues *[2][]order) (differences []Difference) {
 		if i == len(queue) {
 			return ""
 		}
-		return fmt.Sprintf("%s size %d", queue[i].owner, queue[i].size)
+		return fmt.Sprintf("%s size %s", queue[i].owner, m.Base.Format(queue[i].size))
 	}
-	return []Difference{{"queue", fmt.Sprintf("%s, place %d", l, i+1), at(core), at(holdfast)}}
+	return []Difference{{"queue", fmt.Sprintf("%s, place %d", place, i+1), at(core), at(holdfast)}}
 }
 
 // differing returns the sorted keys whose values differ.
@@ -178,11 +203,20 @@ func differing[K comparable, V any](m map[K]*V, differs func(*V) bool, compare f
 	return keys
 }
 
+func descriptionsDiffer(v *[2]description) bool {
+	return v[Core].text(units.Catalog{}) != v[Holdfast].text(units.Catalog{})
+}
+
 func amountsDiffer(v *[2]uint64) bool { return v[Core] != v[Holdfast] }
 
 // amounts returns a difference of two amounts. An amount of zero is the same as no record.
-func amounts(kind, record string, v *[2]uint64) Difference {
-	text := func(n uint64) string { return strings.TrimPrefix(fmt.Sprint(n), "0") }
+func amounts(kind, record string, asset units.Asset, v *[2]uint64) Difference {
+	text := func(n uint64) string {
+		if n == 0 {
+			return ""
+		}
+		return asset.Format(n)
+	}
 	return Difference{kind, record, text(v[Core]), text(v[Holdfast])}
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/statediff"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/book"
 )
 
@@ -72,7 +73,7 @@ func TestDifferencesAreNamed(t *testing.T) {
 			var comparison statediff.Comparison
 			add(t, &comparison, statediff.Core, strings.Replace(ledger+orders, c.old, c.changed, 1))
 			add(t, &comparison, statediff.Holdfast, ledger+orders)
-			differences, skipped := comparison.Result()
+			differences, skipped := comparison.Result(units.Catalog{})
 			var got []string
 			for _, d := range differences {
 				got = append(got, strings.Join([]string{d.Kind, d.Record, d.Core, d.Holdfast}, "|"))
@@ -89,7 +90,7 @@ func TestACoreWithoutALedgerIsComparedByItsOrders(t *testing.T) {
 		var c statediff.Comparison
 		add(t, &c, statediff.Core, core)
 		add(t, &c, statediff.Holdfast, ledger+orders)
-		differences, skipped := c.Result()
+		differences, skipped := c.Result(units.Catalog{})
 		if len(differences) != want || !slices.Equal(skipped, []string{"asset", "market", "account", "balance"}) {
 			t.Errorf("differences %v, want %d; skipped %q", differences, want, skipped)
 		}

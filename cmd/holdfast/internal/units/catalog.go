@@ -21,6 +21,14 @@ type Asset struct {
 // String returns the symbol, or else the id. Commands accept both.
 func (a Asset) String() string { return cmp.Or(a.Symbol, fmt.Sprint(a.ID)) }
 
+// Quantity writes an amount for a sentence that names the asset.
+func (a Asset) Quantity(n uint64) string {
+	if a.Symbol == "" {
+		return fmt.Sprintf("%d units", n)
+	}
+	return a.Format(n)
+}
+
 // Describe writes an amount for a sentence that does not name the asset otherwise.
 func (a Asset) Describe(n uint64) string {
 	if a.Symbol == "" {
@@ -72,6 +80,9 @@ func (c Catalog) Has(l cursor.Listing) bool {
 	_, ok := c.assets[l.ID]
 	return ok
 }
+
+// HasSymbols reports whether any asset or market has a symbol.
+func (c Catalog) HasSymbols() bool { return len(c.symbols) > 0 }
 
 // Find returns the asset or the market that has a symbol, in any letter case.
 func (c Catalog) Find(symbol string) (l cursor.Listing, found bool) {
