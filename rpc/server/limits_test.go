@@ -29,6 +29,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/journal"
 	"github.com/holdfast-rollup/holdfast/rpc/internal/share"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -81,6 +82,22 @@ func trySymbols(_ *testing.T, n int) string {
 		}
 	}
 	return ""
+}
+
+func tryEvents(_ *testing.T, n int) string {
+	j := journal.New("n1", time.Time{}) // the start is the first event, and each election another
+	for term := range uint64(n - 1) {
+		j.Observe(&journal.Observation{Cluster: cluster.Status{LeaderID: "n1", Term: term}})
+	}
+	return answerIf(oldestGo, errorIf(len(j.Read().GetEvents()) < n))
+}
+
+func trySamples(_ *testing.T, n int) string {
+	j := journal.New("n1", time.Time{})
+	for i := range int64(n) {
+		j.Observe(&journal.Observation{Time: time.Unix(10*i, 0), Current: true})
+	}
+	return answerIf(oldestGo, errorIf(len(j.Read().GetSamples()) < n))
 }
 
 func limitsOf(t *testing.T) []limitRow {
@@ -166,6 +183,8 @@ func limitsOf(t *testing.T) []limitRow {
 			_, _, err := b.read(first, make([]bookUpdate, 0, 1))
 			return reason(err)
 		}},
+		{"Events in a replica's journal, which is lost in a restart", 100, "", "", false, oldestGo, false, tryEvents},
+		{"Throughput samples in that journal, 10 seconds apart", 361, "", "", false, oldestGo, false, trySamples},
 		{"Connections of a replica", MaxConnections, "", "", false, "closed", false, tryConnections(3)},
 		{"Connections of one identity or host", CallerConnections, "", "", false, "closed", false, tryConnections(1)},
 		{"Open calls of a replica; each connection may always have four", MaxCalls, "", "", false, "OVERLOADED", false, tryCalls(5)},
