@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -43,15 +44,28 @@ func copyInto(t *testing.T, from, to string) {
 		if d.IsDir() {
 			return os.MkdirAll(filepath.Join(to, rel), 0o750)
 		}
-		raw, err := os.ReadFile(path)
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		return errors.Join(err, os.WriteFile(filepath.Join(to, rel), raw, 0o600))
+		return copyFile(path, filepath.Join(to, rel))
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+// copyFile leaves the copying to the kernel: reading a segment of the log into memory is slow under the race detector.
+func copyFile(from, to string) error {
+	source, err := os.Open(from)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil // removed meanwhile
+	}
+	if err != nil {
+		return err
+	}
+	target, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return errors.Join(err, source.Close())
+	}
+	_, err = io.Copy(target, source)
+	return errors.Join(err, source.Close(), target.Close())
 }
 
 // putBack replaces a replica's directory by a copy.
@@ -259,10 +273,11 @@ func TestACopyOfARunningReplicaIsOlder(t *testing.T) {
 			g.submitIn(t, 1)
 			for _, victim := range g.replicas {
 				older, b := copyDirectory(t, victim.cfg.DataDir), victim.node.ownStatus().GetBiography()
+				copied := b.GetLatest()[len(b.GetLatest())-1].GetBeats() + 1 // a write is on disk before it is reported
 				eventually(t, "a later record of "+victim.id+" to be heard of", func() bool {
 					return !slices.ContainsFunc(g.followers(victim), func(o *replica) bool {
 						p := o.node.gate.Remembered(victim.id)
-						return p.GetRuns() < b.GetRuns() || p.GetRun().GetBeats() <= b.GetLatest()[len(b.GetLatest())-1].GetBeats()
+						return p.GetRuns() < b.GetRuns() || p.GetRun().GetBeats() <= copied
 					})
 				})
 				g.submitIn(t, 2+uint64(victim.id[0]))
