@@ -90,7 +90,9 @@ func startChain(t *testing.T, cfg embedded.Config) *embedded.Chain {
 
 func dialChain(t *testing.T, chain *embedded.Chain) *layer1.Client {
 	t.Helper()
-	c, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID()})
+	c, err := layer1.NewClient(layer1.ClientConfig{
+		Endpoints: []string{chain.URL()}, ChainID: chain.ChainID(), Timeout: time.Minute,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -301,7 +301,9 @@ func (c *cluster) init(dir string, base int, more ...string) initReport {
 
 func (c *cluster) openContract(address string) {
 	c.t.Helper()
-	l1, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{c.l1.URL()}, ChainID: c.l1.ChainID()})
+	l1, err := layer1.NewClient(layer1.ClientConfig{
+		Endpoints: []string{c.l1.URL()}, ChainID: c.l1.ChainID(), Timeout: time.Minute,
+	})
 	must(c.t, err)
 	c.t.Cleanup(l1.Close)
 	raw, err := hex.DecodeString(strings.TrimPrefix(address, "0x"))

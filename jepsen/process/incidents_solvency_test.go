@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/big"
+	"time"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
@@ -56,7 +57,9 @@ func (w *watched) depositUnrulyToken() (tell func(signature string, args ...[]by
 	ctx, holder := w.t.Context(), embedded.DevAddress(strangerKey)
 	signer, err := layer1.NewKeySigner(embedded.DevKey(strangerKey))
 	must(w.t, err)
-	l1, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{w.l1.URL()}, ChainID: w.l1.ChainID()})
+	l1, err := layer1.NewClient(layer1.ClientConfig{
+		Endpoints: []string{w.l1.URL()}, ChainID: w.l1.ChainID(), Timeout: time.Minute,
+	})
 	must(w.t, err)
 	w.t.Cleanup(l1.Close)
 	var artifact struct {

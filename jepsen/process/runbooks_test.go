@@ -20,6 +20,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/sync/child"
@@ -265,7 +266,9 @@ func (c *cluster) depositAndWithdraw(l *load) (payee func() (int64, error)) {
 		}
 	}
 	return func() (int64, error) {
-		l1, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{c.l1.URL()}, ChainID: c.l1.ChainID()})
+		l1, err := layer1.NewClient(layer1.ClientConfig{
+			Endpoints: []string{c.l1.URL()}, ChainID: c.l1.ChainID(), Timeout: time.Minute,
+		})
 		if err != nil {
 			return 0, err
 		}

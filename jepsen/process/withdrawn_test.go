@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract/testdata"
@@ -66,7 +67,9 @@ func TestWithdrawnVerifier(t *testing.T) {
 func deployBehindGateway(t *testing.T, chain *embedded.Chain) (contract, adapter string, freeze func()) {
 	t.Helper()
 	ctx := t.Context()
-	l1, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID()})
+	l1, err := layer1.NewClient(layer1.ClientConfig{
+		Endpoints: []string{chain.URL()}, ChainID: chain.ChainID(), Timeout: time.Minute,
+	})
 	must(t, err)
 	t.Cleanup(l1.Close)
 	owner, err := layer1.NewKeySigner(embedded.DevKey(2))

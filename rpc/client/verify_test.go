@@ -63,7 +63,9 @@ func serveAnchored() (endpoints []string, l1URL string, contract [20]byte, stop 
 	chain, err := embedded.Start(tb.Context(), embedded.Config{Interval: 50 * time.Millisecond})
 	check(err)
 	tb.Cleanup(func() { check(chain.Close()) })
-	l1, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID()})
+	l1, err := layer1.NewClient(layer1.ClientConfig{
+		Endpoints: []string{chain.URL()}, ChainID: chain.ChainID(), Timeout: time.Minute,
+	})
 	check(err)
 	defer l1.Close()
 	key, err := layer1.NewKeySigner(embedded.DevKey(0))

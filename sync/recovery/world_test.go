@@ -76,7 +76,9 @@ func newContract(t *testing.T, primary da.ProviderID, genesisRoot [32]byte) *wor
 	w.chain, err = embedded.Start(ctx, embedded.Config{Interval: 25 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4, AllStates: true})
 	w.check(err)
 	t.Cleanup(func() { w.check(w.chain.Close()) })
-	w.client, err = layer1.NewClient(layer1.ClientConfig{Endpoints: []string{w.chain.URL()}, ChainID: w.chain.ChainID()})
+	w.client, err = layer1.NewClient(layer1.ClientConfig{
+		Endpoints: []string{w.chain.URL()}, ChainID: w.chain.ChainID(), Timeout: time.Minute,
+	})
 	w.check(err)
 	t.Cleanup(w.client.Close)
 	d, err := layer1.Deploy(ctx, w.client, w.signer(owner), layer1.DeployParams{

@@ -56,7 +56,9 @@ func newFixture(t *testing.T) *fixture {
 	}
 	t.Cleanup(func() { _ = chain.Close() })
 	r := &fixture{chain: chain}
-	if r.client, err = layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID()}); err != nil {
+	if r.client, err = layer1.NewClient(layer1.ClientConfig{
+		Endpoints: []string{chain.URL()}, ChainID: chain.ChainID(), Timeout: time.Minute,
+	}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(r.client.Close)
