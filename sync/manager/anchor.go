@@ -62,6 +62,9 @@ type Anchorer struct {
 	alarms            atomic.Uint64
 	counters          layer1.Counters
 
+	// unreadable is why a commit could not be read back in the last poll, or nil. Only the follow duty uses it.
+	unreadable error
+
 	// Of the anchor duty alone:
 	claimed    uint64                 // term in which the epoch was claimed
 	checked    map[cursor.Kind]uint64 // term in which this replica was found able to make anchors of a kind
@@ -85,10 +88,17 @@ func newAnchorer(r *replica, payloads *publisher, prover *Prover) (*Anchorer, er
 	config := r.l1.config
 	a := &Anchorer{replica: r, prover: prover, mailbox: make(mailbox), checked: map[cursor.Kind]uint64{}}
 	alarm := func(error) { a.alarms.Add(1) } // the follower and the managers log it themselves
+	readable := func(ctx context.Context, commit cursor.Anchor) error {
+		err := payloads.confirmReadable(ctx, commit)
+		if err != nil && a.unreadable == nil {
+			a.unreadable = fmt.Errorf("batches %d to %d do not count as committed: %w", commit.First, commit.Last, err)
+		}
+		return err
+	}
 	var err error
 	a.follower, err = layer1.NewFollower(layer1.FollowerConfig{
 		Contract: config.Contract, Depth: config.Depth,
-		Readable: payloads.confirmReadable, Counters: &a.counters, Alarm: alarm, Logger: r.log,
+		Readable: readable, Counters: &a.counters, Alarm: alarm, Logger: r.log,
 	}, config.Client, r.parts.Machine.Cursor, a.recordFollowed)
 	if err != nil {
 		return nil, err
@@ -132,8 +142,10 @@ func (a *Anchorer) L1Counters() *layer1.Counters {
 	return &a.counters
 }
 
-// followStep looks at the chain once. Errors that a retry cannot fix cause a halt.
+// followStep looks at the chain once. Errors that a retry cannot fix cause a halt. A commit that cannot be read
+// back does not fail the poll, but it stalls every head on L1, so it fails the step and thus shows in the status.
 func (a *Anchorer) followStep(ctx context.Context) (bool, error) {
+	a.unreadable = nil
 	err := a.follower.Poll(ctx)
 	another, is := errors.AsType[*layer1.AnotherChainError](err)
 	a.another.Store(is)
@@ -157,7 +169,7 @@ func (a *Anchorer) followStep(ctx context.Context) (bool, error) {
 	}
 	head := a.follower.Status()
 	a.parts.Cluster.HearL1(head.Latest.TimeMs, head.Progress)
-	return false, a.measure(ctx)
+	return false, errors.Join(a.unreadable, a.measure(ctx))
 }
 
 // creditStep consumes the entries of the L1 queue that are deep enough. A deposit that waits for its asset blocks those

@@ -68,10 +68,18 @@ func TestUnreadableBlobsDoNotCountAsCommitted(t *testing.T) {
 	if h := r.heads(); h.Committed != 0 {
 		t.Fatalf("committed %d batches whose blobs nobody can read", h.Committed)
 	}
+	failing := func() bool {
+		return slices.ContainsFunc(r.leader().manager.Status(), func(d manager.DutyStatus) bool {
+			return d.Name == "follow" && d.Err != nil && strings.Contains(d.Err.Error(), "do not count as committed")
+		})
+	}
+	r.eventually("the status names the cause", failing)
 	r.failover()
 	r.submit(50)
+	r.eventually("the new leader names it too", failing)
 	r.chain.SetBeaconFault(embedded.FaultNone)
 	r.awaitFinalAndConsistent()
+	r.eventually("the duty works again", func() bool { return !failing() })
 }
 
 // While the alt-DA server is down, batches are still archived. None is committed before the server holds it.

@@ -56,6 +56,11 @@ func (p *Prover) rangeStep(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	if !p.closesRanges(cur) {
+		// The first poll records L1's head before the contract's terms, and meanwhile every contract seems to be of
+		// version 1. A commit is recorded only after both.
+		if cur.Heads().Committed == 0 {
+			return false, nil
+		}
 		return false, CheckRanges(cur.ContractVersion())
 	}
 	r, due, err := p.openRange(cur)

@@ -94,3 +94,16 @@ func TestCommitWaitsForMoreBatches(t *testing.T) {
 		check("execution is stuck", time.Hour, 1, 2, false)
 	})
 }
+
+// Between the first record of L1's head and that of the contract's terms, the contract's version is not known.
+func TestRangesAwaitTheContractsTerms(t *testing.T) {
+	machine, head := &fakeReplica{t: t, cursor: cursor.New()}, cursor.BlockRef{Number: 1, Hash: [32]byte{1}}
+	err := machine.cursor.Apply(cursor.L1Observed{Latest: head, Ring: []cursor.BlockRef{head}}, cursor.Context{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := newProver(&replica{parts: Parts{Machine: machine}}, ProofsConfig{Ranges: RangePolicy{MaxAge: time.Minute}})
+	if _, err = p.rangeStep(t.Context()); err != nil {
+		t.Error(err)
+	}
+}
