@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // Every domain error has its reason and code, wrapped or not.
@@ -47,6 +48,7 @@ func TestErrorTable(t *testing.T) {
 		{&wire.FieldError{Field: "f", Problem: "p"}, wire.ReasonInvalid, codes.InvalidArgument},
 		{fail(wire.ReasonStale, "s"), wire.ReasonStale, codes.Unavailable},
 		{needsBatch(fsm.Position{Batch: 3}), wire.ReasonProofNeedsBatch, codes.FailedPrecondition},
+		{operationError(layer1.ErrNoEvent), wire.ReasonUnavailableL1, codes.Unavailable},
 		{context.Canceled, "", codes.Canceled},
 		{context.DeadlineExceeded, "", codes.DeadlineExceeded},
 		{cause, "", codes.Internal},

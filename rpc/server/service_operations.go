@@ -104,6 +104,8 @@ func operationError(err error) error {
 	switch {
 	case silent:
 		return fail(wire.ReasonUnavailableL1, "%v", err)
+	case errors.Is(err, layer1.ErrNoEvent):
+		return fail(wire.ReasonUnavailableL1, "%v; the endpoint's logs lag behind its state, or are pruned", err)
 	case errors.Is(err, manager.ErrNotLeading):
 		return fail(wire.ReasonNotLeader, "%v", err)
 	case blocked, errors.Is(err, manager.ErrNotAnchoring), errors.Is(err, manager.ErrReconcileStopped), errors.Is(err, cursor.ErrReconciling),
