@@ -57,6 +57,7 @@ func newAccount(a *app) *cobra.Command {
 			})
 		},
 	}
+	c.SuggestFor = []string{"balance"}
 	c.AddCommand(newAccountOpen(a), newBalances(a), newTransfer(a))
 	return c
 }

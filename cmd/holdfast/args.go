@@ -5,6 +5,7 @@ package main
 import (
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -25,10 +26,17 @@ func noArgs(c *cobra.Command, args []string) error {
 // exactArgs wants one argument for each name. The error message shows the names.
 func exactArgs(names ...string) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
-		if len(args) != len(names) {
-			return usage("%s takes %s; see `%s --help`", c.CommandPath(), strings.Join(names, " "), c.CommandPath())
+		if len(args) == len(names) {
+			return nil
 		}
-		return nil
+		wanted := strings.Join(names, " ")
+		if len(args) > len(names) {
+			wanted += fmt.Sprintf(", got %q", args)
+			if slices.Contains(names, "AMOUNT") || slices.Contains(names, "SIZE") {
+				wanted += "; write an amount without a space, as in 0.5ETH"
+			}
+		}
+		return usage("%s takes %s; see `%s --help`", c.CommandPath(), wanted, c.CommandPath())
 	}
 }
 

@@ -22,7 +22,7 @@ func newClaim(a *app) *cobra.Command {
 	var batch uint64
 	c := &cobra.Command{
 		Use: "claim WITHDRAWAL|all", Short: "Have the contract pay a withdrawal; list or prove withdrawals",
-		Args:        exactArgs("WITHDRAWAL"),
+		Args:        exactArgs("WITHDRAWAL|all"),
 		Annotations: traits(takesL1),
 		Long: `Claim gets the proof of the withdrawal with this index, checks it, and sends it to the contract.
 "all" claims every unpaid withdrawal to the signer's address, or to --address.
@@ -114,7 +114,7 @@ func (p *payer) awaitVerified(ctx context.Context, req *pb.ListWithdrawalsReques
 	if status.GetOpenBatch().GetTransitions() == 0 {
 		newest = max(newest, 1) - 1 // a watcher has no open batch
 	}
-	announce := sync.OnceFunc(func() { p.app.progress("waiting until L1 has verified the withdrawal's batch") })
+	announce := sync.OnceFunc(func() { p.app.progress("waiting until L1 has verified any new withdrawal") })
 	for req.GetFirst() <= last {
 		resp, err := ask(ctx, p.app.remote, pb.NewVerifyServiceClient, pb.VerifyServiceClient.ListWithdrawals, req)
 		listed := resp.GetWithdrawals()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"google.golang.org/grpc/codes"
@@ -61,6 +62,9 @@ func (a *app) exit(err error) int {
 	msg, code := err.Error(), exitCode(err)
 	if strings.HasPrefix(msg, "unknown command") {
 		code = exitUsage
+		if !strings.Contains(msg, "\n") { // cobra has no suggestion
+			msg += "; see `holdfast --help`"
+		}
 	}
 	if own, ok := errors.AsType[*exitError](err); ok && own.Error() == msg {
 		err = own.err // so that a replica's answer is printed below without gRPC's wording
@@ -74,6 +78,10 @@ func (a *app) exit(err error) int {
 	_, _ = fmt.Fprintf(a.stderr, "holdfast: %s\n", textfile.PrintableLines(withCurrentNames(msg)))
 	if hint := nextStep(a.remote, err, code); hint != "" {
 		_, _ = fmt.Fprintf(a.stderr, "  %s\n", textfile.PrintableLines(hint))
+	}
+	if code == exitUnreachable && *a.asked && a.context == nil && slices.Equal(a.endpoints, defaultEndpoints(nil)) {
+		_, _ = fmt.Fprintln(a.stderr, "  no devnet is in use: start one with `holdfast devnet`, "+
+			"or name your cluster with --context or --endpoints")
 	}
 	a.nameContext()
 	return code

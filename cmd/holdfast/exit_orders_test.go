@@ -138,6 +138,10 @@ func TestExitWithoutAnyBatch(t *testing.T) {
 	if items := status["items"].([]any); len(items) != 2 || items[0].(map[string]any)["tokens"] != "1.5" {
 		t.Errorf("status %v", status)
 	}
+	status = mustRun(t, on("exit", "status", address(depositor))...)
+	if x := status["items"].([]any)[0].(map[string]any); x["kind"] != "deposit" || x["next"] != "see the request below" {
+		t.Errorf("after the request: %v", status)
+	}
 	orders(by(payee, "exit", "freeze"))
 	eventuallyHolds(t, "the watcher sees the freeze", func() bool {
 		return strings.Contains(pageText(t, site, "/v1/alerts"), "HoldfastContractFrozen") &&

@@ -13,6 +13,8 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payout"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -47,17 +49,23 @@ func newExitStatus(a *app) *cobra.Command {
 	var chain chainFlags
 	var history historyFlags
 	c := &cobra.Command{
-		Use: "status ADDRESS", Short: "Show what the contract owes an address, and how to get it",
-		Args:        exactArgs("ADDRESS"),
+		Use: "status [ADDRESS]", Short: "Show what the contract owes an address, and how to get it",
+		Args: func(c *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return nil
+			}
+			return exactArgs("ADDRESS")(c, args)
+		},
 		Annotations: traits(onlyReads),
 		Long: `Status lists an address's balances at the last verified batch, its unclaimed withdrawals, its
 deposits that are not credited, and its pending exit requests, each with the next step.
+The address defaults to that of the context's key.
 
 The state comes from the watcher or replica at --endpoints. If none answers, the command
 rebuilds it from L1 and its data.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			var address [20]byte
-			if err := addressFlag("ADDRESS", cmp.Or(args[0], "none"), &address); err != nil {
+			address, err := addressOrSigner(a, args)
+			if err != nil {
 				return err
 			}
 			return chain.withChain(cmd.Context(), a, true,
@@ -69,6 +77,22 @@ rebuilds it from L1 and its data.`,
 	chain.add(c, true)
 	history.addFallback(c)
 	return c
+}
+
+// addressOrSigner returns the address in args, or without one that of the context's key.
+func addressOrSigner(a *app, args []string) (address [20]byte, err error) {
+	if len(args) > 0 {
+		err = addressFlag("ADDRESS", cmp.Or(args[0], "none"), &address)
+		return address, err
+	}
+	if !a.signingKey.Given() {
+		return address, usage("name an ADDRESS, or use a context with a key")
+	}
+	signer, err := node.Signer(a.signingKey)
+	if err != nil {
+		return address, fmt.Errorf("%w; with an ADDRESS this command needs no key", err)
+	}
+	return signer.Address(), nil
 }
 
 // runExitStatus prints what L1 alone shows even if the state cannot be read, and then returns that error.
@@ -146,11 +170,22 @@ func (s *exitStatus) addQueue(ctx context.Context, r *payout.Reading, address [2
 			next = "late since " + deadlineText(r, e.DeadlineMs) + ": holdfast exit freeze"
 		}
 		if e.Address == address {
+			s.referToRequest(e)
 			s.Items = append(s.Items,
 				item{Kind: "request", ID: e.Account, Asset: e.Asset, DeadlineMs: e.DeadlineMs, Next: next})
 		}
 	}
 	return err
+}
+
+// referToRequest changes the next step of the balance that an exit request names, and of the deposits before it in the
+// queue, so that the user does not request again.
+func (s *exitStatus) referToRequest(e cursor.Deposit) {
+	for i, x := range s.Items {
+		if x.Kind == "balance" && x.ID == e.Account && x.Asset == e.Asset || x.Kind == "deposit" && x.ID < e.Index {
+			s.Items[i].Next = "see the request below"
+		}
+	}
 }
 
 // addTokens names each item's token, and converts its amount to whole tokens.

@@ -275,7 +275,7 @@ func foreignFile(dir string) string {
 func printInit(out *output, f initFlags, dir string, report *initReport) error {
 	return out.print(report, func(w io.Writer) {
 		for i, path := range report.Configs {
-			row(w, "replica", i+1, "holdfast node --config "+path)
+			row(w, fmt.Sprint("replica ", i+1), "holdfast node --config "+path)
 		}
 		if report.Contract != "" {
 			row(w, "contract", report.Contract)
@@ -293,11 +293,12 @@ func printInit(out *output, f initFlags, dir string, report *initReport) error {
 			row(w, "authority", report.Authority)
 			row(w, "clients", filepath.Join(dir, "clients"))
 		}
-		row(w, "endpoints", "", strings.Join(report.Endpoints, ","))
-		row(w, "then", "", "export HOLDFAST_CONTEXT="+shell.Word(report.Context))
-		row(w, "", "", "holdfast status")
+		row(w, "endpoints", strings.Join(report.Endpoints, ","))
+		row(w, "then", "export HOLDFAST_CONTEXT="+shell.Word(report.Context))
+		row(w, "", "holdfast status")
 		if report.Book != nil && report.Contract != "" {
-			row(w, "later", "", "holdfast contract fund --book "+f.book+" pays the balances of the book into the contract; list its assets first")
+			row(w, "later", "holdfast contract fund --book "+f.book+
+				" pays the balances of the book into the contract; list its assets first")
 		}
 	})
 }

@@ -63,6 +63,7 @@ func initL1(
 	if err = checkFunded(ctx, client, submitter.Address(), prover.Address()); err != nil {
 		return err
 	}
+	warnOfBeacon(ctx, out, client, base)
 	if f.contract == "" {
 		if f.terms.rollup && f.beacon == "" {
 			base.DA.Primary = da.ProviderCalldata.String()

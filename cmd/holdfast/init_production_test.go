@@ -69,6 +69,13 @@ func TestInitForProduction(t *testing.T) {
 	}
 
 	report := mustRun(t, safe("--rollup")...)
+	for beacon, warns := range map[string]bool{chain.BeaconURL(): false, "http://" + freeAddress(t): true} {
+		args := plain(append(flags, "--contract", report["contract"].(string), "--beacon", beacon)...)
+		_, code, text := runJSON(t, args...)
+		if code != exitOK || strings.Contains(text, "until --beacon works") != warns {
+			t.Errorf("--beacon %s: status %d: %s", beacon, code, text)
+		}
+	}
 	joined := mustRun(t, plain(append(flags, "--contract", report["contract"].(string))...)...)
 	for _, r := range []map[string]any{report, joined} {
 		file := r["configs"].([]any)[0].(string)

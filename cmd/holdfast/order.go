@@ -40,8 +40,11 @@ asset for one whole base asset. ` + "`holdfast market show`" + ` shows the small
 			if err != nil {
 				return err
 			}
-			if market == "" || t.Account == 0 {
-				return usage("--market and --account must name the market and the account that trades")
+			if market == "" {
+				return usage("--market must name the market; `holdfast market list` shows them")
+			}
+			if t.Account == 0 {
+				return usage("--account must name the account that trades; `holdfast account ADDRESS` shows its id")
 			}
 			if a.refuseUsed != 0 && (t.ClientID == 0 || a.refuseUsed < time.Second || a.refuseUsed > session.MaxRefuseMs*time.Millisecond) {
 				return usage("--refuse-used needs --client-id, and a time from 1s to 24h")

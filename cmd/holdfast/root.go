@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 // newRoot returns the whole command line: the commands under their names and their former names, their help, and their
@@ -44,9 +46,7 @@ func newProgram(a *app) *cobra.Command {
 			return a.useContext(c, taken(c))
 		},
 	}
-	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		return usage("%v; see `%s --help`", err, c.CommandPath())
-	})
+	root.SetFlagErrorFunc(flagError)
 	root.SetVersionTemplate("{{.Name}} {{.Version}}\n")
 	f := root.PersistentFlags()
 	f.StringVarP(&a.format, "output", "o", "table", "how to print: table or json")
@@ -65,6 +65,22 @@ func newProgram(a *app) *cobra.Command {
 		return err
 	})
 	return root
+}
+
+// flagError explains a flag that cannot be parsed, and suggests the flags that an unknown one resembles.
+func flagError(c *cobra.Command, err error) error {
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && unknown.GetSpecifiedShortnames() == "" {
+		flags := &cobra.Command{SuggestionsMinimumDistance: 2} // cobra suggests only commands
+		c.Flags().VisitAll(func(f *pflag.Flag) {
+			if _, former := f.Value.(flagAlias); !former && !f.Hidden {
+				flags.AddCommand(&cobra.Command{Use: f.Name, RunE: needsCommand})
+			}
+		})
+		if similar := flags.SuggestionsFor(unknown.GetSpecifiedName()); len(similar) > 0 {
+			return usage("%v; did you mean --%s?", err, strings.Join(similar, " or --"))
+		}
+	}
+	return usage("%v; see `%s --help`", err, c.CommandPath())
 }
 
 // addCommands adds all commands under today's names.

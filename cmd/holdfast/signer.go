@@ -59,7 +59,8 @@ func (f *signerFlags) open(fallback config.Key) (layer1.Signer, error) {
 		return keyless(account), err
 	}
 	if !f.key.Given() {
-		return nil, usage("name the signer: --key-file, --keystore with --passphrase-file, or --web3signer or --clef with --signer-address")
+		return nil, usage("name the signer: --key-file, --keystore with --passphrase-file, " +
+			"or --web3signer or --clef with --signer-address; or use a context with a key, as a running devnet has")
 	}
 	if err := checkNotAKey("--key-file", f.key.File); err != nil {
 		return nil, err

@@ -11,10 +11,13 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/doctor"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 // solvencyName is the verdict's name among those about pairs of layers.
@@ -96,6 +99,8 @@ func solvencyAt(
 	resp, err := client.AskAt(ctx, c, endpoint, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency,
 		&pb.ConsistencyRequest{})
 	switch s := resp.GetSolvency(); {
+	case status.Code(err) == codes.Unavailable && wire.ErrorDetails(err).Reason == "": // gRPC's own message
+		return nil, errors.New("it does not answer; `holdfast status` says why")
 	case err != nil:
 		return nil, err
 	case s == nil:

@@ -12,6 +12,9 @@ import (
 
 // advise says what to change in a rejected transition, in whole units. It returns "" if it cannot read the state.
 func advise(ctx context.Context, c *client.Client, t command.Transition, code state.Code) string {
+	if code == state.UnknownAccount {
+		return "a first deposit opens an account, and so does `holdfast account open`"
+	}
 	names, err := readCatalog(ctx, c)
 	if err == nil && t.Kind == command.Amend {
 		var resp *pb.GetOrderResponse

@@ -65,12 +65,14 @@ func notSynchronized(ctx context.Context, rem *remote, until string, wait time.D
 		text.WriteString("; anchoring waits for the trading core, and so do withdrawals and exit requests; " +
 			"`holdfast config set core.required false` anchors without it")
 	}
+	next := "the layers continue by themselves: run this command again to wait longer"
 	for _, r := range now.Replicas {
 		for _, d := range r.reply.GetFailing() {
 			_, _ = fmt.Fprintf(&text, "; duty %s fails: %s", d.GetName(), strings.ReplaceAll(d.GetError(), "\n", "; "))
+			next = "the leader retries; if the failure lasts, `holdfast doctor` checks its causes"
 		}
 	}
-	return fmt.Errorf("%s; the layers continue by themselves: run this command again to wait longer", text.String())
+	return fmt.Errorf("%s; %s", text.String(), next)
 }
 
 // awaitHead waits until all accepted transitions have reached a head, and prints the progress.

@@ -57,7 +57,7 @@ func runWatcher(ctx context.Context, a *app, f *watcherFlags) error {
 	defer ignoreHangups(o.Logger)()
 	var lc net.ListenConfig
 	if o.RPC, err = lc.Listen(ctx, "tcp", f.rpc); err != nil {
-		return usage("--rpc: %v; name a free host:port", err)
+		return usage("--rpc: %v; name a free host:port, and next to a replica also one for --http", err)
 	}
 	if o.HTTP, err = lc.Listen(ctx, "tcp", f.http); err != nil {
 		return errors.Join(usage("--http: %v; name a free host:port", err), o.RPC.Close())

@@ -221,7 +221,7 @@ func (r *run) submit(ctx context.Context) error {
 }
 
 // ErrInterrupted says that a run ended before its flow began, so that there is nothing to audit.
-var ErrInterrupted = errors.New("interrupted before the flow began")
+var ErrInterrupted = errors.New("interrupted before there was anything to audit")
 
 // interrupted returns ErrInterrupted if ctx has ended, and otherwise err.
 func interrupted(ctx context.Context, err error) error {

@@ -23,7 +23,7 @@ func (x *examination) payloads(ctx context.Context) []Finding {
 	}
 	out := x.archive(ctx, cfg)
 	if len(cfg.Beacon.Endpoints) > 0 && x.l1 != nil {
-		out = append(out, x.beacon(ctx, cfg.Beacon)...)
+		out = append(out, Beacon(ctx, x.l1, cfg.Beacon)...)
 	}
 	if cfg.AltDA.URL != "" {
 		out = append(out, x.altDA(ctx, cfg))
@@ -84,12 +84,12 @@ func (x *examination) tryArchive(ctx context.Context, cfg da.Config, where strin
 	return good(archiveKey, "%s can be written and read", where)
 }
 
-// beacon asks each consensus client for the blobs of a block that is unlikely to change.
-func (x *examination) beacon(ctx context.Context, cfg da.BeaconConfig) []Finding {
+// Beacon asks each consensus client for the blobs of a block that is unlikely to change.
+func Beacon(ctx context.Context, l1 *layer1.Client, cfg da.BeaconConfig) []Finding {
 	const key = "da.beacon"
-	at, err := x.l1.Block(ctx, layer1.Safe)
+	at, err := l1.Block(ctx, layer1.Safe)
 	if errors.Is(err, layer1.ErrNoFinality) {
-		at, err = x.l1.Block(ctx, layer1.Latest)
+		at, err = l1.Block(ctx, layer1.Latest)
 	}
 	if err != nil {
 		return []Finding{note(key, "not examined: this needs an L1 that answers")}
