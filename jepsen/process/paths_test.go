@@ -73,7 +73,7 @@ func TestPathToConnectASequencer(t *testing.T) {
 			}
 		}
 	}
-	if !strings.Contains(out, "700000") {
+	if !strings.Contains(out, "0.007ETH0.006ETH") {
 		t.Errorf("core diff does not name the order that differs:\n%s", out)
 	}
 }
@@ -103,8 +103,9 @@ func TestPathToGetYourMoneyOut(t *testing.T) {
 	c.killAll()
 	c.runBlock([]string{"holdfast deposit 50 --asset 1"})
 
-	c.expectOutput(strings.Replace(status[1], "0xYOUR-ADDRESS", user, 1), "800")
+	c.expectOutput(status[1], "800")
 	c.runBlock(request)
+	c.expectOutput(status[1]+" "+user+" | grep ^balance", "see the request below")
 	c.repeat(freeze[0]) // until the deadline has passed
 	c.runBlock(freeze[1:])
 	held := fmt.Sprintf(
