@@ -88,7 +88,7 @@ func claimOne(ctx context.Context, p *payer, index, batch uint64) error {
 		return p.explainClaim(err, claim.Header.Number)
 	}
 	return p.app.print(x, func(w io.Writer) {
-		asset := p.app.known().Asset(x.Asset)
+		asset := p.names().Asset(x.Asset)
 		row(w, "withdrawal", index)
 		row(w, "batch", x.Batch)
 		row(w, "asset", asset)
@@ -178,7 +178,7 @@ func (p *payer) claimPayment(c *client.Claim) (payment, error) {
 	return payment{
 		Index: &w.Index, Batch: c.Header.Number, Asset: w.Asset, Amount: w.Amount, PaidTo: addressText(to),
 		order: p.contract.ClaimOrder(c.Header, w, c.Proof, to),
-		what:  fmt.Sprintf("withdrawal %d, %s", w.Index, p.app.known().Asset(w.Asset).Describe(w.Amount)),
+		what:  fmt.Sprintf("withdrawal %d, %s", w.Index, p.names().Asset(w.Asset).Describe(w.Amount)),
 	}, err
 }
 

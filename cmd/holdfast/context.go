@@ -132,7 +132,7 @@ func (a *app) useContext(cmd *cobra.Command, takes trait) error {
 // nameContext prints which context the command uses, at most once.
 func (a *app) nameContext() {
 	if a.context != nil && !a.contextNamed {
-		a.progress("using context %s (%s)", a.context.Path, strings.Join(a.endpoints, ","))
+		a.progress("using context %s (%s)", a.context.Path, cmp.Or(strings.Join(a.endpoints, ","), "no endpoints"))
 		a.contextNamed = true
 	}
 }

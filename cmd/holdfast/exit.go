@@ -75,6 +75,7 @@ func (a *app) exit(err error) int {
 			msg = "no answer came in time; a longer --timeout (or --wait) waits longer"
 		}
 	}
+	a.nameContext()
 	_, _ = fmt.Fprintf(a.stderr, "holdfast: %s\n", textfile.PrintableLines(withCurrentNames(msg)))
 	if hint := nextStep(a.remote, err, code); hint != "" {
 		_, _ = fmt.Fprintf(a.stderr, "  %s\n", textfile.PrintableLines(hint))
@@ -83,7 +84,6 @@ func (a *app) exit(err error) int {
 		_, _ = fmt.Fprintln(a.stderr, "  no devnet is in use: start one with `holdfast devnet`, "+
 			"or name your cluster with --context or --endpoints")
 	}
-	a.nameContext()
 	return code
 }
 

@@ -61,11 +61,26 @@ type balanceFilter struct {
 }
 
 func (f *balanceFilter) add(c *cobra.Command) {
-	c.Flags().Var(&f.named, "asset", "only this asset, by id, or by symbol if a replica answers")
+	c.Flags().Var(&f.named, "asset", "only this asset, by id or symbol; without a replica only ETH is known")
 	c.Flags().Uint64Var(&f.account, "account", 0, "only this account, if the address has several")
 }
 
+// resolve reads --asset. The operator may be gone, so it does not wait for a replica that does not answer at once.
 func (f *balanceFilter) resolve(ctx context.Context, p *payer) (err error) {
+	if symbol := string(f.named); cursor.CheckSymbol(symbol) == nil {
+		up, failed := p.app.answering(ctx)
+		if failed == nil && len(up) > 0 {
+			_, failed = p.app.catalog(ctx)
+		}
+		if failed != nil {
+			return failed
+		}
+		p.app.listed = new(p.names())
+		if _, found := p.app.listed.Find(symbol); !found && len(up) == 0 {
+			return &exitError{exitUnreachable, fmt.Errorf("only a replica knows the symbol %s, and none answers: "+
+				"give the asset's id, which `holdfast exit status` shows", symbol)}
+		}
+	}
 	if f.asset, err = p.app.assetID(ctx, f.named); err != nil {
 		return err
 	}
@@ -239,7 +254,7 @@ func findExits(ctx context.Context, p *payer, only balanceFilter) (payments []pa
 			payments = append(payments, payment{
 				Account: &b.Account, Asset: b.Asset, Amount: amount, PaidTo: addressText(to),
 				order: p.contract.ExitOrder(e, to),
-				what:  fmt.Sprintf("account %d, %s", b.Account, p.app.known().Asset(b.Asset).Describe(amount)),
+				what:  fmt.Sprintf("account %d, %s", b.Account, p.names().Asset(b.Asset).Describe(amount)),
 			})
 		}
 		return failed
@@ -278,7 +293,7 @@ func findRefunds(ctx context.Context, p *payer) (payments []payment, _ error) {
 		payments = append(payments, payment{
 			Index: &d.Index, Asset: d.Asset, Amount: d.Amount, PaidTo: addressText(to),
 			order: p.contract.RefundOrder(d, to),
-			what:  fmt.Sprintf("deposit %d, %s", d.Index, p.app.known().Asset(d.Asset).Describe(d.Amount)),
+			what:  fmt.Sprintf("deposit %d, %s", d.Index, p.names().Asset(d.Asset).Describe(d.Amount)),
 		})
 	}
 	if err == nil && len(payments) == 0 {

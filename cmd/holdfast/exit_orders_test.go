@@ -113,6 +113,11 @@ func TestExitWithoutAnyBatch(t *testing.T) {
 	mustRefuse(t, exitUsage, "--book",
 		on("exit", "watcher", "--dir", t.TempDir(), "--rpc", freeAddress(t), "--http", freeAddress(t))...)
 	mustRefuse(t, exitFailed, "not frozen", by(holder, "exit", "withdraw")...)
+	mustRefuse(t, exitUnreachable, "give the asset's id", by(holder, "exit", "request", "--asset", "DAI")...)
+	ether := orders(by(holder, "exit", "request", "--asset", "eth", "--account", "7", "--dry-run"))
+	if ether[0].(map[string]any)["asset"] != 1.0 {
+		t.Errorf("a request for ether, without a replica: %v", ether)
+	}
 	mustRefuse(t, exitNotFound, "no exit request is pending", by(holder, "exit", "freeze")...)
 	mustRefuse(t, exitNotFound, "no such balance", by(payee, "exit", "request", "--book", book)...)
 	for _, want := range []int{1, 0} { // the second time it is requested already
@@ -164,7 +169,11 @@ func TestExitWithoutAnyBatch(t *testing.T) {
 		t.Fatalf("a wallet sends %v: %v", unsigned, err)
 	}
 	orders(by(holder, "exit", "withdraw", "--to", address(payee)))
-	orders(by(depositor, "exit", "refund", "--to", address(payee)))
+	var table bytes.Buffer
+	code := run(t.Context(), by(depositor, "exit", "refund", "--to", address(payee)), &table, io.Discard)
+	if code != exitOK || !strings.Contains(table.String(), "deposit 0, 0.000000003ETH") {
+		t.Errorf("refund: status %d:\n%s", code, &table)
+	}
 	mustRefuse(t, exitNotFound, "paid already", by(holder, "exit", "withdraw")...)
 	mustRefuse(t, exitNotFound, "paid already", by(depositor, "exit", "refund")...)
 	after, err := client.Balance(t.Context(), embedded.DevAddress(payee), layer1.Latest)

@@ -7,6 +7,8 @@ import (
 	"encoding/hex"
 	"strconv"
 	"time"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 )
 
 // shortHash abbreviates a hash for a table.
@@ -52,3 +54,6 @@ func tokenText(token [20]byte) string {
 	}
 	return addressText(token)
 }
+
+// percent formats a fee, which is in millionths.
+func percent(fee uint32) string { return units.Asset{Decimals: 4}.Whole(uint64(fee)) + "%" }

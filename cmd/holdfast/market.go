@@ -125,7 +125,7 @@ func newMarketList(a *app) *cobra.Command {
 					base, quote := names.Asset(m.GetBase()), names.Asset(m.GetQuote())
 					row(w, m.GetId(), orDash(m.GetSymbol()), base, quote,
 						quote.Format(m.GetTick()), base.Format(m.GetLot()),
-						m.GetMakerFee(), m.GetTakerFee(), nameOf(m.GetStatus()))
+						percent(m.GetMakerFee()), percent(m.GetTakerFee()), nameOf(m.GetStatus()))
 				}
 			})
 		},

@@ -45,7 +45,7 @@ func (n *reference) Set(text string) error {
 	case cursor.CheckSymbol(text) == nil:
 		*n = reference(text)
 	default:
-		return errors.New("must be an id or a symbol")
+		return errors.New("must be an id or a symbol, such as 1, ETH or ETH-USDC")
 	}
 	return nil
 }

@@ -58,6 +58,7 @@ asset for one whole base asset. ` + "`holdfast market show`" + ` shows the small
 			if t.Size, t.Price, err = a.sizeAndPrice(cmd.Context(), t.Market, size, price.Amount); err != nil {
 				return err
 			}
+			s.size, s.price = size, price.Amount
 			return s.printOrder(cmd.Context(), a, t)
 		},
 	}
@@ -125,6 +126,7 @@ order's place in the queue. Any other change gives it a new id.` + amountHelp,
 			if t.Size, t.Price, err = a.sizeAndPrice(cmd.Context(), market, size, price.Amount); err != nil {
 				return err
 			}
+			s.size, s.price = size, price.Amount
 			return s.printOrder(cmd.Context(), a, t)
 		},
 	}

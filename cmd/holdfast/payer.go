@@ -15,7 +15,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payout"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 )
@@ -66,6 +68,19 @@ func (f *payerFlags) run(ctx context.Context, a *app, fn func(context.Context, *
 		}
 		return fn(ctx, p)
 	})
+}
+
+// names returns a replica's catalog. Without one that has symbols, L1 still tells which asset is ether.
+func (p *payer) names() units.Catalog {
+	const etherDecimals = 18
+	known := p.app.known()
+	for _, l := range p.Listings {
+		if !known.HasSymbols() && l.Address == ([20]byte{}) && l.Scale <= etherDecimals {
+			ether := &pb.Asset{Id: l.Asset, Symbol: "ETH", Decimals: etherDecimals - uint32(l.Scale)}
+			return units.NewCatalog([]*pb.Asset{ether}, nil)
+		}
+	}
+	return known
 }
 
 // isToken reports whether an address is that of a listed token.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/encoding/protojson"
@@ -131,7 +132,7 @@ func recordsTable(w io.Writer, names units.Catalog, span *pb.KeyRange, records [
 		}
 		row(w, "  key", hex.EncodeToString(r.Key))
 	}
-	if names.HasSymbols() {
+	if names.HasSymbols() && slices.ContainsFunc(records, func(r wire.Record) bool { return r.Present }) {
 		row(w, "not proved", "symbols and whole units, in parentheses: a replica states them")
 	}
 }

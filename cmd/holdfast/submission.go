@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
@@ -23,6 +24,8 @@ import (
 type submission struct {
 	what string // for messages: "the order", "market 3"
 	wait string
+
+	size, price units.Amount // of an order, as they were typed
 }
 
 func (s *submission) add(c *cobra.Command) {
@@ -84,7 +87,7 @@ func (s *submission) submit(ctx context.Context, c *client.Client, t command.Tra
 			s.what, r.GetCodeName())
 	case r != nil && !client.Accepted(r):
 		reason := r.GetCodeName()
-		if advice := advise(ctx, c, t, state.Code(r.GetCode())); advice != "" {
+		if advice := s.advise(ctx, c, t, state.Code(r.GetCode())); advice != "" {
 			reason += "; " + advice
 		}
 		return nil, fmt.Errorf("the cluster rejected %s: %s", s.what, reason)

@@ -2,7 +2,9 @@ package main
 
 import (
 	"context"
+	"fmt"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
@@ -11,7 +13,7 @@ import (
 )
 
 // advise says what to change in a rejected transition, in whole units. It returns "" if it cannot read the state.
-func advise(ctx context.Context, c *client.Client, t command.Transition, code state.Code) string {
+func (s *submission) advise(ctx context.Context, c *client.Client, t command.Transition, code state.Code) string {
 	if code == state.UnknownAccount {
 		return "a first deposit opens an account, and so does `holdfast account open`"
 	}
@@ -44,8 +46,22 @@ func advise(ctx context.Context, c *client.Client, t command.Transition, code st
 	if t.Kind == command.CreateMarket {
 		x.Market = state.Market{Decimals: names.Asset(t.Asset).Decimals}
 	}
-	if advice := x.Advice(); err == nil {
+	switch advice, m := x.Advice(), names.Market(t.Market); {
+	case err != nil || advice == "":
+		return ""
+	case code == state.InvalidSize:
+		return advice + wholeUnitsHint(s.size, m.Base)
+	case code == state.InvalidPrice:
+		return advice + wholeUnitsHint(s.price, m.Quote)
+	default:
 		return advice
 	}
-	return ""
+}
+
+// wholeUnitsHint is for a user who may have left out the symbol.
+func wholeUnitsHint(typed units.Amount, asset units.Asset) string {
+	if !typed.IsBase() || typed.IsZero() || asset.Symbol == "" || asset.Decimals == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; %s is in base units: for whole units write %[1]s%s", typed, asset.Symbol)
 }

@@ -59,13 +59,13 @@ func (r *Rejection) orderFunds() string {
 	asset, need, ok := m.Funds(t.Side, t.Price, t.Size)
 	switch {
 	case t.Kind == command.Amend: // what the order locks depends on the fees at the time when it was placed
-		return fmt.Sprintf("the order needs more than it locks now, and account %d has only %s of asset %d available",
-			t.Account, r.Format(asset, r.Available(asset)), asset)
+		return fmt.Sprintf("the order needs more than it locks now, and account %d has only %s available",
+			t.Account, r.describe(asset, r.Available(asset)))
 	case t.Side == command.Ask:
 		return r.shortfall(asset, need, "")
 	case t.Type == command.Market:
-		return fmt.Sprintf("account %d has %s of asset %d available, which is too little at the best prices",
-			t.Account, r.Format(asset, r.Available(asset)), asset)
+		return fmt.Sprintf("account %d has %s available, which is too little at the best prices",
+			t.Account, r.describe(asset, r.Available(asset)))
 	case ok:
 		return r.shortfall(asset, need, ", fees included")
 	}
@@ -77,8 +77,16 @@ func (r *Rejection) shortfall(asset uint32, need uint64, remark string) string {
 	if have >= need {
 		return ""
 	}
-	return fmt.Sprintf("%s is missing: account %d needs %s of asset %d%s, and has %s available",
-		r.Format(asset, need-have), r.Transition.Account, r.Format(asset, need), asset, remark, r.Format(asset, have))
+	return fmt.Sprintf("%s is missing: account %d needs %s%s, and has %s available",
+		r.Format(asset, need-have), r.Transition.Account, r.describe(asset, need), remark, r.Format(asset, have))
+}
+
+// describe writes an amount, and names its asset unless Format does.
+func (r *Rejection) describe(asset uint32, amount uint64) string {
+	if text := r.Format(asset, amount); text != fmt.Sprint(amount) {
+		return text
+	}
+	return fmt.Sprintf("%d of asset %d", amount, asset)
 }
 
 // marketTerms explains why a market cannot be created.
