@@ -111,7 +111,8 @@ func newAnchorShow(a *app) *cobra.Command {
 			}
 			i := slices.IndexFunc(resp.GetAnchors(), func(x *pb.InFlightAnchor) bool { return x.GetKind() == kind && x.GetNonce() == nonce })
 			if i < 0 {
-				return notFound("no %s anchor in flight has nonce %d: it is final already or never existed; see `holdfast batch anchor list`", args[0], nonce)
+				return notFound("no %s anchor in flight has nonce %d: it is final already or never existed; "+
+					"see `holdfast batch anchor list`", args[0], nonce)
 			}
 			return printAnchor(a.output, resp.GetAnchors()[i])
 		},

@@ -49,7 +49,8 @@ how much the contract holds beyond the book: withdrawals that nobody has claimed
 			}
 			at, err := exportBook(from, to, heir)
 			if errors.Is(err, fsm.ErrUnsealed) {
-				return fmt.Errorf("%w: run `holdfast cluster halt` and `holdfast batch synchronize --until finalized`, then make another checkpoint", err)
+				return fmt.Errorf("%w: run `holdfast cluster halt` and "+
+					"`holdfast batch synchronize --until finalized`, then make another checkpoint", err)
 			}
 			if errors.Is(err, fsm.ErrFees) {
 				return usage("%v: name one with --fees-to", err)

@@ -37,7 +37,8 @@ func completions(a *app) map[string]cobra.CompletionFunc {
 	targets := cobra.FixedCompletions([]string{"latest", "finalized", "batch ", "block ", "root 0x"}, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace)
 	out := map[string]cobra.CompletionFunc{
 		"--output": words("table", "json"), "--scope": words("intake", "anchoring", "all"),
-		"batch synchronize --until": words(layers...), "--at": words(layers...), "--drain": words(append([]string{"auto", "none"}, layers...)...),
+		"batch synchronize --until": words(layers...), "--at": words(layers...),
+		"--drain": words(append([]string{"auto", "none"}, layers...)...),
 		"--until": words(append([]string{"applied"}, layers...)...), "--level": words("latest", "safe", "finalized"),
 		"--log-store": words("boltdb", "wal"), "--log-level": words("debug", "info", "warn", "error"), "--mode": words("stream", "unary"),
 		"--da": words("archive", "blob", "calldata", "altda"), "--provider": words("archive", "blob", "calldata", "altda"),
@@ -72,7 +73,8 @@ func completions(a *app) map[string]cobra.CompletionFunc {
 	records := cobra.FixedCompletions([]string{"asset/", "market/", "account/", "balance/", "order/", "raw/"}, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace)
 	out["config set"], out["config unset"] = words(cursor.SettingKeys()...), words(cursor.SettingKeys()...)
 	out["verify fetch"], out["verify record"] = records, records
-	out["batch finality"] = cobra.FixedCompletions([]string{"submission/", "transition/", "batch/"}, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace)
+	out["batch finality"] = cobra.FixedCompletions([]string{"submission/", "transition/", "batch/"},
+		cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace)
 	return out
 }
 

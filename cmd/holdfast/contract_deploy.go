@@ -45,10 +45,12 @@ money out without the operator.`,
 	c.Flags().StringVar(&f.program, "program", "", "first program version (default: the one whose key --verifier has, 1 for an unknown key, 2 without a key)")
 	c.Flags().StringVar(&f.verifier, "verifier", "", "address of the verifier's adapter; without one, development chains get the execution-only adapter")
 	c.Flags().StringVar(&f.spare, "spare-verifier", "", "address of a second adapter, which takes over if the first one's verifier is withdrawn")
-	c.Flags().StringVar(&f.root, "genesis-root", "", "root of the book that the cluster begins with, from holdfast market book check; without it the cluster begins empty")
+	c.Flags().StringVar(&f.root, "genesis-root", "", "root of the book that the cluster begins with, "+
+		"from holdfast market book check; without it the cluster begins empty")
 	c.Flags().DurationVar(&f.delay, "program-delay", 0, "delay between scheduling a program version and its use; it cannot be changed later "+
 		"(default: none on development chains, elsewhere 30 days, or seven with --program 1)")
-	c.Flags().BoolVar(&f.sign.dry, "dry-run", false, "print call data and estimate, and send nothing; --signer-address is then enough")
+	c.Flags().BoolVar(&f.sign.dry, "dry-run", false,
+		"print call data and estimate, and send nothing; --signer-address is then enough")
 	return c
 }
 

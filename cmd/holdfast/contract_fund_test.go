@@ -63,8 +63,8 @@ func newFundFixture(t *testing.T) *fundFixture {
 	x.owner, x.payer = signerOf(t, ownerKey), signerOf(t, traderKey)
 	x.token = x.deployToken(t)
 	x.book = filepath.Join(t.TempDir(), "book")
-	text := fmt.Sprintf("holdfast book 1\nasset,1,9,%s,700,ETH\nasset,2,6,%s,500\nasset,3,0,%s,0\nasset,4,0,%s,9\naccount,7,%s\n"+
-		"balance,7,1,700\nbalance,7,2,500\nbalance,7,4,9\nend,8\n",
+	text := fmt.Sprintf("holdfast book 1\nasset,1,9,%s,700,ETH\nasset,2,6,%s,500\nasset,3,0,%s,0\nasset,4,0,%s,9\n"+
+		"account,7,%s\nbalance,7,1,700\nbalance,7,2,500\nbalance,7,4,9\nend,8\n",
 		addressText([20]byte{}), addressText(x.token), addressText([20]byte{3}), addressText([20]byte{4}), addressText([20]byte{7}))
 	if err := os.WriteFile(x.book, []byte(text), 0o600); err != nil {
 		t.Fatal(err)

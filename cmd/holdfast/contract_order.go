@@ -25,7 +25,8 @@ type orderFlags struct {
 func (f *orderFlags) add(c *cobra.Command) {
 	f.chain.add(c, true)
 	f.sign.add(c)
-	c.Flags().BoolVar(&f.dry, "dry-run", false, "print call data and estimate, and send nothing; --signer-address is then enough")
+	c.Flags().BoolVar(&f.dry, "dry-run", false,
+		"print call data and estimate, and send nothing; --signer-address is then enough")
 }
 
 // start opens the signer and the chain. It warns of an account that the cluster sends from too.

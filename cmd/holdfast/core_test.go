@@ -45,7 +45,8 @@ func TestOperatorSeesAndReleasesTheLease(t *testing.T) {
 	expect("sessions end --owner primary", 0, " 0")
 	expect("sessions end 1", exitFailed, "belongs to a lease")
 	expect("asset register --asset 1 --token eth --decimals 9", 0, "")
-	expect("withdraw 1 --account 1 --asset 1 --to 0x"+strings.Repeat("01", 20), exitFailed, "`holdfast cluster core status`")
+	expect("withdraw 1 --account 1 --asset 1 --to 0x"+strings.Repeat("01", 20), exitFailed,
+		"`holdfast cluster core status`")
 	if err = lease.Resign(t.Context()); err != nil {
 		t.Fatal(err)
 	}

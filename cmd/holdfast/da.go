@@ -27,7 +27,8 @@ import (
 )
 
 func newDA(a *app) *cobra.Command {
-	c := group("da", "Check payloads at their DA providers, fetch one, and keep the archive small", newDACheck(a), newDAFetch(a), newDASpace(a), newDAPrune(a))
+	c := group("da", "Check payloads at their DA providers, fetch one, and keep the archive small",
+		newDACheck(a), newDAFetch(a), newDASpace(a), newDAPrune(a))
 	c.Annotations = traits(takesL1)
 	return c
 }

@@ -139,11 +139,14 @@ func nextStep(rem *remote, err error, code int) string {
 		return "`holdfast cluster tls inspect` shows your identity; " +
 			"`holdfast cluster tls issue --authority DIR --client NAME --role ROLE --out DIR`, or tls.roles of the replicas, gives it a role"
 	case wire.ReasonUnauthenticated:
-		return "use --credentials with a client certificate of the cluster's authority; `holdfast cluster tls inspect` shows a certificate"
+		return "use --credentials with a client certificate of the cluster's authority; " +
+			"`holdfast cluster tls inspect` shows a certificate"
 	case wire.ReasonDiskFull:
 		return "free disk space, or raise disk.budget_bytes; the cluster then takes transitions again by itself (deploy/runbooks/HoldfastDiskFull.md)"
 	case wire.ReasonSessionLimit:
-		return "`holdfast cluster sessions list` shows their owners, and `holdfast cluster sessions end --idle 1h` ends unused ones; `holdfast config set sessions.max_sessions N` raises the limit"
+		return "`holdfast cluster sessions list` shows their owners, " +
+			"and `holdfast cluster sessions end --idle 1h` ends unused ones; " +
+			"`holdfast config set sessions.max_sessions N` raises the limit"
 	case wire.ReasonBroken:
 		return "the replica's log says why; restart it, and see `holdfast status` of the others"
 	case wire.ReasonUnavailableL1:

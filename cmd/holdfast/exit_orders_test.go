@@ -161,8 +161,8 @@ func TestExitWithoutAnyBatch(t *testing.T) {
 		by(operator, "exit", "withdraw", "--address", address(holder), "--to", address(payee))...)
 	mustRefuse(t, exitUsage, "would be lost", by(holder, "exit", "withdraw", "--to", addressText(d.Contract))...)
 	checkExitNamesItsOwner(t, contract, rpc, embedded.DevAddress(payee))
-	unsigned := orders(on("exit", "withdraw", "--signer-address", address(holder), "--account", "9", "--to", address(payee),
-		"--dry-run"))
+	unsigned := orders(on("exit", "withdraw", "--signer-address", address(holder), "--account", "9",
+		"--to", address(payee), "--dry-run"))
 	data, _ := hex.DecodeString(unsigned[0].(map[string]any)["call_data"].(string)[2:])
 	if _, err = layer1.Transact(t.Context(), client, signerOf(t, holder), &d.Contract, nil, data); err != nil ||
 		len(unsigned) != 1 {

@@ -27,7 +27,8 @@ it continues at another one without a gap. It ends with ^C, or after --timeout i
 is given. A line is a FollowResponse in protobuf's JSON, which omits fields that are 0.
 To continue later, pass the mark of the last line to --after-mark. A line with rolledBack
 voids the transitions after its toSequence.`,
-		Example: "  holdfast cluster follow --from-time 24h --receipts | jq -c '.transitions.accepted[]?.receipt.fills[]?'\n" +
+		Example: "  holdfast cluster follow --from-time 24h --receipts | jq -c " +
+			"'.transitions.accepted[]?.receipt.fills[]?'\n" +
 			"  holdfast cluster follow --after-mark \"$(tail -n 1 history.jsonl | jq -c .mark)\" >> history.jsonl",
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			given := cmd.Flags().Changed

@@ -98,7 +98,9 @@ func runHalt(ctx context.Context, a *app, which []pb.HaltScope, reason string, u
 		if scope == pb.HaltScope_HALT_SCOPE_INTAKE && until != drainNone {
 			heads, err := drainLayers(ctx, a, until, wait)
 			if err != nil {
-				return fmt.Errorf("intake is halted, but the drain has not finished: %w; the replicas keep draining: run the same command to wait again, or `holdfast cluster resume --scope intake --reason WHY` to end the halt", err)
+				return fmt.Errorf("intake is halted, but the drain has not finished: %w; the replicas keep draining: "+
+					"run the same command to wait again, or `holdfast cluster resume --scope intake --reason WHY` to "+
+					"end the halt", err)
 			}
 			r.Heads = document(heads)
 		}

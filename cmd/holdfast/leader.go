@@ -52,7 +52,8 @@ func newLeaderTransfer(a *app) *cobra.Command {
 	var ifLeader bool
 	c := &cobra.Command{
 		Use: "transfer", Short: "Hand leadership to another replica", Args: noArgs,
-		Long: "Transfer hands leadership to the replica of --member, or to the one with the newest log, and waits until it leads.\n" +
+		Long: "Transfer hands leadership to the replica of --member, or to the one with the newest log, " +
+			"and waits until it leads.\n" +
 			"Pending writes get their outcome first. New ones are refused for a moment, and clients retry them.\n" +
 			"With --if-leader it does nothing unless the replica of --endpoints leads. Use this before you stop that replica.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -109,7 +110,8 @@ func transferLeadership(ctx context.Context, c *client.Client, to string) (*lead
 			}
 		}
 		if pause(ctx, leaderPoll); ctx.Err() != nil {
-			return nil, errors.Join(errors.New("the transfer has begun but not ended; see `holdfast cluster leader show`"), context.Cause(ctx))
+			return nil, errors.Join(errors.New("the transfer has begun but not ended; "+
+				"see `holdfast cluster leader show`"), context.Cause(ctx))
 		}
 	}
 }

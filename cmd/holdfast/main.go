@@ -24,8 +24,9 @@
 //
 // # Layout
 //
-// Each command has a file of its last name or two: `holdfast cluster halt` is in halt.go. Large subcommands have their own, such as
-// contract_fund.go. A function newHalt defines the help and the flags. The work is in its RunE, or in runHalt if it is long.
+// Each command has a file of its last name or two: `holdfast cluster halt` is in halt.go. Large subcommands have their
+// own, such as contract_fund.go. A function newHalt defines the help and the flags. The work is in its RunE, or in
+// runHalt if it is long.
 // These files are shared:
 //
 //	root.go        the global flags, and the top-level commands; former.go keeps released names working
@@ -42,7 +43,8 @@
 //
 // Work that needs no command line is in the packages below: config reads configurations, node wires a replica together, traces
 // exports its traces, prover is the worker that makes proofs, doctor checks a machine, and devnet runs a whole cluster.
-// For `holdfast debug bench`, figures measures the parts and bench puts load on a cluster, with the help of floor and latency.
+// For `holdfast debug bench`, figures measures the parts and bench puts load on a cluster, with the help of floor and
+// latency.
 //
 // # Adding a command
 //

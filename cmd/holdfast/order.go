@@ -178,7 +178,8 @@ func newOrderList(a *app) *cobra.Command {
 		Annotations: traits(onlyReads),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if account == "" {
-				return usage("--account must name the owner; `holdfast market book MARKET --by-order` shows a market's orders")
+				return usage("--account must name the owner; " +
+					"`holdfast market book MARKET --by-order` shows a market's orders")
 			}
 			found, err := findAccount(cmd.Context(), a.remote, account)
 			if err != nil {

@@ -44,7 +44,8 @@ func newProve(a *app) *cobra.Command {
 		Use: "fetch RECORD...", Short: "Get a proof that records are, or are not, in a batch's state",
 		Annotations: traits(onlyReads),
 		Long: "Fetch asks a replica for a proof at a head or batch.\n" + recordHelp +
-			"\nWith --proof-out it also writes the proof to a file for `holdfast verify file`, which checks it against L1.\nA replica's own word is no evidence.",
+			"\nWith --proof-out it also writes the proof to a file for `holdfast verify file`, " +
+			"which checks it against L1.\nA replica's own word is no evidence.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			head, err := at.value()
 			if err != nil {

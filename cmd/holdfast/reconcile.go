@@ -52,7 +52,8 @@ func newReconcile(a *app) *cobra.Command {
 			"  --accept-foreign  adopt other batches too; a batch whose execution does not give its root is still refused\n" +
 			"  --re-anchor       send the batches unchanged again that the contract's guardian reverted\n" +
 			"  --batch BATCH     roll the state back to this batch, which must not be older than L1's newest\n\n" +
-			"`holdfast recover reverted watch` shows the removed transitions until they are acknowledged. Reconcile exits with status 5 if the\ndivergence is still there.",
+			"`holdfast recover reverted watch` shows the removed transitions until they are acknowledged. " +
+			"Reconcile exits with status 5 if the\ndivergence is still there.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			req, err := f.request()
 			if err != nil {

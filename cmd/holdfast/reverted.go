@@ -55,7 +55,8 @@ func newRevertedAck(a *app) *cobra.Command {
 			}
 			err = a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error { return c.AcknowledgeReverted(ctx, n) })
 			if wire.ErrorDetails(err).Reason == wire.ReasonRefused {
-				return notFound("there was no rollback %d: `holdfast recover reverted watch` prints the rollbacks to acknowledge", n)
+				return notFound("there was no rollback %d: "+
+					"`holdfast recover reverted watch` prints the rollbacks to acknowledge", n)
 			}
 			if err != nil {
 				return err

@@ -40,7 +40,8 @@ func newSessionsList(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Short: "List clients' open sessions", Args: noArgs,
 		Annotations: traits(onlyReads),
-		Long:        "List shows each session with its owner, how many transitions it has submitted, how many receipts its client has not\nacknowledged, and how long it has been idle.",
+		Long: "List shows each session with its owner, how many transitions it has submitted, " +
+			"how many receipts its client has not\nacknowledged, and how long it has been idle.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			filter, err := f.filter()
 			if err != nil {

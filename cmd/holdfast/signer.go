@@ -33,8 +33,10 @@ func (f *signerFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.key.File, "key-file", "", "development key: a file of 64 hexadecimal digits that only you can read")
 	c.Flags().StringVar(&f.key.Keystore, "keystore", "", "encrypted key (Web3 Secret Storage), with --passphrase-file")
 	c.Flags().StringVar(&f.key.Passphrase, "passphrase-file", "", "file with the passphrase of --keystore")
-	c.Flags().StringVar((*string)(&f.key.Web3Signer), "web3signer", "", "URL of a Web3Signer (URL, env:NAME or file:PATH), with --signer-address")
-	c.Flags().StringVar((*string)(&f.key.Clef), "clef", "", "URL of a clef (URL, env:NAME or file:PATH), with --signer-address")
+	c.Flags().StringVar((*string)(&f.key.Web3Signer), "web3signer", "",
+		"URL of a Web3Signer (URL, env:NAME or file:PATH), with --signer-address")
+	c.Flags().StringVar((*string)(&f.key.Clef), "clef", "",
+		"URL of a clef (URL, env:NAME or file:PATH), with --signer-address")
 	c.Flags().StringVar(&f.key.Account, "signer-address", "", "L1 address that the external signer signs for")
 	c.Flags().StringVar(&f.key.TLS, "signer-tls", "",
 		"directory with tls.crt, tls.key and ca.crt for the external signer")

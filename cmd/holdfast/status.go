@@ -39,7 +39,8 @@ func newStatus(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "status", Short: "Show the replicas, the heads of all layers and their lags", Args: noArgs,
 		Annotations: traits(onlyReads),
-		Long:        "Status asks the replicas of --endpoints, and those that they name, for their state.\nIt exits with status 3 if no replica answers or none knows a leader.",
+		Long: "Status asks the replicas of --endpoints, and those that they name, for their state.\n" +
+			"It exits with status 3 if no replica answers or none knows a leader.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				r := collectStatus(ctx, a.remote, c)

@@ -92,7 +92,8 @@ func (s *submission) submit(ctx context.Context, c *client.Client, t command.Tra
 		}
 		return nil, fmt.Errorf("the cluster rejected %s: %s", s.what, reason)
 	case r != nil && err != nil:
-		return nil, &exitError{exitFailed, fmt.Errorf("%s is accepted, but has not reached %s: %w; `holdfast batch finality transition/%d --until %s` waits longer",
+		return nil, &exitError{exitFailed, fmt.Errorf("%s is accepted, but has not reached %s: %w; "+
+			"`holdfast batch finality transition/%d --until %s` waits longer",
 			s.what, nameOf(head), err, r.GetAcceptedSequence(), nameOf(head))}
 	}
 	return r, err

@@ -210,7 +210,8 @@ func printCredentials(out *output, dirs []string) error {
 		}
 	})
 	if err == nil && len(bad) > 0 {
-		err = inconsistent("not usable: %s; issue new credentials with `holdfast cluster tls issue`", strings.Join(bad, ", "))
+		err = inconsistent("not usable: %s; issue new credentials with `holdfast cluster tls issue`",
+			strings.Join(bad, ", "))
 	}
 	return err
 }

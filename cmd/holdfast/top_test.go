@@ -38,9 +38,11 @@ func TestTopMergesAlerts(t *testing.T) {
 		failure [3]string
 		want    []alert
 	}{
-		"none":            {want: []alert{}},
-		"the same":        {alerts: [3][]*pb.Alert{{lag("31s")}, {lag("32s")}}, want: []alert{{"Lagging", "31s"}}},
-		"a newer release": {alerts: [3][]*pb.Alert{1: {halt}}, want: []alert{{"Halted", "run: `holdfast cluster resume`"}}},
+		"none":     {want: []alert{}},
+		"the same": {alerts: [3][]*pb.Alert{{lag("31s")}, {lag("32s")}}, want: []alert{{"Lagging", "31s"}}},
+		"a newer release": {
+			alerts: [3][]*pb.Alert{1: {halt}}, want: []alert{{"Halted", "run: `holdfast cluster resume`"}},
+		},
 		"old news": {
 			alerts: [3][]*pb.Alert{{disk("node1")}, 2: {halt, disk("node3")}},
 			want:   []alert{{"Disk", "node1"}, {"Disk", "node3"}},

@@ -40,7 +40,8 @@ func (rem *remote) unreachableText() string {
 	if len(causes) == 0 {
 		causes = []string{"the address accepts connections: if it is a replica's rpc.bind, and not its raft.bind, see that replica's log"}
 		if rem.credentials != "" {
-			causes = []string{"the replica accepts connections: `holdfast cluster tls inspect` shows your certificate, and the replica's log says what it refused"}
+			causes = []string{"the replica accepts connections: " +
+				"`holdfast cluster tls inspect` shows your certificate, and the replica's log says what it refused"}
 		}
 	}
 	return strings.Join(append(lines, causes...), "\n  ")

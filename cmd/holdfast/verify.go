@@ -92,7 +92,8 @@ func newVerifyRecord(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "record RECORD...", Short: "Get a proof of records and check it against L1",
 		Annotations: traits(takesL1, onlyReads),
-		Long:        "Record gets a proof from a replica, and checks it in this process against the root on L1.\n" + recordHelp,
+		Long: "Record gets a proof from a replica, and checks it in this process against the root on L1.\n" +
+			recordHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := a.selectNamedRecords(cmd.Context(), args)
 			if err != nil {

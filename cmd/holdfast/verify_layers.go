@@ -87,8 +87,8 @@ func newVerifyRecoverable(a *app) *cobra.Command {
 					row(w, "last reconciliation", result.GetReconciliation(), result.GetOutcome(), result.GetDetail())
 				}
 			})
-			const remedy = "restore the archive from a copy, or run `holdfast backup checkpoint create` and check again " +
-				"when its batch is committed"
+			const remedy = "restore the archive from a copy, or run `holdfast backup checkpoint create` " +
+				"and check again when its batch is committed"
 			switch {
 			case err != nil:
 				return err

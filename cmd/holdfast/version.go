@@ -15,7 +15,8 @@ func newVersion(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "version", Short: "Print the version", Args: noArgs,
 		Annotations: traits(takesNothing),
-		Long:        "Version prints the version of holdfast. With -o json it also lists the versions of the zkVM\nprogram in this build, each with the key under which SP1 proves it.",
+		Long: "Version prints the version of holdfast. With -o json it also lists the versions of the zkVM\n" +
+			"program in this build, each with the key under which SP1 proves it.",
 		RunE: func(*cobra.Command, []string) error {
 			programs, err := builtPrograms()
 			if err != nil {

@@ -18,7 +18,8 @@ func moneyPanels() []panel {
 	return []panel{
 		{
 			title: "Assets with a shortfall", kind: stat, bad: ">=1", words: none, queries: found("shortfall"),
-			about: "The contract cannot pay all that is owed. `holdfast verify consistency` shows the amount and the cause.",
+			about: "The contract cannot pay all that is owed. " +
+				"`holdfast verify consistency` shows the amount and the cause.",
 		},
 		{
 			title: "Assets that do not match L1", kind: stat, bad: ">=1", words: none,
@@ -68,7 +69,8 @@ func safety() dashboard {
 					queries: []query{{`max(holdfast_da_single_copy_batches{job="$job"})`, ""}},
 				},
 				{
-					title: "Rollbacks nobody has read", kind: stat, bad: ">=1", words: map[int]string{0: "none"}, about: "`holdfast recover reverted watch` shows the orders that they removed.",
+					title: "Rollbacks nobody has read", kind: stat, bad: ">=1", words: map[int]string{0: "none"},
+					about:   "`holdfast recover reverted watch` shows the orders that they removed.",
 					queries: []query{{`max(holdfast_rollbacks_unread{job="$job"})`, ""}},
 				},
 			},

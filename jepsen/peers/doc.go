@@ -16,8 +16,9 @@
 // embedded, and its own client), a store on hashicorp/raft and boltdb, and one on dragonboat. The last two are this
 // package's, as small as they can be: a map behind the log and a gRPC method before it (package comment of store.go). A
 // put carries a key of 16 bytes and as its value one transition of the generated flow in the row encoding, 96 bytes.
-// Holdfast runs as `holdfast debug bench submit --replicas 3` starts it: it matches orders, keeps balances and receipts, and
-// hashes the state at each seal, where the peers set a key. Its executor is paused, except in the row that says so.
+// Holdfast runs as `holdfast debug bench submit --replicas 3` starts it: it matches orders, keeps balances and
+// receipts, and hashes the state at each seal, where the peers set a key. Its executor is paused, except in the row
+// that says so.
 //
 // The baseline is the same RPC with nothing behind it: on a small machine clients and gRPC take most of the CPU time,
 // and no store that takes a call for each request can be above that.

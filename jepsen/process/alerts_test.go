@@ -254,8 +254,8 @@ func (c *cluster) background(program string, args ...string) (stop func()) {
 	return stop
 }
 
-// awaitTop waits until `holdfast cluster top` names no alert that does not fire, and each of these alerts that it knows. It knows
-// HoldfastHeadLagging only by the limits that are not shortened.
+// awaitTop waits until `holdfast cluster top` names no alert that does not fire, and each of these alerts that it
+// knows. It knows HoldfastHeadLagging only by the limits that are not shortened.
 func (w *watched) awaitTop(alerts []string) {
 	w.t.Helper()
 	known := matches(`"(Holdfast\w+)"`, source(w.t, "rpc/internal/alert/rules.go"))

@@ -62,7 +62,8 @@ func TestReplaceByAnother(t *testing.T) {
 	victim, other := c.followersOf(leader)[0], c.followersOf(leader)[1]
 	replacement, address := c.replacementFor(victim)
 	c.start(replacement)
-	c.runBlock([]string{"holdfast cluster members replace " + victim.id + " --with node4 --raft-address " + address + " --endpoints " + other.rpc + " --wait 5m"})
+	c.runBlock([]string{"holdfast cluster members replace " + victim.id + " --with node4 --raft-address " + address +
+		" --endpoints " + other.rpc + " --wait 5m"})
 	c.stop(victim)
 	l.mu.Lock()
 	c.replicas = append(c.followersOf(victim), replacement) // all but the victim

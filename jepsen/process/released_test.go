@@ -61,7 +61,8 @@ func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	first := c.followersOf(leader)[0]
 	c.restart(l, first, binary(t))
 	lead(first)
-	if out, err := c.runLine("holdfast cluster upgrade activate --minimum 3 --endpoints " + first.rpc); err == nil || !strings.Contains(out, "version 2") {
+	if out, err := c.runLine("holdfast cluster upgrade activate --minimum 3 --endpoints " + first.rpc); err == nil ||
+		!strings.Contains(out, "version 2") {
 		t.Errorf("a minimum that two members do not have: %v\n%s", err, out)
 	}
 	killed(c, l, first, 0)

@@ -87,7 +87,8 @@ func adapted(r *replica, commands []string, names ...string) []string {
 func (c *cluster) runBlock(commands []string) (output string) {
 	c.t.Helper()
 	for _, command := range commands {
-		if strings.HasPrefix(command, "holdfast cluster leader transfer ") { // the leader refuses it while the successor is busy
+		// The leader refuses a transfer while the successor is busy.
+		if strings.HasPrefix(command, "holdfast cluster leader transfer ") {
 			c.repeat(command)
 		} else if out, err := c.runLine(command); err != nil {
 			c.t.Fatalf("%s: %v\n%s", command, err, out)

@@ -74,7 +74,8 @@ func TestRotateKeysUnderLoad(t *testing.T) {
 		before := map[*replica]float64{}
 		c.awaitMetric("holdfast_tls_reloads_total", func(r *replica, v float64) bool { before[r] = v; return true })
 		c.runBlock(commands)
-		if strings.Contains(strings.Join(commands, "\n"), "cluster/node3/tls") && !strings.HasPrefix(commands[0], "holdfast cluster tls inspect") {
+		if strings.Contains(strings.Join(commands, "\n"), "cluster/node3/tls") &&
+			!strings.HasPrefix(commands[0], "holdfast cluster tls inspect") {
 			rounds++
 			c.awaitMetric("holdfast_tls_reloads_total", func(r *replica, v float64) bool { return v > before[r] })
 		}
@@ -89,7 +90,8 @@ func TestRotateKeysUnderLoad(t *testing.T) {
 	if c.awaitLeader() == next {
 		next = c.replicas[1]
 	}
-	c.runBlock([]string{"holdfast cluster leader transfer --member " + next.id + " --endpoints " + c.replicas[2].rpc + " --timeout 60s --credentials cluster/clients/operator"})
+	c.runBlock([]string{"holdfast cluster leader transfer --member " + next.id + " --endpoints " + c.replicas[2].rpc +
+		" --timeout 60s --credentials cluster/clients/operator"})
 	l.awaitProgress()
 	victim := c.awaitLeader()
 	broken := filepath.Join(victim.dir, "tls", mtls.CertificateFile)

@@ -64,7 +64,8 @@ func (a *adminService) checkAnchorOrder(kind cursor.Kind, nonce uint64) error {
 	case a.cfg.Anchors == nil:
 		return fail(wire.ReasonRefused, "nothing is anchored here: l1.endpoints is not configured")
 	case a.anchorAt(kind, nonce) == nil:
-		return fail(wire.ReasonNotFound, "no %s anchor in flight has nonce %d; see `holdfast batch anchor list` for those that are", kind, nonce)
+		return fail(wire.ReasonNotFound,
+			"no %s anchor in flight has nonce %d; see `holdfast batch anchor list` for those that are", kind, nonce)
 	default:
 		return nil
 	}

@@ -131,7 +131,8 @@ func checkRefusal(ms int64) error {
 // checkRefusalVersion refuses the option refuse_used_ids_ms while a replica could still be too old to read it in the log.
 func (q *sequencerService) checkRefusalVersion(ms int64) error {
 	if v := q.cfg.Machine.Status().MinVersion; ms > 0 && v < fsm.SessionOwners {
-		return fail(wire.ReasonRefused, "used client ids are refused from the minimum version %d on, and the cluster's is %d; see `holdfast cluster upgrade`", fsm.SessionOwners, v)
+		return fail(wire.ReasonRefused, "used client ids are refused from the minimum version %d on, "+
+			"and the cluster's is %d; see `holdfast cluster upgrade`", fsm.SessionOwners, v)
 	}
 	return nil
 }

@@ -38,7 +38,8 @@ func (q *sequencerService) roomForSession(ctx context.Context, open *command.Ses
 		})
 		// An owner with few sessions is no leak: it may hold the fills of a sweep, and be restarting.
 		if fewSessions && sessions > most/2 || fewReceipts && receipts > st.Receipts/2 && sessions >= leakedSessions {
-			return fail(wire.ReasonSessionLimit, "%q has %d open sessions with %d unacknowledged receipts and fills; close some, or see `holdfast cluster sessions end`",
+			return fail(wire.ReasonSessionLimit, "%q has %d open sessions with %d unacknowledged receipts and fills; "+
+				"close some, or see `holdfast cluster sessions end`",
 				open.Owner, sessions, receipts)
 		}
 		return nil

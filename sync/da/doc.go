@@ -80,8 +80,8 @@
 //
 // The publisher could move a damaged object aside and write the batch under its name. But it would need the right to delete and
 // an object without a lock, and two publishers that move at the same time could move an intact object. So a replica never
-// overwrites, moves or removes a batch, and an intact object is available at all times. Only an operator's "holdfast batch da prune"
-// removes batches.
+// overwrites, moves or removes a batch, and an intact object is available at all times. Only an operator's
+// "holdfast batch da prune" removes batches.
 //
 // A reference could name its block or transaction, and save each read a look-up on the chain. But it would become invalid when a
 // reorganization moves the transaction.

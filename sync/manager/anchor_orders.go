@@ -92,7 +92,8 @@ func anchorOfOrder(cur *cursor.Cursor, o order) (cursor.Anchor, error) {
 	if i < 0 {
 		if i = slices.IndexFunc(anchors, func(a cursor.Anchor) bool { return a.Kind == o.kind && a.Nonce == o.nonce }); i < 0 {
 			return cursor.Anchor{}, &OrderRefusedError{
-				Reason: fmt.Sprintf("no %s anchor in flight has nonce %d", o.kind, o.nonce), Exit: "see `holdfast batch anchor list` for those that are",
+				Reason: fmt.Sprintf("no %s anchor in flight has nonce %d", o.kind, o.nonce),
+				Exit:   "see `holdfast batch anchor list` for those that are",
 			}
 		}
 		return cursor.Anchor{}, refuseSettled(anchors[i])
@@ -102,7 +103,8 @@ func anchorOfOrder(cur *cursor.Cursor, o order) (cursor.Anchor, error) {
 	switch {
 	case o.cancel && cancelled:
 		return a, &OrderRefusedError{
-			Reason: fmt.Sprintf("nonce %d is being cancelled already", o.nonce), Exit: "wait for a block, or see `holdfast batch anchor show` for its attempts",
+			Reason: fmt.Sprintf("nonce %d is being cancelled already", o.nonce),
+			Exit:   "wait for a block, or see `holdfast batch anchor show` for its attempts",
 		}
 	case !o.cancel && (cancelled || a.Stale):
 		return a, &OrderRefusedError{
@@ -110,7 +112,10 @@ func anchorOfOrder(cur *cursor.Cursor, o order) (cursor.Anchor, error) {
 			Exit:   "its batches are anchored again automatically, unless they were rolled back",
 		}
 	case !o.cancel && cur.Halted(command.ScopeAnchoring):
-		return a, &OrderRefusedError{Reason: "anchoring is halted", Exit: "`holdfast status` says why, `holdfast cluster resume --scope anchoring --reason WHY` ends it"}
+		return a, &OrderRefusedError{
+			Reason: "anchoring is halted",
+			Exit:   "`holdfast status` says why, `holdfast cluster resume --scope anchoring --reason WHY` ends it",
+		}
 	}
 	return a, nil
 }

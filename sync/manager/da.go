@@ -186,7 +186,8 @@ func (p *publisher) ensureArchived(ctx context.Context, sealed *fsm.SealedBatch,
 	return nil
 }
 
-// pruned returns the batch up to which `holdfast batch da prune` may have removed payloads of the history that L1 holds; 0 for none.
+// pruned returns the batch up to which `holdfast batch da prune` may have removed payloads of the history that L1
+// holds; 0 for none.
 func (r *replica) pruned(ctx context.Context) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, archiveTimeout)
 	defer cancel()

@@ -128,7 +128,8 @@ func TestGuardianRevertsWhatWasRecovered(t *testing.T) {
 	b.awaitHalt(command.ScopeAnchoring)
 	got := b.order(reconcile.Order{Reanchor: true}, false).Decision
 	var to uint64
-	if _, err := fmt.Sscanf(got.Exit, "`holdfast recover reconcile --batch %d --reason WHY`", &to); err != nil || got.Verb != reconcile.Stop {
+	if _, err := fmt.Sscanf(got.Exit, "`holdfast recover reconcile --batch %d --reason WHY`", &to); err != nil ||
+		got.Verb != reconcile.Stop {
 		t.Fatalf("%+v", got)
 	}
 	b.mustReconcile(reconcile.Order{To: &to})

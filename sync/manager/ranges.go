@@ -71,7 +71,8 @@ func (p *Prover) rangeStep(ctx context.Context) (bool, error) {
 		return true, p.closeRange(ctx, cur, r)
 	}
 	if version := p.parts.Machine.Status().ProgramVersion; !provesRanges(version) {
-		return false, fmt.Errorf("%w, and the cluster runs program %d: see `holdfast cluster upgrade activate`", ErrNoRanges, version)
+		return false, fmt.Errorf("%w, and the cluster runs program %d: see `holdfast cluster upgrade activate`",
+			ErrNoRanges, version)
 	}
 	return false, nil
 }

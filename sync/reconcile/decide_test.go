@@ -269,7 +269,8 @@ func TestRevertsOfTheLineageBefore(t *testing.T) {
 			Cursor: world(t, 4, 1), Kind: batch.PayloadTransitions, Strategy: consistency.L1Wins, Order: order,
 			L1: reconcile.L1{Last: 2, Block: block(2), Same: true, Passed: true},
 		})
-		if act := order != nil && order.To == &two; act != (d.Verb == reconcile.Act) || !act && !strings.Contains(d.Exit, "--batch 2 --reason WHY`") {
+		if act := order != nil && order.To == &two; act != (d.Verb == reconcile.Act) ||
+			!act && !strings.Contains(d.Exit, "--batch 2 --reason WHY`") {
 			t.Errorf("%s: %s, exit %q", name, d.Verb, d.Exit)
 		}
 	}

@@ -103,7 +103,8 @@ func (p *Plan) waysBack(ctx context.Context, gaps []Gap) (ways []string) {
 	}
 	ways = append(ways, fmt.Sprintf("put the payloads back from a copy of the archive, and run this again; batch %d is the object %s", first.First, da.ObjectName(wanted.HeaderHash)))
 	if span {
-		return append(ways, "read a period that begins after a later checkpoint: `holdfast backup checkpoint list` shows them")
+		return append(ways,
+			"read a period that begins after a later checkpoint: `holdfast backup checkpoint list` shows them")
 	}
 	ways = append(ways, "if a replica's data directory is left, it needs no payloads: `holdfast recover quorum --survivor DIR`")
 	if n := first.First - 1; n > 0 && p.config.Contract != nil {

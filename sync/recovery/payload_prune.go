@@ -95,7 +95,8 @@ func (p *Plan) bases(ctx context.Context) (found []start, err error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	return nil, fmt.Errorf("%w, and has %d: make one with `holdfast backup checkpoint create`, and wait until its batch is finalized", ErrFewCheckpoints, len(found))
+	return nil, fmt.Errorf("%w, and has %d: make one with `holdfast backup checkpoint create`, "+
+		"and wait until its batch is finalized", ErrFewCheckpoints, len(found))
 }
 
 // oldPayloads returns the names of those objects of some batches that may be removed, and counts them in out.

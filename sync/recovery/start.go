@@ -67,7 +67,8 @@ func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 	case named:
 		return fmt.Errorf("%w: %s", ErrNoCheckpoint, from)
 	default:
-		return fmt.Errorf("%w, of root %x: if you have its file, put it there with `holdfast market book archive FILE --config CONFIG`", ErrNoBook, p.chain.genesis)
+		return fmt.Errorf("%w, of root %x: if you have its file, put it there with "+
+			"`holdfast market book archive FILE --config CONFIG`", ErrNoBook, p.chain.genesis)
 	}
 }
 

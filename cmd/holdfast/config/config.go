@@ -57,8 +57,8 @@ type Raft struct {
 	LogStore string `yaml:"log_store"`
 	// Peers are all replicas of the first start, including this one; empty for a single replica.
 	Peers []Peer `yaml:"peers"`
-	// Join makes a replica with an empty data directory wait until `holdfast cluster members` invites it, instead of beginning a
-	// cluster with its peers. It has no effect on a replica that has a state.
+	// Join makes a replica with an empty data directory wait until `holdfast cluster members` invites it, instead of
+	// beginning a cluster with its peers. It has no effect on a replica that has a state.
 	Join bool `yaml:"join"`
 	// AwaitVoters says when a starting replica takes no part until the other voters have said what they remember of it:
 	// "if-copied", if the files of its data directory are copies; "always", which also covers a volume or virtual machine

@@ -50,7 +50,8 @@ func (x *examination) certificate(context.Context) []Finding {
 	if !x.cfg.TLS.Given() {
 		return []Finding{good(key, "none: Raft and the API are plaintext")}
 	}
-	issue := "issue a new one: `holdfast cluster tls issue --authority DIR --cluster " + own.Cluster + " --node " + own.ID + " --out DIR`, and set tls.directory to it"
+	issue := "issue a new one: `holdfast cluster tls issue --authority DIR --cluster " + own.Cluster +
+		" --node " + own.ID + " --out DIR`, and set tls.directory to it"
 	rotate := "renew it: `holdfast cluster tls rotate --authority DIR " + dir + "`"
 	c, err := mtls.Inspect(dir)
 	if err != nil {
@@ -75,7 +76,9 @@ func (x *examination) certificate(context.Context) []Finding {
 	out := []Finding{good(key, "the certificate of %s is valid for %d days", c.Identity, days)}
 	host, _, _ := net.SplitHostPort(x.cfg.HTTP.Bind)
 	if ip := net.ParseIP(host); x.cfg.HTTP.TLS && (ip == nil || !ip.IsUnspecified()) && c.Leaf.VerifyHostname(host) != nil {
-		out = append(out, note("http.tls", "the certificate does not name %s: programs that check the name, such as Prometheus, refuse it; `holdfast cluster tls issue --host %s` makes one with this name", host, host))
+		out = append(out, note("http.tls", "the certificate does not name %s: programs that check the name, "+
+			"such as Prometheus, refuse it; `holdfast cluster tls issue --host %s` makes one with this name",
+			host, host))
 	}
 	return out
 }

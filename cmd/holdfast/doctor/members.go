@@ -190,9 +190,11 @@ func (x *examination) self(ctx context.Context) []Finding {
 	case s == nil && x.directory.Running && x.directory.err == nil:
 		return []Finding{wrong(own.id, "see this replica's log, and restart it", "it runs, but its API does not answer at %s: %s", own.rpc, status.Convert(own.err).Message())}
 	case !x.view.member && x.cfg.Raft.Join:
-		return []Finding{note(own.id, "it is no member yet: `holdfast cluster members add %s %s` invites it", own.id, cmp.Or(x.cfg.Raft.Advertise, x.cfg.Raft.Bind))}
+		return []Finding{note(own.id, "it is no member yet: `holdfast cluster members add %s %s` invites it",
+			own.id, cmp.Or(x.cfg.Raft.Advertise, x.cfg.Raft.Bind))}
 	case !x.view.member:
-		return []Finding{wrong(own.id, "set raft.join: true, start it, and run `holdfast cluster members add`, or `holdfast cluster members replace`", "the cluster has no member of this name")}
+		return []Finding{wrong(own.id, "set raft.join: true, start it, and run `holdfast cluster members add`, "+
+			"or `holdfast cluster members replace`", "the cluster has no member of this name")}
 	case s == nil:
 		return []Finding{good(own.id, "it does not run")}
 	}

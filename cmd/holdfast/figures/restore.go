@@ -36,7 +36,8 @@ type RestoreOptions struct {
 	Seed        uint64
 }
 
-// DefaultRestore returns the options of `holdfast debug bench restore` without flags. Its state has about a million leaves.
+// DefaultRestore returns the options of `holdfast debug bench restore` without flags. Its state has about a million
+// leaves.
 func DefaultRestore() RestoreOptions {
 	return RestoreOptions{Rounds: 5, Accounts: 165_000, Batches: 8, Transitions: 20_000, Seed: 1}
 }

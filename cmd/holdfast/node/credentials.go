@@ -21,7 +21,8 @@ func OpenCredentials(cfg *config.Config) (*mtls.Store, error) {
 	}
 	want := mtls.Identity{Cluster: cfg.Node.Cluster, Kind: mtls.Node, Name: cfg.Node.ID}
 	if id := s.Identity(); id != want {
-		return nil, fmt.Errorf("tls.directory: %w: the certificate in %s belongs to %s, but this replica is %s: issue a certificate for it with `holdfast cluster tls issue`",
+		return nil, fmt.Errorf("tls.directory: %w: the certificate in %s belongs to %s, but this replica is %s: "+
+			"issue a certificate for it with `holdfast cluster tls issue`",
 			mtls.ErrIdentity, cfg.TLS.Directory, id.URI(), want.URI())
 	}
 	return s, nil

@@ -51,7 +51,8 @@ func replicaDown(f *Facts, fire fireFunc) {
 	for _, m := range f.Members.GetMembers() {
 		if never := m.GetLastContactMs() < 0; never || silent(m) {
 			fire(m.GetId(), "%s %s. If its disk is lost, start it with an empty one and run:",
-				m.GetId(), cmp.Or(m.GetProblem(), "is silent")).Command = "holdfast cluster members replace " + m.GetId()
+				m.GetId(), cmp.Or(m.GetProblem(), "is silent")).Command = "holdfast cluster members replace " +
+				m.GetId()
 		}
 	}
 }
