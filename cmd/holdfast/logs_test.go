@@ -88,7 +88,7 @@ func message(args []ast.Expr) (string, bool) {
 var (
 	// logEntry matches an item of the page: one or more messages, a colon, and an explanation.
 	logEntry = regexp.MustCompile("(?m)^- ((?:`[^`]+`,\\s+)*`[^`]+`):\\s+\\S")
-	// logQuote matches one of these messages. One that ends with "…" is the beginning of a message.
+	// logQuote matches one of these messages.
 	logQuote = regexp.MustCompile("`([^`]+)`")
 )
 
@@ -102,7 +102,7 @@ func quotedMessages(part string) (quotes []string) {
 	return quotes
 }
 
-// Each message is explained exactly once, under its level, and each quote on the page stands for exactly one message.
+// Each message is explained exactly once, under its level, and is quoted whole, so that a search for it succeeds.
 func TestEveryLogMessageIsExplained(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join(root, "deploy", "logs.md"))
 	if err != nil {
@@ -117,18 +117,10 @@ func TestEveryLogMessageIsExplained(t *testing.T) {
 	explained := map[string]int{}
 	for level, part := range map[string]string{"error": errorPart, "warning": warningPart} {
 		for _, quote := range quotedMessages(part) {
-			beginning, shortened := strings.CutSuffix(quote, "…")
-			var found []string
-			for text := range messages {
-				if text == quote || shortened && strings.HasPrefix(text, beginning) {
-					found = append(found, text)
-				}
+			if messages[quote] != level {
+				t.Errorf("deploy/logs.md explains the %s %q, which no replica logs", level, quote)
 			}
-			if len(found) != 1 || messages[found[0]] != level {
-				t.Errorf("deploy/logs.md quotes %q, which must be one %s, and matches %q", quote, level, found)
-				continue
-			}
-			explained[found[0]]++
+			explained[quote]++
 		}
 	}
 	for text, level := range messages {

@@ -90,6 +90,11 @@ func TestEveryAlertHasItsRunbook(t *testing.T) {
 				t.Errorf("%s has no %q", link, want)
 			}
 		}
+		_, steps, _ := strings.Cut(string(text), "\n## What to do\n")
+		steps, _, _ = strings.Cut(steps, "\n## ")
+		if shared := !strings.HasPrefix(string(text), "# "+a.Alert+"\n"); shared && !strings.Contains(steps, "**"+a.Alert+"**") {
+			t.Errorf("%s serves several alerts, and does not say which steps are for **%s**", link, a.Alert)
+		}
 		if !slices.Contains([]string{"critical", "warning"}, a.Labels["severity"]) || a.Annotations["summary"] == "" || a.Annotations["description"] == "" {
 			t.Errorf("%s: severity, summary or description is missing", a.Alert)
 		}
