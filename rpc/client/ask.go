@@ -21,10 +21,10 @@ type Method[S, Q, A any] = func(service S, ctx context.Context, req *Q, opts ...
 //	client.Ask(ctx, c, pb.NewAuditServiceClient, pb.AuditServiceClient.Audit, &pb.AuditRequest{})
 //
 // It repeats SubmitOnce for at most two minutes after a try that may have taken effect, because the cluster may forget
-// the key. The error then matches ErrUnknownOutcome.
+// the key, and not at all without a key. The error then matches ErrUnknownOutcome.
 func Ask[S, Q, A any](ctx context.Context, c *Client, service func(grpc.ClientConnInterface) S, method Method[S, Q, A], req *Q) (*A, error) {
-	if _, once := any(req).(*pb.SubmitOnceRequest); once {
-		method = whileKeyKept(method)
+	if once, ok := any(req).(*pb.SubmitOnceRequest); ok {
+		method = whileKeyKept(once.GetKey(), method)
 	}
 	return ask(ctx, c.Read, service, method, req)
 }
@@ -32,8 +32,8 @@ func Ask[S, Q, A any](ctx context.Context, c *Client, service func(grpc.ClientCo
 // keyResendLimit is well below the five minutes for which a cluster keeps every idempotency key.
 const keyResendLimit = 2 * time.Minute
 
-// whileKeyKept returns a method that refuses to send a key again when the cluster may soon forget it.
-func whileKeyKept[S, Q, A any](method Method[S, Q, A]) Method[S, Q, A] {
+// whileKeyKept returns a method that sends a transition again only while its key keeps it from running twice.
+func whileKeyKept[S, Q, A any](key string, method Method[S, Q, A]) Method[S, Q, A] {
 	var used time.Time // by the wall clock, which also runs while the machine sleeps
 	return func(service S, ctx context.Context, req *Q, opts ...grpc.CallOption) (*A, error) {
 		now := time.Now().Round(0)
@@ -42,6 +42,9 @@ func whileKeyKept[S, Q, A any](method Method[S, Q, A]) Method[S, Q, A] {
 		}
 		resp, err := method(service, ctx, req, opts...)
 		if err != nil && used.IsZero() && perhapsApplied(err) {
+			if key == "" { // only the text, because a wrapped status would be retried
+				return nil, fmt.Errorf("%w: %s", ErrUnknownOutcome, tryError{err}.Error())
+			}
 			used = now
 		}
 		return resp, err

@@ -73,3 +73,27 @@ func TestAWaitOutlastsTheRecordOfItsSubmission(t *testing.T) {
 		}
 	}
 }
+
+// Without a key each try that arrives is executed. So only a try that certainly had no effect is repeated.
+func TestATransitionWithoutAKeyIsNotResent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, err := client.New(client.Config{Endpoints: []string{"127.0.0.1:1"}}) // never dialed
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = c.Close() }()
+		failures, tries := []string{"connection error: refused", "the connection broke"}, 0
+		flaky := func(
+			pb.SequencerServiceClient, context.Context, *pb.SubmitOnceRequest, ...grpc.CallOption,
+		) (*pb.SubmitOnceResponse, error) {
+			if tries++; tries <= len(failures) {
+				return nil, status.Error(codes.Unavailable, failures[tries-1])
+			}
+			return &pb.SubmitOnceResponse{}, nil
+		}
+		_, err = client.Ask(t.Context(), c, pb.NewSequencerServiceClient, flaky, &pb.SubmitOnceRequest{})
+		if !errors.Is(err, client.ErrUnknownOutcome) || tries != len(failures) {
+			t.Errorf("%d tries: %v", tries, err)
+		}
+	})
+}
