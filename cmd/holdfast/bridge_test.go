@@ -88,8 +88,13 @@ func TestBridgeByCommand(t *testing.T) {
 	mustRun(t, list(x.owner, eth...)...)
 	mustRefuse(t, exitFailed, "listed already, with token eth", list(x.owner, eth...)...)
 
-	mustRefuse(t, exitUsage, "write 500000000, because asset 1 has 9 decimals",
-		x.on(x.trader, "deposit", "0.5", "--asset", "1")...)
+	eventuallyHolds(t, "a refusal names the decimals", func() bool { // it does not wait long for the replica's answer
+		_, code, text := runJSON(t, x.on(x.trader, "deposit", "0.5", "--asset", "1")...)
+		if code != exitUsage {
+			t.Fatalf("a deposit without a unit: status %d: %s", code, text)
+		}
+		return strings.Contains(text, "write 500000000, because asset 1 has 9 decimals")
+	})
 	mustRefuse(t, exitUsage, "submitter's key", x.on(x.keys[0], "deposit", "1000", "--asset", "1")...)
 	mustRefuse(t, exitFailed, "nothing was sent", x.on(x.trader, "deposit", "18000000000000000000", "--asset", "1")...)
 	if d := mustRun(t, x.on(x.trader, "deposit", "1000", "--asset", "1", "--wait-account", "3m")...); d["index"].(float64) != 0 || d["account_id"] != float64(1<<32) {

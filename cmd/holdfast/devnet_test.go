@@ -55,6 +55,21 @@ func (u *terminal) run(line string) string {
 	return string(out)
 }
 
+// shows repeats a command line that only reads until its output has the pattern.
+func (u *terminal) shows(line, pattern string) {
+	u.t.Helper()
+	re := regexp.MustCompile(pattern)
+	for deadline := time.Now().Add(scriptTimeout); ; time.Sleep(250 * time.Millisecond) {
+		out := u.run(line)
+		if re.MatchString(out) {
+			return
+		}
+		if time.Now().After(deadline) {
+			u.t.Fatalf("%s: no %q in:\n%s", line, pattern, out)
+		}
+	}
+}
+
 // job is a command that runs in another shell.
 type job struct {
 	*harness.Process
@@ -124,6 +139,7 @@ func TestKilledReplicasStayDownUntilRestarted(t *testing.T) {
 	u := newTerminal(t)
 	net := u.start(smallDevnet + "--processes --speed 20")
 	endpoints := net.await(`HOLDFAST_ENDPOINTS=([\d.:,]+)`)
+	u.run("holdfast cluster members list --wait 3m --endpoints " + endpoints) // the devnet opens with a majority
 	net.signal("node1", syscall.SIGKILL)
 	net.signal("node2", syscall.SIGTERM)
 	net.await("^no majority runs")
@@ -163,9 +179,12 @@ func TestDevnetPrintsCommandsThatWork(t *testing.T) {
 	for name, c := range map[string]struct {
 		flags    string
 		commands int
+		applied  string // pattern of the number of transitions at which the commands begin
 	}{
-		"with a flow": {"--speed 500", 4},
-		"empty books": {"--duration 1ns --stay", 5},
+		// The flow's first thousand transitions empty the book now and then. At the default block time they are over
+		// before the deposit is credited.
+		"with a flow": {"--speed 500", 4, `([2-9]|\d\d+)\d{3}`},
+		"empty books": {"--duration 1ns --stay", 5, `\d+`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -180,19 +199,24 @@ func TestDevnetPrintsCommandsThatWork(t *testing.T) {
 				!strings.Contains(string(readme), strings.ReplaceAll(commands, "  holdfast", "bin/holdfast")) {
 				t.Errorf("README.md lacks these commands:\n%s", commands)
 			}
+			u.shows(export+"\nholdfast status -o json", `"applied": `+c.applied)
 			u.run("set -ex\n" + script)
 
 			account := net.await(`^your account +(\d+)`)
 			address := net.await(`^L1 accounts +(0x\w+)`)
-			for command, want := range map[string]string{
+			for command, want := range map[string]string{ // some leave out the symbols if the replica is slow
 				"claim list --address " + address:                 `(?m)^\d+ +ETH +0\.01ETH +` + address + ` .* yes$`,
 				"account " + account:                              `(?m)^USDC +4[7-9]\d\d[.\d]*USDC +0USDC$`,
 				"verify record asset/1 --at proven":               `present .* \([\d.]+[A-Z]+\)`,
 				"contract fund --amount 1000 --asset 2 --dry-run": `(?m)^asset 2 +[\d.]+[A-Z]+, 1000 of`,
-				exampleOf(t, "order", "place"):                    `(?m)^order +\d+$`,
-				exampleOf(t, "withdraw"):                          `(?m)^withdrawal +\d+$`,
 				exampleOf(t, "market", "trades"):                  `ETH`,
 				exampleOf(t, "market", "book"):                    `USDC`,
+			} {
+				u.shows(export+"\nholdfast "+command, want)
+			}
+			for command, want := range map[string]string{
+				exampleOf(t, "order", "place"): `(?m)^order +\d+$`,
+				exampleOf(t, "withdraw"):       `(?m)^withdrawal +\d+$`,
 			} {
 				if out := u.run(export + "\nholdfast " + command); !regexp.MustCompile(want).MatchString(out) {
 					t.Errorf("%s: no %q in:\n%s", command, want, out)
