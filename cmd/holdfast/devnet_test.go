@@ -222,10 +222,6 @@ func TestDevnetPrintsCommandsThatWork(t *testing.T) {
 					t.Errorf("%s: no %q in:\n%s", command, want, out)
 				}
 			}
-			asOwner := u.run(export + "\nholdfast contract deposits close --asset ETH")
-			if strings.Contains(asOwner, "warning") {
-				t.Errorf("the owner's account is one of the cluster's:\n%s", asOwner)
-			}
 			if s := net.audit(); s.Solvency != "solvent" {
 				t.Errorf("the exchange is %s", s.Solvency)
 			}

@@ -50,7 +50,6 @@ type l1 struct {
 	altURL    string
 	submitter string // key files
 	prover    string
-	owner     layer1.Signer // of the contract
 
 	slotIsBlock bool          // the value of da.beacon_slot_is_block
 	poll        time.Duration // the value of l1.poll_interval; 0 for the default
@@ -96,48 +95,34 @@ func startL1(ctx context.Context, o Options, dir string, log *slog.Logger) (_ *l
 			return nil, err
 		}
 	}
-	if err = x.deploy(ctx, o); err != nil {
-		return nil, err
-	}
-	return x, nil
-}
-
-// deploy deploys the contract. A user's calls as its owner or guardian must not compete with the anchors for a nonce,
-// so the trader has these roles if the run has the trader's key. Otherwise the submitter has them.
-func (x *l1) deploy(ctx context.Context, o Options) error {
 	submitter, err := layer1.LoadRawKey(x.submitter)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	prover, err := layer1.LoadRawKey(x.prover)
 	if err != nil {
-		return err
-	}
-	if x.owner = submitter; o.Ready != nil && x.embedded != nil {
-		if x.owner, err = layer1.NewKeySigner(embedded.DevKey(traderKey)); err != nil {
-			return err
-		}
+		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, deployLimit)
 	defer cancel()
 	defer x.mineEagerly(ctx, submitter.Address())()
 	params := layer1.DeployParams{
-		Owner: x.owner.Address(), Guardian: x.owner.Address(),
+		Owner: submitter.Address(), Guardian: submitter.Address(),
 		Submitter: submitter.Address(), Prover: prover.Address(), ProgramVersion: o.program(),
 		ContractVersion: layer1.ContractVersionFor(o.program()), Rollup: o.Rollup, ExitDeadline: o.ExitDeadline,
 		GenesisRoot: o.Beginning.root(),
 	}
-	if params.ContractVersion != layer1.ContractVersion1 {
-		params.Treasury = submitter.Address() // the fees are not the trader's
-	}
 	if o.Proofs == config.ProofsDevelopment {
 		if params.Verifier, err = developmentVerifier(ctx, x.client, submitter, o.program()); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	d, err := layer1.Deploy(ctx, x.client, submitter, params)
+	if err != nil {
+		return nil, err
+	}
 	x.contract, x.deployed = d.Contract, d.Block
-	return err
+	return x, nil
 }
 
 // slotIsBlock reports whether a Beacon API uses block numbers as slots, as anvil's does. Such an API has no

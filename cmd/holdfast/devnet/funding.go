@@ -17,7 +17,7 @@ import (
 const heldTokens = 1_000_000
 
 // fund lists and funds the assets of a flow's setup, puts their tokens into it, and gives the holders some of each. It
-// sends from the owner's account, which may be the submitter's, so it must end before the replicas start.
+// sends from the submitter's account, which owns the contract, so it must end before the replicas start.
 func (x *l1) fund(ctx context.Context, setup []command.Transition, holders []Funded) error {
 	var assets []layer1.DevelopmentAsset
 	supply := map[uint32]uint64{}
@@ -35,8 +35,12 @@ func (x *l1) fund(ctx context.Context, setup []command.Transition, holders []Fun
 			a.Holders = append(a.Holders, h.Address)
 		}
 	}
-	defer x.mineEagerly(ctx, x.owner.Address())()
-	tokens, err := layer1.NewContract(x.client, x.contract).StockDevelopmentAssets(ctx, x.owner, assets)
+	owner, err := layer1.LoadRawKey(x.submitter)
+	if err != nil {
+		return err
+	}
+	defer x.mineEagerly(ctx, owner.Address())()
+	tokens, err := layer1.NewContract(x.client, x.contract).StockDevelopmentAssets(ctx, owner, assets)
 	if err != nil {
 		return err
 	}

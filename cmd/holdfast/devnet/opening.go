@@ -134,10 +134,9 @@ func (o *Opening) writeAddresses(row func(name, format string, args ...any)) {
 	}
 	if len(o.Funded) > 0 {
 		row("", "each has %s; these keys are public: use them on this chain only", has)
-		row("contract owner", "the first key, which the context signs with")
 	}
 	if o.trader {
-		row("your account", "%d, of the first key; no flow trades on it", traderAccount)
+		row("your account", "%d, of the first key, which the context signs with; no flow trades on it", traderAccount)
 	}
 	row("context", "%s", o.Context)
 }

@@ -55,8 +55,10 @@ func startExample(t *testing.T) *example {
 		x.must(m.write())
 	}
 	x.must(x.replicas.startAll())
+	owner, err := layer1.LoadRawKey(x.chain.submitter)
+	x.must(err)
 	contract := layer1.NewContract(x.chain.client, x.chain.contract)
-	_, err = contract.Send(ctx, x.chain.owner, contract.ListTokenOrder(etherAsset, [20]byte{}, 18))
+	_, err = contract.Send(ctx, owner, contract.ListTokenOrder(etherAsset, [20]byte{}, 18))
 	x.must(err)
 	x.client, err = client.New(client.Config{Endpoints: x.replicas.endpoints()})
 	x.must(err)
