@@ -84,7 +84,7 @@ func (r *run) opening(ctx context.Context) (_ *Opening, err error) {
 
 // thinBooks reports whether the generator is too slow or too short to fill the first book while a deposit is credited.
 func (o *Options) thinBooks() bool {
-	const crediting, enough, fullSpeed = 4 * time.Second, 500, 10_000
+	const crediting, enough, fullSpeed = 4 * time.Second, 2000, 10_000
 	running := min(cmp.Or(o.Duration, crediting), crediting)
 	return o.Flow == workload.FlowMarket && float64(cmp.Or(o.Speed, fullSpeed))*running.Seconds() < enough
 }
