@@ -79,7 +79,7 @@ func (v *verifyService) proveAt(
 ) (_ *pb.ProveResponse, err error) {
 	resp := &pb.ProveResponse{}
 	if sealed, released := v.cfg.Machine.SealedHeader(n); released == nil { // now, because the proof may have to wait
-		resp.Header = sealed.Header.Append(nil)
+		resp.Header, resp.HeaderHash = sealed.Header.Append(nil), hashBytes(sealed.Hash)
 	}
 	err = v.reader.readBatch(ctx, n, true, func(src source) error {
 		resp.Position = positionProto(src.position)
@@ -92,7 +92,7 @@ func (v *verifyService) proveAt(
 		resp.Proof, err = prove(src, keys, span)
 		return err
 	})
-	if err != nil || n == 0 { // the genesis has no header
+	if err != nil || n == 0 || resp.GetHeaderHash() != nil { // the genesis has no header
 		return resp, err
 	}
 	hash, err := v.reader.headerHash(n)
