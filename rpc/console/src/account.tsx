@@ -2,6 +2,7 @@ import type { Asset } from '@holdfast-rollup/client'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import { AccountTrades, Orders, Withdrawals } from './activity'
 import { Check } from './check'
+import { Cell } from './fit'
 import { amount } from './format'
 import { Panel, Trouble } from './parts'
 import { usePoll } from './poll'
@@ -19,8 +20,8 @@ async function load(name: string, o: { signal: AbortSignal }) {
 }
 
 function Holding({ asset, available, locked }: { asset: Asset, available: bigint, locked: bigint }) {
-  const cell = (units: bigint) => <td>{amount(units, asset.decimals, asset.decimals)}</td>
-  return <tr><td>{assetName(asset)}</td>{cell(available)}{cell(locked)}{cell(available + locked)}</tr>
+  const cell = (units: bigint) => <Cell text={amount(units, asset.decimals, asset.decimals)} />
+  return <tr><Cell text={assetName(asset)} />{cell(available)}{cell(locked)}{cell(available + locked)}</tr>
 }
 
 function Account({ name, frozen }: { name: string, frozen: boolean }) {

@@ -2,6 +2,7 @@
 import type { Fill, FillMark, Withdrawal } from '@holdfast-rollup/client'
 import { Head, Side } from '@holdfast-rollup/client'
 import { useRef, useState } from 'preact/hooks'
+import { Fit } from './fit'
 import { clock, grouped } from './format'
 import { Panel, Trouble } from './parts'
 import { usePoll } from './poll'
@@ -39,8 +40,8 @@ function List<Cursor>({ title, name, empty, everyMs, load }: ListProps<Cursor>) 
         {value?.rows.map(({ tone, title, detail, href }, row) => (
           <li key={row} class={tone}>
             <span class="dot" aria-hidden="true" />
-            <span>{title}</span>
-            <span class="detail">{href ? <a href={href}>{detail}</a> : detail}</span>
+            <Fit text={title} />
+            <a class="detail" href={href}><Fit text={detail} /></a>
           </li>
         ))}
       </ul>
@@ -105,25 +106,33 @@ async function withdrawalRow(w: Withdrawal, frozen: boolean): Promise<Row> {
 
 const maxListed = 1000 // withdrawals in one answer
 
-/**
- * Brings a list of all withdrawals to an address up to date. The replica lists them only oldest first, so the page
- * keeps those that are final, and asks for the rest.
- */
-async function update(known: Withdrawal[], address: Uint8Array, o: { signal: AbortSignal }): Promise<Withdrawal[]> {
-  const all = known.filter(w => w.head === Head.FINALIZED)
-  for (;;) {
-    const first = (all.at(-1)?.index ?? -1n) + 1n
+/** The withdrawals to an address. Those with an index below `final` are all there, and will not change. */
+interface Known { all: Withdrawal[], final: bigint }
+
+/** Moves an index below which all withdrawals of the exchange are final about halfway to their end, or further. */
+async function advance(final: bigint, o: { signal: AbortSignal }): Promise<bigint> {
+  for (let step = 256n; ; step *= 2n) {
+    const { withdrawals: [w] } = await api.verify.listWithdrawals({ first: final + step, limit: 1 }, o)
+    if (w?.head !== Head.FINALIZED) return final
+    final = w.index
+  }
+}
+
+/** The replica finds an address's withdrawals by reading everybody's, so the page does not ask for final ones again. */
+async function update(known: Known, address: Uint8Array, o: { signal: AbortSignal }): Promise<Known> {
+  const final = await advance(known.final, o), all = known.all.filter(w => w.index < known.final)
+  for (let first = known.final; ; first = (all.at(-1)?.index ?? 0n) + 1n) {
     const { withdrawals } = await api.verify.listWithdrawals({ address, first, limit: maxListed }, o)
     all.push(...withdrawals)
-    if (withdrawals.length < maxListed) return all
+    if (withdrawals.length < maxListed) return { all, final }
   }
 }
 
 export function Withdrawals({ address, frozen }: { address: Uint8Array, frozen: boolean }) {
-  const known = useRef<Withdrawal[]>([])
+  const known = useRef<Known>({ all: [], final: 0n })
   const load: ListProps<number>['load'] = async (end, o) => {
-    known.current = await update(known.current, address, o)
-    const begin = Math.max(0, (end ?? known.current.length) - limit), page = known.current.slice(begin, end)
+    const { all } = known.current = await update(known.current, address, o)
+    const begin = Math.max(0, (end ?? all.length) - limit), page = all.slice(begin, end)
     if (!page[0]) return { rows: [] }
     const request = { address, first: page[0].index, limit: page.length, askL1: true }
     const { withdrawals } = await api.verify.listWithdrawals(request, o)

@@ -106,9 +106,9 @@ function Firing({ name, alerts }: Group) {
 export function Attention({ heard: { value, error } }: { heard: Heard<Group[]> }) {
   return (
     <Panel title="Needs attention" name="attention">
-      <Trouble error={error} what="its alerts" />
       {value?.length ? null : <p class="lead">{error ? 'Unknown.' : value ? 'Nothing.' : ''}</p>}
       <ul>{value?.map(group => <Firing key={group.name} {...group} />)}</ul>
+      <Trouble error={error} what="its alerts" />
     </Panel>
   )
 }

@@ -2,6 +2,7 @@ import type { Batch } from '@holdfast-rollup/client'
 import { Head } from '@holdfast-rollup/client'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import { useRef } from 'preact/hooks'
+import { Fit } from './fit'
 import { clock, counted, grouped, listed } from './format'
 import { Command, Panel, Trouble } from './parts'
 import { usePoll } from './poll'
@@ -27,7 +28,7 @@ function Facts({ batch, policy }: { batch: Batch, policy?: string }) {
   const hash = (name: string, value: Uint8Array) => <><dt>{name}</dt><dd><code>{bytesToHex(value)}</code></dd></>
   return (
     <Panel title={`Batch ${grouped(batch.number)}`} name="batch">
-      <p class="lead">{progress(batch.head, policy)}</p>
+      <p class="lead"><Fit text={progress(batch.head, policy)} /></p>
       <dl>
         <dt>Holds</dt>
         <dd>{counted(batch.transitions, 'transition')}, from number {grouped(batch.firstSequence)} on</dd>
@@ -67,8 +68,8 @@ export function BatchView({ number, policy }: { number: number, policy?: string 
       <nav class="choice" aria-label="Batches">
         {number > 1 ? link(number - 1, 'prev') : null}{link(number)}{link(number + 1, 'next')}
       </nav>
-      <Trouble error={error} what={`batch ${grouped(number)}`} />
       {batch ? <div class="panels"><Facts batch={batch} policy={policy} /></div> : null}
+      <Trouble error={error} what={`batch ${grouped(number)}`} />
     </>
   )
 }

@@ -1,4 +1,5 @@
 import type { Book as Copy, Level } from '@holdfast-rollup/client'
+import { Cell, Fit } from './fit'
 import { Panel, Trouble } from './parts'
 import { usePoll } from './poll'
 import { client } from './replica'
@@ -32,9 +33,9 @@ function Side({ name, side, pair, most }: { name: 'bid' | 'ask', side: Level[], 
     <tbody class={name}>
       {rows.map((level, i) => (
         <tr key={i} style={{ '--share': level ? Number(level.size * 1000n / most) / 1000 : 0 }}>
-          <td>{level ? pair.price(level.price) : ' '}</td>
-          <td>{level ? pair.size(level.size) : ''}</td>
-          <td>{level ? level.orders : ''}</td>
+          <Cell text={level ? pair.price(level.price) : ''} />
+          <Cell text={level ? pair.size(level.size) : ''} />
+          <Cell text={level ? String(level.orders) : ''} />
         </tr>
       ))}
     </tbody>
@@ -58,7 +59,7 @@ export function Book({ pair }: { pair: Pair }) {
       <table>
         <thead><tr><Units pair={pair} /><th scope="col">Orders</th></tr></thead>
         <Side name="ask" side={asks} pair={pair} most={most} />
-        <tbody class="spread"><tr key={Boolean(bid && ask)}><td colSpan={3}>{value ? spread : ''}</td></tr></tbody>
+        <tbody class="spread"><tr><td colSpan={3}><Fit text={value ? spread : ''} /></td></tr></tbody>
         <Side name="bid" side={bids} pair={pair} most={most} />
       </table>
       <Trouble error={error} what="the order book" />

@@ -1,5 +1,6 @@
 import type { Candle } from '@holdfast-rollup/client'
 import { useState } from 'preact/hooks'
+import { Fit } from './fit'
 import { clock } from './format'
 import { Panel, Trouble } from './parts'
 import { usePoll } from './poll'
@@ -41,8 +42,8 @@ function Chart({ all, newest, interval, pair }: { all: Candle[], newest: Candle,
           )
         })}
       </svg>
-      <p class="prices"><span>{price(high)}</span><span>{price((high + low) / 2n)}</span><span>{price(low)}</span></p>
-      <p class="times"><time>{clock(first)}</time><time>{clock(Number(newest.startMs))}</time></p>
+      <p class="prices">{[high, (high + low) / 2n, low].map((at, i) => <Fit key={i} text={price(at)} />)}</p>
+      <p class="times"><Fit text={clock(first)} /><Fit text={clock(newest.startMs)} /></p>
     </div>
   )
 }
@@ -60,7 +61,7 @@ export function Candles({ pair }: { pair: Pair }) {
           <button key={ms} type="button" aria-pressed={ms === interval} onClick={() => { choose(ms) }}>{name}</button>
         ))}
       </div>
-      <p class="last">{newest ? `${pair.price(newest.close)} ${assetName(pair.quote)}` : '–'}</p>
+      <p class="last"><Fit text={newest ? `${pair.price(newest.close)} ${assetName(pair.quote)}` : '–'} /></p>
       {newest ? <Chart all={value.candles} newest={newest} interval={interval} pair={pair} />
         : value ? <p class="quiet">This market has no recent trades.</p> : null}
       <Trouble error={error} what="the candles" />

@@ -1,12 +1,12 @@
 import type { VerifiedBalance } from '@holdfast-rollup/client'
-import { ConnectError, Refuted } from '@holdfast-rollup/client'
+import { ConnectError, Refuted, StateService } from '@holdfast-rollup/client'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import { useRef, useState } from 'preact/hooks'
 import { counted, grouped } from './format'
 import { Command, Panel } from './parts'
 import { usePoll } from './poll'
-import { api, client, read } from './replica'
-import { assetOf, money } from './units'
+import { api, patient, read } from './replica'
+import { money } from './units'
 
 // The browser asks L1 itself, and only when the user submits the form. A link may fill the form in, but starts nothing.
 
@@ -22,9 +22,10 @@ async function check(account: bigint, form: FormData): Promise<Outcome> {
   sessionStorage.setItem('l1', url)
   sessionStorage.setItem('contract', contract)
   try {
-    const balance = await client.verifyBalance({ url, contract }, account, Number(asset))
+    const balance = await patient.verifyBalance({ url, contract }, account, Number(asset))
     // The decimals are proved. The symbol is the replica's word, so the sentence names the asset's number too.
-    const unit = { ...await assetOf(Number(asset)), decimals: balance.decimals }
+    const { asset: named } = await patient.service(StateService).getAsset({ asset: Number(asset), read })
+    const unit = { id: Number(asset), symbol: named?.symbol ?? '', decimals: balance.decimals }
     const had = `${money(balance.available, unit)} free, and ${money(balance.locked, unit)} in orders`
     const number = unit.symbol && ` (asset ${asset})`
     return {

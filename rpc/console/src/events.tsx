@@ -3,6 +3,7 @@ import type { AuditEntry, GetJournalResponse, JournalEvent } from '@holdfast-rol
 import { JournalEventKind } from '@holdfast-rollup/client'
 import { useState } from 'preact/hooks'
 import { clock, duration } from './format'
+import { withCurrentNames } from './former'
 import { denied, Details, Panel, Trouble } from './parts'
 import type { Heard } from './poll'
 import { usePoll } from './poll'
@@ -28,15 +29,19 @@ function elected({ subject, previous, outageMs }: JournalEvent, self: string): T
   return { mood: 'well', title: `${subject} took over as leader from ${previous}.`, says }
 }
 
+function leaderless({ subject, previous }: JournalEvent): string {
+  if (previous === subject) return `${subject} stopped leading.`
+  return previous ? `${subject} lost its leader, ${previous}.` : `${subject} found no leader.`
+}
+
 function tellEvent(event: JournalEvent, self: string): Told | undefined {
-  const { subject, previous } = event, outage = duration(event.outageMs)
+  const { subject } = event, outage = duration(event.outageMs)
   const layer = subject === 'l1' ? 'L1' : 'The DA store'
   switch (event.kind) {
     case JournalEventKind.STARTED: return { mood: 'unknown', title: `${subject} started.` }
     case JournalEventKind.LEADER_ELECTED: return elected(event, self)
     case JournalEventKind.LEADER_LOST: return {
-      mood: 'broken', title: previous ? `${subject} lost its leader, ${previous}.` : `${subject} found no leader.`,
-      says: 'An election needs a majority of the replicas.',
+      mood: 'broken', title: leaderless(event), says: 'An election needs a majority of the replicas.',
     }
     case JournalEventKind.REPLICA_LOST: return { mood: 'broken', title: `${self} lost contact with ${subject}.` }
     case JournalEventKind.REPLICA_BACK: return { mood: 'well', title: `${subject} is back after ${outage}.` }
@@ -70,7 +75,6 @@ export function Events(records: Records) {
   const reader = trail.error && denied(trail.error)
   return (
     <Panel title="What happened" name="events">
-      <Trouble error={journal.error ?? (reader ? undefined : trail.error)} what="all events" />
       <ol>
         {all.slice(0, shown).map(({ key, kind, timeMs, mood, title, says, raw }) => (
           <li key={key} class={mood} data-event={kind}>
@@ -78,13 +82,14 @@ export function Events(records: Records) {
             <span class="dot" aria-hidden="true" />
             <div>
               <b>{title}</b> {says}
-              {raw ? <Details>{raw}</Details> : null}
+              {raw ? <Details>{withCurrentNames(raw)}</Details> : null}
             </div>
           </li>
         ))}
       </ol>
       {all.length > shown ? <button onClick={() => { setShown(shown + pageRows) }}>Show older events</button> : null}
       {reader ? <p class="detail">Halts, rollbacks and reorganizations show only to the role guardian.</p> : null}
+      <Trouble error={journal.error ?? (reader ? undefined : trail.error)} what="all events" />
     </Panel>
   )
 }

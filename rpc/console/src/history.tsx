@@ -1,4 +1,5 @@
 import type { JournalSample } from '@holdfast-rollup/client'
+import { Fit } from './fit'
 import { clock, grouped } from './format'
 
 interface Point { timeMs: bigint, value: number }
@@ -10,7 +11,7 @@ function Plot({ name, points }: { name: string, points: Point[] }) {
   const line = points.map(p => `${100 * Number(p.timeMs - from) / span},${100 - 100 * p.value / (most || 1)}`).join(' ')
   return (
     <figure>
-      <figcaption>{name}{points.length ? `, peak ${grouped(Math.round(most))}` : ''}</figcaption>
+      <figcaption><Fit text={points.length ? `${name}, peak ${grouped(Math.round(most))}` : name} /></figcaption>
       <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
         {points.length > 1 ? <><polygon points={`0,100 ${line} 100,100`} /><polyline points={line} /></> : null}
       </svg>

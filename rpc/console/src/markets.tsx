@@ -2,7 +2,7 @@ import { MarketStatus } from '@holdfast-rollup/client'
 import { Book } from './book'
 import { Candles } from './candles'
 import { Command, Panel, Trouble } from './parts'
-import { answered, usePoll } from './poll'
+import { usePoll } from './poll'
 import { api, read } from './replica'
 import { Trades } from './trades'
 import type { Pair } from './units'
@@ -33,18 +33,18 @@ function Rules({ pair: { market, base, quote } }: { pair: Pair }) {
 }
 
 export function Markets({ id }: { id: number }) {
-  const list = usePoll('markets', 30_000, o => api.state.listMarkets({ limit, read }, o))
+  const list = usePoll('markets', 5000, o => api.state.listMarkets({ limit, read }, o))
   const { value: pair, error } = usePoll(`market ${id}`, 5000, () => pairOf(id))
   const other = (event: Event) => {
     event.preventDefault()
     const text = new FormData(event.currentTarget as HTMLFormElement).get('market')
     if (typeof text === 'string' && text) location.hash = `#/markets/${text}`
   }
-  if (!answered(list)) return null // the links may need several lines
+  if (!list.value) return <Trouble error={list.error} what="its markets" /> // the links may need several lines
   return (
     <>
       <nav class="choice" aria-label="Markets">
-        {list.value?.markets.map(m => (
+        {list.value.markets.map(m => (
           <a key={m.id} href={`#/markets/${m.id}`} aria-current={m.id === id ? 'page' : undefined}>{marketName(m)}</a>
         ))}
         <form onSubmit={other}>

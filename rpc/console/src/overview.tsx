@@ -2,9 +2,11 @@ import type { ConsistencyResponse, LayersResponse, ListMembersResponse, StatusRe
 import { LeaseState, VerdictKind } from '@holdfast-rollup/client'
 import { Attention, grouping } from './alerts'
 import { Events, useTrail } from './events'
+import { Fit } from './fit'
 import { counted, grouped } from './format'
 import { History } from './history'
 import type { Mood } from './parts'
+import { Trouble } from './parts'
 import { Pipeline } from './pipeline'
 import type { Heard } from './poll'
 import { answered, usePoll } from './poll'
@@ -81,16 +83,18 @@ export function Overview({ status, members }: Cluster) {
   const trail = useTrail()
   const firing = alerts.value?.length ?? 0
   const [mood, text] = summary({ status, members }, firing, layers.value, consistency.value)
+  const button = firing > 0 && !status.error
   const showAlerts = () => document.querySelector('.attention')?.scrollIntoView()
   // The first answers say how much space each part needs. Anything drawn before them would have to move.
-  const laidOut = answered(layers) && answered(status)
+  const laidOut = layers.value && status.value
   const complete = laidOut && [watcher ? status : members, consistency, journal, trail].every(answered)
   return (
     <>
       <div class={`summary ${mood}`}>
-        <p key={text} role="status">{text}</p>
-        {firing && !status.error ? <button onClick={showAlerts}>{counted(firing, 'alert')}</button> : null}
+        <p role="status"><Fit key={button} text={text} /></p>
+        {button ? <button onClick={showAlerts}>{counted(firing, 'alert')}</button> : null}
       </div>
+      {laidOut ? null : <Trouble error={layers.error} what="its batches" />}
       {laidOut ? <Pipeline layers={layers.value} status={status.value} disputed={disputed(consistency.value)} /> : null}
       {laidOut ? <Throughput polled={layers} watcher={!!watcher} /> : null}
       {laidOut ? <History samples={journal.value?.samples ?? []} /> : null}

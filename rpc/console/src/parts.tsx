@@ -2,6 +2,7 @@ import type { ConnectError } from '@holdfast-rollup/client'
 import { Code, reasonOf } from '@holdfast-rollup/client'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
+import { withCurrentNames } from './former'
 
 export type Mood = 'well' | 'warned' | 'broken' | 'unknown'
 
@@ -34,7 +35,7 @@ export function Command({ text }: { text: string }) {
 
 /** Text in which commands stand between backquotes, as replicas write it. */
 export function Prose({ text }: { text: string }) {
-  return <>{text.split('`').map((part, i) => i % 2 ? <code key={i}>{part}</code> : part)}</>
+  return <>{withCurrentNames(text).split('`').map((part, i) => i % 2 ? <code key={i}>{part}</code> : part)}</>
 }
 
 /** The replica's own words, such as an error. They are for finding a cause, and stay folded until then. */

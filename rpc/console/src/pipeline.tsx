@@ -1,5 +1,6 @@
 import type { Heads, LayersResponse as Layers, StatusResponse as Status } from '@holdfast-rollup/client'
 import { Head } from '@holdfast-rollup/client'
+import { Fit } from './fit'
 import { counted, grouped } from './format'
 import { isWatcher } from './watcher'
 
@@ -118,7 +119,9 @@ export function Pipeline({ layers, status, disputed }: { layers?: Layers, status
         ))}
       </ol>
       <div class="squares">{drawn.map(square => <Tile key={square.batch} {...square} />)}</div>
-      <p class="open">Each square is a batch of orders. {status ? legend({ ...status, openBatch }, open) : ''}</p>
+      <p class="open">
+        <Fit text={`Each square is a batch of orders. ${status ? legend({ ...status, openBatch }, open) : ''}`} />
+      </p>
     </section>
   )
 }

@@ -5,7 +5,12 @@ import {
 import { connect } from '@holdfast-rollup/client/browser'
 
 // The page never fails over by itself: an operator must know whose view it shows.
-export const client = connect({ endpoints: [new URL('.', location.href).href], timeoutMs: 5000 })
+const endpoints = [new URL('.', location.href).href]
+
+export const client = connect({ endpoints, timeoutMs: 5000 })
+
+/** For what a user asks once. Unlike a poll, it has no next time, so it waits for a busy replica. */
+export const patient = connect({ endpoints, timeoutMs: 120_000, tryTimeoutMs: 60_000 })
 
 export const api = {
   admin: client.service(AdminService),

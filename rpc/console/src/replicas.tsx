@@ -1,4 +1,5 @@
 import type { ListMembersResponse, Member } from '@holdfast-rollup/client'
+import { Fit } from './fit'
 import { duration, grouped } from './format'
 import type { Cluster } from './overview'
 import type { Mood } from './parts'
@@ -14,7 +15,8 @@ function health(m: Member): [Mood, string] {
   if (m.installing) return ['warned', 'receives a copy of the state']
   if (m.healthy) return ['well', m.lag > 100 ? `healthy, ${grouped(m.lag)} entries behind` : 'healthy']
   if (m.lastContactMs < 0) return ['broken', 'has not answered yet']
-  return ['broken', m.problem.startsWith('was not heard of') ? `silent for ${duration(m.lastContactMs)}` : m.problem]
+  if (m.problem.startsWith('was not heard of')) return ['broken', `silent for ${duration(m.lastContactMs)}`]
+  return ['broken', m.problem.replace(/[:;].*/s, '')] // its alert has the rest
 }
 
 /** How many more voters may fail, in a sentence. */
@@ -38,22 +40,22 @@ export function Replicas({ members: { value: members, error }, status }: Cluster
       <li key={m.id} class={`${mood}${m.leader && !outdated ? ' leader' : ''}`} data-member={m.id}>
         <span class="dot" aria-hidden="true" />
         <b>{m.id}</b>
-        <span class="role">{[!outdated && role(m), own && 'serves this page'].filter(Boolean).join(' · ')}</span>
-        <span class="health">{text}</span>
+        <span class="role">
+          <Fit text={[!outdated && role(m), own && 'serves this page'].filter(Boolean).join(' · ')} />
+        </span>
+        <span class="health" title={m.problem}><Fit text={text} /></span>
       </li>
     )
   }
   return (
     <Panel title="Replicas" name="replicas">
-      <p class="lead">{members && !outdated ? tolerance(members) : 'Unknown.'}</p>
+      <p class="lead"><Fit text={members && !outdated ? tolerance(members) : 'Unknown.'} /></p>
       {members ? null : <Trouble error={error} what="the members" />}
       <ul class="members">{members?.members.map(row)}</ul>
-      {next && !outdated ? (
-        <details>
-          <summary>Have another replica lead</summary>
-          <Command text={`holdfast cluster leader transfer --member ${next.id}`} />
-        </details>
-      ) : null}
+      <details class={next && !outdated ? undefined : 'unavailable'}>
+        <summary>Have another replica lead</summary>
+        <Command text={`holdfast cluster leader transfer --member ${next?.id ?? 'ID'}`} />
+      </details>
     </Panel>
   )
 }

@@ -1,6 +1,7 @@
 import type { LayersResponse } from '@holdfast-rollup/client'
 import { Head } from '@holdfast-rollup/client'
 import { useEffect, useState } from 'preact/hooks'
+import { Fit } from './fit'
 import { duration, grouped } from './format'
 import { within } from './latency'
 import type { Heard } from './poll'
@@ -42,31 +43,31 @@ export function Throughput({ polled, watcher }: { polled: Heard<LayersResponse>,
     <dl class={watcher ? 'figures few' : 'figures'} aria-label="Throughput">
       <div>
         <dt>Transitions a second</dt>
-        <dd data-rate>{known ? grouped(Math.round(rate(looks, newest, 'applied'))) : '–'}</dd>
+        <dd data-rate><Fit text={known ? grouped(Math.round(rate(looks, newest, 'applied'))) : '–'} /></dd>
       </div>
       {watcher ? null : (
         <>
           <div>
             <dt>Latency, median</dt>
-            <dd data-latency>{latency(0.5)}</dd>
+            <dd data-latency><Fit text={latency(0.5)} /></dd>
           </div>
           <div>
             <dt>Latency, p99</dt>
-            <dd>{latency(0.99)}</dd>
+            <dd><Fit text={latency(0.99)} /></dd>
           </div>
         </>
       )}
       <div>
         <dt>Batches a minute</dt>
-        <dd>{known ? grouped(Math.round(rate(looks, newest, 'sealed', kept) * 60)) : '–'}</dd>
+        <dd><Fit text={known ? grouped(Math.round(rate(looks, newest, 'sealed', kept) * 60)) : '–'} /></dd>
       </div>
       <div>
         <dt>Oldest not final</dt>
-        <dd>{anchored ? duration(waits) : '–'}</dd>
+        <dd><Fit text={anchored ? duration(waits) : '–'} /></dd>
       </div>
       <div>
         <dt>L1 block</dt>
-        <dd>{layers && anchored ? grouped(layers.l1Latest?.number ?? 0) : '–'}</dd>
+        <dd><Fit text={layers && anchored ? grouped(layers.l1Latest?.number ?? 0) : '–'} /></dd>
       </div>
     </dl>
   )

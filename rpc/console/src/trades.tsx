@@ -1,5 +1,6 @@
 import { Side } from '@holdfast-rollup/client'
 import { Units } from './book'
+import { Cell } from './fit'
 import { clock } from './format'
 import { Panel, Trouble } from './parts'
 import { usePoll } from './poll'
@@ -18,9 +19,9 @@ export function Trades({ pair }: { pair: Pair }) {
         <tbody>
           {value?.trades.map(({ fill, timeMs }, row) => fill && (
             <tr key={row} class={fill.takerSide === Side.BID ? 'bid' : 'ask'}>
-              <td>{pair.price(fill.price)}</td>
-              <td>{pair.size(fill.size)}</td>
-              <td>{clock(timeMs)}</td>
+              <Cell text={pair.price(fill.price)} />
+              <Cell text={pair.size(fill.size)} />
+              <Cell text={clock(timeMs)} />
             </tr>
           ))}
         </tbody>

@@ -23,7 +23,7 @@ export const assetName = ({ id, symbol }: Asset) => symbol || `asset ${id}`
 export const marketName = ({ id, symbol }: Market) => symbol || `Market ${id}`
 
 /** An amount with its unit: "0.5 ETH", or "0.5 of asset 2". */
-export function money(units: bigint, asset: Asset, shown?: number): string {
+export function money(units: bigint, asset: Pick<Asset, 'id' | 'symbol' | 'decimals'>, shown?: number): string {
   return `${amount(units, asset.decimals, shown)}\u00a0${asset.symbol || `of asset ${asset.id}`}`
 }
 

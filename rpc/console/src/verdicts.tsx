@@ -1,5 +1,6 @@
 import type { ConsistencyResponse, Solvency, Verdict } from '@holdfast-rollup/client'
 import { SolvencyKind, VerdictKind } from '@holdfast-rollup/client'
+import { Fit } from './fit'
 import { grouped } from './format'
 import type { Mood } from './parts'
 import { Panel, Trouble } from './parts'
@@ -61,14 +62,14 @@ export function Verdicts({ consistency: { value, error } }: { consistency: Heard
   if (value?.solvency) rows.push({ name: 'Money on L1', found: money(value.solvency) })
   return (
     <Panel title="Do the layers agree?" name="verdicts">
-      <p class="lead">{value && !error ? lead(value) : 'Unknown.'}</p>
+      <p class="lead"><Fit text={value && !error ? lead(value) : 'Unknown.'} /></p>
       <Trouble error={error} what="its verdicts" />
       <ul class="members">
         {rows.map(({ name, found: [mood, text] }, i) => (
           <li key={i} class={error ? 'unknown' : mood}>
             <span class="dot" aria-hidden="true" />
             <b>{name}</b>
-            <span class="health">{error ? 'unknown' : text}</span>
+            <span class="health"><Fit text={error ? 'unknown' : text} /></span>
           </li>
         ))}
       </ul>

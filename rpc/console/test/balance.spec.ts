@@ -19,7 +19,7 @@ test('a balance is checked against L1, and the proof is shown', async ({ page })
   await page.goto(checkLink)
   await expect(page.locator('.balances tbody tr')).toHaveCount(3)
   expect(asked, 'a link starts no check').toEqual([])
-  const answer = page.waitForResponse('**/Prove')
+  const answer = page.waitForResponse(response => response.url().endsWith('/Prove') && response.ok())
   await check(page, /^L1 confirms it: after batch [\d\s]+ the account had [45]\s\d{3}\s\d{3}(\.\d+)?\sUSDC free/)
   expect(asked.join()).toMatch(/eth_call.*finalized/)
   const { proof } = fromBinary(ProveResponseSchema, await (await answer).body())
@@ -48,6 +48,16 @@ test('a changed proof or header is refuted', async ({ page }) => {
     await check(page, outcome)
     await expect(page.locator('.steps')).toHaveCount(0)
   }
+})
+
+test('a check waits for a slow replica', async ({ page }) => {
+  await page.clock.install()
+  await page.goto(checkLink)
+  await page.route('**/Prove', async route => {
+    await page.clock.fastForward(20_000)
+    await route.continue()
+  }, { times: 1 })
+  await check(page, /^L1 confirms it/)
 })
 
 test('an account is found by its L1 address', async ({ page }) => {

@@ -3,7 +3,6 @@ import type { DescService } from '@bufbuild/protobuf'
 import type { TransitionInit } from '@holdfast-rollup/client'
 import { Consistency, Head, SequencerService, StateService, VerifyService } from '@holdfast-rollup/client'
 import { connect } from '@holdfast-rollup/client/browser'
-import type { Page } from '@playwright/test'
 import { test as base, expect } from '@playwright/test'
 
 interface Devnet { http: string[], rpc: string[], l1: string, contract: string, control: string, opening: string }
@@ -41,15 +40,6 @@ export async function settled() {
   await expect(async () => {
     expect((await service(StateService).listBalances(request)).balances).not.toEqual([])
   }).toPass()
-}
-
-/** The text of each element that is too small for its content. */
-export function cutOff(page: Page): Promise<(string | null)[]> {
-  return page.locator('html, body :not(input, svg, svg *, .square)').evaluateAll(all => all.filter(e => {
-    const hidden = getComputedStyle(e).overflowY !== 'visible' || e.matches('.panel, .figures > div')
-    const tooWide = e.scrollWidth > e.clientWidth, tooHigh = e.scrollHeight > e.clientHeight + 1
-    return e.tagName === 'HTML' ? tooWide : hidden && (tooWide || tooHigh)
-  }).map(e => e.textContent))
 }
 
 /** A test that fails if its page throws, breaks its security policy, or asks anybody but the devnet. */

@@ -4,7 +4,8 @@ import {
 } from '@holdfast-rollup/client'
 import type { Page } from '@playwright/test'
 import { expect } from '@playwright/test'
-import { cause, cutOff, service, settled, site, submit, test } from './devnet'
+import { cause, service, settled, site, submit, test } from './devnet'
+import { cutOff } from './layout'
 
 test.beforeAll(settled)
 
@@ -52,7 +53,7 @@ test('a failover, watched live', async ({ page, context }) => {
     await tab.goto(site(id))
     await expect(tab.locator('.replicas')).toContainText('One may fail')
   }
-  expect(await own.locator('main *').evaluateAll(green)).toBeGreaterThan(0)
+  await expect.poll(() => own.locator('main *').evaluateAll(green)).toBeGreaterThan(0)
 
   await cause(`kill/${leader}`)
   await expect(page.locator(`.leader:not([data-member=${leader}])`)).toContainText('leads')
@@ -146,7 +147,7 @@ test('a halt shows its exit, and its reason stays text', async ({ page }) => {
   await service(AdminService).halt(halt)
   await expect(page.locator('.summary')).toContainText('nothing is sent to L1')
   await expect(alert).toContainText(`An operator gave the reason “${halt.reason}”.`)
-  await expect(alert.locator('code:visible')).toHaveText([/^holdfast .*resume --scope anchoring/])
+  await expect(alert.locator('code:visible')).toHaveText([/^holdfast cluster resume --scope anchoring/])
   const who = `An operator at 127.0.0.1 gave the reason “${halt.reason}”.`
   await happened(page, `Anchoring on L1 was halted. ${who}`)
   await picture(page, 'halt')

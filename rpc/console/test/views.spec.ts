@@ -3,8 +3,10 @@ import { StateService, SubmitLatencyResponseSchema } from '@holdfast-rollup/clie
 import type { Locator, Page } from '@playwright/test'
 import { expect } from '@playwright/test'
 import { amount, counted } from '../src/format'
+import { withCurrentNames } from '../src/former'
 import { within } from '../src/latency'
-import { checkLink, cutOff, heads, service, settled, site, test } from './devnet'
+import { checkLink, heads, service, settled, site, test } from './devnet'
+import { cutOff, screens, shifted, watchLayout } from './layout'
 
 test.beforeAll(settled)
 
@@ -30,8 +32,8 @@ const views: Record<string, (page: Page) => Promise<void>> = {
     await expect(page.locator('.verdicts')).toContainText('Yes, as far as each has come')
     await expect(page.locator('[data-event]').first()).toBeVisible()
     await expect(page.locator('.history polyline')).toHaveCount(2)
+    await expect(page.locator('.square.s4').nth(1)).toBeVisible()
     const stages = await page.locator('.square').evaluateAll(placesByStage)
-    expect(stages.at(-1)?.length).toBeGreaterThan(1)
     for (const places of stages) expect(places, 'in the order of the batches').toEqual(places.map((_, i) => i))
     await expect(page.locator('[data-rate]')).toHaveText(/^[1-9]/)
     await expect(page.locator('[data-latency]')).toHaveText(/\d m?s$/)
@@ -46,50 +48,29 @@ const views: Record<string, (page: Page) => Promise<void>> = {
   account: async page => {
     await page.goto(checkLink)
     await page.getByRole('button', { name: 'Check in this browser' }).click()
+    await expect(page.locator('.outcome')).toHaveClass(/well|warned|broken/)
+    expect(await page.locator('.outcome').textContent()).toMatch(/^L1 confirms/)
     await expect(page.locator('.steps li')).toHaveCount(4)
     await expect(page.locator('.withdrawals')).toContainText(/Nothing was withdrawn|Withdrawal \d/)
   },
   batch: async page => {
-    await expect(async () => { // replicas soon release a final batch
-      await page.goto('about:blank')
-      await page.goto(`${site()}/#/batch/${(await heads())?.committed ?? 0}`)
-      await expect(page.locator('.batch')).toContainText(/Commit on L10x[0-9a-f]{64}, in block/, { timeout: 10_000 })
+    // The page follows a batch on its way. Replicas soon release a final one, so a slow page takes the next.
+    await expect(async () => {
+      await page.goto(`${site()}/#/batch/${(await heads())?.sealed ?? 0}`)
+      await expect(page.locator('.batch')).toContainText(/Commit on L1(0x\w+, in block|done)/)
+      expect(await page.locator('.batch').textContent()).toMatch(/Commit on L10x[0-9a-f]{64}, in block/)
     }).toPass()
   },
 }
 
-/** Runs in the page: marks when it first shows a fault. A busy machine can cause one, and its news may need space. */
-function markFault() {
-  new MutationObserver((_, observer) => {
-    if (!document.querySelector('.summary:is(.warned, .broken), .gone')) return
-    performance.mark('fault')
-    observer.disconnect()
-  }).observe(document, { childList: true, subtree: true, attributeFilter: ['class'] })
-}
-
-/**
- * Runs in the page: names the elements that the browser has seen move while all was well. A number may grow within
- * its cell, and alerts, events and charts may move.
- */
-function shifted(): string[] {
-  const observer = new PerformanceObserver(() => undefined)
-  observer.observe({ type: 'layout-shift', buffered: true })
-  const shifts = observer.takeRecords() as unknown as { startTime: number, sources: { node: Node | null }[] }[]
-  const free = '.attention ul, .events, .summary button, .chart > *, .history svg, .more'
-  const until = performance.getEntriesByName('fault')[0]?.startTime ?? Infinity
-  return shifts.filter(shift => shift.startTime < until).flatMap(shift => shift.sources)
-    .flatMap(({ node }) => node instanceof Element && !node.closest(free)
-      ? [`${node.nodeName} ${node.textContent}`] : [])
-}
-
-for (const [size, width, height] of [['phone', 375, 812], ['tablet', 820, 1180], ['wide', 1280, 860]] as const) {
+for (const [size, width, height] of screens) {
   test(`each view on a ${size} screen, light and dark, without a layout shift`, async ({ page }) => {
     await page.setViewportSize({ width, height })
-    await page.addInitScript(markFault)
+    await watchLayout(page)
     for (const [name, open] of Object.entries(views)) {
       await page.goto('about:blank')
       await open(page)
-      expect.soft(await page.evaluate(shifted), name).toEqual([])
+      expect.soft(await shifted(page), name).toEqual([])
       expect.soft(await cutOff(page), name).toEqual([])
       for (const [colorScheme, ground] of [['light', 'rgb(243, 245, 242)'], ['dark', 'rgb(14, 21, 20)']] as const) {
         await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })
@@ -103,10 +84,11 @@ for (const [size, width, height] of [['phone', 375, 812], ['tablet', 820, 1180],
 }
 
 test('a layout shift would be noticed', async ({ page }) => {
+  await watchLayout(page)
   await page.goto(site())
   await expect.poll(async () => {
     await page.locator('header').evaluate(header => { header.style.height = header.style.height ? '' : '200px' })
-    return page.evaluate(shifted)
+    return shifted(page)
   }).not.toEqual([])
 })
 
@@ -161,10 +143,17 @@ test('numbers keep all their digits, and nouns agree with them', () => {
   expect([0, 1n, 2].map(n => counted(n, 'transition'))).toEqual(['0 transitions', '1 transition', '2 transitions'])
 })
 
+test("a halt's commands have today's names", () => {
+  const quoted = (...commands: string[]) => commands.map(c => `\`holdfast ${c}\``).join(', or ')
+  expect(withCurrentNames(quoted('reconcile --to 7', 'reconcile', 'core diff', 'asset register', 'cluster resume')))
+    .toBe(quoted('recover reconcile --batch 7', 'recover reconcile', 'cluster core diff', 'market asset register',
+      'cluster resume'))
+})
+
 test('latency is that of the time between two looks at one leader', () => {
   const look = (leader: string, fast: number, slow: number, count: number) => create(SubmitLatencyResponseSchema, {
     leader, count: BigInt(count),
-      buckets: [{ withinUs: 500, count: BigInt(fast) }, { withinUs: 1e6, count: BigInt(slow) }],
+    buckets: [{ withinUs: 500, count: BigInt(fast) }, { withinUs: 1e6, count: BigInt(slow) }],
   })
   const before = look('a', 1000, 1000, 1000)
   expect([0.4, 0.5, 0.99].map(share => within(share, before, look('a', 1040, 1098, 1100)))).toEqual(['≤ 0.5 ms', '≤ 1 s', '> 1 s'])

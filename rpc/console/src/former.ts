@@ -1,0 +1,14 @@
+// Replicas store the texts of halts, so those quote commands by the names that they were released with.
+
+/** The former names that package fsm quotes, with today's. cmd/holdfast/former.go has all former names. */
+const names = Object.entries({
+  'reconcile --to': 'recover reconcile --batch',
+  reconcile: 'recover reconcile',
+  resume: 'cluster resume',
+  core: 'cluster core',
+  asset: 'market asset',
+})
+
+export function withCurrentNames(text: string): string {
+  return names.reduce((t, [former, now]) => t.replace(new RegExp(`(?<=\`holdfast )${former}(?=[ \`])`, 'g'), now), text)
+}
