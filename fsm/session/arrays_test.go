@@ -22,36 +22,39 @@ func TestArraysOfReceiptsAreUsedAgain(t *testing.T) {
 		}
 	}
 	var transition command.Transition
-	allocations := testing.AllocsPerRun(10, func() {
+	round := func() {
 		acknowledge()
 		for range request {
 			for _, r := range table.sessions {
-				table.Record(Receipt{Session: r.id, Sequence: r.next, Status: Executed}, &transition)
+				receipt := Receipt{Session: r.id, Sequence: r.next, Status: Executed, Batch: r.id, Index: r.next}
+				table.Record(receipt, &transition)
 			}
 		}
-	})
-	if allocations > 0 {
+	}
+	round()
+	if allocations := testing.AllocsPerRun(10, round); allocations > 0 {
 		t.Errorf("%v allocations for %d requests", allocations, sessions)
 	}
 	for _, r := range table.sessions {
-		for i, stored := range r.receipts {
-			if stored.Session != r.id || stored.Sequence != r.base()+uint64(i) {
-				t.Fatalf("session %d has the receipt %d of session %d at %d", r.id, stored.Sequence, stored.Session, i)
+		for sequence := r.base(); sequence < r.next; sequence++ {
+			if stored := r.receipt(sequence); stored.Batch != r.id || stored.Index != sequence {
+				t.Fatalf("session %d has the receipt %d of session %d at %d", r.id, stored.Index, stored.Batch, sequence)
 			}
 		}
 	}
 	acknowledge()
 	for _, r := range table.sessions {
-		if cap(r.receipts)+len(r.array) > 0 {
+		if l := &r.receipts; cap(l.slots.items)+len(l.slots.array)+cap(l.encoded.items)+len(l.encoded.array) > 0 {
 			t.Errorf("idle session %d keeps an array", r.id)
 		}
 	}
 }
 
 func TestSpareArraysAreBounded(t *testing.T) {
-	var spare spareArrays
+	const maxSpare = 1 << 14
+	spare := spareArrays[byte]{most: maxSpare}
 	for _, n := range []int{1, 4096, 4096, 8192, 2, maxSpare, 2 * maxSpare, 512} {
-		spare.give(make([]storedReceipt, n))
+		spare.give(make([]byte, n))
 		total := 0
 		for _, arrays := range spare.byBits {
 			for _, array := range arrays {
@@ -59,7 +62,7 @@ func TestSpareArraysAreBounded(t *testing.T) {
 			}
 		}
 		if total != spare.total || total > maxSpare {
-			t.Fatalf("after an array of %d: %d spare receipts, counted as %d", n, total, spare.total)
+			t.Fatalf("after an array of %d: %d spare elements, counted as %d", n, total, spare.total)
 		}
 	}
 }

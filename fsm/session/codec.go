@@ -57,9 +57,9 @@ func (c *Capture) Records(fn func([]byte) error) error {
 	for _, r := range c.sessions {
 		w.Buf = w.Buf[:0]
 		r.writeHead(w)
-		w.Uvarint(uint64(len(r.receipts)))
-		for i := range r.receipts {
-			writeReceipt(w, &r.receipts[i])
+		w.Uvarint(uint64(r.receipts.len()))
+		for i := range r.receipts.len() {
+			w.Fixed(r.receipts.encoding(i))
 		}
 		r.writeOptions(w)
 		if err := fn(w.Buf); err != nil {
@@ -210,12 +210,9 @@ func (l *Loader) readSession(id uint64, r *command.Reader) {
 	if r.Err() != nil {
 		return
 	}
-	s.receipts = make([]storedReceipt, n)
-	for i := range s.receipts {
+	for range n {
 		x := readReceipt(r)
-		x.Session, x.Sequence = s.id, s.low+1+uint64(i)
-		s.receipts[i] = x
-		t.addHeld(s, x.weight())
+		t.keepReceipt(s, &x)
 	}
 	s.readOptions(r)
 	if s.lease == notLeased {

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"math/bits"
-	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
@@ -45,7 +44,7 @@ func (t *Table) Digest() [32]byte {
 		}
 		r := t.sessions[i]
 		t.sum.sub(r.digest)
-		r.refresh()
+		r.refresh(&t.memory.scratch)
 		t.sum.add(r.digest)
 	}
 	t.dirty = t.dirty[:0]
@@ -72,16 +71,13 @@ func (t *Table) Digest() [32]byte {
 // refresh computes the record's part of the digest. Only the writer has a dirty
 // record, unless it was captured in the meantime. Then the cached hashes are
 // the same for both, and the capture does not read them.
-func (r *record) refresh() {
-	w, body := &command.Writer{}, &command.Writer{}
+func (r *record) refresh(w *command.Writer) {
+	w.Buf = w.Buf[:0]
 	r.writeHead(w)
-	w.Buf = slices.Grow(w.Buf, (len(r.receipts)+1)*sha256.Size)
-	for i := range r.receipts {
-		s := &r.receipts[i]
+	for i := range r.receipts.len() {
+		s := &r.receipts.slots.items[i]
 		if !s.hashed {
-			body.Buf = body.Buf[:0]
-			writeReceipt(body, s)
-			s.hash, s.hashed = sha256.Sum256(body.Buf), true
+			s.hash, s.hashed = sha256.Sum256(r.receipts.encoding(i)), true
 		}
 		w.Fixed(s.hash[:])
 	}

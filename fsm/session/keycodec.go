@@ -57,7 +57,7 @@ func (k *keyRecord) encode(w *command.Writer) []byte {
 }
 
 // hashKey returns a key's part of the table's sum.
-func (t *Table) hashKey(k *keptKey) [32]byte { return sha256.Sum256(k.encode(&t.keys.scratch)) }
+func (t *Table) hashKey(k *keptKey) [32]byte { return sha256.Sum256(k.encode(&t.memory.scratch)) }
 
 // readKeysHead reads the record that begins with keysMark, behind that mark.
 func (t *Table) readKeysHead(r *command.Reader) {

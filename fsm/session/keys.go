@@ -55,7 +55,7 @@ type keyRecord struct {
 	key      command.Key
 	sequence uint64
 	lastMs   int64
-	receipt  []byte // by writeReceipt
+	receipt  []byte // by appendReceipt
 }
 
 type keptKey struct {
@@ -79,7 +79,6 @@ type keyTable struct {
 
 	byID       map[[16]byte]*keptKey // for lookups only, like bySequence
 	bySequence map[uint64]*keptKey
-	scratch    command.Writer
 }
 
 // Keyed returns how many keys, with their fills and reductions, the table keeps.
@@ -137,10 +136,8 @@ func (t *Table) RecordKeyed(receipt Receipt, of *command.Submission, nowMs int64
 		t.Record(receipt, &of.Transition)
 	case of.Key.ID != [16]byte{}:
 		stored := storedReceipt{Receipt: receipt, fingerprint: fingerprint(&of.Transition)}
-		w := &t.keys.scratch
-		w.Buf = w.Buf[:0]
-		writeReceipt(w, &stored)
-		kept := keyRecord{key: of.Key, sequence: receipt.Sequence, lastMs: nowMs, receipt: slices.Clone(w.Buf)}
+		encoded := slices.Clone(t.memory.encode(&stored))
+		kept := keyRecord{key: of.Key, sequence: receipt.Sequence, lastMs: nowMs, receipt: encoded}
 		t.keepKey(&keptKey{keyRecord: kept, weight: stored.weight()})
 	}
 }

@@ -29,7 +29,7 @@ func (t *Table) Receipt(id, sequence uint64) Receipt {
 	case sequence <= r.low:
 		answer.Status = Acknowledged
 	default:
-		answer = r.receipts[sequence-r.base()].Receipt
+		answer = r.receipt(sequence).Receipt
 		answer.Status = Duplicate
 	}
 	return answer

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"encoding/binary"
 	"math"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -16,37 +17,37 @@ const (
 	hasDetails     = 0x40
 )
 
-func writeReceipt(w *command.Writer, r *storedReceipt) {
+// appendReceipt runs for every submission. It uses no command.Writer, so that the slice stays in registers.
+func appendReceipt(b []byte, r *storedReceipt) []byte {
 	status := uint8(r.Status)
 	if r.TimeMs != 0 {
 		status |= hasDetails
 	}
 	if r.fingerprint != 0 {
-		w.U8(status | hasFingerprint)
-		w.U64(r.fingerprint)
+		b = binary.BigEndian.AppendUint64(append(b, status|hasFingerprint), r.fingerprint)
 	} else {
-		w.U8(status)
+		b = append(b, status)
 	}
-	w.U16(uint16(r.Code))
-	for _, v := range []uint64{
-		r.Order, r.Receipt.Receipt.Sequence, r.Remaining, r.Filled, r.QuoteFilled, r.Index,
-		r.Batch, uint64(len(r.Fills)),
-	} {
-		w.Uvarint(v)
-	}
+	b = binary.BigEndian.AppendUint16(b, uint16(r.Code))
+	b = appendUvarints(b, r.Order, r.Receipt.Receipt.Sequence, r.Remaining, r.Filled, r.QuoteFilled, r.Index, r.Batch,
+		uint64(len(r.Fills)))
 	for i := range r.Fills {
 		f := &r.Fills[i]
-		for _, v := range []uint64{
-			f.Maker, f.Taker, f.MakerAccount, f.TakerAccount, uint64(f.Market), f.Price, f.Size, f.Quote, f.MakerFee,
-			f.TakerFee,
-		} {
-			w.Uvarint(v)
-		}
-		w.U8(uint8(f.TakerSide))
+		b = appendUvarints(b, f.Maker, f.Taker, f.MakerAccount, f.TakerAccount, uint64(f.Market), f.Price, f.Size, f.Quote,
+			f.MakerFee, f.TakerFee)
+		b = append(b, uint8(f.TakerSide))
 	}
 	if status&hasDetails != 0 {
-		writeDetails(w, &r.Receipt)
+		b = appendDetails(b, &r.Receipt)
 	}
+	return b
+}
+
+func appendUvarints(b []byte, values ...uint64) []byte {
+	for _, v := range values {
+		b = binary.AppendUvarint(b, v)
+	}
+	return b
 }
 
 func readReceipt(r *command.Reader) (x storedReceipt) {
@@ -81,26 +82,21 @@ func readReceipt(r *command.Reader) (x storedReceipt) {
 	return x
 }
 
-func writeDetails(w *command.Writer, r *Receipt) {
-	w.I64(r.TimeMs)
-	w.Uvarint(r.Dropped)
-	w.U8(uint8(r.DropCause))
-	w.Uvarint(uint64(r.RemainingOrders))
+func appendDetails(b []byte, r *Receipt) []byte {
+	b = binary.BigEndian.AppendUint64(b, uint64(r.TimeMs))
+	b = append(binary.AppendUvarint(b, r.Dropped), uint8(r.DropCause))
+	b = binary.AppendUvarint(b, uint64(r.RemainingOrders))
 	for i := range r.Fills {
 		f := &r.Fills[i]
-		for _, v := range []uint64{f.MakerClientID, f.TakerClientID, f.MakerRemaining} {
-			w.Uvarint(v)
-		}
+		b = appendUvarints(b, f.MakerClientID, f.TakerClientID, f.MakerRemaining)
 	}
-	w.Uvarint(uint64(len(r.Reductions)))
+	b = binary.AppendUvarint(b, uint64(len(r.Reductions)))
 	for i := range r.Reductions {
 		x := &r.Reductions[i]
-		for _, v := range []uint64{x.Order, x.Account, x.ClientID, x.Price, x.Size, x.Remaining, uint64(x.Market)} {
-			w.Uvarint(v)
-		}
-		w.U8(uint8(x.Side))
-		w.U8(uint8(x.Cause))
+		b = appendUvarints(b, x.Order, x.Account, x.ClientID, x.Price, x.Size, x.Remaining, uint64(x.Market))
+		b = append(b, uint8(x.Side), uint8(x.Cause))
 	}
+	return b
 }
 
 func readDetails(in *command.Reader, r *Receipt) {

@@ -95,8 +95,6 @@ type revertedRanges struct {
 type storedReceipt struct {
 	Receipt
 	fingerprint uint64 // the transition's fingerprint; 0 if the table had no owners
-	hashed      bool
-	hash        [32]byte
 }
 
 type record struct {
@@ -109,9 +107,8 @@ type record struct {
 	resumed  uint64 // how often the session was resumed; determines its owner
 	refuseMs int64  // how long the table keeps the client ids of its orders; 0 for not at all
 	lease    leasing
-	receipts []storedReceipt // of sequences next-len(receipts) to next-1
-	array    []storedReceipt // the backing array of receipts, or nil
-	held     int             // receipts, with their fills and reductions
+	receipts receiptList // of the sequences low+1 to next-1
+	held     int         // receipts, with their fills and reductions
 
 	stops     bool   // on a rollback; see stop.go
 	stoppedBy uint64 // the newest such rollback, until it is acknowledged
@@ -130,7 +127,7 @@ type Table struct {
 	held     int                 // of all sessions
 	reverted []revertedRanges    // sorted by session
 	used     usedIDs
-	spare    spareArrays
+	memory   receiptMemory
 	keys     keyTable
 
 	generation     uint64 // increases with each capture
@@ -143,7 +140,9 @@ type Table struct {
 
 // New returns an empty table.
 func New(limits Limits) *Table {
-	return &Table{limits: limits, next: 1, byNonce: map[[16]byte]uint64{}}
+	t := &Table{limits: limits, next: 1, byNonce: map[[16]byte]uint64{}}
+	t.memory.slots.most, t.memory.encoded.most = maxSpareSlots, maxSpareBytes
+	return t
 }
 
 // NewFrom returns an empty table whose ids begin at next. Lower ids answer as expired. So a lineage that continues
@@ -303,7 +302,7 @@ func (t *Table) Check(s *command.Submission, nowMs int64) (answer Receipt, execu
 	case sequence <= r.low:
 		answer.Status = Acknowledged
 	default:
-		first := &r.receipts[sequence-r.base()]
+		first := r.receipt(sequence)
 		if !first.matches(&s.Transition) {
 			answer.Status = Conflict
 			return answer, false
@@ -327,11 +326,7 @@ func (t *Table) Record(receipt Receipt, of *command.Transition) {
 	if t.limits.Owners {
 		kept.fingerprint = fingerprint(of)
 	}
-	if len(r.receipts) == cap(r.receipts) {
-		t.makeRoom(r)
-	}
-	r.receipts = append(r.receipts, kept)
-	t.addHeld(r, kept.weight())
+	t.keepReceipt(r, &kept)
 	t.useID(r, of, &receipt.Receipt)
 }
 
@@ -348,15 +343,8 @@ func (t *Table) Ack(reference, low uint64, nowMs int64) {
 	if low <= r.low {
 		return
 	}
-	drop := low + 1 - r.base()
+	t.dropReceipts(r, int(low+1-r.base()))
 	r.low = low
-	for i := range r.receipts[:drop] {
-		t.addHeld(r, -r.receipts[i].weight())
-	}
-	r.receipts = r.receipts[drop:]
-	if uint64(len(r.receipts)) < drop { // frees the memory of the removed ones
-		t.move(r, len(r.receipts))
-	}
 }
 
 // Sweep removes every session that has expired, and idle ones if all together hold too much. It frees client ids and
@@ -406,10 +394,8 @@ func (t *Table) Revert(id uint64, removed Range) {
 	t.revertedFresh = false
 	if k, ok := t.find(id); ok {
 		r := t.edit(k)
-		base := r.base()
-		for s := max(removed.From, base); s <= removed.To && s < r.next; s++ {
-			t.addHeld(r, 1-r.receipts[s-base].weight())
-			r.receipts[s-base] = storedReceipt{Receipt: Receipt{Session: id, Sequence: s, Status: Reverted}}
+		for s := max(removed.From, r.base()); s <= removed.To && s < r.next; s++ {
+			t.revertReceipt(r, s)
 		}
 	}
 }
@@ -482,7 +468,7 @@ func (t *Table) edit(i int) *record {
 	if r.written != t.generation {
 		t.unshare()
 		clone := *r
-		clone.receipts, clone.array = slices.Clone(r.receipts), nil
+		clone.receipts = r.receipts.clone()
 		clone.written = t.generation
 		r = &clone
 		t.sessions[i] = r
@@ -512,6 +498,3 @@ func (t *Table) forget(r *record) {
 		delete(t.byNonce, r.nonce)
 	}
 }
-
-// base returns the sequence number of the first stored receipt.
-func (r *record) base() uint64 { return r.next - uint64(len(r.receipts)) }
