@@ -75,6 +75,7 @@ func TestWatchedFillAgainstGeneratedCode(t *testing.T) {
 		r := drawReceipt(t)
 		e := fsm.Fills{Fills: r.Fills, Offset: rapid.Uint32().Draw(t, "offset"), InBatch: r.Batch, TimeMs: r.TimeMs}
 		e.Index, e.Lineage[3] = r.Index, rapid.Byte().Draw(t, "lineage")
+		event := &fillEvent{Fills: e}
 		for i, f := range r.Fills {
 			m := mark{r.Index, e.Offset + uint32(i)}
 			want, err := proto.MarshalOptions{Deterministic: true}.Marshal(&pb.WatchFillsResponse{
@@ -83,9 +84,9 @@ func TestWatchedFillAgainstGeneratedCode(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := markFill(&e, i); !bytes.Equal(*got.response, want) || got.mark != m ||
-				got.maker != f.MakerAccount || got.taker != f.TakerAccount {
-				t.Fatalf("encoded\n%x, the generated code\n%x", *got.response, want)
+			got := markedFill{mark: m, event: event}
+			if !bytes.Equal(*got.response(), want) || !got.concerns(f.MakerAccount) || !got.concerns(f.TakerAccount) {
+				t.Fatalf("encoded\n%x, the generated code\n%x", *got.response(), want)
 			}
 		}
 	})

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"sync"
 
 	"google.golang.org/grpc"
 
@@ -13,25 +14,42 @@ import (
 // markedFill is a fill or a rollback.
 type markedFill struct {
 	mark
-	maker, taker uint64       // accounts
-	response     *wire.Raw    // a WatchFillsResponse, the same for every watcher
-	rollback     *pb.Rollback // if set, the fields above but the mark are zero
+	event    *fillEvent // nil for a rollback
+	rollback *pb.Rollback
 }
 
-// markFill encodes fill i of an event.
-func markFill(e *fsm.Fills, i int) markedFill {
-	const size = 144 // approximately
-	f, m := &e.Fills[i], mark{e.Index, e.Offset + uint32(i)}
-	response := wire.Raw(appendWatched(make([]byte, 0, size), e.Lineage, m, f, e.InBatch, e.TimeMs))
-	return markedFill{mark: m, maker: f.MakerAccount, taker: f.TakerAccount, response: &response}
+// fillEvent has the fills of one event. They are encoded when the first watcher needs one.
+type fillEvent struct {
+	fsm.Fills
+	encoding  sync.Once
+	responses []wire.Raw // a WatchFillsResponse for each fill, the same for every watcher
+}
+
+// concerns reports whether an account traded in the fill.
+func (f *markedFill) concerns(account uint64) bool {
+	fill := &f.event.Fills.Fills[f.offset-f.event.Offset]
+	return fill.MakerAccount == account || fill.TakerAccount == account
+}
+
+func (f *markedFill) response() *wire.Raw {
+	e := f.event
+	e.encoding.Do(func() {
+		const size = 144 // approximately
+		e.responses = make([]wire.Raw, len(e.Fills.Fills))
+		for i := range e.responses {
+			m := mark{e.Index, e.Offset + uint32(i)}
+			e.responses[i] = appendWatched(make([]byte, 0, size), e.Lineage, m, &e.Fills.Fills[i], e.InBatch, e.TimeMs)
+		}
+	})
+	return &e.responses[f.offset-e.Offset]
 }
 
 func (m mark) proto(lineage [16]byte) *pb.FillMark {
 	return &pb.FillMark{Lineage: lineage[:], Index: m.index, Offset: m.offset}
 }
 
-// fillLog keeps the newest fills for watchers, with the rollbacks between them. It encodes each fill once for all
-// watchers. Voided fills stay, so that a resumed stream equals a live one.
+// fillLog keeps the newest fills for watchers, with the rollbacks between them. Voided fills stay, so that
+// a resumed stream equals a live one.
 type fillLog struct{ history[markedFill] }
 
 func newFillLog(capacity int) *fillLog { return &fillLog{newHistory[markedFill](capacity)} }
@@ -68,8 +86,9 @@ func (l *fillLog) add(f fsm.Fills) {
 	if !l.floor.before(mark{f.Index, f.Offset}) { // the floor may be within an earlier event of the same command
 		return
 	}
+	event := &fillEvent{Fills: f}
 	for i := range f.Fills {
-		l.entries = append(l.entries, markFill(&f, i))
+		l.entries = append(l.entries, markedFill{mark: mark{f.Index, f.Offset + uint32(i)}, event: event})
 	}
 	l.trimAndWake()
 }
@@ -124,9 +143,9 @@ func (q *sequencerService) WatchFills(
 	skipped := 0 // fills of other accounts since the last message
 	return q.fills.watch(stream.Context(), q.contact.cutOff(), next, from, func(f *markedFill) error {
 		if f.rollback == nil {
-			if a := req.GetAccount(); a == 0 || f.maker == a || f.taker == a {
+			if a := req.GetAccount(); a == 0 || f.concerns(a) {
 				skipped = 0
-				return stream.SendMsg(f.response)
+				return stream.SendMsg(f.response())
 			}
 			if skipped++; skipped < q.fills.capacity/16 {
 				return nil

@@ -40,7 +40,7 @@ func sizes(t *testing.T, l *fillLog, after *mark) []uint64 {
 	var out []uint64
 	for _, f := range fills {
 		m := &pb.WatchFillsResponse{}
-		if err := proto.Unmarshal(*f.response, m); err != nil {
+		if err := proto.Unmarshal(*f.response(), m); err != nil {
 			t.Fatal(err)
 		}
 		out = append(out, m.GetFill().GetSize())

@@ -34,12 +34,9 @@ type Request struct {
 	WaitMs       int64   // longest wait; 0: as long as the call may take
 }
 
-// typicalSubmission is about the size of an encoded submission.
-const typicalSubmission = 32
-
 // DecodeSubmit decodes and checks a SubmitRequest. The error is a *FieldError, or says that b is no such message.
 func DecodeSubmit(b []byte) (Request, error) {
-	if r, ok := scanRequest(b, len(b)/typicalSubmission+1); ok {
+	if r, ok := scanRequest(b); ok {
 		return r, nil
 	}
 	m := &pb.SubmitRequest{}
@@ -51,7 +48,7 @@ func DecodeSubmit(b []byte) (Request, error) {
 
 // DecodeSubmitOne decodes and checks a SubmitOneRequest.
 func DecodeSubmitOne(b []byte) (Request, error) {
-	if r, ok := scanRequest(b, 1); ok && len(r.Submissions) == 1 {
+	if r, ok := scanRequest(b); ok && len(r.Submissions) == 1 {
 		return r, nil
 	}
 	m := &pb.SubmitOneRequest{}
@@ -101,18 +98,21 @@ func request(session uint64, subs []*pb.Submission, o options) (Request, error) 
 }
 
 // scanRequest decodes the known shape.
-func scanRequest(b []byte, typical int) (r Request, ok bool) {
+func scanRequest(b []byte) (r Request, ok bool) {
 	s := NewScan(b)
 	if s.Is(tagSession) {
 		r.Session = s.Uvarint()
 	}
-	r.Submissions = make([]command.Submission, 0, min(typical, MaxGroup))
-	for s.Is(tagSubmission) {
-		if len(r.Submissions) == MaxGroup {
+	n := 0
+	for ahead := s; ahead.Is(tagSubmission); ahead.Bytes() {
+		if n++; n > MaxGroup {
 			return r, false
 		}
-		r.Submissions = append(r.Submissions, command.Submission{Session: r.Session})
-		if !scanSubmission(s.Bytes(), &r.Submissions[len(r.Submissions)-1]) {
+	}
+	r.Submissions = make([]command.Submission, n)
+	for i := range r.Submissions {
+		r.Submissions[i].Session = r.Session
+		if !s.Is(tagSubmission) || !scanSubmission(s.Bytes(), &r.Submissions[i]) {
 			return r, false
 		}
 	}
