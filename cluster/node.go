@@ -104,6 +104,9 @@ func (n *Node) Leader() (id, rpcAddr string) { return n.writes.leader() }
 // is not.
 func (n *Node) IsLeader() bool { return n.writes.IsLeader() }
 
+// AwaitsResults reports whether a caller may wait for the state machine's result of an entry (fsm.Config.Awaited).
+func (n *Node) AwaitsResults() bool { return n.raft.Leads() || n.writes.pending.Load() > 0 }
+
 // Term returns Raft's current term.
 func (n *Node) Term() uint64 { return n.raft.CurrentTerm() }
 

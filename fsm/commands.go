@@ -30,7 +30,7 @@ type applier struct {
 	entry   command.Entry
 	claims  []command.Claim
 	keys    []command.Key
-	lists   receiptLists
+	memory  receiptMemory
 	effects effects
 }
 
@@ -148,12 +148,16 @@ func (a *applier) executeEntry(result *Result) error {
 	for _, ack := range a.entry.Acks {
 		r.sessions.Ack(ack.Session, ack.Low, r.clockMs)
 	}
-	result.Receipts = make([]session.Receipt, len(a.entry.Submissions))
+	awaited := r.config.Awaited == nil || r.config.Awaited()
+	receipts := a.memory.begin(len(a.entry.Submissions), awaited)
+	if awaited {
+		result.Receipts = receipts
+	}
 	halted := r.cursor.Halted(cursor.ScopeIntake)
 	traded := 0
 	r.beginRecording()
 	for i := range a.entry.Submissions {
-		receipt := &result.Receipts[i]
+		receipt := &receipts[i]
 		if err := a.applySubmission(&a.entry.Submissions[i], halted, receipt); err != nil {
 			return err
 		}
@@ -163,7 +167,7 @@ func (a *applier) executeEntry(result *Result) error {
 	}
 	r.cursor.SetApplied(r.store.Counters().Sequence)
 	if traded > 0 {
-		a.recordFills(result.Receipts, traded)
+		a.recordFills(receipts, traded)
 	}
 	a.keepOrderChanges()
 	return r.store.Err()
@@ -206,10 +210,10 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 		receipt.Code = r.admit(s)
 	}
 	if receipt.Code == state.Accepted {
-		a.lists.lend(&receipt.Receipt)
+		a.memory.lend(&receipt.Receipt)
 		t := r.withFees(&s.Transition)
 		r.open.transitions = r.openRules().Apply(&r.recorder, t, &receipt.Receipt, r.open.transitions)
-		a.lists.takeBack(&receipt.Receipt)
+		a.memory.takeBack(&receipt.Receipt)
 	}
 	err := r.store.Err()
 	if err == nil && r.lease.Checked() {

@@ -33,6 +33,9 @@ type Config struct {
 
 	// Aside runs the writing of a snapshot so that it makes way for Apply; nil runs it as it is.
 	Aside func(work func() error) error
+	// Awaited reports whether a caller may wait for the result of the entry that is being applied. If none does, as on a
+	// follower, the Result has no receipts. nil means always.
+	Awaited func() bool
 }
 
 func (c Config) withDefaults() Config {

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
@@ -31,7 +33,7 @@ func (r *replica) stamp(receipt *session.Receipt) {
 	}
 }
 
-// trimFills removes the details from the fills of a receipt that has no time. The stored receipt shares the fills.
+// trimFills removes the details from the fills of a receipt that has no time.
 func trimFills(receipt *session.Receipt) {
 	if receipt.TimeMs != 0 {
 		return
@@ -42,27 +44,48 @@ func trimFills(receipt *session.Receipt) {
 	}
 }
 
-// receiptLists is memory for the lists of receipts.
-type receiptLists struct {
+// receiptMemory is memory for the receipts of entries. Receipts that no caller awaits use the same memory each time.
+type receiptMemory struct {
+	receipts   []session.Receipt // reused
 	fills      slab[state.Fill]
 	reductions slab[state.Reduction]
 }
 
+// begin returns n empty receipts. Unless they are awaited, they and their lists are valid until the next call.
+func (l *receiptMemory) begin(n int, awaited bool) []session.Receipt {
+	if awaited {
+		if l.receipts != nil {
+			*l = receiptMemory{}
+		}
+		return make([]session.Receipt, n)
+	}
+	l.receipts = append(l.receipts[:0], make([]session.Receipt, max(n, 1))...)
+	l.fills.rewind(n)
+	l.reductions.rewind(n)
+	return l.receipts[:n]
+}
+
 // lend gives a receipt capacity for its lists. A longer list moves to memory of its own.
-func (l *receiptLists) lend(r *state.Receipt) {
+func (l *receiptMemory) lend(r *state.Receipt) {
 	r.Fills, r.Reductions = l.fills.lend(), l.reductions.lend()
 }
 
 // takeBack reclaims the memory that the receipt does not use.
-func (l *receiptLists) takeBack(r *state.Receipt) {
+func (l *receiptMemory) takeBack(r *state.Receipt) {
 	r.Fills, r.Reductions = l.fills.takeBack(r.Fills), l.reductions.takeBack(r.Reductions)
 }
 
-// slab lets a few lists share one allocation. A chunk is short, because a stored receipt keeps the whole chunk in
+// slab lets a few lists share one allocation. A chunk is short, because an unread answer keeps the whole chunk in
 // memory.
-type slab[T any] struct{ free []T }
+type slab[T any] struct{ free, reused []T }
 
 const slabChunk = 32
+
+// rewind continues in the reused chunk, which gets room for n elements.
+func (s *slab[T]) rewind(n int) {
+	s.reused = slices.Grow(s.reused, max(n, slabChunk))
+	s.free = s.reused
+}
 
 func (s *slab[T]) lend() []T {
 	if cap(s.free) < slabChunk/8 {

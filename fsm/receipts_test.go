@@ -132,3 +132,27 @@ func TestRevertedCancelsHaveTheirOwners(t *testing.T) {
 		}
 	}
 }
+
+// Entries that no caller awaits reuse their receipts' memory. That changes neither the state nor the awaited receipts.
+func TestUnawaitedEntries(t *testing.T) {
+	awaited := true
+	config := testConfig()
+	config.Awaited = func() bool { return awaited }
+	plain, reusing := newHarness(t, testConfig()), newHarness(t, config)
+	f, g := plain.begin(batch.PayloadTransitions), reusing.begin(batch.PayloadTransitions)
+	var want, got [][]session.Receipt
+	for i := range uint64(30) {
+		awaited = i%3 == 0
+		receipts := plain.trade(f, i, 40).Receipts
+		if !awaited {
+			receipts = nil
+		}
+		want, got = append(want, receipts), append(got, reusing.trade(g, i, 40).Receipts)
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("receipts (-want +got):\n%s", diff)
+	}
+	if !slices.Equal(plain.snapshot(), reusing.snapshot()) {
+		t.Error("the snapshots differ")
+	}
+}

@@ -90,7 +90,8 @@ func (r *replica) cut(clockMs int64) *sealing {
 	}
 	r.cuts = append(r.cuts, s)
 	r.changes, r.changeBytes = nil, nil
-	r.open = openBatch{transitions: make([]command.Transition, 0, len(r.open.transitions))}
+	room := len(r.open.transitions) * 5 / 4 // a batch that outgrows its array copies it
+	r.open = openBatch{transitions: make([]command.Transition, 0, room)}
 	return s
 }
 

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -83,7 +84,8 @@ func Run(ctx context.Context, o Options) (err error) {
 
 	// The state, and the feed that it reports seals to.
 	feed := cluster.NewSealFeed()
-	machine := newMachine(log, feed, fatal)
+	var opened atomic.Pointer[cluster.Node]
+	machine := newMachine(log, feed, fatal, &opened)
 	metrics := newMetrics(o.Version)
 
 	// The layers come before the log is opened, so that a wrong key or archive ends the start here.
@@ -100,6 +102,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return fmt.Errorf("open cluster: %w", inUse("raft.bind", cfg.Raft.Bind, err))
 	}
+	opened.Store(raft)
 	closeCluster := sync.OnceValue(func() error { return shutDown(raft, cfg.Node.ShutdownTimeout) })
 	defer func() { err = errors.Join(err, closeCluster()) }()
 
@@ -208,9 +211,15 @@ func startManager(o Options, l *layers, metrics *metrics, machine *fsm.Machine, 
 	return mgr, nil
 }
 
-func newMachine(log *slog.Logger, feed *cluster.SealFeed, fatal func(error)) *fsm.Machine {
+func newMachine(
+	log *slog.Logger, feed *cluster.SealFeed, fatal func(error), opened *atomic.Pointer[cluster.Node],
+) *fsm.Machine {
 	c := machineConfig(log)
 	c.OnSeal, c.OnFatal = feed.Add, fatal
+	c.Awaited = func() bool {
+		n := opened.Load()
+		return n == nil || n.AwaitsResults()
+	}
 	return fsm.New(c)
 }
 
