@@ -31,6 +31,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
+	"github.com/holdfast-rollup/holdfast/sync/manager"
 )
 
 const (
@@ -42,7 +43,7 @@ const (
 )
 
 // chaos is a bridge on which several things go wrong at a time. Its clock is L1's block number. The test's goroutine mines
-// blocks as fast as the leader follows them, so that a slow machine has the same bounds.
+// blocks as fast as the leader keeps up with them, so that a slow machine has the same bounds.
 type chaos struct {
 	*bridge
 	*people
@@ -174,22 +175,29 @@ func (c *chaos) mend(due func(o ongoing) bool) {
 	})
 }
 
-// beat mines a block, unless the chain stands still, and lets the people act. Then it waits up to soon for the leader to follow.
+// beat mines a block, unless the chain stands still, and lets the people act. Then it waits up to soon for the leader to keep up.
 func (c *chaos) beat(soon time.Duration) {
 	c.t.Helper()
 	if !c.standing {
 		_, err := c.chain.Mine(1)
 		c.check(err)
 	}
-	head := c.chain.Head().Number
+	head, mined := c.chain.Head().Number, time.Now()
 	c.floor = max(c.floor, head-c.finalized)
 	c.act()
 	for deadline := time.Now().Add(soon); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
-		if x := c.leading(); x != nil && x.machine.Cursor().Follow().Latest.Number >= head {
+		if x := c.leading(); x != nil && keepsUp(x, head, mined) {
 			break
 		}
 	}
 	time.Sleep(poll)
+}
+
+// keepsUp says whether a leader has followed a block, and has ended the steps that it began before the block was mined. One
+// step can be long: on a busy machine, the proofs of a commit's blobs take as long as following twenty blocks.
+func keepsUp(x *replica, block uint64, mined time.Time) bool {
+	return x.machine.Cursor().Follow().Latest.Number >= block &&
+		!slices.ContainsFunc(x.manager.Status(), func(d manager.DutyStatus) bool { return !d.Step.IsZero() && d.Step.Before(mined) })
 }
 
 // heal ends all faults and waits until everything is final.
