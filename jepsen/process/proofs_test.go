@@ -37,7 +37,7 @@ func TestProofsAndBack(t *testing.T) {
 	reconfigure := c.reconfigurer(w)
 	text, err := os.ReadFile("../../deploy/runbooks/proofs.md")
 	must(t, err)
-	reconfigure(strings.NewReplacer(names...).Replace(regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(string(text))[1]))
+	reconfigure(strings.NewReplacer(names...).Replace(regexp.MustCompile("(?s)```yaml\nzkvm:\n(.*?)```").FindStringSubmatch(string(text))[1]))
 	c.runBlock(check)
 	c.awaitUnproved(w)
 	c.expectOutput(waiting[0], "sp1")
@@ -51,7 +51,7 @@ func TestProofsAndBack(t *testing.T) {
 		c.expectOutput(waiting[1], "units of prover gas")
 	}
 
-	reconfigure("zkvm: {proofs: development, rehearsal: true, lease: 2s}\n")
+	reconfigure("  proofs: development\n  rehearsal: true\n  lease: 2s\n")
 	stuck := c.awaitUnproved(w)
 	c.runBlock([]string{"holdfast proof worker --prover development --jobs 1 --endpoints " + c.awaitLeader().rpc})
 	await(t, "the proved batch to be verified on L1", func(ctx context.Context) error {
@@ -83,9 +83,9 @@ func TestProofsAndBack(t *testing.T) {
 	})
 }
 
-// reconfigurer returns a function that restarts each replica with its present configuration and one more section. An
-// order is accepted while each replica is down.
-func (c *cluster) reconfigurer(w *writer) func(section string) {
+// reconfigurer returns a function that restarts each replica with its present configuration and more keys in its
+// section zkvm. An order is accepted while each replica is down.
+func (c *cluster) reconfigurer(w *writer) func(keys string) {
 	c.t.Helper()
 	present := map[string][]byte{}
 	for _, r := range c.replicas {
@@ -93,10 +93,11 @@ func (c *cluster) reconfigurer(w *writer) func(section string) {
 		must(c.t, err)
 		present[r.config] = text
 	}
-	return func(section string) {
+	return func(keys string) {
 		leader := c.awaitLeader()
 		for _, r := range append(c.followersOf(leader), leader) {
-			must(c.t, os.WriteFile(r.config, []byte(string(present[r.config])+section), 0o600))
+			before, after, _ := strings.Cut(string(present[r.config]), "\nzkvm:\n")
+			must(c.t, os.WriteFile(r.config, []byte(before+"\nzkvm:\n"+keys+after), 0o600))
 			c.stop(r)
 			w.write(c.t)
 			c.start(r)

@@ -133,7 +133,7 @@ func (c *cluster) activate(r *replica, commands []string, version uint32) {
 	if err == nil || !strings.Contains(out, fmt.Sprint("no verifier of version ", version)) {
 		c.t.Errorf("a program version that L1 does not verify: %v\n%s", err, out)
 	}
-	adapter, err := c.contract.Program(c.t.Context(), 1)
+	adapter, err := c.contract.Program(c.t.Context(), version-1)
 	must(c.t, err)
 	c.runBlock(adapted(r, commands,
 		"0x00000000000000000000000000000000000000bb", "0x"+hex.EncodeToString(adapter.Adapter[:]),
@@ -169,7 +169,7 @@ func (c *cluster) refusesToRun(l *load, old string) {
 	c.start(r)
 }
 
-// checkVersions checks that the batches on L1 switch once from version 1 to another one.
+// checkVersions checks that the batches on L1 switch once to a version, from the one before it.
 func (c *cluster) checkVersions(to uint32) {
 	c.t.Helper()
 	switched := 0
@@ -184,12 +184,12 @@ func (c *cluster) checkVersions(to uint32) {
 		}
 	}
 	first, last := chain[0].Header, chain[len(chain)-1].Header
-	if switched != 1 || first.ProgramVersion != 1 || last.ProgramVersion != to {
+	if switched != 1 || first.ProgramVersion != to-1 || last.ProgramVersion != to {
 		c.t.Errorf("the versions of the batches on L1 switch %d times, from %d to %d", switched, first.ProgramVersion, last.ProgramVersion)
 	}
 }
 
-// checkRuleChanged replays the batches on L1 under the rules of version 1. That must give their roots up to the first
+// checkRuleChanged replays the batches on L1 under this build's rules. That must give their roots up to the first
 // fee of the next version, and another root there.
 func (c *cluster) checkRuleChanged() {
 	c.t.Helper()
@@ -197,7 +197,7 @@ func (c *cluster) checkRuleChanged() {
 	store := state.NewTreeStore(records, state.NewMapIndex())
 	for _, a := range c.anchoredChain() {
 		paid := false
-		must(c.t, state.Version1.ReplayEach(store, a.Payload, func(_ int, r *state.Receipt) {
+		must(c.t, state.Rules(zkvm.NewestVersion).ReplayEach(store, a.Payload, func(_ int, r *state.Receipt) {
 			paid = paid || slices.ContainsFunc(r.Fills, func(f state.Fill) bool { return f.MakerFee+f.TakerFee > 0 })
 		}))
 		changed := paid && a.Header.ProgramVersion == nextProgram
