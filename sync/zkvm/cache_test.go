@@ -22,7 +22,8 @@ func TestSharedCacheHoldsTheCompiledGuest(t *testing.T) {
 	if zkvm.SharedCache(t.Context()) != dir {
 		t.Error("the second call gives another directory")
 	}
-	if after, err := os.Stat(compiled[0]); err != nil || !after.ModTime().Equal(before.ModTime()) {
+	after, err := os.Stat(compiled[0])
+	if err != nil || !after.ModTime().Equal(before.ModTime()) {
 		t.Errorf("compiled again: %v", err)
 	}
 	executor(t, zkvm.Config{CacheDir: dir})

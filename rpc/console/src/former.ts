@@ -9,6 +9,8 @@ const names = Object.entries({
   asset: 'market asset',
 })
 
+const quoted = (command: string): RegExp => new RegExp(`(?<=[\`]holdfast )${command}(?=[ \`])`, 'g')
+
 export function withCurrentNames(text: string): string {
-  return names.reduce((t, [former, now]) => t.replace(new RegExp(`(?<=\`holdfast )${former}(?=[ \`])`, 'g'), now), text)
+  return names.reduce((t, [former, now]) => t.replace(quoted(former), now), text)
 }

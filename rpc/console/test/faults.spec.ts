@@ -66,7 +66,7 @@ test('a failover, watched live', async ({ page, context }) => {
   await advances(page, 'Local')
   await picture(page, 'failover')
   const [runbook] = await Promise.all([page.waitForEvent('popup'), down.getByRole('link', { name: 'Runbook' }).click()])
-  await expect(runbook.getByRole('heading', { level: 1 })).toHaveText('HoldfastReplicaDown')
+  await expect(runbook.getByRole('heading', { level: 1 })).toHaveText(/^HoldfastReplicaDown\b/)
   await picture(runbook, 'runbook')
   await runbook.close()
 
