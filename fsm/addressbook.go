@@ -19,7 +19,12 @@ func newAddressBook() *addressBook {
 
 // loadAddressBook makes the address book of a state.
 func loadAddressBook(v state.Ascender) (*addressBook, error) {
+	accounts := 0
+	if err := state.AscendAccounts(v, func(uint64, state.Account) bool { accounts++; return true }); err != nil {
+		return nil, err
+	}
 	b := newAddressBook()
+	b.lowest = make(map[command.Address]uint64, accounts) // growing would cost as much as filling
 	err := state.AscendAccounts(v, func(id uint64, a state.Account) bool {
 		b.add(a.Address, id)
 		return true

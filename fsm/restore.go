@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -175,8 +176,8 @@ func (l *loader) versions() error {
 	return l.r.readBase()
 }
 
-// leaves builds the tree of the newest version and checks its root. At the same time a goroutine makes the stores that
-// follow from its records.
+// leaves builds the tree of the newest version and checks its root. At the same time a goroutine makes the native store
+// from its records. That is slow with the resting orders, which come last, so the address book is made meanwhile.
 func (l *loader) leaves(v keptVersion) (keptVersion, error) {
 	chunks := &chunkReader{r: l.in, kind: frameLeaves}
 	records := newPipe()
@@ -193,26 +194,27 @@ func (l *loader) leaves(v keptVersion) (keptVersion, error) {
 		return v, err
 	}
 	version, root := l.r.tree.Seal()
-	deriving.Wait()
 	if root != v.root {
+		deriving.Wait()
 		return v, fmt.Errorf("root %x, computed %x: %w", v.root, root, errWrongRoot)
 	}
 	v.version = version
-	return v, errors.Join(failed, chunks.drained())
+	l.r.addresses, err = loadAddressBook(l.r.tree)
+	deriving.Wait()
+	return v, errors.Join(cmp.Or(failed, err), chunks.drained())
 }
 
-// derive makes the stores from a tree's stream. The records are not checked yet, so a panic becomes an error of the
-// snapshot.
+// derive makes the native store from a tree's stream. The records are not checked yet, so a panic becomes an error of
+// the snapshot.
 func (l *loader) derive(records io.Reader) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			err = &panicError{value: v, stack: string(debug.Stack())}
 		}
 	}()
-	l.r.addresses = newAddressBook()
-	stores := state.NewNativeLoader(l.r.config.Seed, func(id uint64, a state.Account) { l.r.addresses.add(a.Address, id) })
-	if err = tree.Records(records, stores.Add); err == nil {
-		l.r.store, err = stores.Finish()
+	store := state.NewNativeLoader(l.r.config.Seed, nil)
+	if err = tree.Records(records, store.Add); err == nil {
+		l.r.store, err = store.Finish()
 	}
 	return err
 }

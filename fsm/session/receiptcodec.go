@@ -33,8 +33,8 @@ func appendReceipt(b []byte, r *storedReceipt) []byte {
 		uint64(len(r.Fills)))
 	for i := range r.Fills {
 		f := &r.Fills[i]
-		b = appendUvarints(b, f.Maker, f.Taker, f.MakerAccount, f.TakerAccount, uint64(f.Market), f.Price, f.Size, f.Quote,
-			f.MakerFee, f.TakerFee)
+		b = appendUvarints(b, f.Maker, f.Taker, f.MakerAccount, f.TakerAccount, uint64(f.Market), f.Price, f.Size,
+			f.Quote, f.MakerFee, f.TakerFee)
 		b = append(b, uint8(f.TakerSide))
 	}
 	if status&hasDetails != 0 {
