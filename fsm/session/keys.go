@@ -60,8 +60,9 @@ type keyRecord struct {
 
 type keptKey struct {
 	keyRecord
-	weight int
-	place  int // index in its caller's queue, plus callerKeys.dropped
+	weight  int
+	place   int            // index in its caller's queue, plus callerKeys.dropped
+	retried *storedReceipt // the answer to a repetition, once a long receipt was retried
 }
 
 type callerKeys struct {
@@ -116,6 +117,9 @@ func (t *Table) checkKey(s *command.Submission, nowMs int64) (answer Receipt, ex
 			used.lastMs = nowMs
 			t.keepKey(&used)
 			first := t.keyReceipt(k)
+			if k.retried == nil && first.weight() >= longReceipt {
+				used.retried = new(first)
+			}
 			if first.Status == Duplicate && first.fingerprint != fingerprint(&s.Transition) {
 				return Receipt{Session: t.keys.session, Status: Conflict}, false
 			}
@@ -160,6 +164,9 @@ func (t *Table) liveKey(id [16]byte, nowMs int64) *keptKey {
 func (t *Table) keyReceipt(k *keptKey) storedReceipt {
 	x := storedReceipt{Receipt: Receipt{Status: Reverted}}
 	if !t.Reverted(t.keys.session, k.sequence) {
+		if k.retried != nil {
+			return *k.retried
+		}
 		x = readReceipt(command.NewReader(k.receipt))
 		x.Status = Duplicate
 	}

@@ -5,11 +5,19 @@ import "github.com/holdfast-rollup/holdfast/fsm/command"
 // Only a retry reads a stored receipt, but digests and snapshots need the encoding of each. So a session stores its
 // receipts encoded. That takes less than half the memory, and the garbage collector does not scan it.
 
+// longReceipt is the weight from which a receipt stays decoded after a retry. One entry can repeat a submission
+// thousands of times, so the answers must share long lists.
+const longReceipt = 16
+
 // receiptList has a session's unacknowledged receipts, oldest first.
 type receiptList struct {
 	slots   queue[receiptSlot]
 	encoded queue[byte]
 	dropped uint64 // bytes that have left encoded
+
+	// retried has the long receipts that were retried, by sequence number. It is for lookups only. No capture reads it,
+	// so a clone takes it over.
+	retried map[uint64]storedReceipt
 }
 
 // receiptSlot locates a receipt in its list.
@@ -43,7 +51,7 @@ func (m *receiptMemory) encode(x *storedReceipt) []byte {
 func (l *receiptList) len() int { return len(l.slots.items) }
 
 func (l *receiptList) clone() receiptList {
-	return receiptList{slots: l.slots.clone(), encoded: l.encoded.clone(), dropped: l.dropped}
+	return receiptList{slots: l.slots.clone(), encoded: l.encoded.clone(), dropped: l.dropped, retried: l.retried}
 }
 
 // encoding returns the encoding of receipt i. The caller must not change it.
@@ -68,6 +76,29 @@ func (r *record) receipt(sequence uint64) storedReceipt {
 	return x
 }
 
+// retry is receipt for the writer.
+func (r *record) retry(sequence uint64) storedReceipt {
+	l := &r.receipts
+	x, ok := l.retried[sequence]
+	if ok {
+		return x
+	}
+	if x = r.receipt(sequence); x.weight() >= longReceipt {
+		if l.retried == nil {
+			l.retried = map[uint64]storedReceipt{}
+		}
+		l.retried[sequence] = x
+	}
+	return x
+}
+
+// forgetRetry frees a receipt's decoded form, if it has one.
+func (l *receiptList) forgetRetry(sequence uint64) {
+	if delete(l.retried, sequence); len(l.retried) == 0 {
+		l.retried = nil
+	}
+}
+
 // keepReceipt stores a session's newest receipt.
 func (t *Table) keepReceipt(r *record, x *storedReceipt) {
 	l := &r.receipts
@@ -80,7 +111,11 @@ func (t *Table) keepReceipt(r *record, x *storedReceipt) {
 func (t *Table) dropReceipts(r *record, n int) {
 	l := &r.receipts
 	for i := range n {
-		t.addHeld(r, -int(l.slots.items[i].weight))
+		weight := int(l.slots.items[i].weight)
+		t.addHeld(r, -weight)
+		if weight >= longReceipt {
+			l.forgetRetry(r.base() + uint64(i))
+		}
 	}
 	end := l.slots.items[n-1].end
 	l.slots.drop(&t.memory.slots, n)
@@ -93,4 +128,5 @@ func (t *Table) revertReceipt(r *record, sequence uint64) {
 	slot := &r.receipts.slots.items[sequence-r.base()]
 	t.addHeld(r, 1-int(slot.weight))
 	*slot = receiptSlot{end: slot.end, weight: 1, reverted: true}
+	r.receipts.forgetRetry(sequence)
 }

@@ -302,7 +302,7 @@ func (t *Table) Check(s *command.Submission, nowMs int64) (answer Receipt, execu
 	case sequence <= r.low:
 		answer.Status = Acknowledged
 	default:
-		first := r.receipt(sequence)
+		first := r.retry(sequence)
 		if !first.matches(&s.Transition) {
 			answer.Status = Conflict
 			return answer, false
