@@ -74,7 +74,7 @@ func BenchmarkFailover(b *testing.B) {
 		l.setNode(nil) // clients see a dead process at once
 		start := time.Now()
 		stopped.tasks.BeginClose()
-		_ = stopped.raft.Shutdown() // a crash does not wait for the future
+		_ = stopped.raft.Shutdown()                 // a crash does not wait for the future
 		if err := stopped.mux.Close(); err != nil { // as the kernel does
 			b.Fatal(err)
 		}
