@@ -75,7 +75,7 @@ func (t *auditTrail) trimAudit() {
 	if t.auditHeld != 0 {
 		keep = min(max(keep, t.auditCount+1-t.auditHeld), MaxHeldAudit)
 	}
-	t.audit = slices.Delete(t.audit, 0, max(0, len(t.audit)-int(keep)))
+	t.audit = t.audit[max(0, len(t.audit)-int(keep)):] // moving the others down would cost a megabyte for each entry
 }
 
 // AuditHeld states that the archive lacks the audit entries from number From on, so that the cursor must keep them.
