@@ -16,14 +16,19 @@ async function advances(page: Page, stage: string) {
   await expect.poll(() => head(page, stage)).toBeGreaterThan(before)
 }
 
-/** Takes a phone's and a laptop's picture. Nothing in them may be cut off, or be one of the replica's raw texts. */
-async function picture(page: Page, name: string) {
+/** Takes a phone's and a laptop's picture. Nothing in them may be cut off. */
+async function fits(page: Page, name: string) {
   await page.emulateMedia({ reducedMotion: 'reduce' })
   for (const [size, width] of [['phone', 375], ['wide', 1280]] as const) {
     await page.setViewportSize({ width, height: 860 })
     await page.screenshot({ path: `../bin/web/screenshots/${name}-${size}.png`, fullPage: true })
     expect.soft(await cutOff(page), name).toEqual([])
   }
+}
+
+/** Takes the pictures of a view of the console, which must show none of the replica's raw texts. */
+async function picture(page: Page, name: string) {
+  await fits(page, name)
   const raw = /[a-z]_[a-z\d]|\w: \S.*: \S.*: |\b1 transitions/ // an internal name, a chain of errors, a wrong plural
   expect.soft(await page.locator('body').innerText(), name).not.toMatch(raw)
 }
@@ -67,7 +72,7 @@ test('a failover, watched live', async ({ page, context }) => {
   await picture(page, 'failover')
   const [runbook] = await Promise.all([page.waitForEvent('popup'), down.getByRole('link', { name: 'Runbook' }).click()])
   await expect(runbook.getByRole('heading', { level: 1 })).toHaveText(/^HoldfastReplicaDown\b/)
-  await picture(runbook, 'runbook')
+  await fits(runbook, 'runbook') // a runbook may name metrics and keys
   await runbook.close()
 
   await expect(own.getByRole('alert')).toContainText(`${leader}, which serves this page, does not answer.`)
