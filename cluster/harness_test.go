@@ -155,7 +155,7 @@ func (g *group) elect(r *replica) {
 	term := r.node.Term()
 	eventually(g.t, "an election", func() bool {
 		begun := slices.ContainsFunc(g.replicas, func(o *replica) bool { return o.node.raft.State() != raft.Follower })
-		return begun || r.node.Term() > term || transport.TimeoutNow(r.node.network, r.node.self(), r.node.raft.Servers()[r.id]) == nil
+		return begun || r.node.Term() > term || r.node.Campaign() == nil
 	})
 }
 

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/holdfast-rollup/holdfast/cluster/internal/membership"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
@@ -67,6 +69,13 @@ type handover struct {
 // node no longer leads, and a [TransferError] if it remains the leader.
 func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 	return n.handover.transfer(ctx, to)
+}
+
+// Campaign makes this voter a candidate at once, without waiting for Raft's timer. It deposes a leader, if there is
+// one: to move leadership, use [Node.TransferLeadership].
+func (n *Node) Campaign() error {
+	self := n.self()
+	return transport.TimeoutNow(n.network, self, raft.Server{ID: raft.ServerID(self.ID), Address: raft.ServerAddress(self.Addr)})
 }
 
 // Yield hands leadership to the voter with the longest log among those with a healthy disk, and logs why.

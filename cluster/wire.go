@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/holdfast-rollup/holdfast/cluster/internal/diskwatch"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/failover"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
@@ -13,7 +11,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/readindex"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/roots"
-	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 )
 
 // wire makes the node's parts, each after those that it uses. Raft runs already, but the admission gate is still
@@ -72,10 +69,7 @@ func (n *Node) wireLeader() {
 		Refuses: func(ctx context.Context, addr string) bool { // a simulated network has no hosts to ask
 			return n.mux != nil && peers.RefusesConnections(ctx, addr)
 		},
-		Campaign: func() error {
-			self := raft.Server{ID: raft.ServerID(cfg.NodeID), Address: raft.ServerAddress(n.self().Addr)}
-			return transport.TimeoutNow(n.network, n.self(), self)
-		},
+		Campaign: n.Campaign,
 	}
 	n.leadership = &leadership{
 		cfg: cfg, raft: n.raft, machine: n.machine, writes: n.writes, proposer: n.proposer, clock: n.clock,

@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,6 +23,10 @@ import (
 
 // timeout is much longer than anything takes on a busy machine.
 const timeout = 4 * time.Minute
+
+// heartbeat is longer than a busy machine stalls a process, which can be over two seconds. Few tests wait for it: Start
+// begins the first election, and a leader that stops hands over.
+const heartbeat = 6 * time.Second
 
 // Options describe a cluster. The zero value is one replica, "node1", of a development chain.
 type Options struct {
@@ -63,7 +69,7 @@ type Replica struct {
 	detach   func()
 }
 
-// Start opens all replicas in a new temporary directory. It does not wait for a leader.
+// Start opens all replicas in a new temporary directory, and begins an election. It does not wait for a leader.
 func Start(o Options) (_ *Cluster, err error) {
 	if o.IDs == nil {
 		o.IDs = []string{"node1"}
@@ -97,7 +103,27 @@ func Start(o Options) (_ *Cluster, err error) {
 			return nil, err
 		}
 	}
+	if len(c.Replicas) > 1 {
+		if err = c.campaign(); err != nil {
+			return nil, fmt.Errorf("begin the first election: %w", err)
+		}
+	}
 	return c, nil
+}
+
+// campaign waits until all replicas vote, and makes a random one a candidate, unless a timer was faster.
+func (c *Cluster) campaign() error {
+	deadline := time.Now().Add(timeout)
+	for slices.ContainsFunc(c.Replicas, func(r *Replica) bool { return r.Node.Status().NoVote }) {
+		if time.Now().After(deadline) {
+			return errors.New("not all replicas vote")
+		}
+		time.Sleep(2 * time.Millisecond)
+	}
+	if slices.ContainsFunc(c.Replicas, func(r *Replica) bool { return r.Node.Term() > 1 }) {
+		return nil
+	}
+	return c.Replicas[rand.IntN(len(c.Replicas))].Node.Campaign() //nolint:gosec // any replica will do
 }
 
 // Open starts a stopped replica on what its directory holds.
@@ -107,7 +133,7 @@ func (r *Replica) Open() (err error) {
 	config := cluster.Config{
 		NodeID: r.ID, DataDir: r.Dir, Bind: r.Addr, Listener: r.listener, Peers: r.of.Peers, Genesis: o.Genesis,
 		Seals: cluster.NewSealFeed(), OnFatal: fatal,
-		HeartbeatTimeout: time.Second, DiskHangLimit: timeout, DiskSlowLimit: timeout, StallLimit: timeout,
+		HeartbeatTimeout: heartbeat, DiskHangLimit: timeout, DiskSlowLimit: timeout, StallLimit: timeout,
 	}
 	if len(o.IDs) == 1 {
 		config.HeartbeatTimeout = 50 * time.Millisecond // the first election waits for this timer, and there is no rival

@@ -17,7 +17,6 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -395,9 +394,7 @@ func TestHTTPPlacesAnOrderInOneRequest(t *testing.T) {
 // placeInOneRequest places orders with two keys and without, and expects so many open sessions, with the trader's.
 func placeInOneRequest(t *testing.T, minVersion uint32, sessions int) {
 	t.Helper()
-	g := startGroup(t, options{replicas: 3, minVersion: minVersion, cluster: func(c *cluster.Config) {
-		c.HeartbeatTimeout = 4 * time.Second // each request is sent once, so a stall must not cause an election
-	}})
+	g := startGroup(t, options{replicas: 3, minVersion: minVersion})
 	session, err := g.client(nil).OpenSession(t.Context(), "")
 	if err != nil {
 		t.Fatal(err)

@@ -2,5 +2,5 @@
 
 package manager_test
 
-// slow is the factor on all times under the race detector: heartbeats, blocks and timeouts.
+// slow is the factor on all times under the race detector: blocks and timeouts.
 const slow = 2

@@ -271,13 +271,7 @@ func (r *rig) startReplicas() {
 	o := inprocess.Options{
 		IDs:     []string{"a", "b", "c"},
 		Genesis: command.Genesis{ChainID: r.chain.ChainID(), Contract: r.contract, DepositDepth: r.depth},
-		Attach:  r.attach, OnFatal: r.fatal,
-		Configure: func(c *cluster.Config) {
-			c.HeartbeatTimeout = slow * 2 * time.Second // no elections because a machine is busy
-			if r.tune != nil {
-				r.tune(c)
-			}
-		},
+		Attach:  r.attach, OnFatal: r.fatal, Configure: r.tune,
 	}
 	if r.exitDeadline > 0 {
 		o.Genesis.ProgramVersion, o.Genesis.MinVersion = 2, fsm.Version
