@@ -75,7 +75,8 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 // one: to move leadership, use [Node.TransferLeadership].
 func (n *Node) Campaign() error {
 	self := n.self()
-	return transport.TimeoutNow(n.network, self, raft.Server{ID: raft.ServerID(self.ID), Address: raft.ServerAddress(self.Addr)})
+	to := raft.Server{ID: raft.ServerID(self.ID), Address: raft.ServerAddress(self.Addr)}
+	return transport.TimeoutNow(n.network, self, to)
 }
 
 // Yield hands leadership to the voter with the longest log among those with a healthy disk, and logs why.

@@ -37,7 +37,8 @@ func TestProofsAndBack(t *testing.T) {
 	reconfigure := c.reconfigurer(w)
 	text, err := os.ReadFile("../../deploy/runbooks/proofs.md")
 	must(t, err)
-	reconfigure(strings.NewReplacer(names...).Replace(regexp.MustCompile("(?s)```yaml\nzkvm:\n(.*?)```").FindStringSubmatch(string(text))[1]))
+	keys := regexp.MustCompile("(?s)```yaml\nzkvm:\n(.*?)```").FindStringSubmatch(string(text))[1]
+	reconfigure(strings.NewReplacer(names...).Replace(keys))
 	c.runBlock(check)
 	c.awaitUnproved(w)
 	c.expectOutput(waiting[0], "sp1")

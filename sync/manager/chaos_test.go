@@ -175,7 +175,8 @@ func (c *chaos) mend(due func(o ongoing) bool) {
 	})
 }
 
-// beat mines a block, unless the chain stands still, and lets the people act. Then it waits up to soon for the leader to keep up.
+// beat mines a block, unless the chain stands still, and lets the people act. Then it waits up to soon for the leader
+// to keep up.
 func (c *chaos) beat(soon time.Duration) {
 	c.t.Helper()
 	if !c.standing {
@@ -193,11 +194,11 @@ func (c *chaos) beat(soon time.Duration) {
 	time.Sleep(poll)
 }
 
-// keepsUp says whether a leader has followed a block, and has ended the steps that it began before the block was mined. One
-// step can be long: on a busy machine, the proofs of a commit's blobs take as long as following twenty blocks.
+// keepsUp says whether a leader has followed a block, and has ended the steps that it began before the block was mined.
+// One step can be long: on a busy machine, the proofs of a commit's blobs take as long as following twenty blocks.
 func keepsUp(x *replica, block uint64, mined time.Time) bool {
-	return x.machine.Cursor().Follow().Latest.Number >= block &&
-		!slices.ContainsFunc(x.manager.Status(), func(d manager.DutyStatus) bool { return !d.Step.IsZero() && d.Step.Before(mined) })
+	behind := func(d manager.DutyStatus) bool { return !d.Step.IsZero() && d.Step.Before(mined) }
+	return x.machine.Cursor().Follow().Latest.Number >= block && !slices.ContainsFunc(x.manager.Status(), behind)
 }
 
 // heal ends all faults and waits until everything is final.
