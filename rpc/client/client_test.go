@@ -943,7 +943,7 @@ func TestWithoutAMajority(t *testing.T) {
 	if err := read(pb.Consistency_CONSISTENCY_LINEARIZABLE, time.Second); err == nil {
 		t.Error("a linearizable read was answered without a majority")
 	}
-	eventually(t, "the end of a leadership that was handed over", func() bool { return !left.node.IsLeader() })
+	eventually(t, "the end of a leadership that was handed over", func() bool { return left.node.Status().State != "Leader" })
 	if err := read(pb.Consistency_CONSISTENCY_BOUNDED, time.Minute); wire.ErrorDetails(err).Reason != wire.ReasonStale {
 		t.Errorf("a bounded read: %v", err)
 	}
