@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
@@ -209,19 +210,36 @@ func (m *Manager) duties() []duty.Loop {
 		// Retries keep the poll interval, so anchoring continues within two polls of L1's return, however long L1 was away.
 		poll := m.l1.config.PollInterval
 		ds = append(ds,
-			duty.Loop{Name: "follow", Idle: poll, MaxBackoff: poll, Step: m.Anchorer.followStep},
-			duty.Loop{Name: "reconcile", Idle: poll, MaxBackoff: poll, Step: m.reconciler.reconcileStep},
+			duty.Loop{Name: "follow", Idle: poll, MaxBackoff: poll, Step: m.onceWarm(m.Anchorer.followStep)},
+			duty.Loop{Name: "reconcile", Idle: poll, MaxBackoff: poll, Step: m.onceWarm(m.reconciler.reconcileStep)},
 			duty.Loop{Name: "credit", Idle: 50 * time.Millisecond, Step: m.Anchorer.creditStep},
-			duty.Loop{Name: "anchor", Idle: 50 * time.Millisecond, MaxBackoff: poll, Step: m.Anchorer.anchorStep},
+			duty.Loop{
+				Name: "anchor", Idle: 50 * time.Millisecond, MaxBackoff: poll, Step: m.onceWarm(m.Anchorer.anchorStep),
+			},
 		)
 		if m.Prover != nil {
 			ds = append(ds, duty.Loop{Name: "range", Idle: 50 * time.Millisecond, Step: m.Prover.rangeStep})
 		}
 		if m.config.CensusInterval > 0 {
-			ds = append(ds, duty.Loop{Name: "census", Idle: m.config.CensusInterval, Step: m.Census.censusStep})
+			census := m.onceWarm(m.Census.censusStep)
+			ds = append(ds, duty.Loop{Name: "census", Idle: m.config.CensusInterval, Step: census})
 		}
 	}
 	return append(ds, m.Keeper.duties()...)
+}
+
+// onceWarm returns a step that first waits for the trusted setup, if payloads go into blobs. The first use of a blob
+// would wait for it too, but not end with the leadership, and on a busy machine the replica would exit for that.
+func (m *Manager) onceWarm(step func(context.Context) (bool, error)) func(context.Context) (bool, error) {
+	if m.parts.DA == nil || m.parts.DA.PrimaryID() != da.ProviderBlob {
+		return step
+	}
+	return func(ctx context.Context) (bool, error) {
+		if err := kzg.Await(ctx); err != nil {
+			return false, fmt.Errorf("read the trusted setup of blobs: %w", err)
+		}
+		return step(ctx)
+	}
 }
 
 // Watch runs the work of every replica until ctx ends: it compares the layers, keeps inputs for provers, and reads the funds.

@@ -29,6 +29,26 @@ var ErrVersion = errors.New("kzg: unknown sidecar version")
 // Warm reads the trusted setup, unless it has been read, and returns when it is ready.
 func Warm() error { return kzg4844.UseCKZG(false) }
 
+// Await is Warm for a caller that must end with its context. The reading cannot be interrupted, and continues.
+func Await(ctx context.Context) error {
+	select {
+	case <-warming():
+		return Warm()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// warming begins to read the trusted setup. Its channel is closed when that has ended.
+var warming = sync.OnceValue(func() <-chan struct{} {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		_ = Warm() // Await asks again
+	}()
+	return done
+})
+
 // keptBlobs is how many blobs a Prover remembers: those of sixteen full transactions, 6 KiB of proofs each.
 const keptBlobs = 16 * da.MaxBlobs
 
