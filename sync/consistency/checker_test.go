@@ -34,6 +34,7 @@ type world struct {
 	said    map[uint64][]consistency.Committed // by block: what its commits say
 	fetched []cursor.Ref
 	final   uint64 // newest finalized block of the own view
+	onBlock func() // if set, runs when a block is read
 
 	mu sync.Mutex // guards cursor, l1 and roots where a test changes them beside a check
 }
@@ -123,6 +124,9 @@ func (w *world) Anchored(_ context.Context, n uint64) (consistency.Anchored, err
 }
 
 func (w *world) BlockHash(_ context.Context, n uint64) ([32]byte, error) {
+	if w.onBlock != nil {
+		w.onBlock()
+	}
 	if h, ok := w.hashes[n]; ok {
 		return h, w.l1Err
 	}
@@ -284,6 +288,17 @@ func TestFindings(t *testing.T) {
 			t.Helper()
 			committed(t, w)
 			w.hashes = map[uint64][32]byte{10: digest("other branch", 10)}
+		}, cursor.LocalL1, cursor.Unknown, 0},
+		{"one endpoint lacks the batch, and the next is stuck on the followed branch", 1, func(t *testing.T, w *world) {
+			t.Helper()
+			committed(t, w)
+			w.onBlock = func() { w.anchor(1) }
+		}, cursor.LocalL1, cursor.Unknown, 0},
+		{"one endpoint has another batch, and the next is stuck on the followed branch", 1, func(t *testing.T, w *world) {
+			t.Helper()
+			committed(t, w)
+			w.last, w.l1[1] = 1, consistency.Anchored{HeaderHash: digest("other", 1)}
+			w.onBlock = func() { w.anchor(1) }
 		}, cursor.LocalL1, cursor.Unknown, 0},
 		{"a batch is gone while it is read", 2, func(_ *testing.T, w *world) {
 			w.anchor(2)

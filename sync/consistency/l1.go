@@ -45,10 +45,11 @@ var errMoved = errors.New("the chain has moved, the follower has yet to follow")
 
 // checkL1 compares local headers with the contract's.
 func (c *Checker) checkL1(ctx context.Context, cur *cursor.Cursor) cursor.Verdict {
-	last, block, err := c.config.L1.LastCommitted(ctx)
+	held, block, err := c.config.L1.LastCommitted(ctx)
 	if err != nil {
 		return unknown(cursor.LocalL1, 0, cursor.CauseUnreachable, err)
 	}
+	last := held
 	if contract := cur.Contract(); contract.Frozen { // later batches can never be verified, whoever committed them
 		last = min(last, contract.Verified)
 	}
@@ -75,11 +76,32 @@ func (c *Checker) checkL1(ctx context.Context, cur *cursor.Cursor) cursor.Verdic
 		verdict = differing(cur, first, anchored)
 	}
 	if verdict.Finding.Stops() {
-		if err := c.sameChain(ctx, cur); err != nil {
+		if err = c.sameChain(ctx, cur); err == nil {
+			err = c.sameContract(ctx, held, first, anchored)
+		}
+		if err != nil {
 			return unknown(cursor.LocalL1, 0, causeOf(err), err)
 		}
 	}
 	return verdict
+}
+
+// sameContract returns an error unless the contract still shows what a finding rests on: its newest batch, and its
+// record of the first batch that differs, if there is one. The client may have changed its endpoint before sameChain.
+// Then the finding could be of a new branch, while an endpoint that is stuck on the old one confirmed the follow point.
+func (c *Checker) sameContract(ctx context.Context, held, first uint64, anchored Anchored) error {
+	if first != 0 {
+		again, err := c.config.L1.Anchored(ctx, first)
+		if err == nil && again != anchored {
+			return fmt.Errorf("batch %d changed while it was read: %w", first, errMoved)
+		}
+		return err
+	}
+	again, _, err := c.config.L1.LastCommitted(ctx)
+	if err == nil && again != held {
+		return fmt.Errorf("L1 held batch %d, and then batch %d: %w", held, again, errMoved)
+	}
+	return err
 }
 
 // checkFinality looks for a reorg below the finalized block, which the follower never follows. The follower halts
