@@ -171,6 +171,22 @@ linters:
           files: ["**/cmd/holdfast/internal/engine/*.go", "!$test"]
           deny:
             - {pkg: github.com/holdfast-rollup/holdfast/fsm/state, desc: the devnet's trading core is independent of the state-transition function}
+        command-groups:
+          # The groups of commands meet only in package root.
+          files: ["**/cmd/holdfast/**", "!**/cmd/holdfast/internal/root/*.go"]
+          deny:
+            - pkg: github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cmd/
+              desc: move what groups share to a package of cmd/holdfast/internal
+        command-logic:
+          # What commands call can be run and tested without a command line.
+          files:
+            - "**/cmd/holdfast/**"
+            - "!**/cmd/holdfast/internal/cli/*.go"
+            - "!**/cmd/holdfast/internal/cmd/**"
+            - "!**/cmd/holdfast/internal/root/*.go"
+          deny:
+            - {pkg: github.com/spf13/cobra, desc: only commands use cobra}
+            - {pkg: github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli$, desc: only commands use cobra}
     exhaustive:
       default-signifies-exhaustive: true
     forbidigo:

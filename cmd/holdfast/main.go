@@ -24,64 +24,59 @@
 //
 // # Layout
 //
-// Each command has a file of its last name or two: `holdfast cluster halt` is in halt.go. Large subcommands have their
-// own, such as contract_fund.go. A function newHalt defines the help and the flags. The work is in its RunE, or in
-// runHalt if it is long.
-// These files are shared:
+// Each command of `holdfast --help` has a package in internal/cmd, with a file for each large subcommand:
+// `holdfast cluster halt` is in internal/cmd/cluster/halt.go. A function newHalt defines the help and the flags. The
+// work is in its RunE, or in runHalt if it is long. Only internal/root imports these packages. It has the global flags,
+// completion, the next step that is printed with an error, and the tests that drive the whole command line.
 //
-//	root.go        the global flags, and the top-level commands; former.go keeps released names working
-//	app.go         app, which every command gets: an output, a remote, and loadConfig for a replica's configuration
-//	context.go     fills the flags that name the cluster and its L1 from the context
-//	output.go      output: tables, JSON and progress; format.go formats cells, painter.go repaints a terminal
-//	remote.go      remote: the cluster of --endpoints; ask makes one call, withClient several
-//	submission.go  submits one transition; operation.go follows a long operation; record.go reads names of records
-//	chain.go       L1 and its contract; signer.go opens keys, contract_order.go sends a transaction
-//	da_reader.go   batches from L1 and the DA providers, without a replica
-//	history.go     the state without a replica; payer.go sends what gets money out; exit_*.go are `holdfast exit`
-//	args.go        parsers of arguments and flag values; names.go resolves symbols and amounts
-//	exit.go        the exit status of an error, and the next step that is printed with it
+// Most commands use these packages of internal:
 //
-// Work that needs no command line is in the packages below: config reads configurations, node wires a replica together, traces
+//	app       App, which every command gets: a printer, a cluster, configurations, and the catalog of symbols
+//	cli       groups, checks of arguments, and the context, which fills the flags that name the cluster and its L1
+//	arg       readers of arguments and flag values
+//	output    tables, JSON and progress
+//	exitcode  the exit status of an error
+//	remote    the cluster of --endpoints
+//	onchain   L1 and its contract, signers and transactions
+//
+// These decide about money and deployments. Like all packages but root, cli and the commands, they do not import cobra:
+//
+//	payer, payout              claims, exits and refunds
+//	funding, sweep             the tokens of a book, into a new contract and out of the old one
+//	setup, deploy, production  a new cluster, its contract, and the rules for a real chain
+//	recoverplan                recoveries and restores
+//
+// `go list -f '{{.Name}}: {{.Doc}}' ./cmd/holdfast/internal/...` describes the others.
+//
+// The packages outside internal can be imported: config reads configurations, node wires a replica together, traces
 // exports its traces, prover is the worker that makes proofs, doctor checks a machine, and devnet runs a whole cluster.
 // For `holdfast debug bench`, figures measures the parts and bench puts load on a cluster, with the help of floor and
 // latency.
 //
 // # Adding a command
 //
-//  1. Write a function that returns a *cobra.Command, in a file of the command's name. consistency.go is a short model: it
-//     asks, prints, and returns an error with an exit status.
-//  2. Check arguments and flags before the first call, and refuse them with usage. Print results only with print and row,
-//     because they serve -o json and escape control characters.
-//  3. Add the command to the group of its noun, and the values of its flags to completion.go. A flag that other
-//     commands have must mean the same: see TestEachFlagHasOneMeaning. Declare the command's traits (context.go)
-//     if it only reads, takes its L1 from the context, or asks no cluster.
-//  4. Test it in a script of testdata/script, and run `go generate ./cmd/holdfast` to write cmd/README.md.
+//  1. Write a function that returns a *cobra.Command, in the package of its group and a file of its name.
+//     internal/cmd/verify/consistency.go is a short model: it asks, prints, and returns an error with an exit status.
+//     Code that another group needs, or that decides about money or deployments, goes into a package of internal.
+//  2. Check arguments and flags before the first call, and refuse them with exitcode.Usagef. Print results only with
+//     Print and output.Row, because they serve -o json and escape control characters.
+//  3. Add the command to its group's New, or a new group to helpSections in internal/root/root.go, and the values of
+//     its flags to internal/root/completion.go. A flag that other commands have must mean the same: see
+//     TestEachFlagHasOneMeaning. Declare the command's cli.Traits if it only reads, takes its L1 from the context, or
+//     asks no cluster.
+//  4. Test it in a script of internal/root/testdata/script, and run `go generate ./cmd/holdfast` to write
+//     cmd/README.md.
 package main
 
 import (
-	"context"
-	"io"
 	"os"
-	"os/signal"
-	"syscall"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/root"
 )
+
+//go:generate go test -count=1 -run TestCommandsPage ./internal/root -update
 
 // version is set by the linker; see the Makefile.
 var version string //nolint:gochecknoglobals // the linker sets nothing else
 
-func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	code := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
-	stop()
-	os.Exit(code)
-}
-
-// run is the whole program. It returns the exit status.
-func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	a := newApp(args, os.Environ(), stdout, stderr)
-	cmd := newRoot(a)
-	cmd.SetArgs(args)
-	cmd.SetOut(stdout)
-	cmd.SetErr(stderr)
-	return a.exit(cmd.ExecuteContext(ctx))
-}
+func main() { os.Exit(root.Main(version)) }

@@ -1,6 +1,6 @@
 // Replicas store the texts of halts, so those quote commands by the names that they were released with.
 
-/** The former names that package fsm quotes, with today's. cmd/holdfast/former.go has all former names. */
+/** The former names that package fsm quotes, with today's. cmd/holdfast/internal/former has them all. */
 const names = Object.entries({
   'reconcile --to': 'recover reconcile --batch',
   reconcile: 'recover reconcile',

@@ -1,0 +1,259 @@
+// Package backupcmd is `holdfast backup`, which writes, verifies and restores backups and checkpoints.
+package backupcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"gocloud.dev/blob"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/offline"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/tarstore"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+// checkpointTimeout is how long a backup waits at least for the leader's checkpoint.
+const checkpointTimeout = time.Hour
+
+// New returns `holdfast backup`.
+func New(a *app.App) *cobra.Command {
+	var file, to string
+	var repair bool
+	c := &cobra.Command{
+		Use: "backup", Short: "Back a running cluster up, restore it, or manage checkpoints", Args: cli.NoArgs,
+		Annotations: cli.Traits(cli.TakesL1),
+		Long: `Backup has the leader make a checkpoint, which holds every transition that was acknowledged
+before the command began. It copies that and the archive's payloads to --out, reads them
+back, and builds the state from the copy. The cluster keeps trading meanwhile.
+
+--out is a new tar file, a directory that exists, or a bucket's URL as in da.archive. A
+directory or a bucket gets only what it lacks, so use the same one each time. Its last
+backup stays valid until the next is complete. The payloads that it holds already are
+read only with --repair, which copies the damaged ones again.
+
+If the archive has a damaged payload, the backup is made without it, and the command
+exits with status 5. deploy/backups.md has more.`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if file == "" || to == "" {
+				return exitcode.Usagef(
+					"--config must name a replica's configuration, and --out a file, a directory or a bucket")
+			}
+			return backupError(runBackup(cmd.Context(), a, file, to, repair))
+		},
+	}
+	c.Flags().StringVar(&file, "config", "", "a replica's configuration, whose archive is read")
+	c.Flags().StringVar(&to, "out", "", "new file, directory, or URL of a bucket")
+	c.Flags().BoolVar(&repair, "repair", false, "also verify the payloads that --out holds, and replace damaged ones")
+	c.AddCommand(newBackupVerify(a), newRestore(a), newCheckpoint(a))
+	return c
+}
+
+func runBackup(ctx context.Context, a *app.App, file, to string, repair bool) (err error) {
+	cfg, err := a.LoadConfig(file, nil)
+	if err != nil {
+		return err
+	}
+	set, err := offline.OpenArchive(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, set.Close()) }()
+	var made *recovery.Backup
+	var copied recovery.Copied
+	err = writeBackupStore(ctx, to, func(store *da.Archive) error {
+		m, failed := leaderCheckpoint(ctx, a, set.Archive())
+		if failed != nil {
+			return failed
+		}
+		a.Progress("checkpoint %s is made; copying it and the payloads", m.Name())
+		made, copied, failed = recovery.MakeBackup(ctx, set.Archive(), store, m, offline.MachineConfig(), repair)
+		return failed
+	})
+	if err != nil {
+		return err
+	}
+	for _, d := range copied.Damaged {
+		a.Progress("not copied: %s: %s", d.What, d.Why)
+	}
+	if err = printBackup(a, made, &copied); err != nil || len(copied.Damaged) == 0 {
+		return err
+	}
+	return exitcode.Inconsistentf("the backup lacks %d payloads of which the archive has no intact copy: "+
+		"see deploy/runbooks/HoldfastDataMissing.md", len(copied.Damaged))
+}
+
+// leaderCheckpoint has the leader make a checkpoint. A follower's could lack transitions that were acknowledged.
+func leaderCheckpoint(ctx context.Context, a *app.App, archive *da.Archive) (*recovery.Manifest, error) {
+	address, err := remote.Obtain(ctx, a.Cluster, func(ctx context.Context, c *client.Client) (string, error) {
+		_, at, failed := c.FindLeader(ctx)
+		return at, failed
+	})
+	if err != nil {
+		return nil, err
+	}
+	leader := a.Allowing(checkpointTimeout)
+	leader.Endpoints = []string{address}
+	var name string
+	err = leader.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
+		return c.CreateCheckpoint(ctx, func(next *pb.CreateCheckpointResponse) error {
+			name = next.GetCheckpoint().GetName()
+			return nil
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+	m, err := recovery.NewCheckpoints(archive).Load(ctx, name)
+	if errors.Is(err, recovery.ErrNoCheckpoint) {
+		return nil, exitcode.Usagef("the leader at %s made checkpoint %s, which is not in the archive of --config: "+
+			"name the configuration of the cluster of --endpoints, on a host that reaches its archive", address, name)
+	}
+	return m, err
+}
+
+func newBackupVerify(a *app.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "verify BACKUP", Short: "Read a backup whole, and build its state", Args: cli.ExactArgs("BACKUP"),
+		Annotations: cli.Traits(cli.OnlyReads),
+		Long: `Verify reads a backup from a file, a directory or a bucket. It builds the state, recomputes
+every root, and compares each payload with its header. It needs no cluster, no
+configuration and no L1, and exits with status 5 if the backup is damaged.`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return withBackup(cmd.Context(), args[0], func(b *recovery.Backup) error {
+				if err := b.Verify(cmd.Context(), offline.MachineConfig()); err != nil {
+					return err
+				}
+				return printBackup(a, b, nil)
+			})
+		},
+	}
+}
+
+// printBackup describes a backup. copied is nil unless it was just made.
+func printBackup(a *app.App, b *recovery.Backup, copied *recovery.Copied) error {
+	m := b.Manifest
+	doc := map[string]any{
+		"checkpoint": m.Name(), "lineage": m.Lineage, "made_ms": m.MadeMs, "sequence": m.Sequence, "batch": m.Batch,
+		"root": m.Root, "state_bytes": m.Bytes, "payloads": b.Payloads,
+	}
+	payloads, verified := fmt.Sprint(b.Payloads), "verified"
+	if copied != nil {
+		doc["copied_payloads"], doc["damaged_payloads"] = copied.Payloads, len(copied.Damaged)
+		payloads += fmt.Sprintf(", of which %d are new", copied.Payloads)
+		if doc["unread_payloads"] = copied.Unread; copied.Unread > 0 {
+			verified = fmt.Sprintf("read back except for %d earlier payloads, which --repair reads", copied.Unread)
+		}
+	}
+	return a.Print(doc, func(w io.Writer) {
+		output.Row(w, "backup", "of "+time.UnixMilli(m.MadeMs).UTC().Format(time.RFC3339)+", "+verified)
+		output.Row(w, "lineage", m.Lineage)
+		output.Row(w, "sequence", m.Sequence)
+		output.Row(w, "batch", fmt.Sprintf("%d, root %x", m.Batch, m.Root[:]))
+		output.Row(w, "state", fmt.Sprintf("%d bytes", m.Bytes))
+		output.Row(w, "payloads", payloads)
+	})
+}
+
+// backupError gives an error about a backup its exit status.
+func backupError(err error) error {
+	if errors.Is(err, recovery.ErrNoBackup) || errors.Is(err, tarstore.ErrMalformed) {
+		return &exitcode.Error{Code: exitcode.Inconsistent, Err: err}
+	}
+	if errors.Is(err, recovery.ErrOwnArchive) {
+		return &exitcode.Error{Code: exitcode.Usage, Err: err}
+	}
+	return exitcode.WrapRecovery(err)
+}
+
+// storeURL returns the URL of a bucket or of a directory that exists. It is empty for any other path.
+func storeURL(place string) string {
+	if strings.Contains(place, "://") {
+		return place
+	}
+	dir, err := filepath.Abs(place)
+	if info, failed := os.Stat(dir); err != nil || failed != nil || !info.IsDir() {
+		return ""
+	}
+	return (&url.URL{Scheme: "file", Path: filepath.ToSlash(dir)}).String()
+}
+
+// openBackupStore opens a bucket or a directory.
+func openBackupStore(ctx context.Context, at string) (*da.Archive, error) {
+	store, err := da.OpenArchive(ctx, at, da.ArchiveOptions{})
+	if err == nil && store.Warning() != "" {
+		return nil, errors.Join(exitcode.Usagef("the backup's bucket: %s", store.Warning()), store.Close())
+	}
+	return store, err
+}
+
+// writeBackupStore runs fill on the store that place names.
+func writeBackupStore(ctx context.Context, place string, fill func(*da.Archive) error) (err error) {
+	if at := storeURL(place); at != "" {
+		store, failed := openBackupStore(ctx, at)
+		if failed != nil {
+			return failed
+		}
+		store.Shard()
+		return errors.Join(fill(store), store.Close())
+	}
+	if _, err = os.Lstat(place); err == nil {
+		return exitcode.Usagef("--out: %s exists, and a backup replaces no file: name another one", place)
+	}
+	if _, err = os.Stat(filepath.Dir(place)); err != nil {
+		return exitcode.Usagef("--out: %v", err)
+	}
+	return tarstore.Write(place, func(b *blob.Bucket) error { return fill(da.NewArchive(b, da.ArchiveOptions{})) })
+}
+
+// withBackup runs fn on the backup in a file, a directory or a bucket.
+func withBackup(ctx context.Context, place string, fn func(*recovery.Backup) error) (err error) {
+	store, err := readBackupStore(ctx, place)
+	if errors.Is(err, fs.ErrNotExist) {
+		return exitcode.NotFoundf("the backup: %w", err)
+	}
+	if err != nil {
+		return backupError(err)
+	}
+	defer func() { err = errors.Join(err, store.Close()) }()
+	b, err := recovery.OpenBackup(ctx, store)
+	if err == nil {
+		err = fn(b)
+	}
+	return backupError(err)
+}
+
+func readBackupStore(ctx context.Context, place string) (*da.Archive, error) {
+	at := storeURL(place)
+	if at == "" {
+		bucket, err := tarstore.Open(place)
+		if err != nil {
+			return nil, err
+		}
+		return da.NewArchive(bucket, da.ArchiveOptions{}), nil
+	}
+	if u, err := url.Parse(at); err == nil {
+		if dir, _ := da.ArchiveDirectory(u); dir != "" { // opening it would create it
+			if _, err = da.InDirectory(ctx, dir, os.Stat); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return openBackupStore(ctx, at)
+}

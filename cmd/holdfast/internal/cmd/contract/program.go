@@ -1,0 +1,233 @@
+package contractcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/deploy"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+)
+
+func newContractProgram(a *app.App) *cobra.Command {
+	return cli.Group("program", "Show program versions; schedule or retire one (the owner)",
+		newProgramShow(a), newProgramSchedule(a), newProgramRetire(a))
+}
+
+// scheduledDocument is a program version of this build, with the contract's adapters for it.
+type scheduledDocument struct {
+	deploy.ProgramDocument
+	adapterDocument
+	Spares []adapterDocument `json:"spares,omitempty"`
+}
+
+type adapterDocument struct {
+	Verifies   layer1.AdapterKind `json:"verifies"`
+	Adapter    string             `json:"adapter,omitempty"`
+	ActiveFrom uint64             `json:"active_from,omitempty"` // seconds since the Unix epoch
+	Key        string             `json:"key,omitempty"`         // of the program that the adapter takes proofs of
+	Selector   string             `json:"selector,omitempty"`
+}
+
+func newProgramShow(a *app.App) *cobra.Command {
+	var chain onchain.Flags
+	c := &cobra.Command{
+		Use: "show", Short: "Show each program version's key for SP1, and how the contract verifies the version",
+		Args:        cli.NoArgs,
+		Annotations: cli.Traits(cli.OnlyReads),
+		Long: `Show lists the program versions of this build. For each it prints the key under which SP1
+proves it, and the contract's adapter: none, execution (takes batches without proofs), sp1
+(also for Ziren and development proofs) or risc0.`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return chain.WithChain(cmd.Context(), a, true,
+				func(ctx context.Context, _ *layer1.Client, contract *layer1.Contract) error {
+					programs, err := scheduledPrograms(ctx, contract)
+					if err != nil {
+						return err
+					}
+					return a.Print(map[string]any{"programs": programs}, func(w io.Writer) {
+						for i := range programs {
+							programs[i].write(w)
+						}
+					})
+				})
+		},
+	}
+	chain.Add(c.Flags(), true)
+	return c
+}
+
+func scheduledPrograms(ctx context.Context, c *layer1.Contract) ([]scheduledDocument, error) {
+	programs, err := deploy.BuiltPrograms()
+	if err != nil {
+		return nil, err
+	}
+	var docs []scheduledDocument
+	for _, built := range programs {
+		all, _, err := c.Adapters(ctx, built.Version)
+		if err != nil {
+			return nil, err
+		}
+		doc := scheduledDocument{ProgramDocument: built, adapterDocument: adapterDocument{Verifies: layer1.AdapterNone}}
+		for i, p := range all {
+			adapter := adapterDocument{
+				Verifies: p.Kind, Adapter: output.AddressText(p.Adapter), ActiveFrom: p.ActiveFrom,
+			}
+			if p.Key != ([32]byte{}) {
+				adapter.Key, adapter.Selector = fmt.Sprintf("%#x", p.Key), fmt.Sprintf("%#x", p.Selector)
+			}
+			if i == 0 {
+				doc.adapterDocument = adapter
+			} else {
+				doc.Spares = append(doc.Spares, adapter)
+			}
+		}
+		docs = append(docs, doc)
+	}
+	return docs, nil
+}
+
+func (d *scheduledDocument) write(w io.Writer) {
+	output.Row(w, "version", d.Version)
+	output.Row(w, "key for SP1", d.SP1Key)
+	if d.Verifies == layer1.AdapterNone {
+		output.Row(w, "adapter", "none: the version is not scheduled, or retired")
+		return
+	}
+	d.adapterDocument.write(w, "adapter", d.SP1Key)
+	for i := range d.Spares {
+		d.Spares[i].write(w, "spare adapter", d.SP1Key)
+	}
+}
+
+func (d *adapterDocument) write(w io.Writer, name, sp1Key string) {
+	output.Row(w, name,
+		fmt.Sprintf("%s at %s, from %s", d.Verifies, d.Adapter, output.TimeText(int64(d.ActiveFrom)*1000)))
+	switch d.Key {
+	case "":
+	case sp1Key:
+		output.Row(w, "takes proofs of", "the key for SP1, with selector "+d.Selector)
+	default:
+		output.Row(w, "takes proofs of", fmt.Sprintf("another key, %s, with selector %s", d.Key, d.Selector))
+	}
+}
+
+func newProgramSchedule(a *app.App) *cobra.Command {
+	var verifier string
+	var version uint32
+	c := newVersionOrder(a, &version, "schedule", "Schedule the verifier of a new program version, or a spare one (the owner)",
+		`Schedule names the verifier's adapter of a new program version. The version is in use once
+the contract's program delay is over. A new key needs a new version.
+
+On contract version 2, a version that is scheduled already gets the adapter as a spare, after
+the same delay. A proof is then valid if any of the version's adapters accepts it. Schedule
+a spare in advance: the delay is longer than the exit deadline.`,
+		func(ctx context.Context, x *onchain.Wallet) (layer1.Order, error) {
+			address, err := config.ParseAddress(verifier)
+			if err != nil {
+				return layer1.Order{}, exitcode.Usagef("--verifier must be the address of the verifier's adapter: %v",
+					err)
+			}
+			return scheduleOrder(ctx, a.Printer, x, version, address)
+		})
+	c.Flags().StringVar(&verifier, "verifier", "", "address of the verifier's adapter")
+	return c
+}
+
+func scheduleOrder(
+	ctx context.Context, out *output.Printer, x *onchain.Wallet, version uint32, address [20]byte,
+) (layer1.Order, error) {
+	adapter, err := x.Contract.Adapter(ctx, address)
+	if err != nil {
+		return layer1.Order{}, err
+	}
+	if err = deploy.CheckAdapter("--verifier", adapter, version, x.Client.ChainID()); err != nil {
+		return layer1.Order{}, err
+	}
+	if err = deploy.ProbeAdapter(ctx, out, x.Contract, adapter); err != nil {
+		return layer1.Order{}, err
+	}
+	all, spares, err := x.Contract.Adapters(ctx, version)
+	if err != nil || !spares || len(all) == 0 {
+		return x.Contract.ScheduleProgramOrder(version, address), err
+	}
+	if first := all[0]; first.Kind != adapter.Kind || first.Key != adapter.Key {
+		out.Progress("warning: the spare takes %s proofs of key %#x, the first adapter %s proofs of key %#x: "+
+			"make sure that both are of the same program", adapter.Kind, adapter.Key, first.Kind, first.Key)
+	}
+	return x.Contract.ScheduleVerifierOrder(version, address), nil
+}
+
+func newProgramRetire(a *app.App) *cobra.Command {
+	var verifier string
+	var version uint32
+	c := newVersionOrder(a, &version, "retire", "End a program version or one of its verifiers, at once (the owner)",
+		"Retire ends a version whose verifier or key turned out to be wrong, for good. Its unverified batches can only be\n"+
+			"reverted. Halt intake (`holdfast cluster halt`). Then run `holdfast contract revert`, "+
+			"`holdfast recover reconcile --batch`, and\n"+
+			"`holdfast cluster upgrade activate --program` with the version for later batches. "+
+			"End with `holdfast cluster resume`.\n\n"+
+			"On contract version 2, --verifier ends only that adapter, and the version continues with its others.",
+		func(ctx context.Context, x *onchain.Wallet) (layer1.Order, error) {
+			if verifier == "" {
+				return x.Contract.RetireProgramOrder(version), nil
+			}
+			var address [20]byte
+			if err := arg.Address("--verifier", verifier, &address); err != nil {
+				return layer1.Order{}, err
+			}
+			return retireVerifierOrder(ctx, a.Printer, x, version, address)
+		})
+	c.Flags().StringVar(&verifier, "verifier", "", "address of the one adapter to retire (default: the whole version)")
+	return c
+}
+
+func retireVerifierOrder(
+	ctx context.Context, out *output.Printer, x *onchain.Wallet, version uint32, address [20]byte,
+) (layer1.Order, error) {
+	all, spares, err := x.Contract.Adapters(ctx, version)
+	switch {
+	case err != nil:
+		return layer1.Order{}, err
+	case !spares:
+		return layer1.Order{}, exitcode.Usagef(
+			"--verifier needs contract version 2; this contract can only retire a whole program version")
+	case len(all) == 0 || all[0].Adapter != address: // a spare, or something that the contract refuses
+	case len(all) == 1:
+		return layer1.Order{}, exitcode.Usagef("%s is the only adapter of version %d, which would end for good: "+
+			"schedule a spare first, or leave out --verifier", output.AddressText(address), version)
+	case int64(all[1].ActiveFrom)*1000 > x.Now.Block.TimeMs:
+		out.Progress("warning: no batch of version %d can be committed or verified until its spare is active, at %s",
+			version, output.TimeText(int64(all[1].ActiveFrom)*1000))
+	}
+	return x.Contract.RetireVerifierOrder(version, address), nil
+}
+
+// newVersionOrder is a command that calls the contract about a program version.
+func newVersionOrder(
+	a *app.App, version *uint32, use, short, long string,
+	order func(context.Context, *onchain.Wallet) (layer1.Order, error),
+) *cobra.Command {
+	var f onchain.OrderFlags
+	c := &cobra.Command{
+		Use: use, Short: short, Long: long, Args: cli.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if !cmd.Flags().Changed("version") {
+				return exitcode.Usagef("--version must name the program version")
+			}
+			return f.Run(cmd.Context(), a, order)
+		},
+	}
+	f.Add(c.Flags())
+	c.Flags().Uint32Var(version, "version", 0, "the program version, as headers state it")
+	return c
+}

@@ -1,0 +1,128 @@
+package recovercmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+// reconcileFlags are an operator's choices.
+type reconcileFlags struct {
+	dryRun, acceptForeign, reanchor bool
+	to                              string
+	reason                          string
+	wait                            time.Duration
+}
+
+func (f *reconcileFlags) request() (*pb.ReconcileRequest, error) {
+	req := &pb.ReconcileRequest{DryRun: f.dryRun, AcceptForeign: f.acceptForeign, Reanchor: f.reanchor, Reason: f.reason}
+	chosen := arg.CountGiven(f.acceptForeign, f.reanchor, f.to != "")
+	if chosen > 1 {
+		return nil, exitcode.Usagef("--accept-foreign, --re-anchor and --batch exclude each other: give one of them")
+	}
+	if f.to != "" {
+		n, err := strconv.ParseUint(f.to, 10, 64)
+		if err != nil {
+			return nil, exitcode.Usagef("--batch: %q is not a batch's number", f.to)
+		}
+		req.To = &n
+	}
+	if chosen > 0 && !f.dryRun && strings.TrimSpace(f.reason) == "" {
+		return nil, exitcode.Usagef("--reason must say why; the audit trail keeps it")
+	}
+	return req, nil
+}
+
+func newReconcile(a *app.App) *cobra.Command {
+	var f reconcileFlags
+	c := &cobra.Command{
+		Use: "reconcile", Short: "Remove a divergence from L1, or show how it would be removed", Args: cli.NoArgs,
+		Long: "Reconcile compares this history with L1's, finds the first differing batch and its differing keys, and executes L1's\n" +
+			"batches on a copy of the state. With --dry-run it stops there and prints the plan, without any change.\n\n" +
+			"By default it follows the strategy l1_wins. So it adopts a batch from L1 if this cluster sealed that batch, or if L1\n" +
+			"verified it by a proof and an account of consistency.accepted_submitters submitted it. Instead an operator may choose:\n" +
+			"  --accept-foreign  adopt other batches too; a batch whose execution does not give its root is still refused\n" +
+			"  --re-anchor       send the batches unchanged again that the contract's guardian reverted\n" +
+			"  --batch BATCH     roll the state back to this batch, which must not be older than L1's newest\n\n" +
+			"`holdfast recover reverted watch` shows the removed transitions until they are acknowledged. " +
+			"Reconcile exits with status 5 if the\ndivergence is still there.",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			req, err := f.request()
+			if err != nil {
+				return err
+			}
+			result, err := app.AwaitResult(cmd.Context(), a, f.wait,
+				func(c *client.Client, ctx context.Context, fn func(*pb.ReconcileResponse) error) error {
+					return c.Reconcile(ctx, req, fn)
+				})
+			if err != nil {
+				return err
+			}
+			if err = a.Print(output.Document(result),
+				func(w io.Writer) { printReconciled(w, result, f.dryRun) }); err != nil {
+				return err
+			}
+			if v := result.GetVerb(); v == pb.ReconcileVerb_RECONCILE_VERB_WAIT || v == pb.ReconcileVerb_RECONCILE_VERB_STOP {
+				return exitcode.Inconsistentf("%s; exit: %s", result.GetReason(), result.GetExit())
+			}
+			return nil
+		},
+	}
+	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "print the plan and change nothing")
+	c.Flags().BoolVar(&f.acceptForeign, "accept-foreign", false, "adopt batches from L1 that neither this cluster sealed nor an accepted submitter sent")
+	c.Flags().BoolVar(&f.reanchor, "re-anchor", false, "send the batches again that the contract's guardian reverted")
+	c.Flags().StringVar(&f.to, "batch", "", "roll the state back to this batch")
+	c.Flags().StringVar(&f.reason, "reason", "", "why; kept in the audit trail")
+	c.Flags().DurationVar(&f.wait, "wait", 10*time.Minute, "how long to wait for the result")
+	return c
+}
+
+func printReconciled(w io.Writer, r *pb.ReconcileResult, dryRun bool) {
+	output.Row(w, "finding", output.NameOf(r.GetFinding()))
+	if r.GetFirstBatch() > 0 {
+		output.Row(w, "first batch", r.GetFirstBatch())
+	}
+	output.Row(w, "reason", r.GetReason())
+	if d := r.GetDifference(); d != nil {
+		total := fmt.Sprint(d.GetTotal())
+		if d.GetMore() {
+			total += " and more"
+		}
+		output.Row(w, "keys that differ", total)
+		for _, k := range d.GetRanges() {
+			output.Row(w, "  "+k.GetKind(), k.GetCount(), k.GetFirst()+" to "+k.GetLast())
+		}
+		for _, k := range d.GetKeys() {
+			output.Row(w, "  "+k)
+		}
+	}
+	if len(r.GetSteps()) > 0 {
+		output.Row(w, "plan", r.GetAction())
+		for i, s := range r.GetSteps() {
+			output.Row(w, fmt.Sprintf("  %d. %s", i+1, s))
+		}
+	}
+	switch {
+	case r.GetDone():
+		output.Row(w, "done", "reconciliation", r.GetNumber())
+	case r.GetExit() != "":
+		output.Row(w, "exit", r.GetExit())
+	case dryRun && r.GetAction() != "":
+		output.Row(w, "nothing was changed", "run the same command without --dry-run to carry the plan out")
+	case r.GetVerb() == pb.ReconcileVerb_RECONCILE_VERB_NOTHING:
+		output.Row(w, "nothing to do")
+	}
+}

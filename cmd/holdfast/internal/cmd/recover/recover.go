@@ -1,0 +1,165 @@
+// Package recovercmd is `holdfast recover`, which recovers a lost cluster or removes a divergence from L1.
+package recovercmd
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/recoverplan"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+// New returns `holdfast recover`.
+func New(a *app.App) *cobra.Command {
+	c := cli.Group("recover", "Recover a lost cluster, or remove a divergence from L1",
+		newRecoverL1(a), newRecoverCheckpoint(a), newRecoverDA(a), newRecoverQuorum(a), newRecoverRange(a),
+		newReconcile(a), newReverted(a))
+	c.Long = "Recover restores a lost cluster, or reads a period of time without a cluster.\n\n" + recoverplan.Help
+	return c
+}
+
+func newRecoverL1(a *app.App) *cobra.Command {
+	return addRecoveryFromL1(a, &cobra.Command{
+		Use: "l1", Short: "Recover a lost cluster from L1 and DA", Args: cli.NoArgs,
+		Long: `L1 reads the anchors from the contract, and fetches the payloads from the archive or
+from the places that L1 names. It executes every batch, compares each root, and writes
+the state to a new data directory. It begins at the newest checkpoint that L1 anchors,
+if there is one.
+
+` + recoverplan.Help + recoverplan.TakeOverHelp,
+	})
+}
+
+func newRecoverCheckpoint(a *app.App) *cobra.Command {
+	return addRecoveryFromL1(a, &cobra.Command{
+		Use: "checkpoint NAME", Short: "Recover a lost cluster from one checkpoint, completed from DA",
+		Args: cli.ExactArgs("NAME"),
+		Long: `Checkpoint works like recover l1, but always begins at the named checkpoint.
+` + "`holdfast backup checkpoint list`" + ` shows the names.
+
+` + recoverplan.Help + recoverplan.TakeOverHelp,
+	})
+}
+
+// addRecoveryFromL1 gives a command the flags and the work of a recovery from L1. Its argument, if it takes one, names the
+// checkpoint to begin at.
+func addRecoveryFromL1(a *app.App, c *cobra.Command) *cobra.Command {
+	var f recoverplan.Flags
+	var to string
+	c.RunE = func(cmd *cobra.Command, _ []string) error { return f.FromL1(cmd.Context(), a, to, cmd.Flags().Arg(0)) }
+	f.Add(c.Flags(), true)
+	c.Flags().StringVar(&to, "to", "latest", `state to recover: latest, finalized, "batch N", "block N" (of L1) or "root 0x..."`)
+	c.Flags().StringVar(&f.Evidence, "evidence", "", "data directory of an old replica, to report exactly what is lost")
+	return c
+}
+
+func newRecoverDA(a *app.App) *cobra.Command {
+	var f recoverplan.Flags
+	var root string
+	c := &cobra.Command{
+		Use: "da", Short: "Recover a state from the archive alone, while L1 is down", Args: cli.NoArgs,
+		Long: `DA recovers the state under --root without asking L1. From the batch that ends at this
+root it follows the archive's headers from parent to parent. Nothing then confirms that
+L1 anchors this state. So the cluster begins with intake and anchoring halted, for
+reading only. When L1 answers, recover from L1 into a new directory.
+
+` + recoverplan.Help,
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			b, ok := arg.Hex(root, 32)
+			if !ok {
+				return exitcode.Usagef("--root must be 64 hexadecimal digits: the root of the state to recover")
+			}
+			if err = f.NeedsDir(); err != nil {
+				return err
+			}
+			s, err := f.Open(cmd.Context(), a, false)
+			if err != nil {
+				return err
+			}
+			defer func() { err = errors.Join(err, s.Close()) }()
+			plan, err := recovery.PlanDA(cmd.Context(), s.Config, [32]byte(b))
+			if err != nil {
+				return exitcode.WrapRecovery(err)
+			}
+			return f.RunPlan(cmd.Context(), a.Printer, plan)
+		},
+	}
+	f.Add(c.Flags(), false)
+	c.Flags().StringVar(&root, "root", "", "root of the state to recover")
+	c.Flags().StringVar(&f.Evidence, "evidence", "", "data directory of an old replica, to report exactly what is lost")
+	return c
+}
+
+func newRecoverQuorum(a *app.App) *cobra.Command {
+	var f recoverplan.Flags
+	var survivor string
+	c := &cobra.Command{
+		Use: "quorum", Short: "Continue with one surviving replica after the majority is lost for good",
+		Args: cli.NoArgs,
+		Long: `Quorum begins a new lineage with every entry in a survivor's log, including entries that
+perhaps were never committed. Entries that only the lost replicas had are lost, and the
+survivor cannot know whether there were any. So use the survivor with the newest log:
+with --dry-run the command shows how far a log goes. Stop the survivor first. The
+command reads its directory and does not change it.
+
+` + recoverplan.Help + recoverplan.TakeOverHelp,
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if survivor == "" {
+				return exitcode.Usagef("--survivor must name the data directory of the replica with the newest log")
+			}
+			if err = f.NeedsDir(); err != nil {
+				return err
+			}
+			ctx := cmd.Context()
+			return recoverplan.WithPlan(ctx, a, &f,
+				func(c recovery.Config) (*recovery.QuorumPlan, error) { return recovery.PlanQuorum(ctx, c, survivor) },
+				func(plan *recovery.QuorumPlan) error { return f.RunQuorum(ctx, a, plan) })
+		},
+	}
+	f.Add(c.Flags(), true)
+	c.Flags().StringVar(&survivor, "survivor", "", "data directory of the stopped survivor with the newest log")
+	return c
+}
+
+func newRecoverRange(a *app.App) *cobra.Command {
+	var f recoverplan.Flags
+	var from, to, out string
+	c := &cobra.Command{
+		Use: "range", Short: "Read a period of time with its proofs, without the cluster", Args: cli.NoArgs,
+		Annotations: cli.Traits(cli.TakesL1, cli.OnlyReads),
+		Long: `Range writes a period of time to --out: its batches, transitions and receipts, the
+states at both ends, and the evidence that binds each batch to L1. It asks no cluster.
+From DA it reads only the period, and the batches between the nearest checkpoint and the
+period. Times are RFC 3339 or milliseconds since the Unix epoch, by the log's clock. If
+the payloads are net differences, it writes the states alone.
+
+history.jsonl has a line for each transition with its receipt, named as in the API. Payloads
+have no time for each transition, so a line has the first time and the seal time of its
+batch. transitions.jsonl has the same transitions as raw Go values.`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			fromMs, err := arg.Time("--from", from)
+			if err != nil {
+				return err
+			}
+			toMs, err := arg.Time("--to", to)
+			if err != nil {
+				return err
+			}
+			if out == "" && !f.Dry {
+				return exitcode.Usagef("--out must name a new directory")
+			}
+			return f.Span(cmd.Context(), a, fromMs, toMs, out)
+		},
+	}
+	c.Flags().StringVar(&f.File, "config", "", "a voter's configuration, whose sections l1 and da are used")
+	c.Flags().BoolVar(&f.Dry, "dry-run", false, "print the plan and do nothing")
+	c.Flags().StringVar(&from, "from", "", "first time")
+	c.Flags().StringVar(&to, "to", "", "last time")
+	c.Flags().StringVar(&out, "out", "", "directory to write into")
+	return c
+}

@@ -1,0 +1,67 @@
+// Package deploy decides the terms, the program version and the verifier of a contract, and deploys verifiers.
+//
+//	err := terms.Apply(&params)
+package deploy
+
+// A contract's version follows from its first program version, and its terms can never be changed.
+
+import (
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+)
+
+// TermsFlags are the terms of a new contract of version 2.
+type TermsFlags struct {
+	Rollup   bool
+	deadline time.Duration
+	treasury string
+}
+
+// Add adds the flags of AddRollupFlags, and --treasury.
+func (f *TermsFlags) Add(flags *pflag.FlagSet) {
+	AddRollupFlags(flags, &f.Rollup, &f.deadline)
+	flags.StringVar(&f.treasury, "treasury", "",
+		"address that gets the fees after a freeze; it cannot be changed later (default: the owner)")
+}
+
+// AddRollupFlags adds --rollup and --exit-deadline.
+func AddRollupFlags(flags *pflag.FlagSet, rollup *bool, deadline *time.Duration) {
+	flags.BoolVar(rollup, "rollup", false,
+		"the contract refuses batches whose data is not on L1, in blobs or call data")
+	flags.DurationVar(deadline, "exit-deadline", 0,
+		"time to serve an exit request, after which anybody may freeze the contract "+
+			"(default: 10 minutes on development chains, elsewhere 14 days)")
+}
+
+// Apply completes parameters that have their roles and their program version, and validates them.
+func (f *TermsFlags) Apply(p *layer1.DeployParams) error {
+	p.ContractVersion = layer1.ContractVersionFor(p.ProgramVersion)
+	p.Rollup, p.ExitDeadline = f.Rollup, f.deadline
+	if err := arg.Address("--treasury", f.treasury, &p.Treasury); err != nil {
+		return err
+	}
+	if f.treasury != "" && p.Treasury == ([20]byte{}) {
+		return exitcode.Usagef("--treasury is the zero address, which cannot be paid")
+	}
+	if p.ContractVersion == layer1.ContractVersion1 && (*f != TermsFlags{}) {
+		return exitcode.Usagef("--rollup, --exit-deadline and --treasury need --program 2")
+	}
+	if err := p.Validate(); err != nil {
+		return exitcode.Usagef("%v", err)
+	}
+	return nil
+}
+
+// WarnOfDeployment warns of the risks of a deployment that is valid.
+func WarnOfDeployment(out *output.Printer, p layer1.DeployParams, chainID uint64) {
+	for _, lack := range production.TermLacks(p, chainID) {
+		out.Progress("warning: %s", lack)
+	}
+}

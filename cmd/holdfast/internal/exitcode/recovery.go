@@ -1,0 +1,26 @@
+package exitcode
+
+import (
+	"errors"
+
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+// WrapRecovery gives an error of a recovery its exit status.
+func WrapRecovery(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, recovery.ErrNotOnL1), errors.Is(err, recovery.ErrNoCheckpoint), errors.Is(err, recovery.ErrNoRoot),
+		errors.Is(err, recovery.ErrEmptySpan), errors.Is(err, recovery.ErrNothing), errors.Is(err, recovery.ErrNoBook):
+		return &Error{NotFound, err}
+	case errors.Is(err, recovery.ErrUnanchored), errors.Is(err, recovery.ErrDamaged),
+		errors.Is(err, storage.ErrChecksum), errors.Is(err, storage.ErrDamagedLog),
+		errors.Is(err, storage.ErrDamagedSnapshot):
+		return &Error{Inconsistent, err}
+	case errors.Is(err, recovery.ErrTarget), errors.Is(err, storage.ErrNotEmpty):
+		return &Error{Usage, err}
+	}
+	return err
+}

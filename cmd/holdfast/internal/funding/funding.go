@@ -1,0 +1,172 @@
+// Package funding computes what the contract holds and owes, and pays in what is missing.
+//
+//	book, err := funding.ReadImports(out, path)
+//	err = funding.Pay(ctx, a, flags, wallet, book)
+//
+// Imported balances were never deposited, but the contract owes them like deposits. So an account must fund them.
+package funding
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"math/big"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
+)
+
+// Flags are the flags of `contract fund`.
+type Flags struct {
+	onchain.OrderFlags
+	Book  string
+	Asset uint32
+	Units uint64
+}
+
+// funding is the payment for one asset.
+type funding struct {
+	Holding
+	units  uint64
+	amount *big.Int // the same in the token's smallest units
+}
+
+// fundingDocument describes a payment, or in a dry run a planned one.
+type fundingDocument struct {
+	Asset    uint32 `json:"asset"`
+	Token    string `json:"token"`
+	Units    uint64 `json:"units"`
+	Amount   string `json:"amount"`                // of the token's smallest units
+	CallData string `json:"call_data,omitempty"`   // of a dry run
+	Gas      uint64 `json:"gas,omitempty"`         // of a dry run; unknown until the contract has an allowance for the token
+	Wei      string `json:"wei,omitempty"`         // of a dry run: the cost
+	Tx       string `json:"transaction,omitempty"` // of the payment
+	Block    uint64 `json:"block,omitempty"`
+	GasUsed  uint64 `json:"gas_used,omitempty"`
+}
+
+// Pay pays for one asset after the other.
+func Pay(ctx context.Context, a *app.App, f *Flags, x *onchain.Wallet, book *Imports) error {
+	names := a.Known()
+	plan, err := planFunding(ctx, f, x, book, names)
+	if err != nil {
+		return err
+	}
+	docs := []fundingDocument{}
+	for i := range plan {
+		doc, err := fundAsset(ctx, a, f.Dry, x, &plan[i])
+		if err != nil {
+			return err
+		}
+		docs = append(docs, doc)
+	}
+	return a.Print(map[string]any{"dry_run": f.Dry, "funded": docs}, func(w io.Writer) {
+		if len(docs) == 0 {
+			output.Row(w, "nothing is missing: all imported balances are funded")
+		}
+		for _, d := range docs {
+			text := fmt.Sprintf("%s, %s of the smallest units of %s",
+				names.Asset(d.Asset).Quantity(d.Units), d.Amount, d.Token)
+			switch {
+			case !f.Dry:
+				text += fmt.Sprintf(", in block %d by %s", d.Block, d.Tx)
+			case d.Gas == 0:
+				text += " (dry run, nothing was sent; the contract would first get an allowance for them)"
+			default:
+				text += fmt.Sprintf(", %d gas (dry run, nothing was sent)", d.Gas)
+			}
+			output.Row(w, fmt.Sprintf("asset %d", d.Asset), text)
+		}
+	})
+}
+
+// planFunding returns the payments to make. It checks everything before the first one is sent.
+func planFunding(
+	ctx context.Context, f *Flags, x *onchain.Wallet, book *Imports, names units.Catalog,
+) ([]funding, error) {
+	if err := book.Check(ctx, x.Contract, x.Now.Block); err != nil {
+		return nil, err
+	}
+	listings, err := x.Contract.Listings(ctx, x.Now.Block)
+	if err != nil {
+		return nil, err
+	}
+	all, err := book.holdings(listings)
+	if err != nil {
+		return nil, err
+	}
+	var plan []funding
+	found := false
+	for i := range all {
+		h := all[i]
+		if f.Asset != 0 && h.Asset != f.Asset {
+			continue
+		}
+		found = true
+		asset, due := names.Asset(h.Asset), h.Unfunded()
+		if f.Units != 0 {
+			if book.Source == FromBook && f.Units > due {
+				return nil, exitcode.Usagef("--amount is %s, but of asset %d only %s are missing",
+					asset.Format(f.Units), h.Asset, asset.Quantity(due))
+			}
+			due = f.Units
+		}
+		switch {
+		case due == 0:
+			continue
+		case !h.Listed:
+			return nil, onchain.NotListed(h.Asset)
+		}
+		amount, err := x.Covers(ctx, h.Token, asset, due)
+		if err != nil {
+			return nil, err
+		}
+		plan = append(plan, funding{h, due, amount})
+	}
+	if !found && f.Asset != 0 {
+		return nil, onchain.NotListed(f.Asset)
+	}
+	return plan, nil
+}
+
+func fundAsset(ctx context.Context, a *app.App, dry bool, x *onchain.Wallet, p *funding) (fundingDocument, error) {
+	o := x.Contract.FundOrder(p.Listing, p.units)
+	doc := fundingDocument{
+		Asset: p.Asset, Token: output.TokenText(p.Address), Units: p.units, Amount: p.amount.String(),
+	}
+	if dry {
+		doc.CallData = "0x" + hex.EncodeToString(o.Data)
+		estimate, prices, err := estimateFunding(ctx, x, p, o)
+		if estimate.Gas > 0 {
+			doc.Gas, doc.Wei = estimate.Gas, estimate.Wei(prices).String()
+		}
+		return doc, err
+	}
+	what := a.Known().Asset(p.Asset).Describe(p.units)
+	if err := onchain.AllowPayment(ctx, a.Printer, x, what, p.amount, p.Address); err != nil {
+		return doc, err
+	}
+	r, err := onchain.SendOrder(ctx, a.Printer, x, o)
+	doc.Tx, doc.Block, doc.GasUsed = "0x"+hex.EncodeToString(r.TxHash[:]), r.Block, r.GasUsed
+	return doc, err
+}
+
+// estimateFunding returns the contract's estimate, or a zero one if the contract has no sufficient allowance for the
+// token yet.
+func estimateFunding(
+	ctx context.Context, x *onchain.Wallet, p *funding, o layer1.Order,
+) (cost.Estimate, cost.Prices, error) {
+	if p.Address != ([20]byte{}) {
+		allowed, err := x.Contract.Allowance(ctx, p.Address, x.Signer.Address())
+		if err != nil || allowed.Cmp(p.amount) < 0 {
+			return cost.Estimate{}, cost.Prices{}, err
+		}
+	}
+	return x.Contract.Estimate(ctx, x.Signer.Address(), o)
+}

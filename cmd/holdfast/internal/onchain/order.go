@@ -1,0 +1,127 @@
+package onchain
+
+// An order is a transaction that one of the contract's roles signs. A command first has L1 estimate it. So the command
+// reports an order that the contract would refuse, and signs nothing.
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"io"
+
+	"github.com/spf13/pflag"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
+)
+
+// OrderFlags are the flags of every command that signs an order for the contract.
+type OrderFlags struct {
+	Chain Flags
+	sign  SignerFlags
+	Dry   bool
+}
+
+// Add adds the flags of the L1 and the signer, and --dry-run.
+func (f *OrderFlags) Add(flags *pflag.FlagSet) {
+	f.Chain.Add(flags, true)
+	f.sign.Add(flags)
+	flags.BoolVar(&f.Dry, "dry-run", false,
+		"print call data and estimate, and send nothing; --signer-address is then enough")
+}
+
+// Start opens the signer and the chain. It warns of an account that the cluster sends from too.
+func (f *OrderFlags) Start(ctx context.Context, a *app.App, fn func(ctx context.Context, x *Wallet) error) error {
+	f.sign.Dry = f.Dry
+	return f.Chain.WithWallet(ctx, a, &f.sign, func(ctx context.Context, x *Wallet) error {
+		if role := x.Role(); role != "" && !f.Dry {
+			a.Progress("warning: the cluster also sends from this account, as the %s, and this transaction may delay an anchor: give the role that signs here an account of its own (`holdfast init --owner`, `holdfast contract roles`)", role)
+		}
+		return fn(ctx, x)
+	})
+}
+
+// Run builds the order from the contract's state, estimates it and sends it.
+func (f *OrderFlags) Run(
+	ctx context.Context, a *app.App, build func(context.Context, *Wallet) (layer1.Order, error),
+) error {
+	return f.Start(ctx, a, func(ctx context.Context, x *Wallet) error {
+		o, err := build(ctx, x)
+		if err != nil {
+			return err
+		}
+		if f.Dry {
+			return dryRunOrder(ctx, a.Printer, x, o)
+		}
+		r, err := SendOrder(ctx, a.Printer, x, o)
+		if err != nil {
+			return err
+		}
+		return printSent(a.Printer, o, r)
+	})
+}
+
+// dryRunOrder estimates an order and prints it.
+func dryRunOrder(ctx context.Context, out *output.Printer, x *Wallet, o layer1.Order) error {
+	estimate, prices, err := x.Contract.Estimate(ctx, x.Signer.Address(), o)
+	if err != nil {
+		return err
+	}
+	return PrintDryRun(out, o, output.AddressText(x.Contract.Address()), x.Signer.Address(), estimate, prices)
+}
+
+// SendOrder estimates an order, reports its cost, sends it, and waits until it is in a block.
+func SendOrder(ctx context.Context, out *output.Printer, x *Wallet, o layer1.Order) (layer1.Receipt, error) {
+	estimate, prices, err := x.Contract.Estimate(ctx, x.Signer.Address(), o)
+	if err != nil {
+		return layer1.Receipt{}, err
+	}
+	out.Progress("%s from %s: %d gas, %s ether",
+		o.Name, output.AddressText(x.Signer.Address()), estimate.Gas, cost.Ether(estimate.Wei(prices)))
+	return x.Contract.Send(ctx, x.Signer, o)
+}
+
+func printSent(out *output.Printer, o layer1.Order, r layer1.Receipt) error {
+	doc := struct {
+		Order string `json:"order"`
+		Tx    string `json:"transaction"`
+		Block uint64 `json:"block"`
+		Gas   uint64 `json:"gas_used"`
+	}{o.Name, "0x" + hex.EncodeToString(r.TxHash[:]), r.Block, r.GasUsed}
+	return out.Print(doc, func(w io.Writer) {
+		output.Row(w, "call", doc.Order)
+		output.Row(w, "transaction", doc.Tx)
+		output.Row(w, "block",
+			fmt.Sprintf("%d (not final yet: `holdfast contract inspect --level finalized` shows when)", doc.Block))
+		output.Row(w, "gas used", doc.Gas)
+	})
+}
+
+// orderDocument is an order of a dry run, which was not sent.
+type orderDocument struct {
+	Order    string `json:"order"`
+	To       string `json:"to"` // empty for a creation
+	From     string `json:"from"`
+	CallData string `json:"call_data"`
+	Gas      uint64 `json:"gas"`
+	Wei      string `json:"wei"`
+}
+
+// PrintDryRun prints the call data and the cost of a transaction that was not sent.
+func PrintDryRun(
+	out *output.Printer, o layer1.Order, to string, from [20]byte, e cost.Estimate, prices cost.Prices,
+) error {
+	doc := orderDocument{
+		o.Name, to, output.AddressText(from), "0x" + hex.EncodeToString(o.Data), e.Gas, e.Wei(prices).String(),
+	}
+	return out.Print(doc, func(w io.Writer) {
+		output.Row(w, "call", doc.Order+" (dry run, nothing was sent)")
+		output.Row(w, "from", doc.From)
+		output.Row(w, "to", doc.To)
+		output.Row(w, "gas", doc.Gas)
+		output.Row(w, "cost", cost.Ether(e.Wei(prices))+" ether at the next block's prices")
+		output.Row(w, "call data", doc.CallData)
+	})
+}

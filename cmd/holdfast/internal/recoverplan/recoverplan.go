@@ -1,0 +1,254 @@
+// Package recoverplan opens the sources of a recovery or a restore, shows its plan, and runs it with consent.
+//
+//	sources, err := flags.Open(ctx, a, true)
+//	err = flags.RunPlan(ctx, out, plan)
+package recoverplan
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/offline"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
+	"github.com/holdfast-rollup/holdfast/fsm/textfile"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+// A recovery that may lose data needs the operator's consent, after the plan has named the possible loss. No recovery
+// overwrites existing files.
+
+// Help is the part of the help that all recoveries share.
+const Help = `First look at the plan: --dry-run prints the sources of the state, how much has to be
+read, how long that takes, and which data cannot be recovered. It reads every payload
+that the recovery needs. If one is missing, it names the recoveries that remain, and
+exits with status 1. If a recovery is interrupted, run it again: it resumes where it
+stopped. It makes one new data directory. Give each voter a copy of it, and start
+them all.`
+
+// Flags are the flags of every recovery.
+type Flags struct {
+	File, dir, Evidence string
+	Dry, Accept         bool
+	unfinal             bool
+	sign                onchain.SignerFlags
+}
+
+// Add adds the flags. A recovery that can take over the contract also gets those of a signer.
+func (f *Flags) Add(flags *pflag.FlagSet, takesOver bool) {
+	flags.StringVar(&f.File, "config", "", "a voter's configuration, whose sections l1, da and raft are used")
+	flags.StringVar(&f.dir, "dir", "", "data directory to make; must not hold a replica's state")
+	flags.BoolVar(&f.Dry, "dry-run", false, "print the plan and do nothing")
+	flags.BoolVar(&f.Accept, "accept-data-loss", false,
+		"recover although the data that the report calls lost may be lost for good")
+	if takesOver {
+		f.sign.Add(flags)
+		flags.BoolVar(&f.unfinal, "no-wait-final", false, "do not wait until the contract's take-over is final on L1")
+	}
+}
+
+// NeedsDir refuses a recovery without --dir, unless it is a dry run.
+func (f *Flags) NeedsDir() error {
+	if f.dir == "" && !f.Dry {
+		return exitcode.Usagef("--dir must name the data directory to make")
+	}
+	return nil
+}
+
+// Sources are the sources of a recovery.
+type Sources struct {
+	Config   recovery.Config
+	daReader *offline.DAReader // nil without an L1
+	set      *da.Set
+}
+
+// Close closes the DA providers, and the L1 if it was opened.
+func (s *Sources) Close() error {
+	if s.daReader != nil {
+		return s.daReader.Close()
+	}
+	return s.set.Close()
+}
+
+// Open opens the L1 and the DA providers of the configuration, or only the archive if l1 is false.
+func (f *Flags) Open(ctx context.Context, a *app.App, l1 bool) (*Sources, error) {
+	if f.File == "" {
+		return nil, exitcode.Usagef("--config must name a voter's configuration: its sections l1, da and raft name the L1, the DA providers and the members")
+	}
+	cfg, err := a.LoadConfig(f.File, nil)
+	if err != nil {
+		return nil, err
+	}
+	s := &Sources{}
+	if l1 {
+		if s.daReader, err = offline.OpenDAReader(ctx, a, f.File); err != nil {
+			return nil, err
+		}
+		s.set = s.daReader.Set
+		s.Config.Contract, s.Config.Client = s.daReader.Contract, s.daReader.Client
+	} else if s.set, err = offline.OpenArchive(ctx, cfg); err != nil {
+		return nil, err
+	}
+	c := &s.Config
+	c.Set, c.Machine, c.Directory, c.Evidence, c.Unfinal = s.set, offline.MachineConfig(), f.dir, f.Evidence, f.unfinal
+	c.Genesis, c.Cluster = node.Genesis(cfg), offline.SeedConfig(cfg)
+	c.Progress = recoveryProgress(a.Printer)
+	c.Logger = slog.New(slog.NewTextHandler(textfile.Escape(a.Stderr), &slog.HandlerOptions{Level: slog.LevelWarn}))
+	if f.sign.Key.Given() {
+		if c.TakeOver, err = f.sign.Open(config.Key{}); err != nil {
+			return nil, errors.Join(err, s.Close())
+		}
+	}
+	return s, nil
+}
+
+// recoveryProgress returns a function that prints the progress of a recovery, at most once a second.
+func recoveryProgress(out *output.Printer) func(recovery.Progress) {
+	var last time.Time
+	var stage recovery.Stage
+	var began time.Time
+	return func(p recovery.Progress) {
+		now := time.Now()
+		if p.Stage != stage {
+			stage, began, last = p.Stage, now, time.Time{}
+		}
+		if now.Sub(last) < time.Second {
+			return
+		}
+		last = now
+		text := output.StageText(string(p.Stage))
+		if p.Total > 0 {
+			text += fmt.Sprintf(": %d of %d (%d %%)", p.Done, p.Total, p.Done*100/p.Total)
+			if took := now.Sub(began); p.Done > 0 && p.Done < p.Total {
+				text += fmt.Sprintf(", %v left", (took * time.Duration(p.Total-p.Done) / time.Duration(p.Done)).Round(time.Second))
+			}
+		}
+		if p.Bytes > 0 {
+			text += fmt.Sprintf(", %d bytes", p.Bytes)
+		}
+		if p.Transitions > 0 {
+			text += fmt.Sprintf(", %d transitions", p.Transitions)
+		}
+		out.Progress("%s", text)
+	}
+}
+
+// requireConsent refuses a recovery that may lose data, unless --accept-data-loss is given. It prints the plan first.
+func (f *Flags) requireConsent(out *output.Printer, r *recovery.Report) error {
+	if f.Accept {
+		return nil
+	}
+	_ = r.Text(out.Stderr)
+	return exitcode.Usagef("the data that the plan calls lost may be lost for good: give --accept-data-loss to accept that, or bring back a replica that still has it")
+}
+
+// Plan is a planned recovery or restore.
+type Plan interface {
+	Check(ctx context.Context) error
+	DryRun() *recovery.Report
+	Run(ctx context.Context) (*recovery.Report, error)
+}
+
+// RunPlan prints a plan or carries it out.
+func (f *Flags) RunPlan(ctx context.Context, out *output.Printer, plan Plan) error {
+	if f.Dry || !f.Accept {
+		failed := plan.Check(ctx)
+		dry := plan.DryRun()
+		switch {
+		case failed != nil && len(dry.Missing) == 0:
+			return exitcode.WrapRecovery(failed)
+		case f.Dry || failed != nil:
+			return errors.Join(out.PrintReport(dry, dry.Text), failed)
+		}
+		return f.requireConsent(out, dry)
+	}
+	r, err := plan.Run(ctx)
+	if err != nil {
+		return exitcode.WrapRecovery(err)
+	}
+	if r.TakeOver == "" && !f.sign.Key.Given() && r.L1Block > 0 {
+		last, hash := r.Batch, r.HeaderHash
+		if r.Batch > r.L1Last { // a restore goes beyond L1
+			last, hash = r.L1Last, r.L1HeaderHash
+		}
+		out.Progress("the new cluster accepts nothing until the guardian has handed the contract over: `holdfast contract take-over --lineage %s --last %d --header-hash %s`",
+			r.Lineage, last, hash)
+	}
+	return out.PrintReport(r, r.Text)
+}
+
+// TakeOverHelp ends the help of a recovery that can take over the contract.
+const TakeOverHelp = `
+
+The new cluster continues under a new lineage. With the guardian's key (--key-file and
+the like) the command hands the contract over to it, and waits until that is final.
+From then on the old cluster accepts and anchors nothing. Without the key the new
+cluster waits for the take-over, and the report names the command for it.`
+
+// FromL1 recovers the state up to the target to. from names the checkpoint to begin with, if any.
+func (f *Flags) FromL1(ctx context.Context, a *app.App, to, from string) (err error) {
+	target, err := recovery.ParseTarget(to)
+	if err != nil {
+		return exitcode.Usagef("--to: %v", err)
+	}
+	if err = f.NeedsDir(); err != nil {
+		return err
+	}
+	s, err := f.Open(ctx, a, true)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	plan, err := recovery.PlanL1(ctx, s.Config, target, from)
+	if err != nil {
+		return exitcode.WrapRecovery(err)
+	}
+	return f.RunPlan(ctx, a.Printer, plan)
+}
+
+// WithPlan makes a plan from the configuration's sources, which need no L1, and passes it to use.
+func WithPlan[P interface{ Close() }](
+	ctx context.Context, a *app.App, f *Flags, makePlan func(recovery.Config) (P, error), use func(P) error,
+) (err error) {
+	cfg, _, err := a.ReadConfig(f.File, nil) // open prints the warnings
+	if err != nil {
+		return err
+	}
+	s, err := f.Open(ctx, a, cfg.Anchoring())
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	plan, err := makePlan(s.Config)
+	if err != nil {
+		return exitcode.WrapRecovery(err)
+	}
+	defer plan.Close()
+	return use(plan)
+}
+
+// RunQuorum prints or carries out the plan of a recovery from a lost quorum.
+func (f *Flags) RunQuorum(ctx context.Context, a *app.App, plan *recovery.QuorumPlan) error {
+	if f.Dry {
+		plan.Report.DryRun = true
+		return a.PrintReport(plan.Report, plan.Report.Text)
+	}
+	if err := f.requireConsent(a.Printer, &plan.Report); err != nil {
+		return err
+	}
+	r, err := plan.Run(ctx)
+	if err != nil {
+		return exitcode.WrapRecovery(err)
+	}
+	return a.PrintReport(r, r.Text)
+}

@@ -1,0 +1,76 @@
+package remote
+
+import (
+	"context"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+// FindAccount reads the account that a command line names by its id or by its L1 address.
+func FindAccount(ctx context.Context, rem *Cluster, name string) (*pb.GetAccountResponse, error) {
+	req := &pb.GetAccountRequest{}
+	var err error
+	if strings.HasPrefix(name, "0x") {
+		req.Address = name
+		if err = arg.Address("the account", name, new([20]byte)); err != nil {
+			return nil, err
+		}
+	} else if req.Account, err = strconv.ParseUint(name, 10, 64); err != nil {
+		return nil, exitcode.Usagef("%q is neither an account's id nor an L1 address (0x and 40 hexadecimal digits)",
+			name)
+	}
+	return Ask(ctx, rem, pb.NewStateServiceClient, pb.StateServiceClient.GetAccount, req)
+}
+
+// ListMembers asks a replica for the cluster's members.
+func ListMembers(ctx context.Context, c *client.Client) (*pb.ListMembersResponse, error) {
+	return client.Ask(ctx, c, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, &pb.ListMembersRequest{})
+}
+
+// ListAssets returns all pages of the assets as one answer.
+func ListAssets(ctx context.Context, c *client.Client) (*pb.ListAssetsResponse, error) {
+	all, req := &pb.ListAssetsResponse{More: true}, &pb.ListAssetsRequest{Limit: arg.FullPage}
+	for all.GetMore() {
+		page, err := client.Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.ListAssets, req)
+		if err != nil {
+			return nil, err
+		}
+		for _, x := range page.GetAssets() {
+			all.Assets, req.After = append(all.Assets, x), x.GetId()
+		}
+		all.Position, all.More = page.GetPosition(), page.GetMore()
+	}
+	return all, nil
+}
+
+// ListMarkets returns all pages of the markets as one answer.
+func ListMarkets(ctx context.Context, c *client.Client) (*pb.ListMarketsResponse, error) {
+	all, req := &pb.ListMarketsResponse{More: true}, &pb.ListMarketsRequest{Limit: arg.FullPage}
+	for all.GetMore() {
+		page, err := client.Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.ListMarkets, req)
+		if err != nil {
+			return nil, err
+		}
+		for _, x := range page.GetMarkets() {
+			all.Markets, req.After = append(all.Markets, x), x.GetId()
+		}
+		all.Position, all.More = page.GetPosition(), page.GetMore()
+	}
+	return all, nil
+}
+
+// ReadCatalog reads the markets first, so that it has the assets of each.
+func ReadCatalog(ctx context.Context, c *client.Client) (units.Catalog, error) {
+	markets, err := ListMarkets(ctx, c)
+	if err != nil {
+		return units.Catalog{}, err
+	}
+	assets, err := ListAssets(ctx, c)
+	return units.NewCatalog(assets.GetAssets(), markets.GetMarkets()), err
+}

@@ -1,0 +1,79 @@
+package root
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+)
+
+// The command line lists, shows, retries and cancels anchors. Every refusal names its reason and the next step.
+func TestAnchorsByCommand(t *testing.T) {
+	t.Parallel()
+	x := startAnchoring(t, func(c *config.Config) { c.Versions.Recent = 1 })
+	x.awaitHead(t, "finalized")
+	x.chain.Stall(true)
+	mustTrade(t, x.endpoint, false)
+	var pending map[string]any
+	for deadline := time.Now().Add(time.Minute); pending == nil && time.Now().Before(deadline); {
+		for _, a := range mustRun(t, "anchor", "list", "--endpoints", x.endpoint)["anchors"].([]any) {
+			if m := a.(map[string]any); m["kind"] == "commit" && m["status"] == "pending" {
+				pending = m
+			}
+		}
+		time.Sleep(50 * time.Millisecond) // the replica's duties run on the real clock
+	}
+	if pending == nil {
+		t.Fatal("no pending commit")
+	}
+	nonce := strconv.FormatFloat(pending["nonce"].(float64), 'f', -1, 64)
+	order := func(what string) []string {
+		return []string{"anchor", what, "commit", nonce, "--reason", "test", "--endpoints", freeAddress(t) + "," + x.endpoint}
+	}
+	if shown := mustRun(t, "anchor", "show", "commit", nonce, "--endpoints", x.endpoint); shown["estimated_gas"].(float64) == 0 {
+		t.Errorf("%v", shown)
+	}
+	if a := mustRun(t, order("retry")...); len(a["attempts"].([]any)) != 2 {
+		t.Errorf("retried: %v", a)
+	}
+	if a := mustRun(t, order("cancel")...); len(a["attempts"].([]any)) != 3 {
+		t.Errorf("cancelled: %v", a)
+	}
+	mustRefuse(t, exitcode.Failed, "being cancelled already", order("cancel")...)
+	mustRefuse(t, exitcode.Failed, "never goes out again", order("retry")...)
+	mustRefuse(t, exitcode.NotFound, "anchor list", "anchor", "retry", "commit",
+		"9999", "--reason", "test", "--endpoints", x.endpoint)
+	mustRefuse(t, exitcode.NotFound, "anchor list", "anchor", "show", "commit", "9999", "--endpoints", x.endpoint)
+	x.chain.Stall(false)
+	x.awaitHead(t, "finalized")
+	x.checkReleasedBatch(t, 1)
+}
+
+// checkReleasedBatch trades until no replica keeps batch n. Then batch show must find it on L1 and in the archive.
+func (x *anchoredReplica) checkReleasedBatch(t *testing.T, n int) {
+	t.Helper()
+	show := []string{"batch", "show", strconv.Itoa(n), "--endpoints", x.endpoint}
+	for deadline := time.Now().Add(time.Minute); ; {
+		_, code, text := runJSON(t, show...)
+		if code == exitcode.NotFound && strings.Contains(text, "--config FILE") {
+			break
+		}
+		if code != exitcode.OK || time.Now().After(deadline) {
+			t.Fatalf("batch %d is still kept, or status %d: %s", n, code, text)
+		}
+		mustTrade(t, x.endpoint, false)
+		x.awaitHead(t, "finalized")
+	}
+	doc := mustRun(t, append(show, "--config", x.config)...)
+	b, found := doc["batch"].(map[string]any), doc["evidence"].(map[string]any)
+	if b["number"].(float64) != float64(n) || b["header_hash"] != found["header_hash"] || found["finalized"] != true || len(found["holders"].([]any)) != 2 {
+		t.Errorf("%v", doc)
+	}
+	checked := mustRun(t, "da", "check", "--from", "1", "--to", "1", "--config", x.config)["batches"].([]any)
+	if checked[0].(map[string]any)["finalized"] != true {
+		t.Errorf("%v", checked)
+	}
+}

@@ -1,0 +1,193 @@
+package root
+
+// The tests stand in for the kubelet: they write a pod's mounts into a directory, and put loopback in place of its
+// name.
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+)
+
+// podSpec is the part of a pod that decides what its replica sees.
+type podSpec struct {
+	Containers []struct {
+		Args []string
+		Env  []struct {
+			Name      string
+			ValueFrom struct {
+				SecretKeyRef *struct{ Name, Key string } `yaml:"secretKeyRef"`
+			} `yaml:"valueFrom"`
+		}
+		VolumeMounts []struct {
+			Name        string
+			MountPath   string `yaml:"mountPath"`
+			SubPathExpr string `yaml:"subPathExpr"`
+		} `yaml:"volumeMounts"`
+	}
+	Volumes []podVolume
+}
+
+type podVolume struct {
+	Name      string
+	ConfigMap *struct{ Name string } `yaml:"configMap"`
+	Secret    *struct {
+		Name string `yaml:"secretName"`
+	}
+	Projected struct {
+		Sources []struct {
+			Secret struct {
+				Name  string
+				Items []struct{ Key, Path string }
+			}
+		}
+	}
+	CSI *struct {
+		Attributes map[string]string `yaml:"volumeAttributes"`
+	}
+}
+
+// namespace holds what deploy/README.md has an operator create, and runs the pods of a release.
+type namespace struct {
+	t       *testing.T
+	dir     string
+	base    int                          // replica N has the ports of init's replica N+1
+	objects map[string]map[string]string // the files of each secret and config map
+}
+
+func newNamespace(t *testing.T) *namespace {
+	t.Helper()
+	n := &namespace{t: t, dir: t.TempDir(), base: basePort(t), objects: map[string]map[string]string{}}
+	mustRun(t, "tls", "authority", filepath.Join(n.dir, "ca"), "--cluster", "book")
+	n.issue("holdfast-operator-tls", "--client", "operator", "--role", "reader,operator")
+	for i := range 5 {
+		n.issue(fmt.Sprintf("book-%d-tls", i), "--node", fmt.Sprint("book-", i))
+	}
+	return n
+}
+
+// issue makes a secret with credentials. Its files are also in the directory of its name.
+func (n *namespace) issue(secret string, flags ...string) {
+	out := filepath.Join(n.dir, secret)
+	args := append([]string{
+		"tls", "issue", "--authority", filepath.Join(n.dir, "ca"),
+		"--cluster", "book", "--out", out,
+	}, flags...)
+	if status := run(n.t.Context(), args, io.Discard, n.t.Output()); status != exitcode.OK {
+		n.t.Fatalf("%s: status %d", args, status)
+	}
+	n.objects[secret] = map[string]string{}
+	for _, name := range []string{"tls.crt", "tls.key", "ca.crt"} {
+		n.objects[secret][name] = n.read(filepath.Join(out, name))
+	}
+}
+
+func (n *namespace) read(file string) string {
+	b, err := os.ReadFile(file)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	return string(b)
+}
+
+func (n *namespace) object(name string) map[string]string {
+	if n.objects[name] == nil {
+		n.t.Fatalf("the pod needs %q, which no page tells to create", name)
+	}
+	return n.objects[name]
+}
+
+// content returns the files of a volume in a pod.
+func (n *namespace) content(v *podVolume, pod string) map[string]string {
+	switch {
+	case v.ConfigMap != nil:
+		return n.object(v.ConfigMap.Name)
+	case v.Secret != nil:
+		return n.object(v.Secret.Name)
+	case v.CSI != nil:
+		identity := strings.ReplaceAll(v.CSI.Attributes["csi.cert-manager.io/uri-sans"], "${POD_NAME}", pod)
+		return n.object(strings.TrimPrefix(identity, "holdfast://book/node/") + "-tls")
+	}
+	files := map[string]string{}
+	for _, source := range v.Projected.Sources {
+		for _, item := range source.Secret.Items {
+			files[item.Path] = n.object(source.Secret.Name)[item.Key]
+		}
+	}
+	return files
+}
+
+// install creates a release's config map, and returns its pod and the number of replicas.
+func (n *namespace) install(r release) (spec *podSpec, replicas int) {
+	var configs struct{ Data map[string]string }
+	var set struct {
+		Spec struct {
+			Replicas int
+			Template struct{ Spec podSpec }
+		}
+	}
+	r.decode(n.t, "ConfigMap", &configs)
+	r.decode(n.t, "StatefulSet", &set)
+	n.objects["book"] = configs.Data
+	return &set.Spec.Template.Spec, set.Spec.Replicas
+}
+
+// mounted returns the files that the replica of a pod sees, by path.
+func (n *namespace) mounted(spec *podSpec, pod string) map[string]string {
+	files := map[string]string{}
+	for _, m := range spec.Containers[0].VolumeMounts {
+		sub := strings.ReplaceAll(m.SubPathExpr, "$(POD_NAME)", pod)
+		for i := range spec.Volumes {
+			if spec.Volumes[i].Name != m.Name {
+				continue
+			}
+			for name, text := range n.content(&spec.Volumes[i], pod) {
+				if rest, ok := strings.CutPrefix(name, sub); ok {
+					files[path.Join(m.MountPath, rest)] = text
+				}
+			}
+		}
+	}
+	return files
+}
+
+// address returns the address on loopback of replica i's port 7001, 7101 or 7201.
+func (n *namespace) address(i, port int) string {
+	return fmt.Sprint("127.0.0.1:", n.base+port-7000+i)
+}
+
+// start runs the replica of pod i until the test ends. A directory stands in for the archive.
+func (n *namespace) start(spec *podSpec, i int) {
+	pod := fmt.Sprint("book-", i)
+	home := filepath.Join(n.dir, pod)
+	moves := []string{"/etc/holdfast", home + "/etc/holdfast"}
+	for _, port := range []int{7001, 7101, 7201} {
+		moves = append(moves, fmt.Sprint("bind: :", port), "bind: "+n.address(i, port))
+		for j := range 5 {
+			moves = append(moves, fmt.Sprintf("book-%d.book.rollup.svc:%d", j, port), n.address(j, port))
+		}
+	}
+	files, config := n.mounted(spec, pod), strings.ReplaceAll(spec.Containers[0].Args[2], "$(POD_NAME)", pod)
+	files[config] = strings.NewReplacer(moves...).Replace(files[config])
+	for name, text := range files {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(home+name), 0o700),
+			os.WriteFile(home+name, []byte(text), 0o600)); err != nil {
+			n.t.Fatal(err)
+		}
+	}
+	for _, e := range spec.Containers[0].Env {
+		if ref := e.ValueFrom.SecretKeyRef; ref != nil {
+			n.t.Setenv(e.Name, n.object(ref.Name)[ref.Key])
+		}
+	}
+	runNode(n.t, home+config, filepath.Join(home, "data"),
+		"da.archive="+filepath.Join(n.dir, "archive"), "disk.slow_limit=1m",
+		"raft.heartbeat_timeout=2s", "raft.election_timeout=2s") // no elections because a machine is busy
+}

@@ -1,0 +1,58 @@
+package root
+
+import (
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+func TestOperatorSeesAndReleasesTheLease(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	made := mustRun(t, "init", "--dir", filepath.Join(dir, "c"), "--replicas", "1", "--base-port",
+		strconv.Itoa(basePort(t)))
+	endpoint := made["endpoints"].([]any)[0].(string)
+	runNode(t, made["configs"].([]any)[0].(string), filepath.Join(dir, "data"))
+	mustRun(t, "members", "list", "--wait", "1m", "--endpoints", endpoint)
+	expect := func(args string, code int, want string) {
+		t.Helper()
+		var said strings.Builder
+		got := run(t.Context(), append(strings.Fields(args), "--timeout=1m", "--endpoints", endpoint), &said, &said)
+		if got != code || !strings.Contains(said.String(), want) {
+			t.Errorf("%s: status %d, want %d and %q:\n%s", args, got, code, want, &said)
+		}
+	}
+	c, err := client.New(client.Config{Endpoints: []string{endpoint}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = c.Close() })
+	expect("core status", 0, "free at epoch 0")
+	lease, err := c.Lead(t.Context(), &pb.LeadRequest{
+		Holder: "primary", DurationMs: command.MaxLeaseMs,
+		DeadMansSwitch: pb.DeadMansSwitch_DEAD_MANS_SWITCH_CANCEL_ALL,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	expect("status", 0, "lease: primary holds epoch 1, in attested mode")
+	expect("core status", 0, "cancel_all, 10s after the end")
+	expect("sessions end --owner primary", 0, " 0")
+	expect("sessions end 1", exitcode.Failed, "belongs to a lease")
+	expect("asset register --asset 1 --token eth --decimals 9", 0, "")
+	expect("withdraw 1 --account 1 --asset 1 --to 0x"+strings.Repeat("01", 20), exitcode.Failed,
+		"`holdfast cluster core status`")
+	if err = lease.Resign(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	expect("status", 0, "nobody trades: epoch 1 of primary has ended (resigned")
+	expect("core release", exitcode.Usage, "--reason")
+	expect("core release --reason migration", 0, "free at epoch 1")
+	expect("audit", 0, `CoreService/Release reason="migration"`)
+}

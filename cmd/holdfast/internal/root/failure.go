@@ -1,0 +1,102 @@
+package root
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/former"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
+	"github.com/holdfast-rollup/holdfast/fsm/textfile"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+)
+
+// reportError prints err for people and returns its exit status.
+func reportError(a *app.App, err error) int {
+	if err == nil {
+		return exitcode.OK
+	}
+	msg, code := err.Error(), exitcode.Of(err)
+	if strings.HasPrefix(msg, "unknown command") {
+		code = exitcode.Usage
+		if !strings.Contains(msg, "\n") { // cobra has no suggestion
+			msg += "; see `holdfast --help`"
+		}
+	}
+	if own, ok := errors.AsType[*exitcode.Error](err); ok && own.Error() == msg {
+		err = own.Err // so that a replica's answer is printed below without gRPC's wording
+	}
+	if st, ok := status.FromError(err); ok && st.Code() != codes.OK {
+		msg = st.Message()
+		if st.Code() == codes.DeadlineExceeded && wire.ErrorDetails(err).Reason == "" && errors.Unwrap(err) == nil { // gRPC's own message
+			msg = "no answer came in time; a longer --timeout (or --wait) waits longer"
+		}
+	}
+	a.NameContext()
+	_, _ = fmt.Fprintf(a.Stderr, "holdfast: %s\n", textfile.PrintableLines(former.WithCurrentNames(msg)))
+	if hint := nextStep(a.Cluster, err, code); hint != "" {
+		_, _ = fmt.Fprintf(a.Stderr, "  %s\n", textfile.PrintableLines(hint))
+	}
+	if code == exitcode.Unreachable && *a.Asked && a.Context == nil &&
+		slices.Equal(a.Endpoints, remote.DefaultEndpoints(nil)) {
+		_, _ = fmt.Fprintln(a.Stderr, "  no devnet is in use: start one with `holdfast devnet`, "+
+			"or name your cluster with --context or --endpoints")
+	}
+	return code
+}
+
+// nextStep returns the next step for an error, or "" if the error names it.
+func nextStep(rem *remote.Cluster, err error, code int) string {
+	switch wire.ErrorDetails(err).Reason { //nolint:exhaustive // the messages of the other errors name the next step
+	case wire.ReasonNotSealed:
+		return "see `holdfast status` for how far each head is"
+	case wire.ReasonVersionReleased:
+		return "replicas keep only the newest batches: `holdfast batch list` shows them"
+	case wire.ReasonDenied:
+		return "`holdfast cluster tls inspect` shows your identity; " +
+			"`holdfast cluster tls issue --authority DIR --client NAME --role ROLE --out DIR`, or tls.roles of the replicas, gives it a role"
+	case wire.ReasonUnauthenticated:
+		return "use --credentials with a client certificate of the cluster's authority; " +
+			"`holdfast cluster tls inspect` shows a certificate"
+	case wire.ReasonDiskFull:
+		return "free disk space, or raise disk.budget_bytes; the cluster then takes transitions again by itself (deploy/runbooks/HoldfastDiskFull.md)"
+	case wire.ReasonSessionLimit:
+		return "`holdfast cluster sessions list` shows their owners, " +
+			"and `holdfast cluster sessions end --idle 1h` ends unused ones; " +
+			"`holdfast config set sessions.max_sessions N` raises the limit"
+	case wire.ReasonBroken:
+		return "the replica's log says why; restart it, and see `holdfast status` of the others"
+	case wire.ReasonUnavailableL1:
+		return "check l1.endpoints of that replica with `holdfast config print`"
+	}
+	switch {
+	case errors.As(err, new(*layer1.SentError)):
+		return "look for the transaction on L1 before you try again: it may still be mined"
+	case errors.As(err, new(*layer1.WrongChainError)):
+		return "with --l1, set --chain-id to that chain's id"
+	case errors.As(err, new(*layer1.RevertError)):
+		return "L1 would refuse the transaction, so it was not sent; `holdfast contract inspect` shows roles and state"
+	case errors.Is(err, layer1.ErrNoContract):
+		return "check --contract and --l1, or l1.contract in the configuration"
+	case code == exitcode.Unreachable && errors.As(err, new(*layer1.TransportError)):
+		return "check --l1, or l1.endpoints in the configuration"
+	}
+	switch {
+	case code == exitcode.Unreachable && *rem.Asked:
+		return rem.UnreachableText()
+	case code == exitcode.Unknown:
+		return "check the state before you try again"
+	case errors.Is(err, client.ErrProofFailed):
+		return "`holdfast verify consistency` shows the difference and what to do"
+	default:
+		return ""
+	}
+}

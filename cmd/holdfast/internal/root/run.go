@@ -1,0 +1,40 @@
+package root
+
+import (
+	"context"
+	"io"
+	"os"
+	"os/signal"
+	"runtime/debug"
+	"syscall"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
+)
+
+// Main runs the command line of this process, and returns its exit status. version is the linker's, or empty.
+func Main(version string) int {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	return execute(ctx, version, os.Args[1:], os.Stdout, os.Stderr)
+}
+
+// execute runs one command line. It returns the exit status.
+func execute(ctx context.Context, version string, args []string, stdout, stderr io.Writer) int {
+	a := app.New(programVersion(version), args, os.Environ(), stdout, stderr)
+	cmd := newRoot(a)
+	cmd.SetArgs(args)
+	cmd.SetOut(stdout)
+	cmd.SetErr(stderr)
+	return reportError(a, cmd.ExecuteContext(ctx))
+}
+
+// ProgramVersion returns the version that the linker set, or else the one of the module's build information.
+func programVersion(version string) string {
+	if version != "" {
+		return version
+	}
+	if bi, ok := debug.ReadBuildInfo(); ok && bi.Main.Version != "" {
+		return bi.Main.Version
+	}
+	return "unknown"
+}

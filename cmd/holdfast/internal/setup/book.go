@@ -1,0 +1,126 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/bookfile"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/offline"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+// Init ends successfully only when the book is on every replica's disk, in the archive and on L1, under one root.
+
+// InitialBook is the book that a cluster begins with. It is nil if the cluster begins empty.
+type InitialBook struct {
+	State    *fsm.Replayer
+	Imported fsm.Imported
+}
+
+// readInitialBook reads --book. Init calls it before it writes or sends anything. Under --production the default is the
+// empty book, after which imports are closed.
+func readInitialBook(out *output.Printer, f *Options, dir string, report *initReport) (*InitialBook, error) {
+	if f.Book == "" && !f.Production {
+		return nil, nil
+	}
+	for i := range f.Replicas {
+		if err := storage.Vacant(f.dataPath(dir, i)); err != nil {
+			return nil, exitcode.Usagef(
+				"%w: choose another --dir, or remove that directory if no replica ever ran on it", err)
+		}
+	}
+	if f.Book == "" {
+		state, imported, err := recovery.EmptyBook(offline.MachineConfig())
+		return &InitialBook{state, imported}, err
+	}
+	state, imported, err := bookfile.Read(out, f.Book)
+	if err != nil {
+		return nil, err
+	}
+	doc := bookfile.DocumentOf(imported)
+	report.Book = &doc
+	return &InitialBook{state, imported}, nil
+}
+
+// root returns the genesis root for the contract.
+func (b *InitialBook) root() [32]byte {
+	if b == nil {
+		return [32]byte{}
+	}
+	return b.Imported.Root
+}
+
+// fits refuses a contract that was created with another root or already holds batches.
+func (b *InitialBook) fits(ctx context.Context, c *layer1.Contract) error {
+	root, begun, err := bookfile.GenesisOnL1(ctx, c)
+	switch {
+	case err != nil:
+		return err
+	case root != b.Imported.Root:
+		return exitcode.Usagef("--contract was created with root %x, the book has %x: deploy another with --genesis-root, or leave out --contract", root, b.Imported.Root)
+	case begun:
+		return exitcode.Usagef("--contract holds batches already: continue their history with `holdfast recover l1`")
+	}
+	return nil
+}
+
+func (f *Options) dataPath(dir string, i int) string {
+	return filepath.Join(filepath.Dir(f.configPath(dir, i)), dataDir)
+}
+
+// writeBook writes the book for all replicas that init configures.
+func (f *Options) writeBook(ctx context.Context, dir string, b *InitialBook, base *config.Config) error {
+	dirs := make([]string, f.Replicas)
+	for i := range dirs {
+		dirs[i] = f.dataPath(dir, i)
+	}
+	err := b.Write(ctx, base, dirs)
+	if err != nil && base.L1.Contract != "" {
+		err = fmt.Errorf("%w; the contract is deployed: run init again with --contract %s and another --dir", err, base.L1.Contract)
+	}
+	return err
+}
+
+// makeArchive opens a configuration's archive. If that is a directory, it makes it first.
+func makeArchive(ctx context.Context, base *config.Config) (*da.Set, error) {
+	if dir := base.ArchiveDirectory(); dir != "" {
+		create := func(dir string) (any, error) { return nil, os.MkdirAll(dir, 0o750) }
+		if _, err := da.InDirectory(ctx, dir, create); err != nil {
+			return nil, fmt.Errorf("make the archive: %w", err)
+		}
+	}
+	return offline.OpenArchive(ctx, base)
+}
+
+// Write puts the book into the configuration's archive, and makes each replica's data directory from it.
+func (b *InitialBook) Write(ctx context.Context, base *config.Config, dataDirs []string) (err error) {
+	set, err := makeArchive(ctx, base)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, set.Close()) }()
+	genesis := bookfile.NewGenesis(base)
+	if _, err = bookfile.Archive(ctx, recovery.NewCheckpoints(set.Archive()), b.State, genesis); err != nil {
+		return err
+	}
+	seed := offline.SeedConfig(base)
+	seed.Lineage, seed.Index, seed.Term = genesis.Lineage, 1, 1
+	for _, dir := range dataDirs {
+		if err = storage.Seed(dir, seed,
+			func(w io.Writer) error { return b.State.WriteGenesis(w, genesis) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
