@@ -95,7 +95,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return n.startOver(err, raftLog)
 	case isDamage(err) && len(n.peers.Others()) == 0:
 		return fmt.Errorf("%w; no other replica has this data: keep %s as it is, "+
-			"and see deploy/runbooks/corrupted-node.md", err, cfg.DataDir)
+			"and see deploy/manual/runbooks/corrupted-node.md", err, cfg.DataDir)
 	}
 	return err
 }

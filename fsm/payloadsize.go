@@ -17,7 +17,7 @@ import (
 // that would have to be repeated for each. It keeps an upper bound instead, which is two to three times the real size.
 // Smaller batches cost little, because one transaction carries several.
 
-// Upper bounds of the parts of a payload, in bytes (FORMATS.md has the layout).
+// Upper bounds of the parts of a payload, in bytes (deploy/manual/reference/formats.md has the layout).
 const (
 	payloadOverhead = 128  // the directory, the base of the order column, and the shape of a cancel
 	shapeBytes      = 10   // a shape, at its first use

@@ -7,5 +7,5 @@
 //	web       the same services over HTTP
 //	console   the page that shows the cluster
 //
-// README.md describes the API for callers.
+// deploy/manual/integrate/api.md describes the API for callers.
 package rpc

@@ -39,7 +39,7 @@ tls:
   # Without ownKeyOnly: a secret of the same form for a client with the roles reader and operator, for commands in the pods.
   operatorSecret: holdfast-operator-tls
 
-# More keys of the replicas' configuration (deploy/configuration.md), over those that the chart sets.
+# More keys of the replicas' configuration (deploy/manual/reference/configuration.md), over those that the chart sets.
 config: {}
 # Secrets or config maps whose variables the replicas get, such as a bucket's credentials.
 envFrom: []

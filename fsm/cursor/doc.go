@@ -90,8 +90,8 @@
 //   - Append its constant, and give it a row: a pair in pairRows (pairs.go), a setting in settingRules (settings.go).
 //     Bounds, names, metrics and the lists of commands follow from the row.
 //   - A pair's row says what follows from a divergence. [Cursor.HaltsOn] alone decides whether a verdict halts.
-//   - Compare the pair in Checker.Check (sync/consistency), and describe it in sync/README.md, in the runbook of
-//     HoldfastDivergence and in the console (rpc/console/src/verdicts.tsx).
+//   - Compare the pair in Checker.Check (sync/consistency), and describe it in deploy/manual/concepts/consistency.md,
+//     in the runbook of HoldfastDivergence and in the console (rpc/console/src/verdicts.tsx).
 //
 // # Minimum versions
 //

@@ -18,7 +18,7 @@ import (
 
 // The vectors that fsm/FORMATS.md publishes are those of this package.
 func TestVectors(t *testing.T) {
-	page, err := os.ReadFile("../FORMATS.md")
+	page, err := os.ReadFile("../../deploy/manual/reference/formats.md")
 	if err != nil {
 		t.Fatal(err)
 	}

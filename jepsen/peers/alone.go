@@ -91,7 +91,8 @@ func (r *report) writeAlone(line func(string, ...any)) {
 		return
 	}
 	line("\n## Holdfast alone\n")
-	line("With its defaults, one run each. [FIGURES.md](../FIGURES.md#bottlenecks) says what limits these figures, and has")
+	line("With its defaults, one run each. [Figures](../../deploy/manual/reference/figures.md#bottlenecks)")
+	line("says what limits these figures, and has")
 	line("the state of 60 million records.\n")
 	line("| what | figure |\n| --- | --: |")
 	line("| syncs in a row for one order, Go client / keyed over HTTP: slope of p50 from %v to %v a sync | %.2f / %.2f |",

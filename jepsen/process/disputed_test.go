@@ -17,7 +17,7 @@ import (
 )
 
 // Invariant 1. The memory of the leader and of one follower goes wrong, each in its own way, so no root has a majority and the
-// cluster halts. By deploy/runbooks/disputed-roots.md it goes on from the third replica, with every acknowledged transition.
+// cluster halts. By runbooks/disputed-roots.md it goes on from the third replica, with every acknowledged transition.
 func TestDisputedRoots(t *testing.T) {
 	skipWithoutRunbooks(t)
 	page := runbook(t, "disputed-roots.md", 4)

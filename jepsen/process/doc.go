@@ -21,10 +21,10 @@
 //
 // # The procedures
 //
-// With HOLDFAST_RUNBOOKS=1 the tests run the commands of deploy/runbooks as they stand there: bootstrap, key rotation,
-// stolen keys, replacing a replica, a damaged replica, disputed roots, a lost quorum, a lost cluster, another L1
-// endpoint, another contract, proofs, and rolling restarts and upgrades (from the release to this build, and from this
-// build to the next version).
+// With HOLDFAST_RUNBOOKS=1 the tests run the commands of deploy/manual/runbooks as they stand there: bootstrap, key
+// rotation, stolen keys, replacing a replica, a damaged replica, disputed roots, a lost quorum, a lost cluster, another
+// L1 endpoint, another contract, proofs, and rolling restarts and upgrades (from the release to this build, and from
+// this build to the next version).
 //
 // # The alerts
 //

@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/child"
 )
 
-// A replica is killed and its disk is gone; deploy/runbooks/replace-node.md brings it back
+// A replica is killed and its disk is gone; runbooks/replace-node.md brings it back
 // under load: it waits for its invitation, gets a snapshot, and votes again. Then the cluster stands on its vote. Nothing
 // acknowledged is lost, and all roots are equal.
 func TestReplaceAMember(t *testing.T) {
@@ -107,7 +107,7 @@ func (c *cluster) replacementFor(r *replica) (replacement *replica, address stri
 	return replacement, address
 }
 
-// A rolling restart by deploy/runbooks/rolling-upgrade.md, the leader last, loses nothing.
+// A rolling restart by runbooks/rolling-upgrade.md, the leader last, loses nothing.
 func TestRollingRestart(t *testing.T) {
 	skipWithoutRunbooks(t)
 	c, l := underLoad(t, options{})

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
-const repository = "../../" // from deploy/runbooks
+const repository = "../../../" // from deploy/manual/runbooks
 
 // readerPath is runbook for a page of which no line may go untested: each block must name its language.
 func readerPath(t *testing.T, page string, want int) [][]string {
@@ -56,7 +56,7 @@ func TestPathToTryIt(t *testing.T) {
 // Each value of a JSON block is in the output of the commands before it.
 func TestPathToConnectASequencer(t *testing.T) {
 	skipWithoutRunbooks(t)
-	const page = "rpc/INTEGRATING.md"
+	const page = "deploy/manual/integrate/sequencer.md"
 	c, names := startDevnet(t, readerPath(t, page, 8)[0][0])
 	names = append(names, "diff core.book", "diff core.book || [ $? = 5 ]")
 	c.runBlock([]string{"holdfast batch synchronize --until sealed"}) // a reader takes longer than that
@@ -81,7 +81,7 @@ func TestPathToConnectASequencer(t *testing.T) {
 // The user has money in every place when the operator disappears, and afterwards the contract holds none of it.
 func TestPathToGetYourMoneyOut(t *testing.T) {
 	skipWithoutRunbooks(t)
-	const page, userKey = "rpc/EXITS.md", 3
+	const page, userKey = "deploy/manual/users/exits.md", 3
 	blocks := readerPath(t, page, 5)
 	status, claim, request, freeze, watcher := blocks[0], blocks[1], blocks[2], blocks[3], blocks[4]
 	c := newCluster(t, options{guarded: true, init: []string{"--rollup", "--exit-deadline", "1s"}})
@@ -121,7 +121,7 @@ func TestPathToGetYourMoneyOut(t *testing.T) {
 // The test's own chain and keys stand in for anvil's.
 func TestPathToOperate(t *testing.T) {
 	skipWithoutRunbooks(t)
-	page := readerPath(t, "deploy/operating.md", 5)
+	page := readerPath(t, "deploy/manual/operate/tasks.md", 5)
 	c := &cluster{t: t, dir: workDir(t), l1: startL1(t, blockInterval)}
 	setup := page[0][1:]
 	for i := range 4 {

@@ -18,11 +18,12 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/specimen"
 )
 
-// By deploy/production.md a cluster starts on a chain that is not for development, lacks nothing, and commits a batch in
-// blobs. The replicas wait less than the page's, and the prover is a program that fails: no test can make its proof.
+// By deploy/manual/operate/production.md a cluster starts on a chain that is not for development, lacks nothing, and
+// commits a batch in blobs. The replicas wait less than the page's, and the prover is a program that fails: no test can
+// make its proof.
 func TestGoingToProduction(t *testing.T) {
 	skipWithoutRunbooks(t)
-	page := readerPath(t, "deploy/production.md", 6)
+	page := readerPath(t, "deploy/manual/operate/production.md", 6)
 	binary(t)
 	chain, err := embedded.Start(t.Context(),
 		embedded.Config{ChainID: 4242, Interval: time.Second, SafeDepth: 1, FinalizedDepth: 2})

@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/specimen"
 )
 
-// By deploy/runbooks/proofs.md a running cluster goes from execution to a rehearsal of SP1 and back, and loses nothing.
+// By runbooks/proofs.md a running cluster goes from execution to a rehearsal of SP1 and back, and loses nothing.
 // The dry runs need HOLDFAST_PROVER_SP1. A test cannot make Groth16 proofs of SP1, so development proofs show that a proof
 // ends a batch's wait in a rehearsal.
 func TestProofsAndBack(t *testing.T) {
@@ -35,7 +35,7 @@ func TestProofsAndBack(t *testing.T) {
 	c.runBlock(dry[2:])
 
 	reconfigure := c.reconfigurer(w)
-	text, err := os.ReadFile("../../deploy/runbooks/proofs.md")
+	text, err := os.ReadFile("../../deploy/manual/runbooks/proofs.md")
 	must(t, err)
 	keys := regexp.MustCompile("(?s)```yaml\nzkvm:\n(.*?)```").FindStringSubmatch(string(text))[1]
 	reconfigure(strings.NewReplacer(names...).Replace(keys))

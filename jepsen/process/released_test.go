@@ -38,7 +38,7 @@ func releasedBuild(t *testing.T) string {
 	return program
 }
 
-// A cluster that the release made and runs goes to this build by deploy/runbooks/rolling-upgrade.md, under the load of this
+// A cluster that the release made and runs goes to this build by runbooks/rolling-upgrade.md, under the load of this
 // build's client. While the builds are mixed each of them leads and anchors, and a replica goes back. Then program
 // version 2 is activated and used. At last the cluster is lost, and recovered from a history that has both versions.
 // Nothing acknowledged is lost.

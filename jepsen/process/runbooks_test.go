@@ -91,7 +91,7 @@ func (c *cluster) initialize(dir string, commands []string, o options) {
 	c.adopt(report, o)
 }
 
-// By deploy/runbooks/bootstrap.md three nodes with certificates start, and their first transition becomes final on L1 and is
+// By runbooks/bootstrap.md three nodes with certificates start, and their first transition becomes final on L1 and is
 // recoverable.
 func TestBootstrap(t *testing.T) {
 	skipWithoutRunbooks(t)
@@ -109,7 +109,7 @@ func TestBootstrap(t *testing.T) {
 	}
 }
 
-// By deploy/runbooks/bootstrap-book.md a cluster begins with an existing order book, and the contract holds the funds of its
+// By runbooks/bootstrap-book.md a cluster begins with an existing order book, and the contract holds the funds of its
 // accounts.
 func TestABookBootstrap(t *testing.T) {
 	skipWithoutRunbooks(t)
@@ -131,7 +131,7 @@ func TestABookBootstrap(t *testing.T) {
 	}
 }
 
-// By deploy/runbooks/lost-quorum.md the cluster is recovered from one survivor, under a new lineage and with all its
+// By runbooks/lost-quorum.md the cluster is recovered from one survivor, under a new lineage and with all its
 // transitions.
 func TestLostQuorum(t *testing.T) {
 	skipWithoutRunbooks(t)
@@ -150,7 +150,7 @@ func TestLostQuorum(t *testing.T) {
 	c.checkRecovered(l)
 }
 
-// By deploy/runbooks/lost-cluster.md a lost cluster comes back from L1 and DA, under a new lineage and with every anchored
+// By runbooks/lost-cluster.md a lost cluster comes back from L1 and DA, under a new lineage and with every anchored
 // transition.
 func TestLostCluster(t *testing.T) {
 	skipWithoutRunbooks(t)
@@ -182,7 +182,7 @@ func (r *replica) damageLog(t *testing.T) {
 	must(t, os.WriteFile(segments[0], b, 0o600))
 }
 
-// By deploy/runbooks/corrupted-node.md a damaged log is reported, and the node comes back under load. Nothing acknowledged
+// By runbooks/corrupted-node.md a damaged log is reported, and the node comes back under load. Nothing acknowledged
 // is lost (invariant 6).
 func TestCorruptedNode(t *testing.T) {
 	skipWithoutRunbooks(t)
@@ -207,7 +207,7 @@ func TestCorruptedNode(t *testing.T) {
 	c.conclude(l)
 }
 
-// By deploy/runbooks/l1-migration.md the nodes go over to another endpoint under load, and do
+// By runbooks/l1-migration.md the nodes go over to another endpoint under load, and do
 // without the old one afterwards.
 func TestL1Migration(t *testing.T) {
 	skipWithoutRunbooks(t)
@@ -281,7 +281,7 @@ func (c *cluster) depositAndWithdraw(l *load) (payee func() (int64, error)) {
 	}
 }
 
-// By deploy/runbooks/contract-migration.md a new cluster under a new contract continues the old cluster's order book, with
+// By runbooks/contract-migration.md a new cluster under a new contract continues the old cluster's order book, with
 // every market unchanged. The tokens move to the new contract, and no withdrawal stays unpaid in the old one.
 func TestContractMigration(t *testing.T) {
 	skipWithoutRunbooks(t)

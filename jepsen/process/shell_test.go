@@ -25,10 +25,10 @@ var runnable = regexp.MustCompile(`^(?:[A-Z0-9_]+=\S+ )*(?:holdfast|cp|mv|sed|ex
 // codeBlock is a fenced block of a page.
 type codeBlock struct{ language, text string }
 
-// codeBlocks returns the blocks of a page, whose path begins at deploy/runbooks.
+// codeBlocks returns the blocks of a page, whose path begins at deploy/manual/runbooks.
 func codeBlocks(t *testing.T, page string) (blocks []codeBlock) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", "..", "deploy", "runbooks", page))
+	text, err := os.ReadFile(filepath.Join("..", "..", "deploy", "manual", "runbooks", page))
 	must(t, err)
 	for i, part := range strings.Split(string(text), "```") {
 		if language, rest, _ := strings.Cut(part, "\n"); i%2 == 1 {

@@ -44,7 +44,7 @@ const (
 
 const onL1 = " --config cluster/node1/holdfast.yaml"
 
-// In each case a thief uses a stolen key, and the operator follows deploy/runbooks/stolen-keys.md. Afterwards the
+// In each case a thief uses a stolen key, and the operator follows runbooks/stolen-keys.md. Afterwards the
 // stolen key is refused, no money is missing, and the cluster anchors again.
 func TestStolenKeys(t *testing.T) {
 	skipWithoutRunbooks(t)

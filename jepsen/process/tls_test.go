@@ -64,7 +64,7 @@ func (c *cluster) awaitMetric(name string, ok func(r *replica, v float64) bool) 
 }
 
 // Replicas load new certificates without a restart, and keep the old one if the new one is broken. All of
-// deploy/runbooks/key-rotation.md runs under load. Then the leader is killed, so that new connections use the new
+// runbooks/key-rotation.md runs under load. Then the leader is killed, so that new connections use the new
 // certificates. Nothing is lost or executed twice (invariants 6 and 8).
 func TestRotateKeysUnderLoad(t *testing.T) {
 	skipWithoutRunbooks(t)

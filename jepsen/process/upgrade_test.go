@@ -94,7 +94,7 @@ func copySource(t *testing.T, to string) {
 	}))
 }
 
-// Invariant 13. By deploy/runbooks/rolling-upgrade.md three nodes go to the next build under load; one goes back before the
+// Invariant 13. By runbooks/rolling-upgrade.md three nodes go to the next build under load; one goes back before the
 // activation. The new version can be activated only when all nodes have it, and applies from one batch on. After that the
 // old build does not run. Nothing acknowledged is lost, and L1 has batches of both versions in one chain.
 func TestRollingUpgrade(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/develop"
 )
 
-// By deploy/runbooks/withdrawn-verifier.md a batch that was committed after a gateway froze its route is verified, and
+// By runbooks/withdrawn-verifier.md a batch that was committed after a gateway froze its route is verified, and
 // nothing is reverted. A replica starts meanwhile, and logs the fault. Development proofs stand in for SP1's.
 func TestWithdrawnVerifier(t *testing.T) {
 	skipWithoutRunbooks(t)

@@ -40,8 +40,8 @@
 // each asset three numbers are equal: the supply on record, the sum of the balances, and the amounts that the payloads
 // so far deposited and imported less those withdrawn. Each account has locked the amount that its resting orders
 // demand. Each deposit is the one that L1 has at its place in the queue, and is final there, unless it is credited
-// early (invariant 7). The leaves are decoded here, by the layout that fsm/FORMATS.md states, not by the code of
-// fsm/state.
+// early (invariant 7). The leaves are decoded here, by the layout that deploy/manual/reference/formats.md states, not
+// by the code of fsm/state.
 //
 // When an entry is first applied (anchors.go): a batch counts as executed only if an execution gave its root, and a
 // root that differs is a divergence on record (invariant 4). A published batch is in the archive. A recorded proof is

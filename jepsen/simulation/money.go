@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/models"
 )
 
-// Money is counted from the leaves, by the layout in fsm/FORMATS.md and without the code of
+// Money is counted from the leaves, by the layout in deploy/manual/reference/formats.md and without the code of
 // fsm/state, so that a defect there cannot hide itself here.
 
 // Key prefixes and lengths of the layout.

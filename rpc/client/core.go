@@ -28,8 +28,8 @@ type Core interface {
 	// is the sequence of the transition that placed or moved the order. If the core's rules reject the transition, Apply
 	// returns nil all the same, so that the checksums tell the cluster of the difference.
 	Apply(sequence uint64, t command.Transition) error
-	// Checksums returns a new message with the checksums of the core's state (fsm/FORMATS.md). A core without a ledger
-	// leaves Funds nil.
+	// Checksums returns a new message with the checksums of the core's state (deploy/manual/reference/formats.md). A
+	// core without a ledger leaves Funds nil.
 	Checksums() *pb.Checksums
 }
 

@@ -4,7 +4,7 @@
 //	mux := http.NewServeMux()
 //	mux.Handle("GET /", console.Handler())
 //
-// The package's example runs this. README.md describes the views, and how to change the page.
+// The package's example runs this. deploy/manual/operate/console.md describes the views.
 //
 // # Duties of the caller
 //

@@ -13,7 +13,7 @@ import (
 	"github.com/yuin/goldmark/parser"
 	"github.com/yuin/goldmark/text"
 
-	"github.com/holdfast-rollup/holdfast/deploy/runbooks"
+	"github.com/holdfast-rollup/holdfast/deploy/manual/runbooks"
 )
 
 // runbookHead begins a runbook's page. Its paths are relative, because a proxy may serve the console under any path.
@@ -58,7 +58,7 @@ func unlinkOtherPages(parent ast.Node) {
 				parent.InsertBefore(parent, link, link.FirstChild())
 			}
 			target, _, _ := strings.Cut(string(link.Destination), "#")
-			parent.ReplaceChild(parent, link, ast.NewString([]byte(" ("+path.Join("deploy/runbooks", target)+")")))
+			parent.ReplaceChild(parent, link, ast.NewString([]byte(" ("+path.Join("deploy/manual/runbooks", target)+")")))
 		}
 		unlinkOtherPages(n)
 		n = previous

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-rollup/holdfast/deploy/runbooks"
+	"github.com/holdfast-rollup/holdfast/deploy/manual/runbooks"
 )
 
 // Every runbook is served as a page with all its commands, and every link on it leads to something that is served.

@@ -7,8 +7,8 @@
 //	go api.Run(ctx)
 //	go g.Serve(listener)
 //
-// The package's example runs this. rpc/README.md has the API as callers see it, with its errors and roles, and rpc/LIMITS.md
-// has every limit.
+// The package's example runs this. deploy/manual/integrate/api.md has the API as callers see it, with its errors and
+// roles, and deploy/manual/reference/api-limits.md has every limit.
 //
 // # Duties of the caller
 //

@@ -62,7 +62,7 @@ func needsBatch(at fsm.Position) error {
 	}
 }
 
-// codeOf returns the status code of a reason: the middle column of the table in rpc/README.md.
+// codeOf returns the status code of a reason: the middle column of the table in deploy/manual/integrate/api.md.
 func codeOf(r wire.Reason) codes.Code {
 	switch r {
 	case wire.ReasonNotLeader, wire.ReasonNotApplied, wire.ReasonShuttingDown, wire.ReasonBroken, wire.ReasonStale, wire.ReasonUnavailableL1:

@@ -35,9 +35,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-var writePage = flag.Bool("write", false, "write LIMITS.md anew")
+var writePage = flag.Bool("write", false, "write api-limits.md anew")
 
-// limitRow is one row of LIMITS.md.
+// limitRow is one row of api-limits.md.
 type limitRow struct {
 	what       string
 	most       int
@@ -534,8 +534,8 @@ func tryUnreadReceipts(t *testing.T, n int) (answer string) {
 	return answer
 }
 
-// The server takes as much as each row of LIMITS.md says, and gives the row's answer to one more and to ten times as much. No
-// row takes much memory.
+// The server takes as much as each row of api-limits.md says, and gives the row's answer to one more and to ten times
+// as much. No row takes much memory.
 func TestLimits(t *testing.T) {
 	const allocated = 512 << 20
 	rows := slices.Concat(limitsOf(t), streamLimits(), workLimits(), backlogLimits(), nameLimits())
@@ -566,7 +566,7 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// LIMITS.md equals the rows of this test; -write writes the page.
+// api-limits.md equals the rows of this test; -write writes the page.
 func TestLimitsPage(t *testing.T) {
 	var page strings.Builder
 	page.WriteString(pageHead)
@@ -587,14 +587,14 @@ func TestLimitsPage(t *testing.T) {
 		l := fields[name]
 		_, _ = fmt.Fprintf(&page, "| `%s` | %s | %s |\n", strings.TrimPrefix(string(name), "holdfast.v1."), thousands(l.Count), thousands(l.Bytes))
 	}
-	const file = "../LIMITS.md"
+	const file = "../../deploy/manual/reference/api-limits.md"
 	if *writePage {
 		if err := os.WriteFile(file, []byte(page.String()), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if b, err := os.ReadFile(file); err != nil || string(b) != page.String() {
-		t.Errorf("rpc/LIMITS.md does not say what holds (%v): run `go test ./rpc/server -run TestLimitsPage -write`", err)
+		t.Errorf("%s is out of date (%v): run `go test ./rpc/server -run TestLimitsPage -write`", file, err)
 	}
 }
 
@@ -622,11 +622,11 @@ func writeRows(page *strings.Builder, rows []limitRow) {
 const pageHead = `# Limits of the API
 
 Ordinary clients stay below each limit. Beyond it the replica answers quickly and keeps serving. The answer is an error with a
-[reason](README.md#errors), the status of a receipt, or the end of the connection, which frees its memory. A test
+[reason](../integrate/api.md#errors), the status of a receipt, or the end of the connection, which frees its memory. A test
 goes through this page row by row. It is written by ` + "`go test ./rpc/server -run TestLimitsPage -write`" + `.
 
-[Figures](../jepsen/FIGURES.md#under-background-load) has the latency and memory of replicas under misbehaving clients.
-A watcher has the same limits, and [some of its own](EXITS.md#limits).
+[Figures](figures.md#under-background-load) has the latency and memory of replicas under misbehaving clients.
+A watcher has the same limits, and [some of its own](../users/exits.md#limits).
 
 ` + tableHead
 

@@ -23,8 +23,8 @@ const workHead = `
 
 A batch's cost is 1 for each transition and 4 for each record that it touches. A batch is cut while the most expensive order
 still fits, also in the middle of a request. So an executor repeats each batch within 512 MiB and 5 s of one core
-([figures](../jepsen/FIGURES.md#under-background-load)). The cut needs minimum version 2. With blobs or call data,
-a batch is also [cut to fit](../sync/README.md#batches-fit-their-provider) into one L1 transaction.
+([figures](figures.md#under-background-load)). The cut needs minimum version 2. With blobs or call data,
+a batch is also [cut to fit](../concepts/consistency.md#batches-fit-their-provider) into one L1 transaction.
 
 ` + tableHead
 
@@ -42,7 +42,7 @@ const backlogHead = `
 Until a batch is final, every replica keeps it in memory and in its snapshots. So do the batches that a rollback removed, until the
 sequencer acknowledges them. The leader refuses transitions with ` + "`OVERLOADED`" + ` while these take ` + "`intake.max_backlog_bytes`" + `,
 by default a quarter of the smallest member's heap, or are too many. An alert fires at a half of either limit.
-[Figures](../jepsen/FIGURES.md#while-a-layer-is-away) has what a week takes.
+[Figures](figures.md#while-a-layer-is-away) has what a week takes.
 
 ` + tableHead
 

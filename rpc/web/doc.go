@@ -4,8 +4,8 @@
 //	mux := http.NewServeMux()
 //	handler.Register(mux) // GET /v1/markets/9 is now StateService.GetMarket
 //
-// The package's example runs this, and web.md shows how to call it. Most tests are with those of the client, in
-// rpc/client.
+// The package's example runs this, and deploy/manual/integrate/http.md shows how to call it. Most tests are with those
+// of the client, in rpc/client.
 //
 // # Duties of the caller
 //
@@ -25,5 +25,5 @@
 // every program that reaches the replica may do everything, as over gRPC; this is for loopback. A browser sends requests
 // for any page that its user opens. So the handler refuses requests of other origins unless the configuration allows the
 // origin. On loopback without TLS it also refuses requests that name this host by a DNS name other than localhost or
-// that of an allowed origin. deploy/proxies.md says what that means for a proxy.
+// that of an allowed origin. deploy/manual/operate/proxies.md says what that means for a proxy.
 package web

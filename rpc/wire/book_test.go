@@ -11,9 +11,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// The checksum vectors in rpc/README.md, which other programs test against, are right.
+// The checksum vectors in deploy/manual/integrate/api.md, which other programs test against, are right.
 func TestChecksumVectorsOfTheReadme(t *testing.T) {
-	page, err := os.ReadFile("../README.md")
+	page, err := os.ReadFile("../../deploy/manual/integrate/api.md")
 	if err != nil {
 		t.Fatal(err)
 	}

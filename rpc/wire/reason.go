@@ -11,7 +11,7 @@ import (
 const Domain = "holdfast"
 
 // Reason says in one word why a call failed; it is the ErrorInfo's reason and
-// does not change between versions. rpc/README.md lists each reason
+// does not change between versions. deploy/manual/integrate/api.md lists each reason
 // with its status code.
 type Reason string
 

@@ -12,7 +12,7 @@ import (
 )
 
 func TestReadmeHasEveryRejectionCode(t *testing.T) {
-	page, err := os.ReadFile("../README.md")
+	page, err := os.ReadFile("../../deploy/manual/integrate/api.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -284,7 +284,8 @@ func proofVectors(t *testing.T, view *tree.View) (out []object) {
 	return out
 }
 
-// fsm/vectors.json equals the output of the code, and fsm/FORMATS.md quotes it correctly; -write writes the file.
+// fsm/vectors.json equals the output of the code, and deploy/manual/reference/formats.md quotes it correctly; -write
+// writes the file.
 func TestVectorsForImplementers(t *testing.T) {
 	batches, view := batchVectors(t)
 	defer view.Close()
@@ -302,7 +303,8 @@ func TestVectorsForImplementers(t *testing.T) {
 	if !bytes.Equal(must(os.ReadFile(file)), want) {
 		t.Error("fsm/vectors.json differs; if no format has changed, run `go test ./rpc/wire -run TestVectors -write`")
 	}
-	_, quoted, _ := strings.Cut(string(must(os.ReadFile("../../fsm/FORMATS.md"))), "\n## Test vectors\n")
+	formats := must(os.ReadFile("../../deploy/manual/reference/formats.md"))
+	_, quoted, _ := strings.Cut(string(formats), "\n## Test vectors\n")
 	count := 0
 	for line := range strings.Lines(quoted) {
 		if name, value, ok := strings.Cut(strings.TrimSpace(line), " = "); ok {

@@ -104,8 +104,9 @@ func proveRecord[T any](
 	return record, path, err
 }
 
-// leafPath converts the verified proof of one key, which is in preorder (fsm/FORMATS.md), to the label and the pruned child
-// of each branch, from the leaf upwards. rest is what follows the subtree with which proof begins.
+// leafPath converts the verified proof of one key, which is in preorder (deploy/manual/reference/formats.md), to the
+// label and the pruned child of each branch, from the leaf upwards. rest is what follows the subtree with which proof
+// begins.
 func leafPath(proof []byte) (path, rest []byte) {
 	const leaf, branch, commitment = 1, 2, len(tree.Hash{})
 	if proof[0] == leaf {

@@ -72,7 +72,7 @@
 // because that makes it several times slower. The guest calls pulse every few hundred transitions, and its input is
 // bounded, so that is soon. Nothing that an execution gives depends on time, on other executions or on the machine.
 //
-// jepsen/FIGURES.md has its speed.
+// deploy/manual/reference/figures.md has its speed.
 //
 // # Why not execute in the replica's process
 //

@@ -107,7 +107,7 @@ func (g *Gate) askVoters(ctx context.Context) {
 		if g.awaited.Swap(&silent) == nil {
 			g.cfg.Logger.Warn("the data directory may be an older copy: "+
 				"this replica takes no part until the other voters have answered; start them, "+
-				"or see deploy/runbooks/HoldfastReplicaForgot.md", slog.String("silent", silent))
+				"or see deploy/manual/runbooks/HoldfastReplicaForgot.md", slog.String("silent", silent))
 		}
 	}
 }

@@ -71,7 +71,7 @@
 //
 // A restart needs no answer, only an attempt: with one of three replicas dead, the other two start as usual. If a
 // majority has lost state, nobody leads. That is right, because nobody knows which entries they acknowledged.
-// deploy/runbooks/HoldfastReplicaForgot.md has the remedies.
+// deploy/manual/runbooks/HoldfastReplicaForgot.md has the remedies.
 //
 // # A restored majority
 //

@@ -19,7 +19,7 @@ import (
 )
 
 // runbook has the remedies for a replica that waits.
-const runbook = "deploy/runbooks/HoldfastReplicaForgot.md"
+const runbook = "deploy/manual/runbooks/HoldfastReplicaForgot.md"
 
 // ErrUninvited says that a replica is empty or has lost state, and that no leader has invited it yet.
 var ErrUninvited = errors.New("cluster: this node waits for its invitation")

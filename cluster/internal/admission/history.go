@@ -154,5 +154,5 @@ type CommittedError struct {
 
 func (e *CommittedError) Error() string {
 	return fmt.Sprintf("cluster: entries %d to %d were committed, and %s leads without them; "+
-		"stop it, and see deploy/runbooks/HoldfastReplicaForgot.md", e.First, e.Last, e.Leader)
+		"stop it, and see deploy/manual/runbooks/HoldfastReplicaForgot.md", e.First, e.Last, e.Leader)
 }

@@ -45,7 +45,7 @@ func (g *Gate) requestResync(reason string) {
 	g.resync.Store(r)
 	g.cfg.Logger.Error("this replica has forgotten something that it voted for or acknowledged: "+
 		"it takes no part until it is resynced; if no leader is elected, put back the newest copies of the "+
-		"data directories, or see deploy/runbooks/HoldfastReplicaForgot.md", slog.String("reason", reason))
+		"data directories, or see deploy/manual/runbooks/HoldfastReplicaForgot.md", slog.String("reason", reason))
 	if err := g.persistResync(r); err != nil { // the next start detects the loss again
 		g.cfg.Logger.Warn("the reason for the resync was not saved", slog.Any("error", err))
 	}

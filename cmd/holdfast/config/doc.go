@@ -28,7 +28,8 @@
 // The configuration never holds a secret key. It names the key's place, such as {file: PATH} or {env: NAME}; see [Key]. URLs of
 // L1 endpoints often contain an access key, so they may be given as "env:NAME" or "file:PATH".
 //
-// The comments of the sections and their keys are the text of deploy/configuration.md. `go generate` writes that page.
+// The comments of the sections and their keys are the text of deploy/manual/reference/configuration.md. `go generate`
+// writes that page.
 package config
 
 //go:generate go test -count=1 -run TestConfigurationPage . -update

@@ -20,9 +20,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-var update = flag.Bool("update", false, "write deploy/configuration.md")
+var update = flag.Bool("update", false, "write deploy/manual/reference/configuration.md")
 
-const pagePath = "../../../deploy/configuration.md"
+const pagePath = "../../../deploy/manual/reference/configuration.md"
 
 // readPage returns the page, and its part before the first section, which is not generated.
 func readPage(t *testing.T) (whole, head string) {
@@ -48,7 +48,8 @@ func TestExampleOfThePageLoads(t *testing.T) {
 	}
 }
 
-// deploy/configuration.md matches the code: every key, its unit, its effective default, and its meaning.
+// deploy/manual/reference/configuration.md matches the code: every key, its unit, its effective default, and its
+// meaning.
 func TestConfigurationPage(t *testing.T) {
 	docs := comments(t)
 	var page bytes.Buffer

@@ -62,7 +62,7 @@ func (x *examination) archive(ctx context.Context, cfg da.Config) []Finding {
 // tryArchive makes the calls that a replica makes, on an object of its own. If a running replica keeps its archive in
 // its data directory, it only reads.
 func (x *examination) tryArchive(ctx context.Context, cfg da.Config, where string) Finding {
-	const next = "correct da.archive, or this user's rights and credentials for it (deploy/stores.md)"
+	const next = "correct da.archive, or this user's rights and credentials for it (deploy/manual/operate/stores.md)"
 	a, err := da.OpenArchive(ctx, cfg.ArchiveURL, da.ArchiveOptions{Codec: cfg.Codec})
 	if err != nil {
 		return wrong(archiveKey, next, "%v", err)

@@ -135,7 +135,7 @@ func (x *examination) contract(ctx context.Context) (there bool, _ []Finding) {
 			"%s holds the batches of lineage %x, and node.data_dir those of %x", address, state.Lineage, own))
 	}
 	if err = c.CheckNotFrozen(ctx); errors.Is(err, cursor.ErrFrozen) {
-		out = append(out, wrong(contractKey, "see deploy/runbooks/HoldfastContractFrozen.md", "%v", err))
+		out = append(out, wrong(contractKey, "see deploy/manual/runbooks/HoldfastContractFrozen.md", "%v", err))
 	}
 	if err = node.CheckMode(ctx, x.cfg, c); errors.Is(err, manager.ErrRollupMode) {
 		out = append(out, wrong("da.primary", "correct the section da; the replica does not start with it", "%v", err))

@@ -177,7 +177,8 @@ func (x *examination) noLeader(ctx context.Context) []Finding {
 		&pb.ListMembersRequest{}) // without an answer there is nothing to add
 	for _, m := range seen.GetMembers() {
 		if wire.Abstains(m) {
-			out = append(out, wrong(m.GetId(), "see deploy/runbooks/HoldfastReplicaForgot.md", "%s", m.GetProblem()))
+			out = append(out, wrong(m.GetId(), "see deploy/manual/runbooks/HoldfastReplicaForgot.md",
+				"%s", m.GetProblem()))
 		}
 	}
 	return out

@@ -35,7 +35,7 @@ func (x *examination) money(ctx context.Context) []Finding {
 }
 
 func solvencyFindings(s *pb.Solvency) (out []Finding) {
-	see := func(runbook string) string { return "see deploy/runbooks/" + runbook + ".md" }
+	see := func(runbook string) string { return "see deploy/manual/runbooks/" + runbook + ".md" }
 	for _, a := range s.GetAssets() {
 		key := fmt.Sprint("asset ", a.GetAsset())
 		switch kind := a.GetKind(); {

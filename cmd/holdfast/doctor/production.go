@@ -17,7 +17,7 @@ func (x *examination) production(ctx context.Context) (out []Finding) {
 	const key = "production"
 	switch {
 	case !x.cfg.Anchoring() && x.strict:
-		return []Finding{wrong(key, "see deploy/production.md", "no L1 is configured")}
+		return []Finding{wrong(key, "see deploy/manual/operate/production.md", "no L1 is configured")}
 	case x.l1 == nil, layer1.IsDevelopmentChain(x.cfg.L1.ChainID) && !x.strict:
 		return nil
 	}

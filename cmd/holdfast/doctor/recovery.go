@@ -25,7 +25,7 @@ func (x *examination) recovery(ctx context.Context) (out []Finding) {
 	if x.cfg.ArchiveIsOnlyCopy() {
 		out = append(out, note("da.primary", "the archive has the only copy of each batch, and a copy that lacks one "+
 			"cannot restore the cluster: replicate it and set da.archive_replicated, or use a second provider "+
-			"(deploy/backups.md)"))
+			"(deploy/manual/operate/backups.md)"))
 	}
 	var newest *pb.StatusResponse
 	for _, m := range append([]*member{x.view.own}, x.view.others...) {
@@ -76,7 +76,7 @@ func checkpointAge(m *recovery.Manifest, policy manager.CheckpointPolicy, s *pb.
 	age, sealed := now.Sub(time.UnixMilli(m.MadeMs)).Round(time.Second), s.GetHeads().GetSealed()
 	if age > checkpointDelay && policy.Due(m, sealed, now.Add(-checkpointDelay).UnixMilli()) {
 		return note(checkpointsKey, "the newest is %v old and %d batches behind, and the next is overdue: "+
-			"see deploy/runbooks/HoldfastCheckpointOld.md", age, sealed-m.Batch)
+			"see deploy/manual/runbooks/HoldfastCheckpointOld.md", age, sealed-m.Batch)
 	}
 	return good(checkpointsKey, "the newest is %v old, of batch %d", max(age, 0), m.Batch)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
-const seeWithdrawn = "see deploy/runbooks/withdrawn-verifier.md"
+const seeWithdrawn = "see deploy/manual/runbooks/withdrawn-verifier.md"
 
 // verifiers probes the adapters of every program version, and looks for versions that should be retired.
 func (x *examination) verifiers(ctx context.Context) (out []Finding) {

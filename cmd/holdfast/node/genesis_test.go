@@ -120,7 +120,8 @@ func TestNoGenesisYet(t *testing.T) {
 	}
 }
 
-// A key has the tag "replicated" exactly if the genesis holds it. deploy/configuration.md shows that tag.
+// A key has the tag "replicated" exactly if the genesis holds it. deploy/manual/reference/configuration.md shows that
+// tag.
 func TestReplicatedKeys(t *testing.T) {
 	standard := config.Default()
 	want := Genesis(&standard)

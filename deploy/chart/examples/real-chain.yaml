@@ -1,5 +1,5 @@
 # A cluster that anchors on Sepolia, with proofs of SP1. Replace the bucket, the endpoint and the contract.
-# It needs the secrets of deploy/README.md, and:
+# It needs the secrets of deploy/manual/operate/deploy.md, and:
 #
 #   kubectl create secret generic book-l1-keys --from-file submitter --from-file prover
 #   kubectl create configmap book-proof-keys --from-file groth16_vk.bin

@@ -15,7 +15,7 @@ groups:
             The checker found a batch that two layers or replicas state differently, that L1 holds without an intent of
             ours, or that L1 reverted. This is not lag. Run `holdfast verify consistency`: the detail names the batch and
             what ends it. Do not restart or delete anything before the evidence is copied.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDivergence.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastDivergence.md
       - alert: HoldfastShortfall
         # Each replica compares the contract's money for itself, so any one of them counts.
         expr: max by (job, asset) (holdfast_solvency_asset{finding="shortfall"}) == 1
@@ -25,7 +25,7 @@ groups:
           summary: "the contract of {{ $labels.job }} cannot pay all that is owed of asset {{ $labels.asset }}"
           description: >-
             Whoever claims last is not paid. `holdfast verify consistency` shows the missing amount and its cause.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastShortfall.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastShortfall.md
       - alert: HoldfastContractChanged
         expr: max by (job) (holdfast_contract_change_block) > 0
         labels: {severity: critical}
@@ -33,7 +33,7 @@ groups:
           summary: "a role, the owner, a program or a verifier of the contract of {{ $labels.job }} has changed"
           description: >-
             `holdfast cluster top` shows each change. If you did not make it, the owner's key is stolen.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastContractChanged.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastContractChanged.md
       - alert: HoldfastAssetMismatch
         expr: max by (job, asset, finding) (holdfast_solvency_asset{finding=~"mismatch|unmatched"}) == 1
         for: 30s
@@ -43,7 +43,7 @@ groups:
           description: >-
             They have different tokens or units under this id, or only one of them has it. `holdfast verify consistency` says
             which. Close the asset's deposits before somebody makes one.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastAssetMismatch.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastAssetMismatch.md
       - alert: HoldfastSolvencyUnknown
         expr: >-
           max by (job, instance) (holdfast_solvency_verdict{finding="unknown"}) == 1
@@ -55,7 +55,7 @@ groups:
           summary: "{{ $labels.instance }} cannot check the contract's money or roles"
           description: >-
             This replica would not notice a shortfall or a changed role. `holdfast verify consistency` gives the reason.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastSolvencyUnknown.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastSolvencyUnknown.md
       - alert: HoldfastReplicaQuarantined
         expr: >-
           max by (job) (holdfast_quarantined) > 0
@@ -67,7 +67,7 @@ groups:
           description: >-
             A replica quarantined itself and serves nothing. Keep its data directory as evidence, then restart it with
             an empty one. The cluster has one replica less until then.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastReplicaQuarantined.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastReplicaQuarantined.md
       - alert: HoldfastReplicaForgot
         expr: holdfast_promises_in_doubt > 0
         labels: {severity: critical}
@@ -76,7 +76,7 @@ groups:
           description: >-
             Its data directory is an older copy, another process runs on a copy, or its leader lacks committed entries.
             `holdfast cluster members list` says which. Delete no data directory before you know.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastReplicaForgot.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastReplicaForgot.md
       - alert: HoldfastIntakeHalted
         expr: max by (job) (holdfast_intake_halted) == 1
         labels: {severity: critical}
@@ -85,7 +85,7 @@ groups:
           description: >-
             An operator halted it, no majority of the replicas agrees on a root, or the contract on L1 shows another
             history. `holdfast status` shows the reason and the remedy.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastIntakeHalted.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastIntakeHalted.md
       - alert: HoldfastLeaseEnded
         # Only the leader's view counts, because a replica that is cut off exports an old state.
         expr: >-
@@ -96,7 +96,7 @@ groups:
           summary: "nobody trades on {{ $labels.job }}: no sequencer holds the lease"
           description: >-
             The lease has ended, and no standby has taken it. `holdfast cluster core status` says why it ended.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastLeaseEnded.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastLeaseEnded.md
       - alert: HoldfastAnchoringHalted
         expr: max by (job) (holdfast_halted{scope="anchoring"}) == 1
         labels: {severity: critical}
@@ -105,7 +105,7 @@ groups:
           description: >-
             An operator halted it, or the checker found something that forbids anchoring. Orders are still taken.
             `holdfast status` shows the reason and the remedy.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastIntakeHalted.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastIntakeHalted.md
       - alert: HoldfastRollback
         expr: sum by (job, instance) (increase(holdfast_rollbacks_total[15m])) > 0
         labels: {severity: warning}
@@ -114,7 +114,7 @@ groups:
           description: >-
             An explicit rollback reverted acknowledged transitions; their sessions answer REVERTED. Make sure
             that somebody meant it, and that the clients submit again what they still want.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastRollback.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastRollback.md
       - alert: HoldfastChecksStopped
         expr: max by (job) (increase(holdfast_checks_total[5m])) == 0
         for: 2m
@@ -124,7 +124,7 @@ groups:
           description: >-
             The consistency checker does not run, so a divergence would not be seen. Look at the replicas'
             logs, then restart them one after another.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastLayerUnreadable.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastLayerUnreadable.md
       - alert: HoldfastAuditDisagreement
         # Either the leader's record of the other replicas shows it, or a replica reports it itself.
         expr: >-
@@ -138,7 +138,7 @@ groups:
             A replica's own L1 endpoints contradict the blocks, inclusions or contract that the leader recorded. Some
             endpoint is wrong or on another chain. `holdfast verify consistency` names the replica. Do not trust what the
             cluster recorded from L1 until you have found that endpoint.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastAuditDisagreement.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastAuditDisagreement.md
       - alert: HoldfastCoreMissing
         # The attested head also stalls while the core's checksums differ. That is HoldfastDivergence.
         expr: >-
@@ -152,7 +152,7 @@ groups:
             A batch has waited {{ $value | humanizeDuration }} for its attestation. Nothing unattested is anchored, so
             withdrawals and exit requests wait too. Bring the core back, or anchor without it:
             `holdfast config set core.required false`.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastCoreMissing.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastCoreMissing.md
       - alert: HoldfastLayerUnreadable
         expr: max by (job, layers) (holdfast_verdict{finding="unknown",layers!="local_core"}) == 1
         for: 5m
@@ -162,7 +162,7 @@ groups:
           description: >-
             One of the two layers has not been readable for minutes, so a divergence between them would not be seen.
             `holdfast verify consistency` says which and why.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastLayerUnreadable.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastLayerUnreadable.md
       - alert: HoldfastDataMissing
         expr: max by (job, layers) (holdfast_verdict{finding="missing"}) == 1
         for: 2m
@@ -172,7 +172,7 @@ groups:
           description: >-
             Every provider that was asked answered, and none returned the payload of a batch. It is no divergence, but
             a lost cluster could not be recovered beyond that batch. `holdfast verify consistency` names it.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDataMissing.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastDataMissing.md
       - alert: HoldfastVerificationSlow
         expr: min by (job) (holdfast_check_seconds / holdfast_check_interval_seconds) > 1
         for: 5m
@@ -182,7 +182,7 @@ groups:
           description: >-
             On every replica a check takes longer than consistency.verification_interval, so a divergence is found later
             than it should be. Mostly an L1 endpoint or a DA provider is slow.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastLayerUnreadable.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastLayerUnreadable.md
 
   - name: holdfast-heads
     rules:
@@ -233,7 +233,7 @@ groups:
             The oldest batch that the {{ $labels.head }} head has not reached is {{ $value | humanizeDuration }} old and
             the head does not move. `holdfast status` shows which duty fails; HoldfastDutyFailing, HoldfastL1Stalled and
             HoldfastAnchoringHalted name the usual causes.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastHeadStalled.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastHeadStalled.md
       - alert: HoldfastSessionsFull
         expr: max by (job) (holdfast_sessions / (holdfast_sessions_limit > 0)) > 0.9
         for: 5m
@@ -243,7 +243,7 @@ groups:
           description: >-
             At 100 % no client can open another session, and a new client cannot submit. Sessions end when their client
             closes them, or after the cluster's session expiry without use. Mostly a client opens one for each request.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastSessionsFull.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastSessionsFull.md
       - alert: HoldfastStateFilling
         expr: max by (job) (holdfast_records / (holdfast_records_limit > 0)) > 0.8
         for: 5m
@@ -253,7 +253,7 @@ groups:
           description: >-
             At 100 % new resting orders are rejected with `state_full`; trades with the book, cancels and withdrawals
             continue. Raise `state.max_records` if the replicas have the memory.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastMemoryHigh.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastMemoryHigh.md
       - alert: HoldfastWithdrawalsHigh
         expr: >-
           max by (job, asset)
@@ -263,7 +263,7 @@ groups:
           summary: "{{ $labels.job }}: asset {{ $labels.asset }} is at {{ $value | humanizePercentage }} of its daily withdrawal limit"
           description: >-
             A busy day, or a stolen sequencer certificate. At 100 % withdrawals are rejected; forced exits are not.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastWithdrawalsHigh.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastWithdrawalsHigh.md
       - alert: HoldfastIntakeSlowed
         expr: max by (job) (holdfast_intake_slowed) == 1
         for: 2m
@@ -274,7 +274,7 @@ groups:
             More transitions wait for their execution or their commit than intake.max_unexecuted or
             intake.max_uncommitted allows. Orders beyond intake.slow_rate are refused as overload until it has caught
             up. `holdfast status` shows which head lags.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastBacklogFilling.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastBacklogFilling.md
       - alert: HoldfastBacklogFilling
         expr: max by (job) (holdfast_backlog_fill) >= 0.5 and max by (job) (holdfast_backlog_fill) < 1
         for: 1m
@@ -284,7 +284,7 @@ groups:
           description: >-
             Batches that are not final stay in every replica's memory, and execution, L1 or the provers are far behind.
             At 100 % all orders are refused. `holdfast status` shows which head lags.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastBacklogFilling.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastBacklogFilling.md
       - alert: HoldfastBacklogFull
         expr: max by (job) (holdfast_backlog_fill) >= 1
         labels: {severity: critical}
@@ -293,7 +293,7 @@ groups:
           description: >-
             The batches that are not final have reached their limit. Orders are taken again as soon as the head that
             lags moves. `holdfast status` shows which one it is.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastBacklogFilling.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastBacklogFilling.md
       - alert: HoldfastMemoryHigh
         expr: holdfast_memory_live_bytes / (holdfast_memory_limit_bytes > 0) > 0.75
         for: 5m
@@ -303,7 +303,7 @@ groups:
           description: >-
             That much of the heap is in use after a garbage collection. Near 100 % the replica slows down, and then the
             kernel kills it. The other replicas hold the same state.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastMemoryHigh.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastMemoryHigh.md
       - alert: HoldfastSealStalled
         # The window is longer than batches.max_age, which is seconds. Prometheus must have watched for the whole of it.
         expr: >-
@@ -318,7 +318,7 @@ groups:
           description: >-
             The open batch has had transitions for ten minutes. Nothing reaches the zkVM, the DA layer or L1 before it is
             sealed. The leader's log says why the duty seal fails; hand over leadership if it does not.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastHeadStalled.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastHeadStalled.md
       - alert: HoldfastHeadLagging
         # With proofs it allows the same waits as HoldfastHeadStalled, and leaves the proven head to HoldfastProofsWaiting.
         expr: >-
@@ -359,7 +359,7 @@ groups:
           description: >-
             The head moves, but more slowly than batches are sealed. Compare holdfast_head_lag_batches over the last
             hour: if it grows, add capacity to the layer or lower the load.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastHeadStalled.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastHeadStalled.md
       - alert: HoldfastDutyFailing
         expr: holdfast_duty_failures >= 5 and on (job, instance) holdfast_raft_accepting == 1
         for: 1m
@@ -369,7 +369,7 @@ groups:
           description: >-
             The leader cannot {{ $labels.duty }}. It retries without limit, so nothing is lost, but the head behind this
             duty stalls. The error is in its log.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDutyFailing.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastDutyFailing.md
       - alert: HoldfastExecutionFailing
         expr: max by (job) (holdfast_execution_failures) >= 2
         for: 1m
@@ -380,7 +380,7 @@ groups:
             The executor ran out of memory or crashed. Transitions are still taken, but nothing behind this batch is
             executed or anchored before a replica succeeds. Each replica tries again after a pause that doubles.
             holdfast_execution_failing_batch names the batch. Give one replica more memory, or roll the batch back.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastExecutionFailing.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastExecutionFailing.md
       - alert: HoldfastDutyHangs
         expr: holdfast_duty_step_seconds > 900
         for: 1m
@@ -390,7 +390,7 @@ groups:
           description: >-
             A step takes seconds; only a checkpoint of a large state takes longer. The head behind this duty stalls.
             After an hour the leader cancels the step and tries again.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDutyFailing.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastDutyFailing.md
       - alert: HoldfastProofsWaiting
         # A proof by a real prover may take an hour; while batches wait for one, the proven head is this alert's matter.
         expr: max by (job) (holdfast_proof_queue_age_seconds) > 7200
@@ -401,7 +401,7 @@ groups:
           description: >-
             Nothing becomes final without a proof, and provers do not keep up or do not work. `holdfast proof queue`
             shows the batches that wait, who holds them, and what each prover did.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastProofsWaiting.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastProofsWaiting.md
       - alert: HoldfastProofStuck
         expr: max by (job) (holdfast_proof_jobs_overdue) > 0 or max by (job) (holdfast_proof_job_failures) > 2
         for: 1m
@@ -411,7 +411,7 @@ groups:
           description: >-
             A prover hangs or crashes, and no later batch becomes final. `holdfast proof queue` shows the job, its
             provers and its last failure.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastProofsWaiting.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastProofsWaiting.md
       - alert: HoldfastProofsRefused
         expr: sum by (job) (increase(holdfast_proof_leases_total{outcome=~"invalid|malformed"}[15m])) > 3
         labels: {severity: warning}
@@ -420,7 +420,7 @@ groups:
           description: >-
             A prover runs another program or version than zkvm.program names, is broken, or is hostile. Its proofs are
             refused and it waits longer each time; others get its batches. `holdfast proof queue` names it.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastProofsWaiting.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastProofsWaiting.md
       - alert: HoldfastDepositsWaiting
         # Finality takes L1 about 13 minutes; an hour means that it has stopped, or that a deposit cannot be credited.
         expr: min by (job) (holdfast_deposit_lag_seconds) > 3600
@@ -431,7 +431,7 @@ groups:
           description: >-
             The L1 queue is first in, first out: a deposit that cannot be credited blocks later ones. Nothing is
             lost. The duty credit says why, if it is the deposit; otherwise L1's finality has stalled.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDepositsWaiting.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastDepositsWaiting.md
       - alert: HoldfastExitRequestLate
         expr: >-
           min by (job) (holdfast_exit_deadline_elapsed_ratio) >= 0.1
@@ -442,7 +442,7 @@ groups:
           description: >-
             No verified batch has consumed the request. After its deadline anybody can freeze the contract, which ends the
             exchange for good. `holdfast status` shows the deadline, and what is halted or failing.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastExitRequestLate.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastExitRequestLate.md
       - alert: HoldfastContractFrozen
         expr: max by (job) (holdfast_contract_frozen) == 1
         labels: {severity: critical}
@@ -451,7 +451,7 @@ groups:
           description: >-
             An exit request missed its deadline. The cluster is halted for good, and users take their money from the contract.
             They need proofs, so keep a replica or a watcher running.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastContractFrozen.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastContractFrozen.md
 
   - name: holdfast-quorum
     rules:
@@ -469,7 +469,7 @@ groups:
           description: >-
             Prometheus gets no metrics from any replica, so no other alert can fire. Either the cluster is down, or
             Prometheus cannot reach it. `holdfast status` tells which.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastClusterDown.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastClusterDown.md
       - alert: HoldfastNoLeader
         expr: max by (job) (holdfast_raft_accepting) == 0
         for: 15s
@@ -479,7 +479,7 @@ groups:
           description: >-
             No leader has been accepting for more than 15 s; an election takes about one. Count the replicas that run
             and reach each other: a majority is needed.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastNoLeader.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastNoLeader.md
       - alert: HoldfastQuorumAtRisk
         expr: >-
           holdfast_raft_voters > 1
@@ -492,7 +492,7 @@ groups:
           description: >-
             The leader {{ $labels.instance }} reaches no more voters than the majority needs. Bring the missing replica
             back before anything else is touched; do not restart another one.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastReplicaDown.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastReplicaDown.md
       - alert: HoldfastReplicaDown
         expr: up{job=~"holdfast.*"} == 0 or (up == 0 and on (job) holdfast_raft_accepting)
         for: 30s
@@ -502,7 +502,7 @@ groups:
           description: >-
             The replica's HTTP address cannot be scraped: the process is gone, hangs, or is cut off. Its log says why
             it exited. It catches up by itself once it runs again.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastReplicaDown.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastReplicaDown.md
       - alert: HoldfastReplicaBehind
         expr: >-
           max by (job, peer) (holdfast_raft_peer_lag_entries and on (job, instance) holdfast_raft_accepting == 1) > 5000
@@ -513,7 +513,7 @@ groups:
           description: >-
             It is down, or applies more slowly than the leader commits: look at its disk (holdfast_raft_log_write_seconds)
             and CPU. It does not count towards a safe restart of another replica until it has caught up.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastReplicaDown.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastReplicaDown.md
       - alert: HoldfastClockSkewed
         expr: >-
           abs(holdfast_clock_skew_seconds) > 2
@@ -525,7 +525,7 @@ groups:
           description: >-
             This replica's clock differs from the other voters', or the log's time differs from all of theirs. The log
             follows no single clock: writes, batches and sessions continue. Correct the clock before it leads alone.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastClockSkewed.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastClockSkewed.md
       - alert: HoldfastDiskFull
         expr: holdfast_disk_refusing == 1
         for: 30s
@@ -536,7 +536,7 @@ groups:
             Free space is below disk.reserve_bytes on this replica or, if it leads, on so many voters that nothing could be
             committed. Clients get DISK_FULL, reads continue. `holdfast status` names the limit. It ends by itself when
             space is free again.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDiskFull.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastDiskFull.md
       - alert: HoldfastDiskFilling
         # Below twice the reserve, or there within a day at the pace of the last six hours. A replica that has run for less
         # than two hours says little about its pace: the log grows to its budget first.
@@ -554,7 +554,7 @@ groups:
           description: >-
             Soon it takes no transitions any more. Free some space or enlarge the file system before that: `holdfast status`
             shows what the Raft store takes, the rest is the archive's or others'.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDiskFull.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastDiskFull.md
       - alert: HoldfastArchiveFilling
         # As HoldfastDiskFilling, for an archive in a directory. A bucket reports no free space.
         expr: >-
@@ -577,7 +577,7 @@ groups:
             The cluster anchors no batch that it cannot archive, and writes no checkpoint. Enlarge the file system of
             da.archive, or free space on it. If many bytes are left, it lacks inodes.
             Do not remove batches: a recovery needs them.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastArchiveFilling.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastArchiveFilling.md
       - alert: HoldfastDiskSlow
         expr: holdfast_raft_log_write_slowest_seconds > 0.5 or holdfast_raft_commit_stalled_seconds > 5
         for: 1m
@@ -588,7 +588,7 @@ groups:
             Writes to the log took longer than half a second, or a leader has had entries for five seconds of which none
             was committed. A leader with a slow disk hands over to a replica whose disk is not slow, if there is one; one
             whose write does not return within disk.hang_limit exits.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDiskSlow.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastDiskSlow.md
 
   - name: holdfast-l1
     rules:
@@ -604,7 +604,7 @@ groups:
           description: >-
             The newest L1 block followed is old, or none was ever seen. Orders are taken, sealed and executed; nothing
             is anchored. Ask the endpoints for their block number: either they are down or behind, or L1 has stalled.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastL1Stalled.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastL1Stalled.md
       - alert: HoldfastSingleCopy
         expr: max by (job) (holdfast_da_single_copy_batches) > 0 unless max by (job) (holdfast_da_archive_only) == 1
         for: 10m
@@ -614,7 +614,7 @@ groups:
           description: >-
             Every other provider was asked and does not return the batch's payload. What the archive lost is archived
             again by itself; what the primary lost is only in the archive. Find out why the provider lost it.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDataMissing.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastDataMissing.md
       - alert: HoldfastCheckpointOld
         expr: max by (job) (holdfast_checkpoint_age_seconds and holdfast_checkpoint_due == 1)
         for: 30m
@@ -624,7 +624,7 @@ groups:
           description: >-
             The next one is overdue, so a recovery takes longer. `holdfast status` shows why the leader's duty
             `checkpoint` fails.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastCheckpointOld.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastCheckpointOld.md
       - alert: HoldfastAnchorPending
         expr: min by (job, kind) (holdfast_anchor_pending_seconds) > 300
         for: 1m
@@ -634,7 +634,7 @@ groups:
           description: >-
             L1 has not included it. The leader replaces it with higher fees up to l1.max_fee_gwei; at the cap, or
             without funds in the account, it waits. Compare the fee cap with L1's base fee and look at the balance.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastAnchorPending.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastAnchorPending.md
       - alert: HoldfastL1AnotherChain
         expr: max by (job) (holdfast_l1_another_chain) == 1
         for: 15s
@@ -644,7 +644,7 @@ groups:
           description: >-
             The chain was reset, another network answers behind the same URL, or the contract is gone. Nothing is anchored.
             `holdfast status` names what shows it, and how the halt ends.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastL1Stalled.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastL1Stalled.md
       - alert: HoldfastL1FeeCapReached
         expr: max by (job) (holdfast_l1_base_fee_gwei / (holdfast_l1_max_fee_gwei > 0)) >= 1
         for: 5m
@@ -654,7 +654,7 @@ groups:
           description: >-
             Orders are taken, sealed and executed. Anchoring resumes by itself when L1 is cheaper. If that takes too long,
             raise l1.max_fee_gwei on every replica.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastAnchorPending.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastAnchorPending.md
       - alert: HoldfastL1KeyUsedElsewhere
         expr: sum by (job) (increase(holdfast_l1_transactions_total{outcome="foreign_nonce"}[1h])) > 0
         labels: {severity: critical}
@@ -663,7 +663,7 @@ groups:
           description: >-
             L1 includes a transaction of the submitter's or prover's account that this cluster did not sign. Another
             process uses the key, or it was stolen. Find out which, and replace the key.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastL1KeyUsedElsewhere.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastL1KeyUsedElsewhere.md
       - alert: HoldfastL1FundsLow
         # An empty account spends nothing, so it has no pace. It counts as empty below 200,000 gas at the fee cap.
         expr: >-
@@ -680,7 +680,7 @@ groups:
           description: >-
             The account on L1 that sends these anchors is empty, or will be then at the pace of the last day. Without ether
             anchoring stops. Send it some.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastAnchorPending.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastAnchorPending.md
       - alert: HoldfastL1BudgetLow
         expr: max by (job) (sum by (job, instance) (holdfast_l1_spent_ether) / on (job, instance) (holdfast_l1_budget_ether > 0)) > 0.8
         for: 1m
@@ -689,7 +689,7 @@ groups:
           summary: "{{ $labels.job }} has spent {{ $value | humanizePercentage }} of its L1 budget of the day"
           description: >-
             At 100 % no new anchor is begun until the day's spending is below l1.daily_budget_gwei again.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastAnchorPending.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastAnchorPending.md
 
   - name: holdfast-security
     rules:
@@ -702,7 +702,7 @@ groups:
           description: >-
             When it does, the replica's connections close and it is out of the cluster. Put a new certificate into its
             tls.directory: it is loaded within tls.reload_interval, without a restart.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastCertificateExpiring.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastCertificateExpiring.md
       - alert: HoldfastCertificateReloadFailing
         expr: holdfast_tls_reload_failing == 1
         for: 1m
@@ -712,4 +712,4 @@ groups:
           description: >-
             The old certificate stays in use until it expires, and would not survive a restart. The replica's log says
             what is wrong with the new files.
-          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastCertificateExpiring.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastCertificateExpiring.md

@@ -21,7 +21,7 @@ tests:
             exp_annotations:
               summary: "local_zkvm is divergent"
               description: "The checker found a batch that two layers or replicas state differently, that L1 holds without an intent of ours, or that L1 reverted. This is not lag. Run `holdfast verify consistency`: the detail names the batch and what ends it. Do not restart or delete anything before the evidence is copied."
-              runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDivergence.md
+              runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastDivergence.md
 
   - name: one replica's finding about an asset is enough, and a listing may precede its registration by seconds
     interval: 15s
@@ -104,7 +104,7 @@ tests:
             exp_annotations:
               summary: "holdfast: a replica has failed 2 times to execute a batch"
               description: "The executor ran out of memory or crashed. Transitions are still taken, but nothing behind this batch is executed or anchored before a replica succeeds. Each replica tries again after a pause that doubles. holdfast_execution_failing_batch names the batch. Give one replica more memory, or roll the batch back."
-              runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastExecutionFailing.md
+              runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastExecutionFailing.md
 
   - name: a layer that stays unreadable, data that stays missing; neither for a moment
     interval: 15s
@@ -138,7 +138,7 @@ tests:
             exp_annotations:
               summary: "nobody trades on ended: no sequencer holds the lease"
               description: "The lease has ended, and no standby has taken it. `holdfast cluster core status` says why it ended."
-              runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastLeaseEnded.md
+              runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastLeaseEnded.md
 
   - name: a required core that is missing is critical, one that differs is a divergence, and an optional one only lags
     interval: 15s
@@ -165,7 +165,7 @@ tests:
             exp_annotations:
               summary: "the required trading core of missing does not attest: withdrawals wait"
               description: "A batch has waited 1m 15s for its attestation. Nothing unattested is anchored, so withdrawals and exit requests wait too. Bring the core back, or anchor without it: `holdfast config set core.required false`."
-              runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastCoreMissing.md
+              runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastCoreMissing.md
     promql_expr_test:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 9m
@@ -273,7 +273,7 @@ tests:
             exp_annotations:
               summary: "the executed head of holdfast has stalled"
               description: "The oldest batch that the executed head has not reached is 5m 0s old and the head does not move. `holdfast status` shows which duty fails; HoldfastDutyFailing, HoldfastL1Stalled and HoldfastAnchoringHalted name the usual causes."
-              runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastHeadStalled.md
+              runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastHeadStalled.md
 
   - name: anchored heads stall only where an L1 is configured
     interval: 15s
@@ -361,7 +361,7 @@ tests:
             exp_annotations:
               summary: "duty anchor on n1 failed 9 times in a row"
               description: "The leader cannot anchor. It retries without limit, so nothing is lost, but the head behind this duty stalls. The error is in its log."
-              runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDutyFailing.md
+              runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastDutyFailing.md
 
   - name: an election is no alert, a missing leader is
     interval: 5s
@@ -454,7 +454,7 @@ tests:
             exp_annotations:
               summary: "no replica of Holdfast answers"
               description: "Prometheus gets no metrics from any replica, so no other alert can fire. Either the cluster is down, or Prometheus cannot reach it. `holdfast status` tells which."
-              runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastClusterDown.md
+              runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastClusterDown.md
       - {eval_time: 3m, alertname: HoldfastClusterDown, exp_alerts: []}
 
   - name: a replica far behind, by the leader's word

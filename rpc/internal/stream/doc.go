@@ -3,7 +3,7 @@
 //	source := &stream.Source{Machine: machine, Pace: pace, Archive: archive, AppendReceipt: encode, LeaseProto: convert}
 //	err := source.Follow(ctx, request, func(item *wire.Raw) error { return out.SendMsg(item) })
 //
-// The package's example runs this. rpc/README.md describes the stream as its readers see it.
+// The package's example runs this. deploy/manual/integrate/api.md describes the stream as its readers see it.
 //
 // # Duties of the caller
 //

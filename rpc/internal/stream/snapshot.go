@@ -132,7 +132,7 @@ type recordsPage struct {
 	checksums state.Checksums
 }
 
-// The first byte of a key says what the record is (fsm/FORMATS.md).
+// The first byte of a key says what the record is (deploy/manual/reference/formats.md).
 const (
 	keyAsset = 1 + iota
 	keyMarket

@@ -1,4 +1,4 @@
-// A copy of a market's book by price level, as "Following a book" in rpc/README.md describes it.
+// A copy of a market's book by price level, as "Following a book" in deploy/manual/integrate/api.md describes it.
 import crc32 from 'crc-32'
 import type { Level, Position, WatchBookResponse } from './gen/index.js'
 import { BookUpdate } from './gen/index.js'

@@ -1,4 +1,5 @@
-// What the protocol's loop needs from a trading core. rpc/INTEGRATING.md has the rules that a core must implement.
+// What the protocol's loop needs from a trading core. deploy/manual/integrate/sequencer.md has the rules that a core
+// must implement.
 import type { Deposit, Receipt, Records, Transition } from './gen/index.js'
 
 /** A core without a ledger leaves out `funds`. */

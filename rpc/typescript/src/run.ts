@@ -1,4 +1,4 @@
-// The steps of "The loop" in rpc/INTEGRATING.md, for one core.
+// The steps of "The loop" in deploy/manual/integrate/sequencer.md, for one core.
 import { create } from '@bufbuild/protobuf'
 import { Code, ConnectError, createClient } from '@connectrpc/connect'
 import type { Cluster } from './cluster.js'

@@ -14,13 +14,13 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da/rangecoder"
 )
 
-// The decoder that fsm/FORMATS.md publishes reads every form that Encode writes.
+// The decoder that deploy/manual/reference/formats.md publishes reads every form that Encode writes.
 func TestDecoderOfTheFormatsPage(t *testing.T) {
 	python, err := exec.LookPath("python3")
 	if err != nil {
 		t.Skip("the decoder is written in Python, and there is no python3")
 	}
-	page, err := os.ReadFile("../../../fsm/FORMATS.md")
+	page, err := os.ReadFile("../../../deploy/manual/reference/formats.md")
 	if err != nil {
 		t.Fatal(err)
 	}

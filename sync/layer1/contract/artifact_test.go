@@ -125,9 +125,9 @@ func canonical(tb testing.TB, raw []byte) string {
 	return strings.ReplaceAll(string(out), " ", "")
 }
 
-// The contract has the calls and events that fsm/FORMATS.md names.
+// The contract has the calls and events that deploy/manual/reference/formats.md names.
 func TestFormatsPageNamesTheContractsCalls(t *testing.T) {
-	page, err := os.ReadFile("../../../fsm/FORMATS.md")
+	page, err := os.ReadFile("../../../deploy/manual/reference/formats.md")
 	if err != nil {
 		t.Fatal(err)
 	}

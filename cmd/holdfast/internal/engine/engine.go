@@ -1,6 +1,6 @@
 // Package engine is the devnet's trading core. It stands for the matching engine of a real sequencer, so it shares no
 // code with fsm/state: it matches with the order book of jepsen/models, keeps its own ledger, and computes the
-// checksums from their specification in fsm/FORMATS.md.
+// checksums from their specification in deploy/manual/reference/formats.md.
 //
 //	err := c.RunCore(ctx, engine.New(), client.CoreConfig{Name: "devnet"})
 //

@@ -1,5 +1,5 @@
 // Package pace has the production settings for batches, commits and ranges: those with which a cluster can pay for its
-// proofs and its gas. jepsen/FIGURES.md has their daily costs.
+// proofs and its gas. deploy/manual/reference/figures.md has their daily costs.
 package pace
 
 import (

@@ -9,6 +9,6 @@
 //
 // # Adding a rule
 //
-// Add a row to one of the tables in rules.go, a case to TestRules, and a line to deploy/production.md. If the rule needs
-// a new fact, add a field to [Deployment], and set it in [Read] and in init.
+// Add a row to one of the tables in rules.go, a case to TestRules, and a line to deploy/manual/operate/production.md.
+// If the rule needs a new fact, add a field to [Deployment], and set it in [Read] and in init.
 package production

@@ -87,7 +87,7 @@ func (d *Deployment) contractRules() []rule {
 	return []rule{
 		required("contract version", !exits,
 			"contract 1 has no exits, spare verifiers or proofs of ranges",
-			"deploy with --program 2; a running cluster moves by deploy/runbooks/contract-migration.md"),
+			"deploy with --program 2; a running cluster moves by deploy/manual/runbooks/contract-migration.md"),
 		required("spare verifier", d.NoSpare,
 			"a program version has one verifier, which its makers can withdraw",
 			"schedule a spare with `holdfast contract verifier --schedule`"),
@@ -98,7 +98,8 @@ func (d *Deployment) contractRules() []rule {
 			"the owner is a single key, and its thief can take all funds at once", "use a multisig with a delay"),
 		advised("data", exits && !d.Contract.Rollup,
 			"the contract accepts batches whose data is off chain, and an exit needs that data",
-			"replicate the archive (deploy/backups.md), and have somebody independent run `holdfast exit watcher`"),
+			"replicate the archive (deploy/manual/operate/backups.md), "+
+				"and have somebody independent run `holdfast exit watcher`"),
 	}
 }
 

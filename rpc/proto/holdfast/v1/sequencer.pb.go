@@ -1582,7 +1582,7 @@ type WatchBookResponse struct {
 	More bool `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`
 	// Position in the stream; to resume, pass the last mark as after. Not set while more is true.
 	Mark *BookMark `protobuf:"bytes,6,opt,name=mark,proto3" json:"mark,omitempty"`
-	// CRC-32 of the best ten levels of each side after the update, as rpc/README.md describes it. Not set while more is true.
+	// CRC-32 of the best ten levels of each side after the update, as deploy/manual/integrate/api.md describes it. Not set while more is true.
 	Checksum uint32 `protobuf:"varint,7,opt,name=checksum,proto3" json:"checksum,omitempty"`
 	// With by_order: bids, in the order in which they trade. An update treats them as it does levels.
 	BidOrders []*BookOrder `protobuf:"bytes,8,rep,name=bid_orders,json=bidOrders,proto3" json:"bid_orders,omitempty"`

@@ -2534,7 +2534,7 @@ func (x *Claim) GetAccepted() bool {
 	return false
 }
 
-// Checksums summarize a state in a form that any trading core can compute. fsm/FORMATS.md specifies them.
+// Checksums summarize a state in a form that any trading core can compute. deploy/manual/reference/formats.md specifies them.
 type Checksums struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Covers the resting orders.

@@ -1,4 +1,4 @@
-"""A copy of one market's order book, by the section "Following a book" of rpc/README.md."""
+"""A copy of one market's order book, by the section "Following a book" of deploy/manual/integrate/api.md."""
 
 import heapq
 import zlib

@@ -1,4 +1,4 @@
-"""What a sequencer's trading core implements. rpc/README.md has the matching rules."""
+"""What a sequencer's trading core implements. deploy/manual/integrate/api.md has the matching rules."""
 
 from typing import Protocol, runtime_checkable
 

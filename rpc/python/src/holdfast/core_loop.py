@@ -1,4 +1,4 @@
-"""The loop of rpc/INTEGRATING.md around a trading core.
+"""The loop of deploy/manual/integrate/sequencer.md around a trading core.
 
 It works in rounds. A round loads a snapshot, follows the stream, and holds at most one lease. Whatever ends a lease or
 discredits the core's state ends the round, and the next one begins from nothing. So expiry, takeover, rollback and

@@ -13,7 +13,7 @@ class HoldfastError(Exception):
 
 
 class CallError(HoldfastError):
-    """A call failed. `reason` is one of those in rpc/README.md, or empty if the error is not a replica's own."""
+    """A call failed. `reason` is one of those in deploy/manual/integrate/api.md, or empty if no replica gave one."""
 
     def __init__(self, code: grpc.StatusCode, message: str, reason: str = "") -> None:
         super().__init__(message)

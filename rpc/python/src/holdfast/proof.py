@@ -1,4 +1,7 @@
-"""Checks Merkle proofs, by the sections "Tree" and "Proofs" of fsm/FORMATS.md. It shares no code with the replicas."""
+"""Checks Merkle proofs, by the sections "Tree" and "Proofs" of deploy/manual/reference/formats.md.
+
+It shares no code with the replicas.
+"""
 
 import hashlib
 import io

@@ -1,4 +1,4 @@
-"""Reads that do not trust the replica, by the sections "Records", "Header" and "L1" of fsm/FORMATS.md.
+"""Reads that do not trust the replica, by "Records", "Header" and "L1" of deploy/manual/reference/formats.md.
 
 The root comes from L1, and the keys from the caller. Only the proof comes from a replica.
 """

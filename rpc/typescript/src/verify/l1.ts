@@ -1,4 +1,5 @@
-// Gets a batch's root from L1 by plain JSON-RPC, by the sections "Header" and "L1" of fsm/FORMATS.md.
+// Gets a batch's root from L1 by plain JSON-RPC, by the sections "Header" and "L1" of
+// deploy/manual/reference/formats.md.
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import { Refuted } from './proof.js'

@@ -1,4 +1,5 @@
-// Checks proofs for keys, by the sections "Tree" and "Proofs" of fsm/FORMATS.md. It shares no code with the replicas.
+// Checks proofs for keys, by the sections "Tree" and "Proofs" of deploy/manual/reference/formats.md. It shares no code
+// with the replicas.
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, concatBytes } from '@noble/hashes/utils.js'
 
