@@ -73,12 +73,19 @@ func TestNamedInvariantsExist(t *testing.T) {
 
 func TestLinksLeadSomewhere(t *testing.T) { checkLinks(t, checkout) }
 
-func TestLinksOfThePackageLeadSomewhere(t *testing.T) {
+// packagePages returns a directory with the pages of the Debian package.
+func packagePages(t *testing.T) string {
+	t.Helper()
 	dir := t.TempDir()
 	pages := exec.CommandContext(t.Context(), checkout+"/deploy/release/pages", "v1.2.3", dir)
 	if out, err := pages.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+	return dir
+}
+
+func TestLinksOfThePackageLeadSomewhere(t *testing.T) {
+	dir := packagePages(t)
 	checkLinks(t, dir)
 	online := regexp.MustCompile(`/blob/v1\.2\.3/([^)#]+)`)
 	for name, text := range readBelow(t, dir, ".md") {

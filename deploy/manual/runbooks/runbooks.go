@@ -1,4 +1,5 @@
-// Package runbooks embeds the runbooks, so that the console serves those of its own version, and needs no internet.
+// Package runbooks embeds the runbooks alone. They share one directory because package deploy/runbooks has released
+// them as one flat [embed.FS], which only a package in their own directory can make.
 package runbooks
 
 import "embed"
