@@ -21,17 +21,24 @@ const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src
 // contentTypes do not depend on the host, whose own table package mime reads.
 var contentTypes = map[string]string{
 	".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".svg": "image/svg+xml",
-	".html": "text/html; charset=utf-8", ".md": "text/html; charset=utf-8",
+	".html": "text/html; charset=utf-8", ".md": "text/html; charset=utf-8", ".png": "image/png",
 }
 
-// Handler serves the page at /, its files next to it, and the runbooks under /runbooks/; every other path is not found.
-// Browsers keep the files, and ask each time whether they are still the same, so that a replica's new version shows its
-// own page.
+// Handler serves the page at /, its files next to it, the manual under /manual/, and the runbooks also under
+// /runbooks/; every other path is not found. Browsers keep the files, and ask each time whether they are still the
+// same, so that a replica's new version shows its own page.
 func Handler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name := r.URL.Path
-		if name == "/" {
+		switch name {
+		case "/":
 			name = "/index.html"
+		case "/manual/":
+			name = "/manual/README.md"
+		case "/manual": // http.Redirect would make the path absolute, and so drop a proxy's prefix
+			w.Header().Set("Location", "manual/")
+			w.WriteHeader(http.StatusFound)
+			return
 		}
 		content, err := read(name)
 		if err != nil {
@@ -50,8 +57,8 @@ func Handler() http.Handler {
 }
 
 func read(name string) ([]byte, error) {
-	if runbook, ok := strings.CutPrefix(name, "/runbooks/"); ok {
-		return renderRunbook(runbook)
+	if strings.HasPrefix(name, "/manual/") || strings.HasPrefix(name, "/runbooks/") {
+		return readManual(name)
 	}
 	return dist.ReadFile("dist" + name) //nolint:wrapcheck // the caller only answers "not found"
 }

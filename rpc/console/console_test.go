@@ -60,7 +60,10 @@ func TestPageIsServedWhole(t *testing.T) {
 }
 
 func TestOtherPathsAreNotFound(t *testing.T) {
-	for _, path := range []string{"/dist/index.html", "/console.go", "/markets/1", "/..%2fconsole.go", "//", "/runbooks/"} {
+	for _, path := range []string{
+		"/dist/index.html", "/console.go", "/markets/1", "/..%2fconsole.go", "//", "/runbooks/",
+		"/manual/manual.go", "/manual/start", "/manual/../README.md", "/runbooks/../README.md",
+	} {
 		if w := get(t, path, ""); w.Code != http.StatusNotFound {
 			t.Errorf("%s: status %d", path, w.Code)
 		}

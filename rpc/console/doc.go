@@ -18,6 +18,9 @@
 // into dist/, which is committed, so that building the program needs no Node. The page loads nothing from other hosts.
 // It asks an L1 endpoint of its user's choice to check a balance, and, once its own replica is gone, the other replicas
 // whether they are up. Answers go into the document as text; the Content-Security-Policy forbids everything else.
+//
+// `go generate ./rpc/console` builds only this page. `make test-web` tests it in Chromium, and writes screenshots of
+// each view and fault to bin/web/screenshots.
 package console
 
 //go:generate npm install --prefix .. --silent --no-save --no-audit

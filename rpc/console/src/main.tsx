@@ -50,6 +50,7 @@ function Console() {
           {views.map(([view, name]) => (
             <a key={view} href={`#/${view}`} aria-current={route[0] === view ? 'page' : undefined}>{name}</a>
           ))}
+          <a href="manual/">Manual</a>
         </nav>
       </header>
       {gone ? <Gone status={status} members={members.value?.members ?? []} /> : null}
