@@ -88,7 +88,7 @@ soak-deploy: build ## two hours of a steady load under Prometheus, recorded in b
 	.ci/deploy/soak bin/holdfast bin/soak 7260
 	.ci/deploy/soak-report bin/soak
 
-runbooks: ## the four paths of README.md and every procedure of deploy/manual/runbooks, by running its commands, on clusters of processes; rolling upgrades from the release, and to the next version
+runbooks: ## README.md, the tutorials and every procedure of deploy/manual, by running its commands, on clusters of processes; rolling upgrades from the release, and to the next version
 	HOLDFAST_RUNBOOKS=1 $(GO) test -count 1 -v -timeout 40m \
 		-run 'Bootstrap|Lost|Disputed|Corrupted|Migration|Rolling|Replace|RotateKeys|StolenKeys|WithdrawnVerifier|Production|Path|ProofsAndBack' ./jepsen/process
 

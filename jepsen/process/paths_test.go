@@ -2,8 +2,8 @@
 
 package process_test
 
-// README.md has four paths for a new reader. These tests, and production_test.go, run each shell block of them in an
-// empty directory.
+// README.md and the manual have paths for a new reader. These tests, and production_test.go, run each shell block of
+// them in an empty directory.
 
 import (
 	"fmt"
@@ -38,14 +38,56 @@ func startDevnet(t *testing.T, line string) (*cluster, []string) {
 	line, _, _ = strings.Cut(line, "#")
 	opening := c.startLine(line + " --base-port 0")(`(?s)console +(\S+).*another shell:\n +(export [^\n]+)\n`)
 	c.runBlock(opening[2:])
-	return c, []string{"http://127.0.0.1:7201", opening[1], "bin/holdfast", "holdfast"}
+	return c, []string{"http://127.0.0.1:7201", opening[1]}
 }
 
-// The gate runs `make test`, and this test's own build stands for that of `make devnet`.
+// expectShown checks that the output has each line of a page's block. Numbers, durations and spacing may differ, and "…"
+// stands for any text.
+func expectShown(t *testing.T, shown codeBlock, output string) {
+	t.Helper()
+	number := regexp.MustCompile(`\d[\d.m]*s?`)
+	plain := func(s string) string { return number.ReplaceAllString(strings.Join(strings.Fields(s), " "), "0") }
+	for line := range strings.Lines(shown.text) {
+		pattern := strings.ReplaceAll(regexp.QuoteMeta(plain(line)), "…", ".*")
+		if !regexp.MustCompile(pattern).MatchString(plain(output)) {
+			t.Errorf("the page shows %q, but the output is\n%s", line, output)
+		}
+	}
+}
+
+// The gate runs `make test`, and TestPathToTryIt runs the devnet. This test's own build stands for bin/holdfast.
+func TestPathOfTheReadme(t *testing.T) {
+	skipWithoutRunbooks(t)
+	drill := readerPath(t, "README.md", 2)[1]
+	c := &cluster{t: t, dir: workDir(t)}
+	out := c.runBlock(adapted(&replica{}, drill, "bin/holdfast", "holdfast"))
+	expectShown(t, codeBlocks(t, repository+"README.md")[2], out)
+}
+
+func TestPathToBreakAndRepair(t *testing.T) {
+	skipWithoutRunbooks(t)
+	const page = "deploy/manual/start/break-and-repair.md"
+	c, names := startDevnet(t, readerPath(t, page, 5)[0][0])
+	var out string
+	for _, b := range codeBlocks(t, repository+page)[1:] {
+		if b.language == "sh" {
+			out = c.runBlock(adapted(&replica{}, b.commands(), names...))
+			continue
+		}
+		expectShown(t, b, out)
+		if head := regexp.MustCompile(`(?m)^attested +(\d+)`).FindStringSubmatch(out); head != nil {
+			names = append(names, "--batch 1", "--batch "+head[1])
+		}
+	}
+	if strings.Contains(out, " 1USDC") {
+		t.Errorf("the wrong order is still in the book:\n%s", out)
+	}
+}
+
 func TestPathToTryIt(t *testing.T) {
 	skipWithoutRunbooks(t)
-	page := readerPath(t, "README.md", 4)
-	c, names := startDevnet(t, strings.Replace(page[0][0], "make", "holdfast", 1))
+	page := readerPath(t, "deploy/manual/start/devnet.md", 4)
+	c, names := startDevnet(t, page[0][0])
 	for i, want := range []string{"paid", `"accepted"`, `"caughtUp"`} {
 		if out := c.runBlock(adapted(&replica{}, page[i+1], names...)); !strings.Contains(out, want) {
 			t.Errorf("%q printed no %s:\n%.2000s", page[i+1], want, out)
@@ -82,7 +124,7 @@ func TestPathToConnectASequencer(t *testing.T) {
 func TestPathToGetYourMoneyOut(t *testing.T) {
 	skipWithoutRunbooks(t)
 	const page, userKey = "deploy/manual/users/exits.md", 3
-	blocks := readerPath(t, page, 5)
+	blocks := slices.Concat(readerPath(t, page, 4), readerPath(t, "deploy/manual/users/watcher.md", 1))
 	status, claim, request, freeze, watcher := blocks[0], blocks[1], blocks[2], blocks[3], blocks[4]
 	c := newCluster(t, options{guarded: true, init: []string{"--rollup", "--exit-deadline", "1s"}})
 	user := c.key("user", userKey)
@@ -121,7 +163,8 @@ func TestPathToGetYourMoneyOut(t *testing.T) {
 // The test's own chain and keys stand in for anvil's.
 func TestPathToOperate(t *testing.T) {
 	skipWithoutRunbooks(t)
-	page := readerPath(t, "deploy/manual/operate/tasks.md", 5)
+	page := slices.Concat(readerPath(t, "deploy/manual/operate/tasks.md", 4),
+		readerPath(t, "deploy/manual/operate/monitoring.md", 1))
 	c := &cluster{t: t, dir: workDir(t), l1: startL1(t, blockInterval)}
 	setup := page[0][1:]
 	for i := range 4 {

@@ -34,8 +34,9 @@ test('stream in Node', () => {
   expect(execFileSync('npm', ['run', '--silent', 'example', 'stream'], options)).toMatch(outputs.stream)
 })
 
-test('the curl lines of the README and of the devnet place an order', () => {
-  for (const text of [readFileSync('../README.md', 'utf8').replaceAll('http://127.0.0.1:7201', site()), devnet.opening]) {
+test('the curl lines of the manual and of the devnet place an order', () => {
+  const manual = readFileSync('../deploy/manual/start/devnet.md', 'utf8')
+  for (const text of [manual.replaceAll('http://127.0.0.1:7201', site()), devnet.opening]) {
     const line = /^curl --json .*/m.exec(text)?.[0] ?? 'false'
     expect(execSync(`${line} --silent --fail --retry 8 --retry-all-errors`, options)).toMatch(/"acceptedSequence": ?"[1-9]/)
   }

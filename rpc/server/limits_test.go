@@ -626,7 +626,7 @@ Ordinary clients stay below each limit. Beyond it the replica answers quickly an
 goes through this page row by row. It is written by ` + "`go test ./rpc/server -run TestLimitsPage -write`" + `.
 
 [Figures](figures.md#under-background-load) has the latency and memory of replicas under misbehaving clients.
-A watcher has the same limits, and [some of its own](../users/exits.md#limits).
+A watcher has the same limits, and [some of its own](../users/watcher.md#limits).
 
 ` + tableHead
 

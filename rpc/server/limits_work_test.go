@@ -24,7 +24,7 @@ const workHead = `
 A batch's cost is 1 for each transition and 4 for each record that it touches. A batch is cut while the most expensive order
 still fits, also in the middle of a request. So an executor repeats each batch within 512 MiB and 5 s of one core
 ([figures](figures.md#under-background-load)). The cut needs minimum version 2. With blobs or call data,
-a batch is also [cut to fit](../concepts/consistency.md#batches-fit-their-provider) into one L1 transaction.
+a batch is also [cut to fit](../concepts/layers.md#batches-fit-their-provider) into one L1 transaction.
 
 ` + tableHead
 

@@ -25,10 +25,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
-// The fault matrix of deploy/manual/concepts/consistency.md. Each row injects a fault into a running cluster, and
-// checks the verdict and the action. The leader dies in the middle of each. All rows end alike: every replica has the
-// same root, L1 and the archive hold the replicas' batches, and no acknowledged transition is missing unless a rollback
-// reports it (invariants 1, 5 and 6).
+// The fault matrix of sync/README.md. Each row injects a fault into a running cluster, and checks the verdict and the action.
+// The leader dies in the middle of each. All rows end alike: every replica has the same root, L1 and the archive hold the
+// replicas' batches, and no acknowledged transition is missing unless a rollback reports it (invariants 1, 5 and 6).
 
 // world is the cluster of a row.
 type world struct {

@@ -6,7 +6,7 @@
 //	reconcile.Decide(in).Plan // roll back, and adopt that batch
 //
 // A [Decision] is one of four: do nothing, wait, stop until an operator decides, or act on a plan (cursor.Plan).
-// deploy/manual/concepts/consistency.md has the table of all cases. [Keys] lists where two versions of the state
+// deploy/manual/repair/reconciliation.md has the table of all cases. [Keys] lists where two versions of the state
 // differ, in words. All functions are pure, and may be called concurrently.
 //
 // # Duties of the caller
