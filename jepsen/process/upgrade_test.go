@@ -133,6 +133,7 @@ func (c *cluster) activate(r *replica, commands []string, version uint32) {
 	if err == nil || !strings.Contains(out, fmt.Sprint("no verifier of version ", version)) {
 		c.t.Errorf("a program version that L1 does not verify: %v\n%s", err, out)
 	}
+	c.key("owner", 2) // in a guarded cluster the guardian's account is also the owner
 	adapter, err := c.contract.Program(c.t.Context(), version-1)
 	must(c.t, err)
 	c.runBlock(adapted(r, commands,
