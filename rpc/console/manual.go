@@ -45,9 +45,9 @@ func readManual(urlPath string) ([]byte, error) {
 	}
 	// All links are relative, because a proxy may serve the console under any path.
 	toConsole := strings.Repeat("../", strings.Count(urlPath, "/")-1)
-	markdown := goldmark.New(
-		goldmark.WithExtensions(extension.Table), goldmark.WithParserOptions(parser.WithAutoHeadingID()),
-	)
+	// By default cells are aligned with inline styles, which the policy forbids.
+	tables := extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))
+	markdown := goldmark.New(goldmark.WithExtensions(tables), goldmark.WithParserOptions(parser.WithAutoHeadingID()))
 	document := markdown.Parser().Parse(text.NewReader(source))
 	rewriteLinks(document, path.Dir(name), toConsole)
 	title, _, _ := strings.Cut(strings.TrimPrefix(string(source), "# "), "\n")

@@ -53,6 +53,9 @@ func checkWhole(t *testing.T, at, page, source string) {
 	if blocks, want := strings.Count(page, "<pre>"), strings.Count(source, "```")/2; blocks < want {
 		t.Errorf("%s shows %d of its %d blocks of commands", at, blocks, want)
 	}
+	if strings.Contains(page, ` style="`) {
+		t.Errorf("%s has an inline style, which the Content-Security-Policy forbids", at)
+	}
 	if strings.Contains(page, "raw HTML omitted") {
 		t.Errorf("%s has a word in angle brackets outside backquotes, which the page leaves out", at)
 	}
