@@ -4,7 +4,7 @@
 //	holdfast node --config c/node1/holdfast.yaml  # run the replica
 //	holdfast status                               # ask it, from another shell
 //
-// cmd/README.md has every command and flag.
+// deploy/manual/reference/commands.md has every command and flag.
 //
 // Every command prints a table for people, and with -o json one JSON document
 // for programs: the fields of the protocol in snake case, 64-bit numbers as
@@ -65,7 +65,7 @@
 //     TestEachFlagHasOneMeaning. Declare the command's cli.Traits if it only reads, takes its L1 from the context, or
 //     asks no cluster.
 //  4. Test it in a script of internal/root/testdata/script, and run `go generate ./cmd/holdfast` to write
-//     cmd/README.md.
+//     deploy/manual/reference/commands.md.
 package main
 
 import (

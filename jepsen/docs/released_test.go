@@ -14,7 +14,9 @@ import (
 func TestReleasedPathsRemain(t *testing.T) {
 	packaged := packagePages(t)
 	// Released binaries print these paths. Their alert rules and messages also name the runbooks.
-	named := []string{"deploy/backups.md", "deploy/production.md", "deploy/stores.md", "fsm/FORMATS.md", "rpc/README.md"}
+	named := []string{
+		"deploy/backups.md", "deploy/production.md", "deploy/stores.md", "fsm/FORMATS.md", "rpc/README.md",
+	}
 	pages := read(t, ".md")
 	for file := range strings.FieldsSeq(readBelow(t, "testdata", ".txt")["packaged.txt"]) {
 		if _, err := os.Stat(path.Join(packaged, file)); err != nil {

@@ -12,7 +12,7 @@ import (
 )
 
 // The checksum vectors in deploy/manual/integrate/api.md, which other programs test against, are right.
-func TestChecksumVectorsOfTheReadme(t *testing.T) {
+func TestChecksumVectorsOfTheAPIPage(t *testing.T) {
 	page, err := os.ReadFile("../../deploy/manual/integrate/api.md")
 	if err != nil {
 		t.Fatal(err)

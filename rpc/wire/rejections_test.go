@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-func TestReadmeHasEveryRejectionCode(t *testing.T) {
+func TestAPIPageHasEveryRejectionCode(t *testing.T) {
 	page, err := os.ReadFile("../../deploy/manual/integrate/api.md")
 	if err != nil {
 		t.Fatal(err)

@@ -54,7 +54,7 @@ type podVolume struct {
 	}
 }
 
-// namespace holds what deploy/README.md has an operator create, and runs the pods of a release.
+// namespace holds what deploy/manual/operate/deploy.md has an operator create, and runs the pods of a release.
 type namespace struct {
 	t       *testing.T
 	dir     string

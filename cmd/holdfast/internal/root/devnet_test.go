@@ -196,9 +196,9 @@ func TestDevnetPrintsCommandsThatWork(t *testing.T) {
 			if n := strings.Count(commands, "\n"); n != c.commands {
 				t.Errorf("%d commands, want %d:\n%s", n, c.commands, commands)
 			}
-			if readme, _ := os.ReadFile(filepath.Join(root, "README.md")); c.commands == 4 &&
-				!strings.Contains(string(readme), strings.ReplaceAll(commands, "  holdfast", "bin/holdfast")) {
-				t.Errorf("README.md lacks these commands:\n%s", commands)
+			if page, _ := os.ReadFile(filepath.Join(root, "deploy", "manual", "start", "devnet.md")); c.commands == 4 &&
+				!strings.Contains(string(page), strings.ReplaceAll(commands, "  holdfast", "holdfast")) {
+				t.Errorf("start/devnet.md lacks these commands:\n%s", commands)
 			}
 			u.shows(export+"\nholdfast status -o json", `"applied": `+c.applied)
 			u.run("set -ex\n" + script)

@@ -67,7 +67,8 @@ func nextStep(rem *remote.Cluster, err error, code int) string {
 		return "use --credentials with a client certificate of the cluster's authority; " +
 			"`holdfast cluster tls inspect` shows a certificate"
 	case wire.ReasonDiskFull:
-		return "free disk space, or raise disk.budget_bytes; the cluster then takes transitions again by itself (deploy/runbooks/HoldfastDiskFull.md)"
+		return "free disk space, or raise disk.budget_bytes; the cluster then takes transitions again by itself " +
+			"(deploy/manual/runbooks/HoldfastDiskFull.md)"
 	case wire.ReasonSessionLimit:
 		return "`holdfast cluster sessions list` shows their owners, " +
 			"and `holdfast cluster sessions end --idle 1h` ends unused ones; " +

@@ -1,6 +1,7 @@
 package root
 
-// deploy/logs.md explains each error and warning that a replica can log: the messages are read from the source.
+// deploy/manual/repair/logs.md explains each error and warning that a replica can log: the messages are read from the
+// source.
 
 import (
 	"go/ast"
@@ -104,7 +105,7 @@ func quotedMessages(part string) (quotes []string) {
 
 // Each message is explained exactly once, under its level, and is quoted whole, so that a search for it succeeds.
 func TestEveryLogMessageIsExplained(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join(root, "deploy", "logs.md"))
+	page, err := os.ReadFile(filepath.Join(root, "deploy", "manual", "repair", "logs.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,14 +119,14 @@ func TestEveryLogMessageIsExplained(t *testing.T) {
 	for level, part := range map[string]string{"error": errorPart, "warning": warningPart} {
 		for _, quote := range quotedMessages(part) {
 			if messages[quote] != level {
-				t.Errorf("deploy/logs.md explains the %s %q, which no replica logs", level, quote)
+				t.Errorf("repair/logs.md explains the %s %q, which no replica logs", level, quote)
 			}
 			explained[quote]++
 		}
 	}
 	for text, level := range messages {
 		if explained[text] != 1 {
-			t.Errorf("deploy/logs.md explains the %s %q %d times, want once", level, text, explained[text])
+			t.Errorf("repair/logs.md explains the %s %q %d times, want once", level, text, explained[text])
 		}
 	}
 }

@@ -59,10 +59,10 @@ var forwarding = regexp.MustCompile(`^# (\w+)\n\nSee \[\w+\]\((\w+\.md)\)\.\n$`)
 
 // runbookOf returns the path and the text of an alert's runbook: its own page, or the one to which that forwards.
 func runbookOf(alert string) (link string, text []byte, err error) {
-	link = "deploy/runbooks/" + alert + ".md"
+	link = "deploy/manual/runbooks/" + alert + ".md"
 	text, err = os.ReadFile(filepath.Join(root, filepath.FromSlash(link)))
 	if to := forwarding.FindStringSubmatch(string(text)); to != nil && to[1] == alert {
-		link = "deploy/runbooks/" + to[2]
+		link = "deploy/manual/runbooks/" + to[2]
 		text, err = os.ReadFile(filepath.Join(root, filepath.FromSlash(link)))
 	}
 	return link, text, err
@@ -99,13 +99,13 @@ func TestEveryAlertHasItsRunbook(t *testing.T) {
 			t.Errorf("%s: severity, summary or description is missing", a.Alert)
 		}
 	}
-	entries, err := os.ReadDir(filepath.Join(root, "deploy", "runbooks"))
+	entries, err := os.ReadDir(filepath.Join(root, "deploy", "manual", "runbooks"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), "Holdfast") && !pages[e.Name()] { // the others are procedures
-			t.Errorf("deploy/runbooks/%s belongs to no alert", e.Name())
+			t.Errorf("deploy/manual/runbooks/%s belongs to no alert", e.Name())
 		}
 	}
 }
@@ -116,13 +116,17 @@ var commandLine = regexp.MustCompile("(?m)(?:^(?:\\$ )?|`)(?:\\./bin/)?holdfast 
 // Every command and flag that a page names exists.
 func TestPagesNameCommandsThatExist(t *testing.T) {
 	var pages []string
-	for _, places := range []string{"deploy/runbooks/*.md", "deploy/*.md", "rpc/*.md", "sync/*.md", "jepsen/*.md", "*.md"} {
+	for _, places := range []string{
+		"deploy/manual/*/*.md", "deploy/manual/*.md", "deploy/*.md", "rpc/*.md", "sync/*.md", "jepsen/*.md", "*.md",
+	} {
 		found, err := filepath.Glob(filepath.Join(root, filepath.FromSlash(places)))
 		if err != nil || len(found) == 0 {
 			t.Fatalf("no pages %s: %v", places, err)
 		}
 		pages = append(pages, found...)
 	}
+	// The reference of commands is generated from the program, and lists the former names too.
+	pages = slices.DeleteFunc(pages, func(page string) bool { return filepath.Base(page) == "commands.md" })
 	rules, err := filepath.Glob(filepath.Join(root, "deploy", "prometheus", "rules", "*.yml"))
 	if err != nil {
 		t.Fatal(err)
@@ -190,7 +194,7 @@ func unknownPart(commands *cobra.Command, args []string) string {
 
 // The page of limits has the defaults of the settings that it names.
 func TestLimitsPageHasTheDefaults(t *testing.T) {
-	page, err := os.ReadFile(root + "/rpc/LIMITS.md")
+	page, err := os.ReadFile(root + "/deploy/manual/reference/api-limits.md")
 	if err != nil {
 		t.Fatal(err)
 	}

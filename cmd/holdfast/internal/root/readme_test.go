@@ -21,18 +21,18 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/submission"
 )
 
-var update = flag.Bool("update", false, "write cmd/README.md")
+var update = flag.Bool("update", false, "write deploy/manual/reference/commands.md")
 
 const commandsPageHead = "# Command line\n\n" +
 	"`holdfast` is the replica and the tool to work with a cluster. `go generate ./cmd/holdfast` writes this page from its own help;\n" +
-	"[operating](../deploy/operating.md) shows the commands at work.\n\n" +
+	"[Everyday tasks](../operate/tasks.md) shows the commands at work.\n\n" +
 	"- `holdfast COMMAND --help` prints the same text.\n" +
 	"- A [context](#holdfast-config-context) replaces the flags that name the cluster, your credentials and the L1.\n" +
 	"- Every command prints a table for people. With `-o json` it prints one JSON document on standard output: the names of the\n" +
 	"  protocol in snake case, 64-bit numbers as numbers, bytes as hexadecimal digits, enumerations by their short names in lower case.\n" +
 	"  Logs and progress go to standard error.\n" +
 	"- JavaScript's `JSON.parse`, jq before 1.7, arithmetic in any jq, and Go's decoding into `any` lose digits of numbers above 2^53.\n" +
-	"  Python's `json` keeps them. [The API over HTTP](../rpc/web/web.md) writes these numbers as strings.\n" +
+	"  Python's `json` keeps them. [The API over HTTP](../integrate/http.md) writes these numbers as strings.\n" +
 	"- `holdfast completion bash` (or `zsh`, `fish`, `powershell`) prints the completion script. It completes values of flags, and names of\n" +
 	"  members and of checkpoints as the cluster and the archive have them.\n\n" +
 	"| exit status | means |\n| --- | --- |\n" +
@@ -111,7 +111,7 @@ func writeFormerNames(page *bytes.Buffer) {
 	}
 }
 
-// cmd/README.md is the program's own help.
+// deploy/manual/reference/commands.md is the program's own help.
 func TestCommandsPage(t *testing.T) {
 	var page bytes.Buffer
 	program, sets := allCommands(), sharedFlagSets()
@@ -135,7 +135,7 @@ func TestCommandsPage(t *testing.T) {
 		}
 	}
 	writeFormerNames(&page)
-	path := filepath.Join(root, "cmd", "README.md")
+	path := filepath.Join(root, "deploy", "manual", "reference", "commands.md")
 	if *update {
 		if err := os.WriteFile(path, page.Bytes(), 0o644); err != nil { //nolint:gosec // a page for everybody
 			t.Fatal(err)

@@ -49,7 +49,7 @@ backup stays valid until the next is complete. The payloads that it holds alread
 read only with --repair, which copies the damaged ones again.
 
 If the archive has a damaged payload, the backup is made without it, and the command
-exits with status 5. deploy/backups.md has more.`,
+exits with status 5. deploy/manual/operate/backups.md has more.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if file == "" || to == "" {
 				return exitcode.Usagef(
@@ -96,7 +96,7 @@ func runBackup(ctx context.Context, a *app.App, file, to string, repair bool) (e
 		return err
 	}
 	return exitcode.Inconsistentf("the backup lacks %d payloads of which the archive has no intact copy: "+
-		"see deploy/runbooks/HoldfastDataMissing.md", len(copied.Damaged))
+		"see deploy/manual/runbooks/HoldfastDataMissing.md", len(copied.Damaged))
 }
 
 // leaderCheckpoint has the leader make a checkpoint. A follower's could lack transitions that were acknowledged.

@@ -49,7 +49,7 @@ func newHalt(a *app.App) *cobra.Command {
 deposits wait. Then it drains: it waits until all accepted transitions have reached the
 layer of --drain. With --scope all it then stops anchoring as well, and the cluster sends
 nothing more to L1. The replicas keep serving reads. An interrupt ends only the wait,
-not the halt. ` + "`holdfast cluster resume`" + ` ends the halt.`,
+not the halt. ` + "`holdfast cluster resume --scope all --reason WHY`" + ` ends the halt.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			which, err := parseScopes(scope)
 			if err != nil {

@@ -172,10 +172,10 @@ func newProgramRetire(a *app.App) *cobra.Command {
 	var version uint32
 	c := newVersionOrder(a, &version, "retire", "End a program version or one of its verifiers, at once (the owner)",
 		"Retire ends a version whose verifier or key turned out to be wrong, for good. Its unverified batches can only be\n"+
-			"reverted. Halt intake (`holdfast cluster halt`). Then run `holdfast contract revert`, "+
+			"reverted. Halt intake (`holdfast cluster halt --reason WHY`). Then run `holdfast contract revert`, "+
 			"`holdfast recover reconcile --batch`, and\n"+
 			"`holdfast cluster upgrade activate --program` with the version for later batches. "+
-			"End with `holdfast cluster resume`.\n\n"+
+			"End with `holdfast cluster resume --scope all --reason WHY`.\n\n"+
 			"On contract version 2, --verifier ends only that adapter, and the version continues with its others.",
 		func(ctx context.Context, x *onchain.Wallet) (layer1.Order, error) {
 			if verifier == "" {

@@ -125,7 +125,7 @@ func printLog(out *output.Printer, dir string, from, to uint64, entries bool) er
 	})
 	if len(doc.Damaged) > 0 {
 		return errors.Join(err, exitcode.Inconsistentf("%d records are damaged, the first: %s; "+
-			"see deploy/runbooks/corrupted-node.md", len(doc.Damaged), doc.Damaged[0]))
+			"see deploy/manual/runbooks/corrupted-node.md", len(doc.Damaged), doc.Damaged[0]))
 	}
 	return err
 }

@@ -133,7 +133,8 @@ func (f *snapshotFlags) command(
 			})
 			if damaged != nil {
 				return errors.Join(err,
-					exitcode.Inconsistentf("%w; use another snapshot, or see deploy/runbooks/corrupted-node.md",
+					exitcode.Inconsistentf(
+						"%w; use another snapshot, or see deploy/manual/runbooks/corrupted-node.md",
 						damaged))
 			}
 			return err

@@ -36,9 +36,11 @@ func solvencyTable(ctx context.Context, w io.Writer, a *app.App, s *pb.Solvency)
 func solvencyError(s *pb.Solvency) error {
 	switch s.GetKind() {
 	case pb.SolvencyKind_SOLVENCY_KIND_SHORTFALL:
-		return exitcode.Inconsistentf("shortfall of %s; see deploy/runbooks/HoldfastShortfall.md", s.GetDetail())
+		return exitcode.Inconsistentf("shortfall of %s; see deploy/manual/runbooks/HoldfastShortfall.md",
+			s.GetDetail())
 	case pb.SolvencyKind_SOLVENCY_KIND_MISMATCH:
-		return exitcode.Inconsistentf("mismatch of %s; see deploy/runbooks/HoldfastAssetMismatch.md", s.GetDetail())
+		return exitcode.Inconsistentf("mismatch of %s; see deploy/manual/runbooks/HoldfastAssetMismatch.md",
+			s.GetDetail())
 	default:
 		return nil
 	}
