@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
+	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 )
 
 // TestMain lets four tests run at a time, unless the command line says otherwise: groups over TCP wait more than they work.
@@ -29,7 +30,7 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "4"); err != nil {
 		panic(err)
 	}
-	m.Run() // parses the command line
+	simtime.Main(m) // parses the command line
 }
 
 func testLogger(tb testing.TB) *slog.Logger {

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/inprocess"
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
+	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	"github.com/holdfast-rollup/holdfast/rpc/server"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -29,7 +30,10 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "4"); err != nil {
 		panic(err)
 	}
-	m.Run() // parses the command line
+	simtime.Main(m, // parses the command line
+		"TestClientWithoutL1LinksNoEthereum",  // starts a process
+		"TestAnswersAreAsLargeAsWhatHappened", // has a thousand contexts in one map
+	)
 }
 
 // replica is one server over one real node, in this process.

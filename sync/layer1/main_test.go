@@ -5,6 +5,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
 )
 
@@ -26,5 +27,9 @@ func TestMain(m *testing.M) {
 		}
 	}
 	flag.Parse()
-	os.Exit(m.Run())
+	if os.Getenv(counterpart.KindEnv) != "" { // that L1 is another process
+		m.Run()
+		return
+	}
+	simtime.Main(m, "TestSignerDown", "TestExternalSignerSignsBlobTransactions") // and so are their signers
 }

@@ -115,7 +115,7 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 	c.people = c.newPeople()
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Logf("%s\nrun it again: HOLDFAST_SIM_SEED=%d go test -count 1 -run TestChaos ./sync/manager", strings.Join(c.steps, "\n"), seed)
+			t.Logf("%s\nHOLDFAST_SIM_SEED=%d selects these faults", strings.Join(c.steps, "\n"), seed)
 		}
 	})
 	c.note("payloads on %s, deposits at depth %d, final after %d blocks, proofs %t, snapshots %t",

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
-// eventually waits for the outside world: chains, disks and sockets have no fake clock.
+// eventually waits until ok holds. At the timeout it describes each replica, and fails the test.
 func (r *rig) eventually(what string, ok func() bool) {
 	r.t.Helper()
 	deadline := time.After(patience)

@@ -25,6 +25,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/jepsen/inprocess"
+	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/sync/aside"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
@@ -61,8 +62,16 @@ func TestMain(m *testing.M) {
 			panic(err)
 		}
 	}
-	m.Run()
+	guestCache = zkvm.SharedCache(context.Background())
+	if os.Getenv(counterpart.KindEnv) != "" { // that L1 is another process
+		m.Run()
+		return
+	}
+	simtime.Main(m)
 }
+
+// guestCache holds the compiled guest. It is filled before any test, or a test's first run would differ from its replay.
+var guestCache string
 
 // pace is the factor by which blocks and polls are rarer on a kind of L1: a request to a program costs several times as much.
 func pace(kind counterpart.Kind) int {
@@ -212,8 +221,7 @@ func startRig(r *rig) *rig {
 // compiled is the executor of all rigs, because compiling the guest takes longer than a short test. It is released with the
 // process.
 var compiled = sync.OnceValues(func() (*zkvm.Executor, error) { //nolint:gochecknoglobals // made once
-	ctx := context.Background()
-	return zkvm.Open(ctx, zkvm.Config{Concurrency: parallelRigs, CacheDir: zkvm.SharedCache(ctx)})
+	return zkvm.Open(context.Background(), zkvm.Config{Concurrency: parallelRigs, CacheDir: guestCache})
 })
 
 func (r *rig) check(err error) {
