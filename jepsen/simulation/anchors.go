@@ -33,6 +33,7 @@ func (p *process) checkApplied(before *cursor.Cursor, entries int) error {
 		return nil
 	}
 	s.anchors.checked = index
+	s.trace.noteDecisions(before, after)
 	s.orphaned.Add(max(0, int64(before.Inbox().To)-int64(after.Inbox().To)))
 	if blocked := p.machine.Creditable().Blocked; blocked != nil {
 		return fmt.Errorf("invariant 7: a deposit cannot be credited: %w", blocked)
@@ -74,14 +75,14 @@ func (s *simulation) checkEvidence(heads cursor.Heads, b cursor.Batch) error {
 // checkProof checks that a recorded proof is valid for the range that its batch is in now.
 func (s *simulation) checkProof(was, now cursor.Batch, wasIn, in cursor.Range) error {
 	if now.Number == in.First && wasIn.First < in.First && wasIn.Last == in.Last {
-		s.events.add(rangeHalved)
+		s.count(rangeHalved)
 	}
 	if now.Proof == nil || now.Proof == was.Proof && wasIn == in {
 		return nil
 	}
-	s.events.add(proofRecorded)
+	s.count(proofRecorded)
 	if in.First < in.Last {
-		s.events.add(rangeProved)
+		s.count(rangeProved)
 	}
 	if of, _ := s.anchors.proofs.Load(string(now.Proof.Proof)); of != (provedRange{in.First, now.HeaderHash}) {
 		return fmt.Errorf("an invalid proof of batch %d by %s is recorded", now.Number, now.Proof.Prover)
@@ -101,9 +102,9 @@ func (s *simulation) checkAnchors(before, after *cursor.Cursor) error {
 				}
 				switch isNew = true; {
 				case attempt.Cancel:
-					s.events.add(anchorCancelled)
+					s.count(anchorCancelled)
 				case i > 0 && !a.Attempts[i-1].Stale && !a.Attempts[i-1].Cancel:
-					s.events.add(anchorReplaced)
+					s.count(anchorReplaced)
 					isNew = false
 				}
 			}

@@ -105,7 +105,7 @@ func (l *l1) judgeFailure(r *chain.Receipt) error {
 	case !errors.Is(r.Err, chain.ErrReverted), r.From == submitter.Address() && !l.sim.earlyCredit:
 		return fmt.Errorf("invariant 5: the anchor at nonce %d was sent for nothing or twice: %T%+[2]v", r.Nonce, reason)
 	}
-	l.sim.events.add(anchorFailed)
+	l.sim.count(anchorFailed)
 	return nil
 }
 

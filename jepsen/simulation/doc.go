@@ -2,7 +2,7 @@
 // client, follower and transaction managers, sync/da, the guest and the contract's bytecode are the real ones. The
 // network, disks, clocks, the chain's nodes, the object store, executor processes and provers are simulated.
 //
-//	go test ./jepsen/simulation -v -run Seeds -seed 12   # one seed, with the replicas' logs
+//	make simulate SEED=12   # one seed, with its timeline and the replicas' logs
 //
 // README.md has the other commands, and the mutants. A caller of [Run] must be inside a testing/synctest bubble.
 //
@@ -31,8 +31,8 @@
 //	6 of 17   version 2 of the program and the contract, with exit requests (exits.go); in rollup mode with call data;
 //	          with proofs, mostly by ranges and with little space for their inputs
 //
-// A seed fixes the faults and scenes, but not Raft's timers or the order of goroutines. So a failing seed need not fail
-// again, and the test keeps its logs in a file.
+// Under package simtime a seed also fixes Raft's timers and the order of goroutines, so a run replays exactly
+// (trace.go). Without it, a seed fixes only the faults and scenes.
 //
 // # What is checked
 //

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"hash/crc32"
 	"io"
 	"net"
 	"net/http"
@@ -74,6 +75,7 @@ func (t l1Transport) exchange(ctx context.Context, host string, q chain.Request)
 	default:
 	}
 	body, err = s.l1.serve(host, q)
+	s.trace.step("l1", t.replica.id, host, q.Method, crc32.ChecksumIEEE(body))
 	switch {
 	case err != nil:
 	case fault == l1LostAnswer:
@@ -89,12 +91,12 @@ func (l *l1) serve(host string, q chain.Request) ([]byte, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.unreachable {
-		l.sim.events.add(l1Refused)
+		l.sim.count(l1Refused)
 		return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
 	}
 	head := l.chain.Head()
 	if old := l.stalled[host]; old != nil && old != head {
-		l.sim.events.add(l1StaleHead)
+		l.sim.count(l1StaleHead)
 		head = old
 	}
 	r := l.chain.Serve(head, q)
@@ -110,7 +112,7 @@ func (l *l1) serve(host string, q chain.Request) ([]byte, error) {
 // dropAnchors evicts the cluster's transactions from the pool. mu is held.
 func (l *l1) dropAnchors() {
 	if l.chain.Evict(isAnchor) > 0 {
-		l.sim.events.add(anchorDropped)
+		l.sim.count(anchorDropped)
 	}
 }
 

@@ -81,7 +81,17 @@ func (e Events) String() string {
 // eventCounters are the Events of a run in progress.
 type eventCounters [eventCount]atomic.Int64
 
-func (c *eventCounters) add(e event) { c[e].Add(1) }
+// count records an event. The probes, and the faults of single requests to L1, would drown the timeline.
+func (s *simulation) count(e event) {
+	s.events[e].Add(1)
+	switch e {
+	case cursorProbed, contractProbed,
+		l1Refused, l1Hang, l1LateAnswer, l1LostAnswer, l1Unavailable, l1RateLimit, l1StaleHead:
+		s.trace.step(eventNames[e])
+	default:
+		s.trace.note("event", "%s", eventNames[e])
+	}
+}
 
 func (c *eventCounters) load() (e Events) {
 	for i := range c {
@@ -97,6 +107,6 @@ func (s *simulation) drawFault(percent int, faults ...event) event {
 		return noFault
 	}
 	fault := faults[s.random.below(len(faults))]
-	s.events.add(fault)
+	s.count(fault)
 	return fault
 }

@@ -58,14 +58,14 @@ func (s *simulation) modelExit(x *models.Exchange, ledger *models.Ledger, exit *
 	}
 	slices.Sort(locking)
 	for _, id := range locking {
-		s.events.add(exitCancel)
+		s.count(exitCancel)
 		x.Apply(&command.Transition{Kind: command.Cancel, Account: exit.Account, Order: id})
 	}
 	if exit.Amount != due {
 		return fmt.Errorf("invariant 7: the exit at entry %d pays %d instead of %d", exit.Inbox, exit.Amount, due)
 	}
 	if due > 0 {
-		s.events.add(exitPaid)
+		s.count(exitPaid)
 	}
 	return nil
 }

@@ -35,6 +35,7 @@ func (s *simulation) injectFaults() {
 			s.summary.Faults++
 			f, r := faults[s.schedule.below(len(faults))], s.replicas[s.schedule.below(len(s.replicas))]
 			s.log.Info("fault", slog.String("name", nameOf(f)), slog.String("drawn", r.id))
+			s.trace.note("fault", "%s, drawn replica %s", nameOf(f), r.id)
 			f(s, r)
 			s.heal()
 		}
@@ -43,6 +44,7 @@ func (s *simulation) injectFaults() {
 		}
 		play, cast := scenes[((s.seed-1)*acts+act)%uint64(len(scenes))], s.leaderFirst()
 		s.log.Info("scene", slog.String("name", nameOf(play)), slog.String("leader", cast[0].id), slog.String("follower", cast[1].id))
+		s.trace.note("scene", "%s, leader %s, first follower %s", nameOf(play), cast[0].id, cast[1].id)
 		play(s, cast[0], cast[1:])
 		if s.heal(); !s.recovers() {
 			return

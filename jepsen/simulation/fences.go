@@ -37,7 +37,7 @@ func (s *simulation) probeCursor(cur *cursor.Cursor) error {
 	if !accepts(epoch, next, nonce) {
 		return nil
 	}
-	s.events.add(cursorProbed)
+	s.count(cursorProbed)
 	b, _ := cur.Batch(next)
 	var wrong string
 	switch {
@@ -90,7 +90,7 @@ func (p *process) observe(ctx context.Context) {
 	}
 	t, now := ctx.Value(tenureKey{}).(*tenure), &observation{p.sim.promises.term.Load(), p.machine.Cursor()}
 	if t.last.Store(now); now.term > t.term && ctx.Err() == nil && !p.isOff() {
-		p.sim.events.add(deposedAnchoring)
+		p.sim.count(deposedAnchoring)
 	}
 }
 
@@ -140,7 +140,7 @@ func (l *l1) probeContract(c *contractState) error {
 	if !ok || !accepts(c.epoch, unchanged) {
 		return nil
 	}
-	l.sim.events.add(contractProbed)
+	l.sim.count(contractProbed)
 	if accepts(c.epoch-1, unchanged) {
 		return errors.New("fence 3: the contract accepts a commit of an earlier epoch")
 	}

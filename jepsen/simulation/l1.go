@@ -148,7 +148,7 @@ func (l *l1) mine(reorganize bool) {
 	depth := 0
 	if d := l.sim.random; reorganize && d.chance(18) {
 		depth = 1 + d.below(chain.FinalityDepth-1)
-		l.sim.events.add(reorg)
+		l.sim.count(reorg)
 		l.requeue(l.chain.Unwind(uint64(depth)))
 	}
 	for range depth + 1 {
@@ -175,7 +175,7 @@ func (l *l1) requeue(orphaned []*chain.Receipt) {
 		tx := orphaned[i].Tx
 		orphaned = slices.Delete(orphaned, i, i+1)
 		if isAnchor(tx) {
-			l.sim.events.add(anchorReorged)
+			l.sim.count(anchorReorged)
 		}
 		switch t, isDeposit := l.deposits[tx]; {
 		case d.chance(30):

@@ -95,7 +95,7 @@ func (s *simulation) proofsConfig(dir string) (config *manager.ProofsConfig, err
 // failpoint is called between any two steps of a duty. The duty may stall there, and the process may lose its power.
 func (p *process) failpoint(ctx context.Context, place string) error {
 	if at := p.crashAt.Load(); at != nil && strings.HasSuffix(place, *at) && !p.isOff() {
-		p.sim.events.add(failpointCrash)
+		p.sim.count(failpointCrash)
 		p.mount.powerOff()
 	}
 	p.step()

@@ -69,6 +69,7 @@ func (m *mount) write(key string, change func(d *disk)) {
 		m.cutPower()
 	}
 	change(m.held)
+	m.process.sim.trace.step("write", m.process.replica.id, key, m.held.first, m.held.last)
 	if last {
 		m.cutPower()
 	}
@@ -80,6 +81,7 @@ func (m *mount) cutPower() {
 		return
 	}
 	close(m.process.off)
+	m.process.sim.trace.note("process", "%s is down", m.process.replica.id)
 	if s := m.process.sim; m.left == nil {
 		m.left = s.emptyDisk().withStoresOf(m.held)
 		s.must(os.Rename(m.held.dir, m.left.dir))

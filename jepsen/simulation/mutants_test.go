@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/jepsen/internal/mutation"
 	"github.com/holdfast-rollup/holdfast/jepsen/seeds"
+	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 )
 
 var mutantsFlag = flag.Bool("mutants", false, "build each mutant and run seeds until one flags it")
@@ -187,8 +188,17 @@ var flagged = regexp.MustCompile(`seed (\d+) is flagged: (.*)`)
 // run runs the tests of a package that match a pattern, with the mutant, until one fails.
 func (m mutant) run(t *testing.T, pkg, pattern string) (output string, err error) {
 	t.Helper()
-	run := exec.CommandContext(t.Context(), "go", "test", "-overlay", m.overlay(t), "-vet=off", "-count=1", "-failfast", "-timeout=30m",
-		"-run="+pattern, "../../"+pkg)
+	overlay := m.overlay(t)
+	if simtime.Replays() {
+		dir := t.TempDir()
+		out, failure := exec.CommandContext(t.Context(), "go", "run", "../simtime/overlay", dir, overlay).CombinedOutput()
+		if failure != nil {
+			t.Fatalf("add the mutant to the overlay of simulated time: %v\n%s", failure, out)
+		}
+		overlay = filepath.Join(dir, "overlay.json")
+	}
+	run := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-count=1", "-failfast",
+		"-timeout=30m", "-run="+pattern, "../../"+pkg)
 	run.Env = append(os.Environ(), "TMPDIR="+t.TempDir(), seeds.One+"=", fmt.Sprint(seeds.Many, "=", mutantSeeds),
 		"RAPID_NOFAILFILE=true") // or a property test that flags the mutant writes into the checkout
 	out, err := run.CombinedOutput()

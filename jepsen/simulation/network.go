@@ -3,6 +3,7 @@ package simulation
 import (
 	"context"
 	"errors"
+	"reflect"
 	"sync"
 	"time"
 
@@ -89,6 +90,7 @@ func (n *network) delivers(from, to *process) bool {
 		delay += n.random.upTo(8 * time.Millisecond)
 	}
 	time.Sleep(delay)
+	from.sim.trace.step("message", from.replica.id, to.replica.id, cut)
 	return !cut && !to.isOff() && !n.random.faultOneIn(50)
 }
 
@@ -108,6 +110,7 @@ func (n *network) route(from *process, addr string, request any) *process {
 // carry brings a request to the process that listens at an address, and its answer back.
 func (n *network) carry(from *process, addr string, request any, serve func(to *process) error) error {
 	from.calls.Add(1)
+	from.sim.trace.step("call", from.replica.id, addr, reflect.TypeOf(request))
 	from.step()
 	if to := n.route(from, addr, request); to != nil && n.delivers(from, to) {
 		if err := serve(to); n.delivers(to, from) {

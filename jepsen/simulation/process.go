@@ -61,6 +61,7 @@ type process struct {
 
 // launch starts a process on a disk. No other process can call it yet.
 func (s *simulation) launch(r *replica, d *disk) (p *process, err error) {
+	s.trace.note("process", "%s starts with entries %d to %d", r.id, d.first, d.last)
 	p = &process{sim: s, replica: r, off: make(chan struct{})}
 	p.mount = &mount{process: p, held: d}
 	p.wire = &transport{process: p, addr: r.addr, incoming: make(chan raft.RPC)}

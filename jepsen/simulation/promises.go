@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"encoding/binary"
+	"hash/crc32"
 	"sync"
 	"sync/atomic"
 
@@ -34,6 +35,7 @@ func (p *process) applies(entries []*raft.Log) {
 	}
 	after := p.machine.AppliedIndex()
 	for _, e := range entries {
+		p.sim.trace.step("apply", p.replica.id, e.Index, e.Term, crc32.ChecksumIEEE(e.Data))
 		known, _ := p.sim.promises.applied.LoadOrStore(e.Index, entry{e.Term, after})
 		if first := known.(entry); first != (entry{e.Term, after}) {
 			p.sim.checks.fail("histories differ: %s applies entry %d of term %d after entry %d; it was applied as of term %d after entry %d",
@@ -55,6 +57,7 @@ func (p *process) granted(q *raft.RequestVoteRequest) {
 		return // the vote never arrives
 	}
 	voter, candidate := p.replica.id, string(q.ID)
+	p.sim.trace.note("vote", "%s for %s in term %d", voter, candidate, q.Term)
 	if before, _ := p.sim.promises.votes.LoadOrStore(vote{voter, q.Term}, candidate); before != candidate {
 		p.sim.checks.fail("%s votes for %s and for %s in term %d", voter, before, candidate, q.Term)
 	}

@@ -58,6 +58,7 @@ type simulation struct {
 	promises    promises
 	summary     Summary
 	log         *slog.Logger
+	trace       *trace
 	flowMu      sync.Mutex // guards flow
 	flow        workload.Flow
 	earlyCredit bool // deposits are credited after one block, not at finality
@@ -69,6 +70,12 @@ type simulation struct {
 
 // Run simulates one seed and returns the first broken invariant. It leaves the replicas' data directories in dir.
 func Run(ctx context.Context, seed uint64, dir string, log *slog.Logger) (Summary, error) {
+	return run(ctx, seed, dir, log, new(trace))
+}
+
+// run is Run with the caller's trace.
+func run(ctx context.Context, seed uint64, dir string, log *slog.Logger, tr *trace) (Summary, error) {
+	tr.began = time.Now()
 	ctx, cancel := context.WithTimeout(ctx, runLimit)
 	defer cancel()
 	d := newRandom(seed)
@@ -78,7 +85,11 @@ func Run(ctx context.Context, seed uint64, dir string, log *slog.Logger) (Summar
 	}
 	s := &simulation{seed: seed, root: dir, random: d, schedule: newRandom(^seed), net: newNetwork(d), log: log, flow: flow, setup: flow.Setup()}
 	s.earlyCredit, s.shortLog = seed%3 == 0, seed%2 == 1
-	s.checks = newChecks(func() []command.Transition { return s.l1.finalQueue() }, cancel)
+	s.trace = tr
+	s.checks = newChecks(func() []command.Transition { return s.l1.finalQueue() }, func() {
+		tr.note("FLAGGED", "a check fails, and the run ends")
+		cancel()
+	})
 	s.l1 = newL1(s, s.setup)
 	s.traders = newTraders(s.setup)
 	ids := []string{"a", "b", "c"}
@@ -88,6 +99,8 @@ func Run(ctx context.Context, seed uint64, dir string, log *slog.Logger) (Summar
 	for _, id := range ids {
 		s.replicas = append(s.replicas, &replica{id: id, addr: id})
 	}
+	tr.note("setup", "%d replicas, program %d, lease %t, proofs %t, early credit %t, short log %t",
+		len(ids), programOf(seed), leased(seed), proved(seed), s.earlyCredit, s.shortLog)
 	d.faulty.Store(true)
 	for _, r := range s.replicas {
 		s.must(s.open(r, s.emptyDisk()))
@@ -166,6 +179,7 @@ func (s *simulation) play(ctx context.Context, cancel context.CancelFunc) error 
 	s.unreliable.Store(true)
 	s.injectFaults()
 	s.unreliable.Store(false)
+	s.trace.note("calm", "the faults end, and everything must become final")
 	endFaults()
 	clients.Wait()
 	return s.finish(ctx)

@@ -1,21 +1,22 @@
 package simulation
 
 import (
-	"bytes"
 	"cmp"
-	"errors"
 	"flag"
-	"log/slog"
 	"math/rand/v2"
 	"os"
 	"slices"
-	"strconv"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/jepsen/seeds"
+	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 )
+
+// TestMain keeps the tests that start processes in real time.
+func TestMain(m *testing.M) {
+	simtime.Main(m, "TestSeeds", "TestSeedsReplay", "TestSoak", "TestMutants")
+}
 
 var (
 	seedFlag = flag.Uint64("seed", 0, "run this seed alone; with -soak, begin with it")
@@ -58,7 +59,7 @@ func TestSeeds(t *testing.T) {
 		summary := simulate(t, seed)
 		orphaned += summary.Orphaned
 		rollbacks += summary.Rollbacks
-		for e, n := range summary.Events.counts {
+		for e, n := range summary.Counts {
 			events[e] += n
 		}
 	}
@@ -85,52 +86,22 @@ func TestSoak(t *testing.T) {
 	t.Logf("ran the seeds %d to %d", first, seed-1)
 }
 
-// simulate runs one seed as a subtest. If the seed fails, the replicas' logs are kept in a file.
-func simulate(t *testing.T, seed uint64) (summary Summary) {
-	t.Helper()
-	t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
-		dir := scratch(t)
-		synctest.Test(t, func(t *testing.T) {
-			var log bytes.Buffer
-			if *seedFlag != 0 && *soakFlag == 0 {
-				defer func() { _, _ = log.WriteTo(t.Output()) }()
-			}
-			var err error
-			if summary, err = Run(t.Context(), seed, dir, slog.New(slog.NewTextHandler(&log, nil))); err != nil {
-				t.Fatalf("seed %d is flagged: %v\nrepeat it: go test ./jepsen/simulation -run Seeds -seed %d\nlogs: %s", seed, err, seed, keep(t, log.Bytes()))
-			}
-			if summary.Acknowledged < 100 || summary.Batches < 3 || summary.Deposits+summary.Withdrawals == 0 ||
-				leased(seed) && summary.Epochs < 2 || proved(seed) && summary.Events.counts[proofRecorded] == 0 {
-				t.Fatalf("seed %d: the run shows nothing: %+v", seed, summary)
-			}
-			t.Logf("seed %d holds: %+v", seed, summary)
-		})
-	})
-	return summary
-}
-
-// scratch returns a directory that ends with the test. It is in memory where the host has such a place, because the
-// replicas sync hundreds of files.
-func scratch(t *testing.T) string {
-	t.Helper()
-	dir, err := os.MkdirTemp("/dev/shm", "holdfast-simulation-") //nolint:usetesting // t.TempDir is on a disk
-	if err != nil {
-		return t.TempDir()
+// A seed takes the same steps whenever the collector runs, and however many CPUs there are. Between them these seeds have
+// every configuration.
+func TestSeedsReplay(t *testing.T) {
+	if !simtime.Replays() {
+		t.Skip("it needs the overlay of jepsen/simtime, which `make test` uses where it applies")
 	}
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	return dir
-}
-
-// keep writes logs to a file that outlives the test, and returns its path.
-func keep(t *testing.T, log []byte) string {
-	t.Helper()
-	f, err := os.CreateTemp(os.TempDir(), "holdfast-simulation-*.log")
-	if err != nil {
-		return err.Error()
+	traces := map[string]bool{}
+	for _, seed := range []uint64{12, 20, 41} {
+		first, second := simulate(t, seed, "GOGC=800", "GOMAXPROCS=1"), simulate(t, seed, "GOGC=40", "GOMAXPROCS=8")
+		if first.Trace != second.Trace {
+			t.Errorf("seed %d has the traces %s and %s; compare the steps that `make simulate SEED=%[1]d` keeps",
+				seed, first.Trace, second.Trace)
+		}
+		if traces[first.Trace] {
+			t.Errorf("seed %d has the trace of another", seed)
+		}
+		traces[first.Trace] = true
 	}
-	_, err = f.Write(log)
-	if err = errors.Join(err, f.Close()); err != nil {
-		return err.Error()
-	}
-	return f.Name()
 }
