@@ -1,7 +1,6 @@
 # Which linters run, and the import directions that ARCHITECTURE.md describes (depguard).
 version: "2"
 run:
-  timeout: 20m
   modules-download-mode: readonly
 linters:
   default: none

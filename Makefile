@@ -2,9 +2,10 @@
 # The gate (.ci/run) and `make test-full` need more, and install it. .github/CONTRIBUTING.md describes both.
 
 GO      ?= go
-# No binary here keeps debug information, so the compiler need not make it. CI leaves that flag out: some of its checks set
-# GOFLAGS themselves, and would compile everything a second time.
-GOFLAGS ?= -buildvcs=false $(if $(CI),,-gcflags=all=-dwarf=false)
+# The gate and the checks of the releases compile with these flags too, so all of them, in any clone, share one build cache.
+override GOFLAGS := -buildvcs=false -trimpath $(GOFLAGS)
+# The flag for tests in simulated time (jepsen/simtime). It is empty where the overlay does not apply.
+OVERLAY ?= $$($(GO) run ./jepsen/simtime/overlay bin/overlay)
 TOOL     = $(GO) tool -modfile=.tools/go.mod
 BUF     ?= $(TOOL) buf
 SLOW    ?= $(if $(CI),1,0)
@@ -23,7 +24,7 @@ export CGO_ENABLED ?= 0
 # Property tests draw the same cases in every run, so a red run is about the change. `make properties` draws new ones.
 export RAPID_SEED ?= 1
 
-.PHONY: build devnet test test-full test-web wheel npm-package test-ethrex prover test-prover prove-range prove-groth16 test-profiles release image test-deploy test-alerts soak-deploy runbooks properties soak mutants jepsen jepsen-mutants bench bench-compare peers gas lint generate fuzz clean
+.PHONY: build devnet test test-full test-web wheel npm-package test-ethrex prover test-prover prove-range prove-groth16 test-profiles release image test-deploy test-alerts soak-deploy runbooks properties simulate soak mutants jepsen jepsen-mutants bench bench-compare peers gas lint generate fuzz clean
 
 build: ## bin/holdfast, a static binary
 	$(GO) build -ldflags "-s -w -X main.version=$(VERSION)" -o bin/holdfast ./cmd/holdfast
@@ -31,10 +32,13 @@ build: ## bin/holdfast, a static binary
 devnet: build ## three replicas, an in-process L1 and an order flow, with a live view; end with ^C
 	./bin/holdfast devnet $(DEVNET_FLAGS)
 
-# No vet, which lint has. Two packages for each core, because the tests of clusters mostly wait; the longest start first.
-test: ## unit, property and cluster tests; those of .ci/slow only with SLOW=1 or CI=true
-	$(GO) test -timeout 40m -vet=off -p $$((2 * $$(getconf _NPROCESSORS_ONLN))) $(if $(filter-out 0,$(SLOW)),,$(QUICK)) \
-		$(TEST_FLAGS) ./sync/manager ./sync/layer1 ./cluster ./...
+# No vet, which lint has.
+GO_TEST = $(GO) test -timeout 40m -vet=off $(if $(filter-out 0,$(SLOW)),,$(QUICK)) $(TEST_FLAGS)
+test: ## unit, property and cluster tests, or those of PKGS=; those of .ci/slow only with SLOW=1 or CI=true
+	@simulated=$$(GO=$(GO) .ci/packages simulated $(PKGS)) && real=$$(GO=$(GO) .ci/packages real $(PKGS)) || exit; failed=0; \
+	[ -z "$$real" ] || $(GO_TEST) $$real || failed=1; \
+	[ -z "$$simulated" ] || $(GO_TEST) $(OVERLAY) $$simulated || failed=1; \
+	exit $$failed
 
 test-full: ## the long and the randomized checks, which the gate leaves out, or those of STEPS=; installs what it needs
 	.ci/test-full $(STEPS)
@@ -96,11 +100,16 @@ properties: ## the packages with property tests, with CASES new cases of each; a
 	RAPID_SEED=0 RAPID_CHECKS=$(CASES) $(GO) test -count 1 -timeout 0 \
 		$$(git grep -l pgregory.net/rapid -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)
 
+simulate: ## the simulation's SEED=, the same in every run; keeps its timeline, steps and logs in bin/simulation
+	@[ '$(SEED)' -gt 0 ] 2> /dev/null || { echo 'usage: make simulate SEED=N, with a number from 1 on' >&2; exit 2; }
+	HOLDFAST_SIM_SEED=$(SEED) $(GO) test $(OVERLAY) -vet=off -count 1 -v -run '^TestSeeds$$' ./jepsen/simulation \
+		-keep '$(abspath bin/simulation)'
+
 soak: ## simulated clusters under faults for SOAKTIME, from SEED= or a random seed on; prints each seed (jepsen/simulation/README.md)
-	$(GO) test -count 1 -v -timeout 0 -run '^TestSoak$$' ./jepsen/simulation -soak '$(SOAKTIME)' -seed '$(or $(SEED),0)'
+	$(GO) test $(OVERLAY) -vet=off -count 1 -v -timeout 0 -run '^TestSoak$$' ./jepsen/simulation -soak '$(SOAKTIME)' -seed '$(or $(SEED),0)'
 
 mutants: ## removes each safeguard of cluster/README.md and of an anchor, and prints the first seed of the simulation that flags it
-	$(GO) test -count 1 -v -timeout 0 -run '^TestMutants$$' ./jepsen/simulation -mutants
+	$(GO) test $(OVERLAY) -vet=off -count 1 -v -timeout 0 -run '^TestMutants$$' ./jepsen/simulation -mutants
 
 jepsen: build ## faults on isolated hosts, by SEED= and for DURATION= (jepsen/README.md); needs root
 	$(GO) build -o bin/jepsen-hosts ./jepsen/hosts

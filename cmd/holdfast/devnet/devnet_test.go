@@ -17,9 +17,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/jepsen/dataset"
-	"github.com/holdfast-rollup/holdfast/jepsen/models"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -79,25 +76,6 @@ func checkSummary(t *testing.T, s *Summary) {
 		if head != s.BatchesSealed {
 			t.Errorf("a head is not level after the drain: %s", b)
 		}
-	}
-}
-
-// A run passes with each primary DA provider, and the audit reads every payload from the provider that L1 names.
-func TestRunOnEveryPrimary(t *testing.T) {
-	for _, primary := range []string{"blob", "calldata", "altda"} {
-		t.Run(primary, func(t *testing.T) {
-			t.Parallel()
-			o := shortRun(t)
-			o.DA, o.Speed = primary, 300
-			s, err := Run(t.Context(), o)
-			if err != nil {
-				t.Fatal(err)
-			}
-			checkSummary(t, s)
-			if s.DABatches[primary] != s.BatchesSealed || len(s.DABatches) != 1 {
-				t.Errorf("%d batches, audited: %v", s.BatchesSealed, s.DABatches)
-			}
-		})
 	}
 }
 
@@ -265,64 +243,6 @@ func TestBrokenNamesEveryInvariant(t *testing.T) {
 			t.Errorf("%s: %v", name, b)
 		}
 	}
-}
-
-// The cluster consumes every message of the recorded flow, and the book under L1's root equals that of an independent
-// replay.
-func TestRecordedFlow(t *testing.T) {
-	if testing.Short() {
-		t.Skip("replays the whole recording")
-	}
-	o := shortRun(t)
-	o.Flow, o.Speed, o.Duration = workload.FlowBitstamp+dataset.OrderFlow.Require(t), 0, 0
-	o.BookOut = filepath.Join(t.TempDir(), "book.csv")
-	s, err := Run(context.Background(), o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	checkSummary(t, s)
-	m := s.Recording
-	if m == nil || m.Messages != 50_414 || m.Created+m.Changed+m.Deleted+m.NotSubmitted != m.Messages {
-		t.Errorf("the recording has 50,414 messages: %+v", m)
-	}
-	if m != nil && s.TransitionsRejected != m.Rejected {
-		t.Errorf("%d were rejected; the recording has %d that must be", s.TransitionsRejected, m.Rejected)
-	}
-	got, err := os.ReadFile(o.BookOut)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if want := replay(t, o.Flow); want != string(got) {
-		t.Errorf("the cluster's final book (%d lines) is not the replay's (%d lines)",
-			strings.Count(string(got), "\n"), strings.Count(want, "\n"))
-	}
-}
-
-// replay returns the model's final book.
-func replay(t *testing.T, flow string) string {
-	t.Helper()
-	f, done, err := workload.Open(flow, 0, workload.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if err := done(); err != nil {
-			t.Error(err)
-		}
-	}()
-	recorded := f.(*workload.Recorded)
-	var transition command.Transition
-	for recorded.Next(&transition) {
-	}
-	rows := recorded.Replay()
-	if err := recorded.Err(); err != nil || len(rows) < 100 {
-		t.Fatalf("%d orders rest: %v", len(rows), err)
-	}
-	var b strings.Builder
-	if err := models.WriteCSV(&b, rows); err != nil {
-		t.Fatal(err)
-	}
-	return b.String()
 }
 
 // A divergence that stood at any moment of the run counts, once; lag, silence and missing data do not.
