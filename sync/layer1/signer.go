@@ -119,6 +119,9 @@ func LoadKeystore(path, passphrasePath string) (*KeySigner, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err = checkKeystore(raw); err != nil {
+		return nil, fmt.Errorf("%w %s: read it as a keystore: %w", ErrKeyFile, path, err)
+	}
 	var key *keystore.Key
 	for _, p := range passphrases(passphrase) {
 		if key, err = keystore.DecryptKey(raw, p); !errors.Is(err, keystore.ErrDecrypt) {

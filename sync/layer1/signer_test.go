@@ -140,3 +140,29 @@ func FuzzParseSignature(f *testing.F) {
 		}
 	})
 }
+
+func TestMalformedKeystores(t *testing.T) {
+	const sound = `{"version":3,"id":"00000000-0000-0000-0000-000000000000","crypto":{"cipher":"aes-128-ctr",
+		"cipherparams":{"iv":"00000000000000000000000000000000"},
+		"kdf":"scrypt","kdfparams":{"n":2,"r":8,"p":1,"dklen":32,"salt":"00"}}}`
+	passphrase := writeFile(t, 0o600, "horse")
+	for _, c := range []struct{ from, to, want string }{
+		{"", "", "does not open it"},
+		{`"n":2`, `"n":null`, "kdfparams.n"},
+		{`"n":2`, `"n":2097152`, "cost too much"},
+		{`"r":8`, `"r":"8"`, "kdfparams.r"},
+		{`"p":1`, `"p":0`, "kdfparams.p"},
+		{`"dklen":32`, `"dklen":-1`, "kdfparams.dklen"},
+		{`"salt":"00"`, `"salt":0`, "kdfparams.salt"},
+		{`"iv":"00`, `"iv":"`, "cipherparams.iv"},
+		{`"scrypt","kdfparams":{`, `"pbkdf2","kdfparams":{"c":1,`, "kdfparams.prf"},
+		{`"scrypt","kdfparams":{`, `"pbkdf2","kdfparams":{"prf":"hmac-sha256","c":1e12,`, "kdfparams.c"},
+		{sound, "null", "crypto.kdf"},
+		{sound, strings.Repeat("[", 60_000), "depth"},
+	} {
+		_, err := layer1.LoadKeystore(writeFile(t, 0o600, strings.Replace(sound, c.from, c.to, 1)), passphrase)
+		if !errors.Is(err, layer1.ErrKeyFile) || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%.40s: %v; want %q", c.to, err, c.want)
+		}
+	}
+}
