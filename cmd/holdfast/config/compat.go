@@ -3,7 +3,8 @@ package config
 // Every configuration that a release accepted still works. Release 0.1.0 left values to the YAML library. Release 0.2.0
 // read their text itself, and replaced typographic characters everywhere. So:
 //
-//   - A form that only 0.1.0 accepted has its old meaning.
+//   - A form that only 0.1.0 accepted has its old meaning. The exception is a leading zero, which is decimal here as
+//     in every flag, and not octal.
 //   - A form that both accepted has the meaning of 0.2.0, but paths and URLs keep their typographic characters.
 //   - If a path is missing or an empty directory, and a release read it as one that is not, that one is used.
 //     Otherwise a replica would begin an empty history next to its data.
@@ -18,13 +19,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/yamltext"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// firstNumbers are the whole numbers of 0.1.0, which read 0100 as octal and cut fractions off. Later keys refuse both.
+// firstNumbers are the whole numbers of 0.1.0, which read 0100 as octal and cut fractions off. Later keys refuse
+// fractions.
 const firstNumbers = `
 	disk.reserve_bytes disk.budget_bytes disk.log_budget_bytes raft.clean_up_voters raft.max_in_flight
 	raft.max_entry_bytes raft.snapshot_entries raft.trailing_entries rpc.max_message_bytes rpc.max_streams
@@ -49,21 +51,7 @@ func firstReading(n ast.Node, v reflect.Value, path string) (reflect.Value, bool
 	}
 	old := reflect.New(v.Type())
 	old.Elem().Set(v)
-	return old.Elem(), libraryReads(n, old.Interface())
-}
-
-// libraryReads decodes a node with the YAML library, and reports whether that succeeded. The library panics on a tagged
-// scalar where it expects a list, and overflows the stack on an alias inside its own anchor.
-func libraryReads(n ast.Node, into any) (ok bool) {
-	for _, anchor := range ast.Filter(ast.AnchorType, n) {
-		for _, alias := range ast.Filter(ast.AliasType, anchor) {
-			if alias.GetToken().Next.Value == anchor.GetToken().Next.Value { // the name follows its * or &
-				return false
-			}
-		}
-	}
-	defer func() { ok = recover() == nil && ok }()
-	return yaml.NodeToValue(n, into, yaml.Strict()) == nil
+	return old.Elem(), yamltext.Decode(n, old.Interface()) == nil
 }
 
 func isNumber(v reflect.Value) bool { return v.Kind() == reflect.Int || v.CanUint() }

@@ -42,15 +42,14 @@ func TestFormsOfEarlierReleases(t *testing.T) {
 		{"node.data_dir", "\"a\n    \u201cb\u201d\"", "a \u201cb\u201d", "0.2.0 replaced", false},
 		{"node.shutdown_timeout", "!!str 5s", "5s", "0.1.0", false},
 		{"raft.insecure", "!!bool yes", "true", "0.1.0", false},
-		{"rpc.max_rate", "0100", "64", "is read as 64", false},
-		{"rpc.max_rate", `"0100"`, "100", "is read as 100", false},
+		{"rpc.max_rate", "0100", "100", "is 100, which release 0.1.0 read as 64", false},
 		{"rpc.max_rate", "100.5", "100", "is read as 100", false},
 		{"rpc.max_rate", "!!float 7", "7", "is read as 7", false},
 		{"checkpoints.batches", `"9007199254740993"`, "9007199254740993", "0.1.0 read as 9007199254740992", false},
 		{submitters, "&ours [" + account + "]", "[" + account + "]", "0.1.0", false},
 		{submitters, "[&a " + account + ", *a]", "[" + account + ", " + account + "]", "0.1.0", false},
 		{submitters, "!!seq [" + account + "]", "[" + account + "]", "0.1.0", false},
-		{"rpc.max_rate", "0100", "64", "rpc.max_rate (--set): is read as 64", true},
+		{"rpc.max_rate", "0100", "100", "rpc.max_rate (--set): is 100, which", true},
 		{"rpc.max_rate", "5 # a second", "5", "is read as 5", true},
 		{submitters, "null", "null", "0.1.0", true},
 		{"node.id", `"node7" `, "node7", "took the quotes or spaces around it", true},
@@ -160,9 +159,19 @@ func TestTipCapBelowAChosenFeeCapGivesAWarning(t *testing.T) {
 
 // A setting reaches every replica at once, and nobody would see a warning about it.
 func TestSettingsTakeNoFormOfTheFirstRelease(t *testing.T) {
-	for _, text := range []string{"0100", "100.5"} {
+	for _, text := range []string{"!!float 7", "100.5"} {
 		if got, err := config.PlainValue("l1.daily_budget_gwei", text); err == nil {
 			t.Errorf("%s is taken as %s", text, got)
+		}
+	}
+}
+
+func TestLeadingZerosAreDecimal(t *testing.T) {
+	for _, key := range []string{"l1.daily_budget_gwei", "l1.max_tip_gwei", "rpc.max_rate"} {
+		for _, text := range []string{"0100", `"0100"`, "+0100", "0_100", "0100.0", "0x64", "0o144"} {
+			if got, err := config.PlainValue(key, text); got != "100" {
+				t.Errorf("%s: %s is taken as %s, %v", key, text, got, err)
+			}
 		}
 	}
 }

@@ -14,6 +14,8 @@ import (
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/parser"
 	yamltoken "github.com/goccy/go-yaml/token"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/yamltext"
 )
 
 // decoder reads the sources of one configuration, and collects their faults.
@@ -47,7 +49,7 @@ func (d *decoder) file(name, text string) {
 	}
 	asTyped := newDecoder(new(Config), d.dir, nil)
 	asTyped.document(name, text)
-	if _, err := parser.ParseBytes([]byte(plain), 0); err != nil && len(asTyped.faults) == 0 {
+	if _, err := yamltext.Parse(plain); err != nil && len(asTyped.faults) == 0 {
 		d.document(name, text) // the characters are inside a value of several lines
 		return
 	}
@@ -61,7 +63,7 @@ func (d *decoder) file(name, text string) {
 
 func (d *decoder) document(name, text string) {
 	d.source, d.inFile = name, true
-	file, err := parser.ParseBytes([]byte(text), 0, parser.AllowDuplicateMapKey())
+	file, err := yamltext.Parse(text, parser.AllowDuplicateMapKey())
 	switch {
 	case err != nil:
 		d.faults = append(d.faults, syntaxFault(name, text, err))
@@ -184,7 +186,7 @@ func (d *decoder) value(n ast.Node, v reflect.Value, path string) {
 
 // key decodes the reference to a key.
 func (d *decoder) key(n ast.Node, v reflect.Value, path string) {
-	if !libraryReads(n, v.Addr().Interface()) {
+	if yamltext.Decode(n, v.Addr().Interface()) != nil {
 		d.fault(n, path, ErrLiteralKey.Error())
 		return
 	}

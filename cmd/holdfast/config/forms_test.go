@@ -97,7 +97,7 @@ func TestFaultsSayWhatToDo(t *testing.T) {
 		"l1:\n  daily_budget_gwei: 5.5\n":                        `l1.daily_budget_gwei (node.yaml:2): is "5.5"; must be a whole number, such as 1000`,
 		"da:\n  beacon: !!str 5\n":                               "must be a list",
 		"l1:\n  prover_key: &a [*a]\n":                           "a key is never written here",
-		"l1:\n  max_tip_gwei: 010\n":                             "octal",
+		"l1: " + strings.Repeat("[", 100):                        "levels of nesting",
 		"node:\n  id: &a x\n  cluster: *a\n":                     "not an alias",
 		"rpc:\n  max_rate: 5 MB\n":                               `is "5 MB"; must be a whole number`,
 		"rpc:\n  max_streams: 5000000000\n":                      "must be 0 to 4294967295",

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/parser"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/yamltext"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 )
 
@@ -128,7 +128,7 @@ func (d *decoder) override(source, path, value string) {
 	}
 	d.given[path] = true
 	var n ast.Node // nil unless the value is YAML
-	if file, err := parser.ParseBytes([]byte(value), 0); err == nil && len(file.Docs) == 1 {
+	if file, err := yamltext.Parse(value); err == nil && len(file.Docs) == 1 {
 		n = file.Docs[0].Body
 	}
 	switch v, text := valueAt(d.config, path), textfile.Value([]byte(value)); {

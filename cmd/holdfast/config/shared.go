@@ -85,6 +85,9 @@ func (c *Config) Settings() map[cursor.Setting]uint64 {
 // PlainValue reads a setting's value in any form that a file may have, and returns it in the form that the API takes.
 func PlainValue(key, text string) (string, error) {
 	inNoFile := key == cursor.SettingRecords.Key() || key == cursor.SettingReviewedBlock.Key()
+	if n, err := parseNumber(key, text); inNoFile && err == nil {
+		return n.String(), nil
+	}
 	if inNoFile || strings.HasPrefix(key, server.WithdrawalLimitKey) {
 		return text, nil
 	}

@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 )
 
 // setText reads text into a value that is neither a section nor a list. The key's name tells the unit of a number.
@@ -80,7 +82,7 @@ func timeUnit(name string) time.Duration {
 	return 0
 }
 
-// Duration reads any form of a duration that a file may have: 250ms, 5 s, 1.5h, 1h30m, 2 days or 0.
+// Duration reads any form of a duration in a file or a flag: 250ms, 5 s, 1.5h, 1h30m, 2 days or 0.
 func Duration(text string) (time.Duration, error) {
 	if d, err := time.ParseDuration(text); err == nil {
 		return d, nil
@@ -108,7 +110,8 @@ func countsBytes(key string) bool {
 	return strings.HasSuffix(key, "_bytes") || strings.HasSuffix(key, "_byte_rate")
 }
 
-// parseNumber reads a whole number in YAML's forms. A number of bytes may also have a unit.
+// parseNumber reads a whole number in the forms of package literal, or with an exponent. A number of bytes may also
+// have a unit.
 func parseNumber(key, text string) (*big.Int, error) {
 	want := "a whole number, such as 1000"
 	if countsBytes(key) {
@@ -117,10 +120,7 @@ func parseNumber(key, text string) (*big.Int, error) {
 		want = "a number of gwei, such as 50 or 0.5"
 	}
 	digits := strings.TrimPrefix(strings.TrimSpace(text), "+")
-	if len(digits) > 1 && digits[0] == '0' && strings.Trim(digits, "0123456789") == "" {
-		return nil, fmt.Errorf("is %s, which YAML reads as an octal number; must be without the zero in front", text)
-	}
-	if n, ok := new(big.Int).SetString(digits, 0); ok {
+	if n, ok := new(big.Int).SetString(literal.Unpadded(digits), 0); ok {
 		return n, nil
 	}
 	factor := int64(1)

@@ -14,9 +14,12 @@ import (
 	"strings"
 
 	"github.com/goccy/go-yaml"
+	"github.com/goccy/go-yaml/ast"
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/yamltext"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 )
 
@@ -76,7 +79,7 @@ func Read(place string) (*Context, error) {
 		return nil, fmt.Errorf("read context: %w", err)
 	}
 	c := &Context{}
-	if err = yaml.UnmarshalWithOptions(text, c, yaml.Strict()); err != nil {
+	if err = c.decode(string(text)); err != nil {
 		// Without the source lines, in which a URL may have an access key.
 		return nil, fmt.Errorf("context %s: %s", path, strings.TrimSpace(yaml.FormatError(err, false, false)))
 	}
@@ -86,6 +89,46 @@ func Read(place string) (*Context, error) {
 	c.Path = path
 	c.rebase(filepath.Dir(path))
 	return c, nil
+}
+
+// decode reads the first document of a text.
+func (c *Context) decode(text string) error {
+	file, err := yamltext.Parse(text)
+	if err != nil {
+		return err
+	}
+	for _, doc := range file.Docs {
+		if doc.Body == nil || doc.Body.Type() == ast.DirectiveType || doc.Body.Type() == ast.NullType {
+			continue
+		}
+		if err = yamltext.Decode(doc.Body, c); err != nil {
+			return err
+		}
+		return c.readNumbers(doc.Body)
+	}
+	return nil
+}
+
+// readNumbers reads two values again as their flags would. To YAML, 0100 is octal, and an address may be a number.
+func (c *Context) readNumbers(body ast.Node) (err error) {
+	keys, ok := body.(ast.MapNode)
+	if !ok {
+		return nil
+	}
+	for it := keys.MapRange(); it.Next(); {
+		if kind := it.Value().Type(); kind != ast.IntegerType && kind != ast.FloatType {
+			continue
+		}
+		switch text := it.Value().GetToken().Value; it.Key().GetToken().Value {
+		case "contract":
+			c.Contract = text
+		case "chain-id":
+			if c.ChainID, err = literal.Uint(strings.TrimSuffix(strings.TrimPrefix(text, "+"), ".0"), 64); err != nil {
+				return fmt.Errorf("chain-id %w", err)
+			}
+		}
+	}
+	return nil
 }
 
 func (c *Context) validate() error {
@@ -99,7 +142,7 @@ func (c *Context) validate() error {
 		return errors.New("config names the L1 already: remove it, or l1, chain-id and contract")
 	}
 	if _, err := config.ParseAddress(c.Contract); direct && err != nil {
-		return fmt.Errorf("contract %w; write it in quotes", err)
+		return fmt.Errorf("contract %w", err)
 	}
 	if err := c.Key.Validate(); err != nil {
 		return fmt.Errorf("key: %w", err)

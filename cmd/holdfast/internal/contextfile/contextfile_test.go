@@ -1,0 +1,49 @@
+package contextfile_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/contextfile"
+)
+
+func readText(t *testing.T, text string) (*contextfile.Context, error) {
+	t.Helper()
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, contextfile.Name), []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return contextfile.Read(dir)
+}
+
+func TestNumbersAreReadAsInFlags(t *testing.T) {
+	const contract = "0x0000000000000000000000000000000000000010"
+	for _, id := range []string{"1337", "01337", `"01337"`, "0x539", "1_337", "1337.0"} {
+		c, err := readText(t, "# a\n---\nendpoints: &e [a]\nl1: *e\ncontract: "+contract+"\nchain-id: "+id)
+		if err != nil || c.ChainID != 1337 || c.Contract != contract {
+			t.Errorf("%s: %+v, %v", id, c, err)
+		}
+	}
+}
+
+func TestMalformedContexts(t *testing.T) {
+	for text, want := range map[string]string{
+		strings.Repeat("[", 100):         "levels of nesting at line 1",
+		strings.Repeat("{a: ", 100):      "levels of nesting",
+		strings.Repeat("- ", 100):        "levels of nesting",
+		strings.Repeat("- a\n", 6000):    "more than 10000",
+		strings.Repeat("a", 300) + ": 1": "a key of more than",
+		strings.Repeat("- *a\n", 20):     "aliases",
+		"key: &a {file: *a}":             "inside its own anchor",
+		"endpoints: !!str a":             "without tags",
+		"chain-id: 1.5":                  "chain-id must be a whole number",
+		"":                               "endpoints must list",
+	} {
+		if _, err := readText(t, text); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%.20q: %v; want %q", text, err, want)
+		}
+	}
+}
