@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"log/slog"
 	"os"
 	"os/signal"
@@ -23,5 +24,22 @@ func IgnoreHangups(log *slog.Logger) (stop func()) {
 		signal.Stop(hangups)
 		close(hangups)
 		logging.Wait()
+	}
+}
+
+// EndOnHangup returns a context that SIGHUP cancels, so that a command cleans up when its terminal closes. Under nohup
+// the signal stays ignored.
+func EndOnHangup(ctx context.Context) (_ context.Context, stop func()) {
+	if signal.Ignored(syscall.SIGHUP) {
+		return context.WithCancel(ctx)
+	}
+	// The hangup also ends a reader such as tee, and the next line of output would then kill this process. SIGPIPE must
+	// not cancel the context, because every broken connection raises it too.
+	pipes := make(chan os.Signal, 1)
+	signal.Notify(pipes, syscall.SIGPIPE)
+	ctx, cancel := signal.NotifyContext(ctx, syscall.SIGHUP)
+	return ctx, func() {
+		cancel()
+		signal.Stop(pipes)
 	}
 }

@@ -11,7 +11,7 @@ import (
 // New returns `holdfast debug`.
 func New(a *app.App) *cobra.Command {
 	c := cli.Group("debug", "Run benchmarks and fault drills; inspect a replica's files",
-		newBench(a), newDrill(a), newEvidence(a), newLog(a), newSnapshot(a))
+		cli.EndsOnHangup(newBench(a)), cli.EndsOnHangup(newDrill(a)), newEvidence(a), newLog(a), newSnapshot(a))
 	c.Annotations = cli.Traits(cli.TakesNothing)
 	return c
 }

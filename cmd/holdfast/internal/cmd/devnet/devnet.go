@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/deploy"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/setup"
@@ -106,7 +107,7 @@ says where.`,
 	f.StringVar(&book, "book", "", "file with the order book to begin with, whose markets and accounts the flow trades on")
 	f.StringVar(&speed, "speed", "", "transitions per second, or max (default: "+strconv.Itoa(defaultSpeed)+" for the generator, max for a recording)")
 	f.StringVar(&logLevel, "log-level", "", "show the replicas' log lines from this level on: debug, info, warn or error (default: none)")
-	return c
+	return cli.EndsOnHangup(c)
 }
 
 // devnetContextDirectory returns where a devnet publishes its context. It returns "" if the environment selects a
@@ -182,11 +183,11 @@ func parseSpeed(speed, flow string) (int, error) {
 	case speed == "" || speed == "max":
 		return 0, nil
 	}
-	n, err := strconv.Atoi(speed)
+	n, err := literal.Int(speed, strconv.IntSize)
 	if err != nil || n < 1 {
 		return 0, exitcode.Usagef("--speed is %q; must be max or a number of transitions per second", speed)
 	}
-	return n, nil
+	return int(n), nil
 }
 
 func runDevnet(ctx context.Context, a *app.App, o devnet.Options, book, logLevel string) error {
