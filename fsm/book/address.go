@@ -10,13 +10,18 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// ParseAddress reads 0x and 40 hexadecimal digits. Digits in both letter cases are a checksum (EIP-55), which must match.
-// Every address that a user types comes in here. The error continues a sentence about the text, and does not repeat
-// the text, which may be a key.
+// ParseAddress reads 40 hexadecimal digits after 0x, after a database's \x, or alone, as JSON output has them. Digits
+// in both letter cases are a checksum (EIP-55), which must match. Every address that a user types comes in here. The
+// error continues a sentence about the text, and does not repeat the text, which may be a key.
 func ParseAddress(text string) (a command.Address, err error) {
-	digits, prefixed := strings.CutPrefix(text, "0x")
+	digits := text
+	for _, prefix := range []string{"0x", "0X", `\x`} {
+		if rest, ok := strings.CutPrefix(text, prefix); ok {
+			digits = rest
+		}
+	}
 	b, err := hex.DecodeString(digits)
-	if !prefixed || err != nil || len(b) != len(a) {
+	if err != nil || len(b) != len(a) {
 		return a, errors.New("must be an address: 0x and 40 hexadecimal digits")
 	}
 	if digits != strings.ToLower(digits) && digits != strings.ToUpper(digits) && digits != checksummed(b) {

@@ -142,21 +142,11 @@ func (f *fields) side() command.Side {
 
 func (f *fields) address() command.Address {
 	text, name, cell := f.next()
-	a, err := parseAddress(text)
+	a, err := ParseAddress(text)
 	if err != nil {
 		f.fail(cell, "%s %q %v", name, clip(text), err)
 	}
 	return a
-}
-
-// parseAddress reads an address whose digits follow 0x, a database's \x or nothing.
-func parseAddress(text string) (command.Address, error) {
-	for _, prefix := range []string{"0x", "0X", `\x`} {
-		if digits, ok := strings.CutPrefix(text, prefix); ok {
-			return ParseAddress("0x" + digits)
-		}
-	}
-	return ParseAddress("0x" + text)
 }
 
 // oneOf reads a name, and returns its index in names.

@@ -24,7 +24,9 @@ type App struct {
 
 	Version string // of the program
 
-	Listed *units.Catalog // nil until a replica was asked; see catalog.go
+	Listed      *units.Catalog // nil until a replica was asked; see catalog.go
+	usesSymbols bool
+	bare        []bareAmount // not yet explained; see mixed.go
 
 	Env  []string
 	args []string // of the command line

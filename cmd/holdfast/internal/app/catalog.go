@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strconv"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -95,7 +95,7 @@ func (a *App) IDOf(ctx context.Context, n arg.Reference, market bool) (uint32, e
 	if market {
 		kind, list = "market", "`holdfast market list`"
 	}
-	if id, err := strconv.ParseUint(text, 10, 32); err == nil || text == "" {
+	if id, err := literal.Uint(text, 32); err == nil || text == "" {
 		return uint32(id), nil
 	}
 	if cursor.CheckSymbol(text) != nil {
@@ -111,6 +111,7 @@ func (a *App) IDOf(ctx context.Context, n arg.Reference, market bool) (uint32, e
 	case l.Market != market:
 		return 0, exitcode.Usagef("%s is the symbol of %s; see %s", text, l, list)
 	default:
+		a.noteSymbol()
 		return l.ID, nil
 	}
 }
@@ -170,6 +171,11 @@ func (a *App) convert(
 	n, err := x.In(asset)
 	if err != nil {
 		return 0, exitcode.Usagef("%v", err)
+	}
+	if !x.IsBase() {
+		a.noteSymbol()
+	} else if x.Typed() && n != 0 {
+		a.noteBare(bareAmount{n, pick})
 	}
 	return n, nil
 }

@@ -3,9 +3,9 @@ package arg
 import (
 	"errors"
 	"fmt"
-	"strconv"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
@@ -27,7 +27,7 @@ func (n *Reference) Type() string { return "uint32" }
 
 // Set accepts an id or a symbol. The id 0 means none.
 func (n *Reference) Set(text string) error {
-	id, err := strconv.ParseUint(text, 0, 32)
+	id, err := literal.Uint(text, 32)
 	switch {
 	case err == nil && id == 0:
 		*n = ""
@@ -49,9 +49,6 @@ func (f *AmountFlag) Type() string { return "uint" }
 
 // Set accepts an integer of base units, or an amount in a form of package units.
 func (f *AmountFlag) Set(text string) (err error) {
-	if n, notInteger := strconv.ParseUint(text, 0, 64); notInteger == nil {
-		text = fmt.Sprint(n)
-	}
 	f.Amount, err = units.Parse(text)
 	return err
 }

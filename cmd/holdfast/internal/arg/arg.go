@@ -5,12 +5,11 @@ package arg
 
 import (
 	"encoding/hex"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -24,9 +23,14 @@ func CountGiven(given ...bool) (n int) {
 	return n
 }
 
-// Hex reads exactly n bytes in hexadecimal digits, with or without 0x.
+// Bytes reads hexadecimal digits, with or without 0x.
+func Bytes(text string) ([]byte, error) {
+	return hex.DecodeString(strings.TrimPrefix(strings.ToLower(text), "0x"))
+}
+
+// Hex is Bytes for exactly n bytes.
 func Hex(text string, n int) (_ []byte, ok bool) {
-	b, err := hex.DecodeString(strings.TrimPrefix(text, "0x"))
+	b, err := Bytes(text)
 	return b, err == nil && len(b) == n
 }
 
@@ -45,7 +49,7 @@ func Address(flag, text string, into *[20]byte) error {
 
 // Token reads a token's address, or "eth".
 func Token(text string) (token [20]byte, err error) {
-	if text == "eth" {
+	if strings.EqualFold(text, "eth") {
 		return token, nil
 	}
 	if token, err = config.ParseAddress(text); err != nil {
@@ -62,7 +66,7 @@ func BatchNumber(s string) (uint64, error) {
 	if s == "latest" {
 		return 0, nil
 	}
-	n, err := strconv.ParseUint(s, 10, 64)
+	n, err := literal.Uint(s, 64)
 	if err != nil {
 		return 0, exitcode.Usagef("%q is not a batch number", s)
 	}
@@ -78,19 +82,6 @@ func CheckLimit(limit uint32) error {
 		return exitcode.Usagef("--limit is %d; must be 1 to %d", limit, FullPage)
 	}
 	return nil
-}
-
-// Time reads the time in a flag, and returns it in milliseconds since the Unix epoch.
-func Time(flag, text string) (int64, error) {
-	if ms, err := strconv.ParseInt(text, 10, 64); err == nil {
-		return ms, nil
-	}
-	at, err := time.Parse(time.RFC3339Nano, text)
-	if err != nil {
-		return 0, exitcode.Usagef(
-			"%s is %q; must be a time as 2026-01-02T15:04:05Z or milliseconds since the Unix epoch", flag, text)
-	}
-	return at.UnixMilli(), nil
 }
 
 // CheckNotAKey returns an error if value is a key instead of the name of its file. The error does not repeat the key.

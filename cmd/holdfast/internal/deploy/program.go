@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/develop"
 )
@@ -17,7 +17,7 @@ func ParseProgramVersion(text string) (uint32, error) {
 	if text == "" {
 		return 0, nil
 	}
-	n, err := strconv.ParseUint(text, 10, 32)
+	n, err := literal.Uint(text, 32)
 	if err != nil || !slices.Contains(zkvm.Versions(), uint32(n)) {
 		return 0, exitcode.Usagef("--program names version %q; this build has %d", text, zkvm.Versions())
 	}

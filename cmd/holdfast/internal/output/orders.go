@@ -18,10 +18,13 @@ func OrdersTable(w io.Writer, names units.Catalog, orders []*pb.Order) {
 	}
 }
 
-// ReceiptTable prints what a transition did to the orders of a market.
-func ReceiptTable(w io.Writer, names units.Catalog, market uint32, r *pb.Receipt) {
+// ReceiptTable prints what a transition did to the orders of a market. limit is its price, or 0.
+func ReceiptTable(w io.Writer, names units.Catalog, market uint32, limit uint64, r *pb.Receipt) {
 	size, quote := names.Market(market).Base.Format, names.Market(market).Quote.Format
 	Row(w, "order", DashZero(r.GetOrderId()))
+	if limit != 0 {
+		Row(w, "limit", quote(limit))
+	}
 	Row(w, "filled", size(r.GetFilled()))
 	Row(w, "for", quote(r.GetQuoteFilled()))
 	Row(w, "remaining", size(r.GetRemaining()))

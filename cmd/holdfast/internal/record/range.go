@@ -3,14 +3,14 @@ package record
 import (
 	"bytes"
 	"encoding/binary"
-	"encoding/hex"
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -56,17 +56,17 @@ func keyRange(kind string, parts []string) *pb.KeyRange {
 	under := func(prefix []byte) *pb.KeyRange { return &pb.KeyRange{From: prefix, To: tree.PrefixEnd(prefix)} }
 	switch {
 	case kind == "balances" && len(parts) == 1:
-		if account, err := strconv.ParseUint(parts[0], 10, 64); err == nil {
+		if account, err := literal.Uint(parts[0], 64); err == nil {
 			return under(state.AppendBalancePrefix(nil, account))
 		}
 	case (kind == "book" || kind == "best") && len(parts) == 2:
 		side, ok := map[string]command.Side{"bid": command.Bid, "ask": command.Ask}[parts[1]]
-		if market, err := strconv.ParseUint(parts[0], 10, 32); err == nil && market != 0 && ok {
+		if market, err := literal.Uint(parts[0], 32); err == nil && market != 0 && ok {
 			return under(state.AppendBookPrefix(nil, uint32(market), side))
 		}
 	case kind == "range" && len(parts) == 2:
-		from, fromErr := hex.DecodeString(parts[0])
-		to, toErr := hex.DecodeString(parts[1])
+		from, fromErr := arg.Bytes(parts[0])
+		to, toErr := arg.Bytes(parts[1])
 		if fromErr == nil && toErr == nil && max(len(from), len(to)) <= tree.MaxKey && (len(to) == 0 || bytes.Compare(from, to) < 0) {
 			return &pb.KeyRange{From: from, To: to}
 		}

@@ -7,12 +7,12 @@ import (
 	"context"
 	"encoding/hex"
 	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -58,7 +58,7 @@ func replaceSymbols(ctx context.Context, a *app.App, parts []string) error {
 		}
 		parts[at] = fmt.Sprint(id)
 	}
-	market, _ := strconv.ParseUint(parts[at], 10, 32)
+	market, _ := literal.Uint(parts[at], 32)
 	if kind != "order" || len(parts) != 5 {
 		return nil
 	}
@@ -77,7 +77,7 @@ func Key(name string) ([]byte, error) {
 	bad := func() ([]byte, error) { return nil, exitcode.Usagef("%q is not a record\n%s", name, Help) }
 	kind, rest := parts[0], parts[1:]
 	if kind == "raw" && len(rest) == 1 {
-		key, err := hex.DecodeString(rest[0])
+		key, err := arg.Bytes(rest[0])
 		if err != nil || len(key) == 0 || len(key) > 31 {
 			return nil, exitcode.Usagef("%q is not a key of 1 to 31 bytes in hexadecimal digits", rest[0])
 		}
@@ -102,7 +102,7 @@ func Key(name string) ([]byte, error) {
 			bits = 32
 		}
 		var err error
-		if n[i], err = strconv.ParseUint(r, 10, bits); err != nil {
+		if n[i], err = literal.Uint(r, bits); err != nil {
 			return bad()
 		}
 	}

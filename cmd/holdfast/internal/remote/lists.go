@@ -2,8 +2,6 @@ package remote
 
 import (
 	"context"
-	"strconv"
-	"strings"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
@@ -14,17 +12,11 @@ import (
 
 // FindAccount reads the account that a command line names by its id or by its L1 address.
 func FindAccount(ctx context.Context, rem *Cluster, name string) (*pb.GetAccountResponse, error) {
-	req := &pb.GetAccountRequest{}
-	var err error
-	if strings.HasPrefix(name, "0x") {
-		req.Address = name
-		if err = arg.Address("the account", name, new([20]byte)); err != nil {
-			return nil, err
-		}
-	} else if req.Account, err = strconv.ParseUint(name, 10, 64); err != nil {
-		return nil, exitcode.Usagef("%q is neither an account's id nor an L1 address (0x and 40 hexadecimal digits)",
-			name)
+	var account arg.Account
+	if err := account.Set(name); err != nil {
+		return nil, exitcode.Usagef("the account %v", err)
 	}
+	req := &pb.GetAccountRequest{Account: account.ID, Address: account.Address}
 	return Ask(ctx, rem, pb.NewStateServiceClient, pb.StateServiceClient.GetAccount, req)
 }
 

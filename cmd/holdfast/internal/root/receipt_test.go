@@ -25,7 +25,7 @@ func wantAll(t *testing.T, text string, parts ...string) {
 
 func TestOrderTableShowsEveryChange(t *testing.T) {
 	var out strings.Builder
-	output.ReceiptTable(&out, units.Catalog{}, 0, wire.ReceiptProto(&state.Receipt{
+	output.ReceiptTable(&out, units.Catalog{}, 0, 0, wire.ReceiptProto(&state.Receipt{
 		Order: 9, Fills: []state.Fill{{Maker: 4, MakerClientID: 44, Price: 100, Size: 2}},
 		Reductions: []state.Reduction{{Order: 5, Price: 90, Size: 3, Cause: state.CauseReplace}},
 		Dropped:    1, DropCause: state.CauseSelfTrade,
@@ -33,7 +33,7 @@ func TestOrderTableShowsEveryChange(t *testing.T) {
 	wantAll(t, out.String(), "2 at 100 with order 4 (client id 44)", "3 at 90 from order 5, 0 left (replace)",
 		"dropped\t1 (self_trade)")
 	out.Reset()
-	output.ReceiptTable(&out, units.Catalog{}, 0, wire.ReceiptProto(&state.Receipt{
+	output.ReceiptTable(&out, units.Catalog{}, 0, 0, wire.ReceiptProto(&state.Receipt{
 		Reductions: []state.Reduction{{Order: 5, Size: 3, Cause: state.CauseCancel}}, RemainingOrders: 4,
 	}, 7, 1000))
 	wantAll(t, out.String(), "orders cancelled\t1", "orders left\t4")

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	accountcmd "github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cmd/account"
 	backupcmd "github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cmd/backup"
@@ -55,7 +56,17 @@ func newRoot(a *app.App) *cobra.Command {
 	}
 	addFormerNames(root, spare)
 	strictDefaults(root)
+	useReaders(root)
 	return root
+}
+
+// useReaders gives the flags of a command, and of all below it, the readers of package arg.
+func useReaders(c *cobra.Command) {
+	c.Flags().VisitAll(arg.UseReader)
+	c.PersistentFlags().VisitAll(arg.UseReader)
+	for _, sub := range c.Commands() {
+		useReaders(sub)
+	}
 }
 
 // newProgram returns the root command with the global flags.

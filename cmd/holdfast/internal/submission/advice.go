@@ -64,7 +64,7 @@ func wholeUnitsHint(typed units.Amount, asset units.Asset) string {
 	if !typed.IsBase() || typed.IsZero() || asset.Symbol == "" || asset.Decimals == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; %s is in base units: for whole units write %[1]s%s", typed, asset.Symbol)
+	return fmt.Sprintf("; %s is in base units: for whole units write %s", typed, asset.WithSymbol(typed.String()))
 }
 
 // OrderRequest returns the request for the order that a transition names.

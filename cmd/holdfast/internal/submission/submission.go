@@ -34,6 +34,7 @@ type Request struct {
 	wait string
 
 	Size, Price units.Amount // of an order, as they were typed
+	Amended     *pb.Order    // the order that an amendment with symbols changes
 }
 
 // Add adds --until.
@@ -45,6 +46,9 @@ func (s *Request) Add(flags *pflag.FlagSet) {
 func (s *Request) Run(ctx context.Context, a *app.App, t command.Transition, show func(r *pb.Receipt) error) error {
 	head, err := arg.WaitHead(s.wait)
 	if err != nil {
+		return err
+	}
+	if err = s.checkBarePrice(ctx, a, &t); err != nil {
 		return err
 	}
 	return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {

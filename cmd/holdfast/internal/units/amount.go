@@ -17,6 +17,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
@@ -31,6 +32,9 @@ var amountText = regexp.MustCompile(`^(\d+)(?:\.(\d+))?(?: ?([A-Za-z].*))?$`)
 
 // Parse checks the form of an amount. What it is worth depends on the asset: see [Amount.In].
 func Parse(text string) (Amount, error) {
+	if n, err := literal.Uint(text, 64); err == nil {
+		text = strconv.FormatUint(n, 10)
+	}
 	parts := amountText.FindStringSubmatch(text)
 	if parts == nil || parts[3] != "" && cursor.CheckSymbol(parts[3]) != nil {
 		return Amount{}, fmt.Errorf("%q is not an amount; write whole units with a symbol, such as 0.5ETH, "+
@@ -39,7 +43,13 @@ func Parse(text string) (Amount, error) {
 	return Amount{text: text, whole: parts[1], fraction: parts[2], symbol: parts[3]}, nil
 }
 
-func (x Amount) String() string { return cmp.Or(x.text, "0") }
+// Default returns an amount of base units that nobody typed.
+func Default(n uint64) Amount { return Amount{whole: strconv.FormatUint(n, 10)} }
+
+// Typed reports whether the amount comes from [Parse].
+func (x Amount) Typed() bool { return x.text != "" }
+
+func (x Amount) String() string { return cmp.Or(x.text, x.whole, "0") }
 
 // Symbol returns the symbol after the number; empty if there is none.
 func (x Amount) Symbol() string { return x.symbol }
@@ -74,7 +84,7 @@ func (x Amount) In(a Asset) (uint64, error) {
 func (x Amount) scale(a Asset) (uint64, error) {
 	fraction := strings.TrimRight(x.fraction, "0")
 	if len(fraction) > int(a.Decimals) {
-		return 0, fmt.Errorf("%s has too many decimals: the smallest amount is %s%s", x, a.Whole(1), a.Symbol)
+		return 0, fmt.Errorf("%s has too many decimals: the smallest amount is %s", x, a.Worth(1))
 	}
 	n, err := strconv.ParseUint(x.whole+fraction+strings.Repeat("0", int(a.Decimals)-len(fraction)), 10, 64)
 	if err != nil {
@@ -99,7 +109,7 @@ func (x Amount) ambiguous(a Asset) error {
 	base := "for base units write an integer"
 	if n, err := strconv.ParseUint(x.whole, 10, 64); err == nil {
 		n = max(n, 1)
-		base += fmt.Sprintf(", such as %d, which is %s%s", n, a.Whole(n), cmp.Or(a.Symbol, " whole units"))
+		base += fmt.Sprintf(", such as %d, which is %s", n, a.Worth(n))
 	}
 	return fmt.Errorf("%s has no unit: %s; %s", x, whole, base)
 }
@@ -110,8 +120,19 @@ func (a Asset) Format(n uint64) string {
 	if a.Symbol == "" {
 		return strconv.FormatUint(n, 10)
 	}
-	return a.Whole(n) + a.Symbol
+	return a.Worth(n)
 }
+
+// Worth writes base units as whole units for a sentence, also if the asset has no symbol.
+func (a Asset) Worth(n uint64) string { return a.WithSymbol(a.Whole(n)) }
+
+// WithSymbol appends the symbol to a number of whole units.
+func (a Asset) WithSymbol(number string) string {
+	return number + cmp.Or(a.Symbol, " whole units")
+}
+
+// FromWhole returns so many whole units in base units.
+func (a Asset) FromWhole(n uint64) (uint64, error) { return Default(n).scale(a) }
 
 // Whole writes base units as a number of whole units, without trailing zeros and without the symbol.
 func (a Asset) Whole(n uint64) string {

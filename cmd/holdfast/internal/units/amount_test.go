@@ -34,7 +34,10 @@ func TestWhatIsShownCanBeTypedBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := assets().Draw(t, "asset")
 		for _, n := range append(rapid.SliceOfN(rapid.Uint64(), 20, 20).Draw(t, "amounts"), 0, 10, math.MaxUint64) {
-			for _, text := range []string{a.Format(n), strings.ToLower(a.Format(n)), fmt.Sprint(n)} {
+			for _, text := range []string{
+				a.Format(n), strings.ToLower(a.Format(n)), fmt.Sprint(n),
+				fmt.Sprint("00", n), fmt.Sprintf("%#x", n),
+			} {
 				if got, err := read(text, a); got != n || err != nil {
 					t.Fatalf("%d is shown as %s, and read as %d, %v", n, text, got, err)
 				}
@@ -82,8 +85,8 @@ func TestRefusals(t *testing.T) {
 		}
 	}
 	for _, text := range []string{
-		"", "USDC", "-1USDC", "+1", ".5USDC", "5.USDC", "5.", "1,000USDC", "1 000USDC", "1_000",
-		"1e3", "1e3USDC", "1e-3USDC", "1e+3", "0x10", "1.2.3USDC", "1USDC ", "1USDC\n", "5 ", "\u0661USDC",
+		"", "USDC", "-1USDC", "+1", ".5USDC", "5.USDC", "5.", "1,000USDC", "1 000USDC",
+		"1e3", "1e3USDC", "1e-3USDC", "1e+3", "1.2.3USDC", "1USDC ", "1USDC\n", "5 ", "\u0661USDC",
 	} {
 		if x, err := units.Parse(text); err == nil {
 			t.Errorf("%q is read as %+v", text, x)

@@ -2,7 +2,6 @@ package accountcmd
 
 import (
 	"io"
-	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/submission"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -25,7 +25,7 @@ func newAccountOpen(a *app.App) *cobra.Command {
 An address can own several accounts; its deposits go to the one with the lowest id. It needs
 program version 2.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			id, err := strconv.ParseUint(args[0], 10, 64)
+			id, err := literal.Uint(args[0], 64)
 			if err != nil || id == 0 {
 				return exitcode.Usagef("%q is not an account's id: a whole number from 1 to 2^64-1", args[0])
 			}

@@ -18,7 +18,7 @@ import (
 func newTransfer(a *app.App) *cobra.Command {
 	s := submission.Request{What: "the transfer"}
 	var (
-		from, to         uint64
+		debit, credit    arg.Account
 		fromFees, toFees bool
 		named            arg.Reference
 	)
@@ -29,6 +29,14 @@ func newTransfer(a *app.App) *cobra.Command {
 fee account, for example to pay a rebate. It needs program version 2.` + arg.AmountHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			typed, err := arg.Amount(args[0])
+			if err != nil {
+				return err
+			}
+			from, err := a.AccountID(cmd.Context(), debit)
+			if err != nil {
+				return err
+			}
+			to, err := a.AccountID(cmd.Context(), credit)
 			if err != nil {
 				return err
 			}
@@ -58,8 +66,8 @@ fee account, for example to pay a rebate. It needs program version 2.` + arg.Amo
 		},
 	}
 	s.Add(c.Flags())
-	c.Flags().Uint64Var(&from, "from", 0, "id of the account to debit")
-	c.Flags().Uint64Var(&to, "to", 0, "id of the account to credit")
+	c.Flags().Var(&debit, "from", "id or L1 address of the account to debit")
+	c.Flags().Var(&credit, "to", "id or L1 address of the account to credit")
 	c.Flags().BoolVar(&fromFees, "from-fees", false, "debit the fee account")
 	c.Flags().BoolVar(&toFees, "to-fees", false, "credit the fee account")
 	c.Flags().Var(&named, "asset", arg.AssetHelp)

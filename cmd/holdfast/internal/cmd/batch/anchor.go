@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -92,7 +93,7 @@ func anchorArgs(args []string) (pb.AnchorKind, uint64, error) {
 	if !ok || value == 0 {
 		return 0, 0, exitcode.Usagef("KIND is %q; must be commit or verify", args[0])
 	}
-	nonce, err := strconv.ParseUint(args[1], 10, 64)
+	nonce, err := literal.Uint(args[1], 64)
 	if err != nil {
 		return 0, 0, exitcode.Usagef("NONCE is %q; must be a number, as `holdfast batch anchor list` shows it", args[1])
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,6 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -55,7 +55,7 @@ func subjectNamed(name string) (*pb.FinalityRequest, error) {
 	parts := strings.Split(name, "/")
 	var numbers []uint64
 	for _, part := range parts[1:] {
-		n, err := strconv.ParseUint(part, 10, 64)
+		n, err := literal.Uint(part, 64)
 		if err != nil || n == 0 {
 			return nil, exitcode.Usagef("%q names nothing: %q is not a number above 0\n%s", name, part, subjectHelp)
 		}

@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
-	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/history"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
@@ -100,7 +100,7 @@ func newWithdrawalsProve(a *app.App) *cobra.Command {
 }
 
 func withdrawalIndex(s string) (uint64, error) {
-	n, err := strconv.ParseUint(s, 10, 64)
+	n, err := literal.Uint(s, 64)
 	if err != nil {
 		return 0, exitcode.Usagef("%q is not a withdrawal's index", s)
 	}

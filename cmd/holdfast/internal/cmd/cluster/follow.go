@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"time"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/encoding/protojson"
@@ -80,14 +79,8 @@ func parseStreamMark(text string) (*pb.StreamMark, error) {
 
 // parseStartTime reads a time or an age. The result is never 0, which would ask for a snapshot.
 func parseStartTime(text string) (int64, error) {
-	if age, err := time.ParseDuration(text); err == nil && age > 0 {
-		return max(time.Now().Add(-age).UnixMilli(), 1), nil
-	}
 	ms, err := arg.Time("--from-time", text)
-	if err != nil {
-		return 0, exitcode.Usagef("%v, or an age such as 24h", err)
-	}
-	return max(ms, 1), nil
+	return max(ms, 1), err
 }
 
 func runFollow(ctx context.Context, a *app.App, req *pb.FollowRequest, untilCaughtUp bool) error {

@@ -3,7 +3,6 @@ package clustercmd
 import (
 	"fmt"
 	"io"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -11,6 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -101,7 +101,7 @@ has an unknown outcome for it.`,
 				return err
 			}
 			if len(args) == 1 {
-				if filter.Session, err = strconv.ParseUint(args[0], 10, 64); err != nil || filter.GetSession() == 0 {
+				if filter.Session, err = literal.Uint(args[0], 64); err != nil || filter.GetSession() == 0 {
 					return exitcode.Usagef("%q is not a session's number: `holdfast cluster sessions list` shows them",
 						args[0])
 				}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,6 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
@@ -113,13 +113,13 @@ func plainSetting(ctx context.Context, a *app.App, key, value string) (string, s
 
 // showSetting is the inverse of plainSetting.
 func showSetting(ctx context.Context, a *app.App, s *pb.Setting) (key, value string) {
-	id, err := strconv.ParseUint(strings.TrimPrefix(s.GetName(), server.WithdrawalLimitKey), 10, 32)
+	id, err := literal.Uint(strings.TrimPrefix(s.GetName(), server.WithdrawalLimitKey), 32)
 	if err != nil {
 		return s.GetName(), s.GetValue()
 	}
 	asset := a.Shown(ctx).Asset(uint32(id))
 	key, value = server.WithdrawalLimitKey+asset.String(), s.GetValue()
-	if limit, unlimited := strconv.ParseUint(value, 10, 64); unlimited == nil {
+	if limit, unlimited := literal.Uint(value, 64); unlimited == nil {
 		value = asset.Format(limit)
 	}
 	return key, value

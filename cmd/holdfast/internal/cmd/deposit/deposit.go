@@ -52,27 +52,32 @@ func New(a *app.App) *cobra.Command {
 			if asset == 0 {
 				return exitcode.Usagef("--asset or a symbol after the amount must name the asset")
 			}
-			var to [20]byte
-			if err = arg.Address("--account", account, &to); err != nil {
+			to, err := findRecipient(cmd.Context(), a, account)
+			if err != nil {
 				return err
 			}
 			return w.run(cmd.Context(), a, func(ctx context.Context, x *onchain.Wallet) error {
 				if failed := onchain.CheckAsset(ctx, a, x, asset); failed != nil {
 					return failed
 				}
-				if account == "" {
-					to = x.Signer.Address()
+				if to.lineage != nil && !bytes.Equal(to.lineage, x.Now.State.Lineage[:]) {
+					return exitcode.Usagef("the cluster that has account %s has not anchored in this contract: "+
+						"give the account's address", account)
 				}
-				return sendDeposit(ctx, a, x, asset, units, to, func() (*uint64, string) {
+				if account == "" {
+					to.address = x.Signer.Address()
+				}
+				return sendDeposit(ctx, a, x, asset, units, to.address, func() (*uint64, string) {
 					// Not ctx: the wait may go beyond the time limit of L1.
-					return depositAccount(cmd.Context(), a.Cluster, output.AddressText(to), x.Now.State.Lineage, wait)
+					return depositAccount(cmd.Context(), a.Cluster, output.AddressText(to.address),
+						x.Now.State.Lineage, wait)
 				})
 			})
 		},
 	}
 	w.add(c)
 	c.Flags().Var(&named, "asset", arg.AssetHelp)
-	c.Flags().StringVar(&account, "account", "", "address to credit; by default the key's own")
+	c.Flags().StringVar(&account, "account", "", "L1 address or id of the account to credit; by default the key's own")
 	c.Flags().DurationVar(&wait, "wait-account", 0, "how long to wait for a first deposit to open its account")
 	return c
 }

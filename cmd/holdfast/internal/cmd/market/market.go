@@ -2,6 +2,7 @@
 package marketcmd
 
 import (
+	"fmt"
 	"io"
 	"strconv"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/submission"
@@ -47,7 +49,7 @@ func newMarketCreate(a *app.App) *cobra.Command {
 		Example: "  holdfast market create 9 --symbol ETH-BTC --base ETH --quote BTC --tick 0.00001BTC --lot 0.001ETH",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
-			id, err := strconv.ParseUint(args[0], 10, 32)
+			id, err := literal.Uint(args[0], 32)
 			if err != nil || id == 0 {
 				return exitcode.Usagef("%q is not a market's id; --symbol gives the new market a symbol", args[0])
 			}
@@ -64,7 +66,7 @@ func newMarketCreate(a *app.App) *cobra.Command {
 			if err = symbol.check(ctx, a); err != nil {
 				return err
 			}
-			t.Market, s.What = uint32(id), "market "+args[0]
+			t.Market, s.What = uint32(id), fmt.Sprint("market ", id)
 			return s.Run(ctx, a, t, func(r *pb.Receipt) error {
 				if failed := symbol.give(ctx, a, cursor.Listing{Market: true, ID: t.Market}); failed != nil {
 					return failed
@@ -75,7 +77,7 @@ func newMarketCreate(a *app.App) *cobra.Command {
 	}
 	s.Add(c.Flags())
 	symbol.add(c, "ETH-USDC")
-	_, _ = tick.Set("1"), lot.Set("1") // the defaults, which are valid
+	tick.Amount, lot.Amount = units.Default(1), units.Default(1)
 	c.Flags().Var(&base, "base", "id or symbol of the asset that is traded")
 	c.Flags().Var(&quote, "quote", "id or symbol of the asset that pays for it")
 	c.Flags().Var(&tick, "tick",

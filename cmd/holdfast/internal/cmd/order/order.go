@@ -2,6 +2,7 @@
 package ordercmd
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"time"
@@ -30,13 +31,14 @@ func newOrderPlace(a *app.App) *cobra.Command {
 	s := submission.Request{What: "the order"}
 	t := command.Transition{Kind: command.Place}
 	var market arg.Reference
+	var account arg.Account
 	var price arg.AmountFlag
 	c := &cobra.Command{
 		Use: "place buy|sell SIZE", Short: "Place an order", Args: cli.ExactArgs("buy|sell", "SIZE"),
 		Long: `Place buys or sells SIZE, an amount of the market's base asset, for an account. With --price
 it is a limit order, and without one a market order. A price is an amount of the quote
 asset for one whole base asset. ` + "`holdfast market show`" + ` shows the smallest steps of sizes and prices.` +
-			arg.AmountHelp,
+			arg.AmountHelp + submission.PriceHelp,
 		Example: "  holdfast order place buy 0.01ETH --market ETH-USDC --account 7 --price 2000USDC",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			side := map[string]command.Side{"buy": command.Bid, "sell": command.Ask}
@@ -51,9 +53,8 @@ asset for one whole base asset. ` + "`holdfast market show`" + ` shows the small
 			if market == "" {
 				return exitcode.Usagef("--market must name the market; `holdfast market list` shows them")
 			}
-			if t.Account == 0 {
-				return exitcode.Usagef(
-					"--account must name the account that trades; `holdfast account ADDRESS` shows its id")
+			if !account.Given() {
+				return exitcode.Usagef("--account must name the account that trades, by its id or its L1 address")
 			}
 			if a.RefuseUsed != 0 &&
 				(t.ClientID == 0 || a.RefuseUsed < time.Second || a.RefuseUsed > session.MaxRefuseMs*time.Millisecond) {
@@ -65,6 +66,9 @@ asset for one whole base asset. ` + "`holdfast market show`" + ` shows the small
 			if t.Market, err = a.MarketID(cmd.Context(), market); err != nil {
 				return err
 			}
+			if t.Account, err = a.AccountID(cmd.Context(), account); err != nil {
+				return err
+			}
 			if t.Size, t.Price, err = a.SizeAndPrice(cmd.Context(), t.Market, size, price.Amount); err != nil {
 				return err
 			}
@@ -74,7 +78,7 @@ asset for one whole base asset. ` + "`holdfast market show`" + ` shows the small
 	}
 	s.Add(c.Flags())
 	c.Flags().Var(&market, "market", "the market's id or symbol")
-	c.Flags().Uint64Var(&t.Account, "account", 0, "the id of the account that trades")
+	c.Flags().Var(&account, "account", "the id of the account that trades, or its L1 address")
 	c.Flags().Var(&price, "price", "limit price; without it the order takes the best prices at once")
 	c.Flags().Uint64Var(&t.ClientID, "client-id", 0, "your own id for the order, unique among the account's resting orders")
 	c.Flags().DurationVar(&a.RefuseUsed, "refuse-used", 0,
@@ -94,8 +98,8 @@ func selfTradeFlag(c *cobra.Command, mode *command.STP) {
 }
 
 // orderNameFlags name one resting order.
-func orderNameFlags(c *cobra.Command, t *command.Transition) {
-	c.Flags().Uint64Var(&t.Account, "account", 0, "the id of the account that owns it")
+func orderNameFlags(c *cobra.Command, t *command.Transition, account *arg.Account) {
+	c.Flags().Var(account, "account", "the id of the account that owns it, or its L1 address")
 	c.Flags().Uint64Var(&t.Order, "order", 0, "the order's id")
 	c.Flags().Uint64Var(&t.ClientID, "client-id", 0, "the order's client id, instead of its id")
 }
@@ -110,12 +114,16 @@ func checkOrderName(t *command.Transition) error {
 func newOrderAmend(a *app.App) *cobra.Command {
 	s := submission.Request{What: "the change"}
 	t := command.Transition{Kind: command.Amend}
+	var account arg.Account
 	var price arg.AmountFlag
 	c := &cobra.Command{
 		Use: "amend SIZE", Short: "Change the remaining size of an order, and its price", Args: cli.ExactArgs("SIZE"),
 		Long: `Amend gives an order a new remaining SIZE. Only a smaller size at the same price keeps the
-order's place in the queue. Any other change gives it a new id.` + arg.AmountHelp,
+order's place in the queue. Any other change gives it a new id.` + arg.AmountHelp + submission.PriceHelp,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if t.Account, err = a.AccountID(cmd.Context(), account); err != nil {
+				return err
+			}
 			if err = checkOrderName(&t); err != nil {
 				return err
 			}
@@ -133,6 +141,7 @@ order's place in the queue. Any other change gives it a new id.` + arg.AmountHel
 				}
 				// By its id, because the client id may name an order of another market by the time of the change.
 				market, t.Order, t.ClientID = resp.GetOrder().GetMarket(), resp.GetOrder().GetId(), 0
+				s.Amended = resp.GetOrder()
 			}
 			if t.Size, t.Price, err = a.SizeAndPrice(cmd.Context(), market, size, price.Amount); err != nil {
 				return err
@@ -142,7 +151,7 @@ order's place in the queue. Any other change gives it a new id.` + arg.AmountHel
 		},
 	}
 	s.Add(c.Flags())
-	orderNameFlags(c, &t)
+	orderNameFlags(c, &t, &account)
 	c.Flags().Var(&price, "price", "the new price; 0 keeps the old one")
 	selfTradeFlag(c, &t.STP)
 	return c
@@ -152,10 +161,14 @@ func newOrderCancel(a *app.App) *cobra.Command {
 	s := submission.Request{What: "the cancellation"}
 	t := command.Transition{Kind: command.Cancel}
 	var all bool
+	var account arg.Account
 	var market arg.Reference
 	c := &cobra.Command{
 		Use: "cancel", Short: "Cancel an order, or all orders of an account", Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if t.Account, err = a.AccountID(cmd.Context(), account); err != nil {
+				return err
+			}
 			switch {
 			case all && t.Account != 0 && t.Order == 0 && t.ClientID == 0:
 				t.Kind = command.CancelAll
@@ -175,7 +188,7 @@ func newOrderCancel(a *app.App) *cobra.Command {
 		},
 	}
 	s.Add(c.Flags())
-	orderNameFlags(c, &t)
+	orderNameFlags(c, &t, &account)
 	c.Flags().BoolVar(&all, "all", false, "all resting orders of the account")
 	c.Flags().Var(&market, "market", "with --all: only the orders of this market, by id or symbol")
 	return c
@@ -227,12 +240,16 @@ func newOrderList(a *app.App) *cobra.Command {
 
 func newOrderShow(a *app.App) *cobra.Command {
 	var t command.Transition
+	var account arg.Account
 	c := &cobra.Command{
 		Use: "show", Short: "Show a resting order, by its id or by its client id", Args: cli.NoArgs,
 		Annotations: cli.Traits(cli.OnlyReads),
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if t.Account, err = a.AccountID(cmd.Context(), account); err != nil {
+				return err
+			}
 			if t.Order == 0 {
-				if err := checkOrderName(&t); err != nil {
+				if err = checkOrderName(&t); err != nil {
 					return err
 				}
 			}
@@ -254,16 +271,24 @@ func newOrderShow(a *app.App) *cobra.Command {
 			})
 		},
 	}
-	orderNameFlags(c, &t)
+	orderNameFlags(c, &t, &account)
 	return c
 }
 
 // printOrder submits a transition about orders, and prints its receipt for a trader.
 func printOrder(ctx context.Context, s *submission.Request, a *app.App, t command.Transition) error {
-	return s.Print(ctx, a, t, func(w io.Writer, r *pb.Receipt) {
+	return s.Run(ctx, a, t, func(r *pb.Receipt) error {
 		if changed := r.GetReductions(); t.Market == 0 && len(changed) > 0 { // an amend or a cancel names no market
 			t.Market = changed[0].GetMarket()
+			if t.Kind == command.Amend {
+				t.Price = cmp.Or(t.Price, changed[0].GetPrice())
+			}
 		}
-		output.ReceiptTable(w, a.Shown(ctx), t.Market, r)
+		t.Market, t.Price = cmp.Or(t.Market, s.Amended.GetMarket()), cmp.Or(t.Price, s.Amended.GetPrice())
+		doc := output.Document(r)
+		if t.Price != 0 {
+			doc["limit_price"] = t.Price
+		}
+		return a.Print(doc, func(w io.Writer) { output.ReceiptTable(w, a.Shown(ctx), t.Market, t.Price, r) })
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -34,7 +34,7 @@ func (f *reconcileFlags) request() (*pb.ReconcileRequest, error) {
 		return nil, exitcode.Usagef("--accept-foreign, --re-anchor and --batch exclude each other: give one of them")
 	}
 	if f.to != "" {
-		n, err := strconv.ParseUint(f.to, 10, 64)
+		n, err := literal.Uint(f.to, 64)
 		if err != nil {
 			return nil, exitcode.Usagef("--batch: %q is not a batch's number", f.to)
 		}

@@ -135,7 +135,8 @@ func newRecoverRange(a *app.App) *cobra.Command {
 		Long: `Range writes a period of time to --out: its batches, transitions and receipts, the
 states at both ends, and the evidence that binds each batch to L1. It asks no cluster.
 From DA it reads only the period, and the batches between the nearest checkpoint and the
-period. Times are RFC 3339 or milliseconds since the Unix epoch, by the log's clock. If
+period. Times are by the log's clock: RFC 3339 (UTC without a zone), a date such as 2026-01-02
+(its first moment), milliseconds since the Unix epoch, or an age such as 2d. If
 the payloads are net differences, it writes the states alone.
 
 history.jsonl has a line for each transition with its receipt, named as in the API. Payloads

@@ -26,6 +26,7 @@ func New(a *app.App) *cobra.Command {
 	t := command.Transition{Kind: command.Withdraw}
 	var to string
 	var asset arg.Reference
+	var account arg.Account
 	var fees bool
 	c := &cobra.Command{
 		Use: "withdraw AMOUNT", Short: "Withdraw from an account to L1", Args: cli.ExactArgs("AMOUNT"),
@@ -38,6 +39,9 @@ contract pay the amount to the address.` + arg.AmountHelp,
 				return err
 			}
 			if t.Asset, t.Amount, err = a.AssetAmount(cmd.Context(), asset, amount); err != nil {
+				return err
+			}
+			if t.Account, err = a.AccountID(cmd.Context(), account); err != nil {
 				return err
 			}
 			switch {
@@ -68,7 +72,7 @@ contract pay the amount to the address.` + arg.AmountHelp,
 		},
 	}
 	s.Add(c.Flags())
-	c.Flags().Uint64Var(&t.Account, "account", 0, "the account's id")
+	c.Flags().Var(&account, "account", "the account's id or L1 address")
 	c.Flags().BoolVar(&fees, "from-fees", false, "debit the fee account, to pay fees out")
 	c.Flags().Var(&asset, "asset", arg.AssetHelp)
 	c.Flags().StringVar(&to, "to", "", "L1 address to pay to; by default the account's own")

@@ -1,0 +1,43 @@
+package arg
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
+)
+
+// Account names an account by its id or by its L1 address. As a flag it has a released type, like Reference.
+type Account struct {
+	ID      uint64
+	Address string // with 0x; empty for an id
+}
+
+// longestID is the length of the largest id with separators. A longer text is an address, even if it has only decimal
+// digits, so that an address with many zeros is never taken for somebody else's id.
+const longestID = len("18_446_744_073_709_551_615")
+
+// Given reports whether an account is named. The id 0 means none.
+func (x *Account) Given() bool { return *x != Account{} }
+
+func (x *Account) String() string { return cmp.Or(x.Address, fmt.Sprint(x.ID)) }
+
+// Type implements pflag.Value.
+func (x *Account) Type() string { return "uint64" }
+
+// Set accepts an id or an address. The error continues a sentence about the text.
+func (x *Account) Set(text string) error {
+	if len(text) > longestID {
+		address, err := config.ParseAddress(text)
+		*x = Account{Address: fmt.Sprintf("%#x", address)}
+		return err
+	}
+	id, err := literal.Uint(text, 64)
+	if err != nil {
+		return errors.New("is neither an account's id nor an L1 address (0x and 40 hexadecimal digits)")
+	}
+	*x = Account{ID: id}
+	return nil
+}
