@@ -32,6 +32,7 @@ func (r *replica) applyNamed(e cursor.Named) error {
 
 // keepSymbols gives the replica those symbols of a cursor that its state and its minimum version allow.
 func (r *replica) keepSymbols(from *cursor.Cursor) {
-	allowed := r.minVersion >= cursor.Since(cursor.Named{})
-	r.cursor.KeepSymbols(from, func(l cursor.Listing) bool { return allowed && r.listed(l) })
+	r.cursor.KeepSymbols(from, func(l cursor.Listing) bool {
+		return r.listed(l) && r.minVersion >= cursor.Since(cursor.Named{Listing: l, Symbol: from.Symbol(l)})
+	})
 }

@@ -27,6 +27,18 @@ func TestSymbolsNeedMinimumVersion3(t *testing.T) {
 	}
 }
 
+func TestSymbolsWithALeadingDigitNeedMinimumVersion4(t *testing.T) {
+	for version, want := range map[uint32]string{3: "", 4: "1INCH"} {
+		h := newHarness(t, testConfig())
+		h.minVersion = version
+		h.begin(batch.PayloadTransitions)
+		r := h.event(named(1, "1INCH"))
+		if got := h.restart(testConfig()).m.Cursor().Symbol(cursor.Listing{ID: 1}); got != want {
+			t.Errorf("at minimum version %d the symbol is %q, want %q: %v", version, got, want, r.Err)
+		}
+	}
+}
+
 // A symbol lasts as long as its asset: through a restart and a recovery, but not through the asset's rollback.
 func TestSymbolsFollowTheirAssets(t *testing.T) {
 	h := newHarness(t, testConfig())
@@ -89,12 +101,12 @@ func TestABookHasSymbolsOutsideItsRoot(t *testing.T) {
 	p, got, err := fsm.ImportBook(testConfig(), strings.NewReader("holdfast book 1\nasset,1,0,ETH,5,ETH\n"+
 		"asset,symbol,id,decimals,token,supply\nasset,eth,2,0,"+usdc+",0\nasset,1INCH,3,0,"+other+",0\n"+
 		"market,1,1,2,1,1,0,0,open,ETH-USDC\n"+rest))
-	if err != nil || got.Root != plain.Root || len(got.Warnings) != 2 {
+	if err != nil || got.Root != plain.Root || len(got.Warnings) != 1 {
 		t.Fatalf("root %x, want %x; warnings %q; %v", got.Root, plain.Root, got.Warnings, err)
 	}
 	genesis := command.Genesis{
 		Lineage: [16]byte{1}, PayloadKind: uint8(batch.PayloadTransitions), Limits: command.DefaultLimits(),
-		MinVersion: fsm.Cores,
+		MinVersion: fsm.Cores, // which does not allow 1INCH
 	}
 	var snapshot, exported bytes.Buffer
 	if err = p.WriteGenesis(&snapshot, genesis); err != nil {

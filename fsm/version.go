@@ -4,7 +4,7 @@ package fsm
 // version that it supports. If a release writes anything new into the log or a
 // snapshot, it has the next version. It does so only after the replicated
 // minimum says that every replica can read it.
-const Version uint32 = 3
+const Version uint32 = 4
 
 // SessionOwners is the minimum version from which sessions have owners.
 const SessionOwners uint32 = 2

@@ -104,8 +104,8 @@ func typeOf(ev Event) eventType {
 // Name returns an event's name for logs, metrics and errors.
 func Name(ev Event) string { return typeOf(ev).name }
 
-// Since returns the minimum version from which an event may be in the log: that of its own row, or that of the pair or
-// the setting that it names, whichever is higher. A replica of an older version cannot decode it.
+// Since returns the minimum version from which an event may be in the log: that of its own row, or that of the pair,
+// the setting or the symbol that it names, whichever is higher. A replica of an older version cannot apply it.
 func Since(ev Event) uint32 {
 	if named, ok := ev.(interface{ since() uint32 }); ok {
 		return max(typeOf(ev).since, named.since())

@@ -55,6 +55,15 @@ func (e *Named) fields(c *codec) {
 	c.text(&e.Symbol)
 }
 
+// since keeps a symbol that begins with a digit from replicas of version 3, which would refuse the event while the
+// others apply it, and could not read a snapshot with it.
+func (e Named) since() uint32 {
+	if CheckSymbol(e.Symbol) == nil && e.Symbol[0] <= '9' {
+		return 4
+	}
+	return always
+}
+
 func (e Named) apply(c *Cursor, _ Context) error {
 	if err := c.CanName(e); err != nil {
 		return err
@@ -93,22 +102,22 @@ func (c *Cursor) CanName(e Named) error {
 
 // CheckSymbol refuses a text that cannot be a symbol. The error continues a sentence that begins with the text.
 //
-// People write a symbol in place of an id, and directly after a number, as in 0.5ETH. So it must not begin like a
-// number (is 51INCH 5 1INCH or 51 INCH?), and must not continue one (1E3, 0XAB, 0B1). Only ASCII is allowed, because
-// other scripts have letters that look the same.
+// People write a symbol in place of an id, and directly after a number, as in 0.5ETH. So it must neither be a number
+// nor continue one (1E3, 0XAB, 0B1, the thousands of 1 000ETH). It may begin with digits, as 1INCH does; an amount then
+// has a space before it. Only ASCII is allowed, because other scripts have letters that look the same.
 func CheckSymbol(text string) error {
 	const letters, digits, marks = "ABCDEFGHIJKLMNOPQRSTUVWXYZ", "0123456789", "-._"
 	only := func(s, set string) bool { return s != "" && strings.Trim(s, set) == "" }
 	if !only(text, letters+strings.ToLower(letters)+digits+marks) || len(text) > MaxSymbolBytes {
 		return fmt.Errorf("must be 1 to %d ASCII letters, digits, hyphens, points and underscores", MaxSymbolBytes)
 	}
-	upper := strings.ToUpper(text)
-	first, rest := upper[:1], upper[1:]
-	if !only(first, letters) || only(upper[len(upper)-1:], marks) {
-		return errors.New("must begin with a letter, and end with a letter or a digit")
+	upper := strings.TrimLeft(strings.ToUpper(text), digits)
+	if upper == "" || !only(upper[:1], letters) || only(upper[len(upper)-1:], marks) {
+		return errors.New("must begin with a letter, or with digits and a letter, and end with a letter or a digit")
 	}
+	first, rest := upper[:1], upper[1:]
 	exponent := strings.TrimPrefix(rest, "-")
-	if first == "E" && exponent != "" && only(exponent[:1], digits) ||
+	if strings.HasPrefix(text, "00") || first == "E" && exponent != "" && only(exponent[:1], digits) ||
 		first == "X" && only(rest, digits+"ABCDEF_") || (first == "B" || first == "O") && only(rest, digits+"_") {
 		return fmt.Errorf("would make an amount such as 0%s look like a number in another notation", text)
 	}

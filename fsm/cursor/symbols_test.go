@@ -11,13 +11,16 @@ import (
 )
 
 func TestCheckSymbol(t *testing.T) {
-	for _, good := range []string{"ETH", "E", "X", "XRP", "wstETH", "USDC.e", "ETH-USDC", "API3", "OP", "BTC", "E-USD"} {
+	for _, good := range []string{
+		"1INCH", "0G", "ETH", "E", "X", "XRP", "wstETH", "USDC.e", "ETH-USDC", "API3", "OP", "BTC", "E-USD",
+	} {
 		if err := cursor.CheckSymbol(good); err != nil {
 			t.Errorf("%s %v", good, err)
 		}
 	}
 	for _, bad := range []string{
-		"", "1", "1e3", "0x1f", "1INCH", "e3", "E-3", "E3ETH", "xab", "X_1", "B1", "o7", "-ETH", "ETH-", "ETH.",
+		"", "1", "1e3", "0x1f", "1_0", "e3", "E-3", "E3ETH", "xab", "X_1", "B1", "o7", "-ETH", "ETH-", "ETH.",
+		"000ETH", "1.5ETH", "1-ETH",
 		"ETH USDC", "ETH/USDC", "ETH,", "\u0415TH", "\u017fOL", "ETH\n", strings.Repeat("A", cursor.MaxSymbolBytes+1),
 	} {
 		if cursor.CheckSymbol(bad) == nil {
@@ -67,7 +70,7 @@ func TestSymbolsAreUniqueAndBounded(t *testing.T) {
 	name(market, "Eth", false)
 	name(cursor.Listing{ID: 2}, "eTH", false)
 	name(cursor.Listing{}, "BTC", false)
-	name(asset, "1INCH", false)
+	name(asset, "1E3", false)
 	decoded, err := cursor.Decode(c.Append(nil))
 	if err != nil {
 		t.Fatal(err)

@@ -177,13 +177,13 @@ func (o *Opening) commands(catalog units.Catalog) (lines []string) {
 		return append(lines, commandLine("status"))
 	}
 	m := catalog.Market(o.Markets[0].GetId())
-	size, account := "0.01"+m.Base.Symbol, strconv.Itoa(traderAccount)
+	size, account := m.Base.WithSymbol("0.01"), strconv.Itoa(traderAccount)
 	if o.thin { // at the highest price that the generator can reach, so that the order rests
-		lines = append(lines, commandLine("order", "place", "sell", "1"+m.Base.Symbol, "--market", m.Symbol,
-			"--account", strconv.Itoa(exampleAccount), "--price", "20000"+m.Quote.Symbol))
+		lines = append(lines, commandLine("order", "place", "sell", m.Base.WithSymbol("1"), "--market", m.Symbol,
+			"--account", strconv.Itoa(exampleAccount), "--price", m.Quote.WithSymbol("20000")))
 	}
 	return append(lines,
-		commandLine("deposit", "5000"+m.Quote.Symbol),
+		commandLine("deposit", m.Quote.WithSymbol("5000")),
 		commandLine("order", "place", "buy", size, "--market", m.Symbol, "--account", account),
 		commandLine("withdraw", size, "--account", account),
 		commandLine("claim", "all"))

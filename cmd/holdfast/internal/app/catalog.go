@@ -121,7 +121,14 @@ func (a *App) IDOf(ctx context.Context, n arg.Reference, market bool) (uint32, e
 func (a *App) AssetAmount(
 	ctx context.Context, n arg.Reference, x units.Amount,
 ) (asset uint32, amount uint64, err error) {
-	if n == "" {
+	if n == "" && x.Symbol() != "" {
+		c, failed := a.Catalog(ctx)
+		if failed != nil {
+			return 0, 0, withoutReplica(x.Symbol(), failed)
+		}
+		if err = c.CheckSymbolOf(x); err != nil {
+			return 0, 0, exitcode.Usagef("%v", err)
+		}
 		n = arg.Reference(x.Symbol())
 	}
 	if asset, err = a.AssetID(ctx, n); err != nil {

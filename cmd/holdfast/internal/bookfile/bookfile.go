@@ -4,7 +4,6 @@
 package bookfile
 
 import (
-	"cmp"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -59,7 +58,7 @@ func (d *Document) Rows(w io.Writer) {
 	output.Row(w, "markets", d.Markets)
 	output.Row(w, "orders", d.Orders)
 	for _, x := range d.Assets {
-		whole := units.Asset{Decimals: x.Decimals}.Whole(x.Supply) + cmp.Or(x.Symbol, " whole units")
+		whole := units.Asset{Symbol: x.Symbol, Decimals: x.Decimals}.Worth(x.Supply)
 		output.Row(w, fmt.Sprintf("asset %d", x.ID),
 			fmt.Sprintf("supply %d of token %s, which is %s", x.Supply, x.Token, whole))
 	}

@@ -31,13 +31,13 @@ func TestOperationsByCommand(t *testing.T) {
 		t.Errorf("%v", doc)
 	}
 	versions, _ := do("upgrade status")
-	if versions["version"] != 3.0 || versions["minimum_version"] != 3.0 || len(versions["programs"].([]any)) != 2 {
+	if versions["version"] != 4.0 || versions["minimum_version"] != 4.0 || len(versions["programs"].([]any)) != 2 {
 		t.Errorf("versions %v", versions)
 	}
-	if doc, _ := do("upgrade activate"); doc["activation"].(map[string]any)["minimum_version"] != 3.0 {
+	if doc, _ := do("upgrade activate"); doc["activation"].(map[string]any)["minimum_version"] != 4.0 {
 		t.Errorf("activation %v", doc)
 	}
-	if doc, _ := do("upgrade status"); doc["minimum_version"] != 3.0 || len(doc["activations"].([]any)) != 1 {
+	if doc, _ := do("upgrade status"); doc["minimum_version"] != 4.0 || len(doc["activations"].([]any)) != 1 {
 		t.Errorf("after the activation: %v", doc)
 	}
 	do("upgrade activate --program 2 --at-batch 5000")
@@ -47,7 +47,7 @@ func TestOperationsByCommand(t *testing.T) {
 	mustRefuse(t, exitcode.Failed, "no guest of this program version",
 		append(strings.Fields("upgrade activate --program 3"), at...)...)
 	mustRefuse(t, exitcode.Failed, "older or not heard of",
-		append(strings.Fields("upgrade activate --minimum 4"), at...)...)
+		append(strings.Fields("upgrade activate --minimum 5"), at...)...)
 	for _, args := range []string{"reconcile --dry-run", "reconcile"} {
 		if doc, _ := do(args); doc["verb"] != "nothing" || doc["action"] != "" {
 			t.Errorf("%s: %v", args, doc)

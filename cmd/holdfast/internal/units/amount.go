@@ -6,7 +6,8 @@
 //
 // A number with a symbol is in whole units, and a bare integer in base units. A bare decimal could be meant either way,
 // and is refused. A size is an amount of the market's base asset, and a price one of its quote asset. Conversions move
-// the decimal point in the text, so nothing is ever rounded.
+// the decimal point in the text, so nothing is ever rounded. A space may stand before the symbol, and must if the
+// symbol begins with a digit: 51INCH is 51 INCH, never 5 1INCH.
 package units
 
 import (
@@ -28,7 +29,7 @@ type Amount struct {
 	symbol          string
 }
 
-var amountText = regexp.MustCompile(`^(\d+)(?:\.(\d+))?(?: ?([A-Za-z].*))?$`)
+var amountText = regexp.MustCompile(`^(\d+)(?:\.(\d+))?(?:([A-Za-z].*)|[ \x{a0}](.+))?$`)
 
 // Parse checks the form of an amount. What it is worth depends on the asset: see [Amount.In].
 func Parse(text string) (Amount, error) {
@@ -36,11 +37,11 @@ func Parse(text string) (Amount, error) {
 		text = strconv.FormatUint(n, 10)
 	}
 	parts := amountText.FindStringSubmatch(text)
-	if parts == nil || parts[3] != "" && cursor.CheckSymbol(parts[3]) != nil {
+	if parts == nil || parts[3]+parts[4] != "" && cursor.CheckSymbol(parts[3]+parts[4]) != nil {
 		return Amount{}, fmt.Errorf("%q is not an amount; write whole units with a symbol, such as 0.5ETH, "+
 			"or base units in digits alone", text)
 	}
-	return Amount{text: text, whole: parts[1], fraction: parts[2], symbol: parts[3]}, nil
+	return Amount{text: text, whole: parts[1], fraction: parts[2], symbol: parts[3] + parts[4]}, nil
 }
 
 // Default returns an amount of base units that nobody typed.
@@ -74,10 +75,22 @@ func (x Amount) In(a Asset) (uint64, error) {
 	case a.Symbol == "":
 		return 0, fmt.Errorf("%s is in %s, but this is an amount of asset %d, which has no symbol: write base units",
 			x, x.symbol, a.ID)
+	case x.runsInto(a.Symbol):
+		return 0, x.needsSpace(a.Symbol)
 	case !strings.EqualFold(x.symbol, a.Symbol):
 		return 0, fmt.Errorf("%s is in %s, but this is an amount of %s", x, x.symbol, a.Symbol)
 	}
 	return x.scale(a)
+}
+
+// runsInto reports whether the number's last digits may be the first ones of a symbol.
+func (x Amount) runsInto(symbol string) bool {
+	return len(symbol) > len(x.symbol) && strings.HasSuffix(strings.ToUpper(x.text), strings.ToUpper(symbol))
+}
+
+func (x Amount) needsSpace(symbol string) error {
+	return fmt.Errorf("%s may be in %s or in %s: put a space before the symbol, as in '%s %[3]s'",
+		x, x.symbol, symbol, cmp.Or(strings.TrimSuffix(x.text[:len(x.text)-len(symbol)], "."), "1"))
 }
 
 // scale reads the number as whole units.
@@ -128,6 +141,9 @@ func (a Asset) Worth(n uint64) string { return a.WithSymbol(a.Whole(n)) }
 
 // WithSymbol appends the symbol to a number of whole units.
 func (a Asset) WithSymbol(number string) string {
+	if a.Symbol != "" && a.Symbol[0] <= '9' {
+		number += " "
+	}
 	return number + cmp.Or(a.Symbol, " whole units")
 }
 

@@ -24,7 +24,7 @@ func read(text string, a units.Asset) (uint64, error) {
 // assets draws symbols from the letters and digits that are most like parts of a number, and sometimes none.
 func assets() *rapid.Generator[units.Asset] {
 	return rapid.Custom(func(t *rapid.T) units.Asset {
-		symbol := rapid.StringMatching(`([eExXbBT][eExXbBT019._-]{0,4})?`).
+		symbol := rapid.StringMatching(`([eExXbBT01][eExXbBT019._-]{0,4})?`).
 			Filter(func(s string) bool { return s == "" || cursor.CheckSymbol(s) == nil }).Draw(t, "symbol")
 		return units.Asset{ID: 1, Symbol: symbol, Decimals: rapid.Uint8Range(0, 18).Draw(t, "decimals")}
 	})

@@ -90,6 +90,16 @@ func (c Catalog) Find(symbol string) (l cursor.Listing, found bool) {
 	return l, found
 }
 
+// CheckSymbolOf refuses an amount that does not tell its asset, such as 51INCH where an asset has the symbol 1INCH.
+func (c Catalog) CheckSymbolOf(x Amount) error {
+	for i := range len(x.text) - len(x.symbol) {
+		if l, found := c.Find(x.text[i:]); found && !l.Market {
+			return x.needsSpace(c.Asset(l.ID).Symbol)
+		}
+	}
+	return nil
+}
+
 // Asset returns an asset. One that is not known has only its id.
 func (c Catalog) Asset(id uint32) Asset {
 	a := c.assets[id]

@@ -28,9 +28,10 @@ func newName(a *app.App, market bool) *cobra.Command {
 		Use: "name " + arg + " SYMBOL", Short: short, Args: cli.ExactArgs(arg, "SYMBOL"),
 		Long: short + `. An empty SYMBOL removes it.
 
-A symbol begins with a letter, and has up to 32 ASCII letters, digits, hyphens, points and
+A symbol has up to 32 ASCII letters, digits, hyphens, points and
 underscores. No two assets or markets share one, in any letter case. Changing one needs the
-operator's role and minimum version 3, and is audited.
+operator's role and minimum version 3, and is audited. A symbol that begins with digits, such as
+1INCH, needs minimum version 4, and a space in an amount: '5 1INCH'.
 
 Symbols are in snapshots, checkpoints and backups, but not in the state root or on L1. A recovery
 from L1 has those of the checkpoint that it starts from, and a watcher has none.`,
