@@ -31,16 +31,17 @@ func TestNumbersAreReadAsInFlags(t *testing.T) {
 
 func TestMalformedContexts(t *testing.T) {
 	for text, want := range map[string]string{
-		strings.Repeat("[", 100):         "levels of nesting at line 1",
-		strings.Repeat("{a: ", 100):      "levels of nesting",
-		strings.Repeat("- ", 100):        "levels of nesting",
-		strings.Repeat("- a\n", 6000):    "more than 10000",
-		strings.Repeat("a", 300) + ": 1": "a key of more than",
-		strings.Repeat("- *a\n", 20):     "aliases",
-		"key: &a {file: *a}":             "inside its own anchor",
-		"endpoints: !!str a":             "without tags",
-		"chain-id: 1.5":                  "chain-id must be a whole number",
-		"":                               "endpoints must list",
+		strings.Repeat("[", 100):                    "levels of nesting at line 1",
+		strings.Repeat("{a: ", 100):                 "levels of nesting",
+		strings.Repeat("- ", 100):                   "levels of nesting",
+		strings.Repeat("- a\n", 6000):               "more than 10000",
+		"? " + strings.Repeat("a", 300) + " #\n: 1": "a key of more than",
+		strings.Repeat("- *a\n", 20):                "aliases",
+		"key: &a {file: *a}":                        "nested aliases",
+		"key: [&a [x], &b [*a, *a], *b]":            "nested aliases",
+		"endpoints: !!str a":                        "without tags",
+		"chain-id: 1.5":                             "chain-id must be a whole number",
+		"":                                          "endpoints must list",
 	} {
 		if _, err := readText(t, text); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%.20q: %v; want %q", text, err, want)

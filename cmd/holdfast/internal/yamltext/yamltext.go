@@ -18,7 +18,7 @@ import (
 )
 
 // These limits are far above what a configuration needs. The parser stores the whole path in every node, so its memory
-// is the product of the first three. Aliases of aliases grow exponentially.
+// is the product of the first three. Each alias may repeat the whole text.
 const (
 	maxTokens   = 10_000 // without comments
 	maxDepth    = 32
@@ -40,14 +40,18 @@ func Parse(text string, options ...parser.Option) (_ *ast.File, err error) {
 }
 
 // Decode decodes a node, and refuses unknown keys. By itself the library panics on a tagged scalar where it expects a
-// list, and overflows the stack on an alias inside its own anchor.
+// list, and expands nested aliases exponentially, or until the stack overflows.
 func Decode(n ast.Node, into any) (err error) {
 	defer refuseOnPanic(&err)
+	hasAliases := map[string]bool{} // by the anchor's name, which follows its & or *
 	for _, anchor := range ast.Filter(ast.AnchorType, n) {
-		for _, alias := range ast.Filter(ast.AliasType, anchor) {
-			if alias.GetToken().Next.Value == anchor.GetToken().Next.Value { // the name follows its * or &
-				return fmt.Errorf("has an alias inside its own anchor at line %d", alias.GetToken().Position.Line)
-			}
+		if len(ast.Filter(ast.AliasType, anchor)) > 0 {
+			hasAliases[anchor.GetToken().Next.Value] = true
+		}
+	}
+	for _, alias := range ast.Filter(ast.AliasType, n) {
+		if t := alias.GetToken(); hasAliases[t.Next.Value] {
+			return fmt.Errorf("has nested aliases at line %d: write the value again", t.Position.Line)
 		}
 	}
 	return yaml.NodeToValue(n, into, yaml.Strict())
@@ -61,6 +65,7 @@ func refuseOnPanic(err *error) {
 
 // size measures a text, token by token.
 type size struct {
+	last            *token.Token // that is no comment
 	tokens, aliases int
 	brackets        int   // that are open
 	columns         []int // at which the open blocks begin
@@ -77,7 +82,7 @@ func (s *size) add(t *token.Token) error {
 	case token.SequenceEntryType, token.MappingKeyType:
 		s.enter(t.Position.Column)
 	case token.MappingValueType:
-		key := cmp.Or(t.Prev, t)
+		key := cmp.Or(s.last, t)
 		if len(key.Value) > maxKeyBytes {
 			return fmt.Errorf("a key of more than %d bytes", maxKeyBytes)
 		}
@@ -87,6 +92,7 @@ func (s *size) add(t *token.Token) error {
 	case token.AliasType:
 		s.aliases++
 	}
+	s.last = t
 	switch s.tokens++; {
 	case s.brackets+len(s.columns) > maxDepth:
 		return fmt.Errorf("more than %d levels of nesting", maxDepth)
