@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -119,9 +120,9 @@ func (j *job) signal(replica string, s syscall.Signal) {
 }
 
 // audit interrupts a devnet, whose audit must pass.
-func (j *job) audit() (s devnet.Summary) {
+func (j *job) audit(interrupt os.Signal) (s devnet.Summary) {
 	j.t.Helper()
-	if err := j.Signal(os.Interrupt); err != nil {
+	if err := j.Signal(interrupt); err != nil {
 		j.t.Fatal(err)
 	}
 	summary := j.await(`^\{"replicas".*\}$`)
@@ -146,7 +147,7 @@ func TestKilledReplicasStayDownUntilRestarted(t *testing.T) {
 	net.await("^no majority runs")
 	restarted := u.start(net.await(`^node2 is down; restart it in another shell: (.*)\n`))
 	u.run("holdfast order place buy 10000 --price 10000 --market 1 --account 1 --endpoints " + endpoints)
-	s := net.audit()
+	s := net.audit(os.Interrupt)
 	if !slices.Equal(s.ReplicasDown, []string{"node1"}) || !slices.Equal(s.ReplicasRestarted, []string{"node2"}) {
 		t.Errorf("down %v, restarted %v", s.ReplicasDown, s.ReplicasRestarted)
 	}
@@ -160,7 +161,11 @@ func TestDevnetWithoutAMajorityRestartsOneForItsAudit(t *testing.T) {
 	net := newTerminal(t).start(smallDevnet + "--processes --replicas 1 --speed 20")
 	net.signal("node1", syscall.SIGKILL)
 	net.await("^no majority runs")
-	if s := net.audit(); len(s.ReplicasDown)+len(s.ReplicasRestarted) > 0 {
+	end := syscall.SIGHUP    // of a terminal that closes
+	if signal.Ignored(end) { // the devnet inherits that from nohup
+		end = syscall.SIGTERM
+	}
+	if s := net.audit(end); len(s.ReplicasDown)+len(s.ReplicasRestarted) > 0 {
 		t.Errorf("down %v, restarted %v", s.ReplicasDown, s.ReplicasRestarted)
 	}
 }
@@ -223,7 +228,7 @@ func TestDevnetPrintsCommandsThatWork(t *testing.T) {
 					t.Errorf("%s: no %q in:\n%s", command, want, out)
 				}
 			}
-			if s := net.audit(); s.Solvency != "solvent" {
+			if s := net.audit(os.Interrupt); s.Solvency != "solvent" {
 				t.Errorf("the exchange is %s", s.Solvency)
 			}
 		})
