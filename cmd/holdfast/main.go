@@ -33,7 +33,8 @@
 //
 //	app       App, which every command gets: a printer, a cluster, configurations, and the catalog of symbols
 //	cli       groups, checks of arguments, and the context, which fills the flags that name the cluster and its L1
-//	arg       readers of arguments and flag values
+//	arg       readers of arguments and flag values; root gives them to pflag's integers and durations
+//	literal   the reader of whole numbers, in place of strconv
 //	output    tables, JSON and progress
 //	exitcode  the exit status of an error
 //	remote    the cluster of --endpoints

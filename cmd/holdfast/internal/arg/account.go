@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 )
 
@@ -19,6 +21,20 @@ type Account struct {
 // digits, so that an address with many zeros is never taken for somebody else's id.
 const longestID = len("18_446_744_073_709_551_615")
 
+// ParseAccount is Set for the places in which 0x has always begun an address. There 0x77 is a truncated address, and
+// not the id 119.
+func ParseAccount(text string) (x Account, err error) {
+	if strings.HasPrefix(strings.ToLower(text), "0x") {
+		err = x.setAddress(text)
+	} else {
+		err = x.Set(text)
+	}
+	if err != nil {
+		return x, exitcode.Usagef("the account %v", err)
+	}
+	return x, nil
+}
+
 // Given reports whether an account is named. The id 0 means none.
 func (x *Account) Given() bool { return *x != Account{} }
 
@@ -30,9 +46,7 @@ func (x *Account) Type() string { return "uint64" }
 // Set accepts an id or an address. The error continues a sentence about the text.
 func (x *Account) Set(text string) error {
 	if len(text) > longestID {
-		address, err := config.ParseAddress(text)
-		*x = Account{Address: fmt.Sprintf("%#x", address)}
-		return err
+		return x.setAddress(text)
 	}
 	id, err := literal.Uint(text, 64)
 	if err != nil {
@@ -40,4 +54,10 @@ func (x *Account) Set(text string) error {
 	}
 	*x = Account{ID: id}
 	return nil
+}
+
+func (x *Account) setAddress(text string) error {
+	address, err := config.ParseAddress(text)
+	*x = Account{Address: fmt.Sprintf("%#x", address)}
+	return err
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -12,9 +11,9 @@ import (
 
 // FindAccount reads the account that a command line names by its id or by its L1 address.
 func FindAccount(ctx context.Context, rem *Cluster, name string) (*pb.GetAccountResponse, error) {
-	var account arg.Account
-	if err := account.Set(name); err != nil {
-		return nil, exitcode.Usagef("the account %v", err)
+	account, err := arg.ParseAccount(name)
+	if err != nil {
+		return nil, err
 	}
 	req := &pb.GetAccountRequest{Account: account.ID, Address: account.Address}
 	return Ask(ctx, rem, pb.NewStateServiceClient, pb.StateServiceClient.GetAccount, req)

@@ -2,7 +2,6 @@ package depositcmd
 
 import (
 	"context"
-	"strings"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
@@ -17,11 +16,11 @@ type recipient struct {
 	lineage []byte // of the cluster that gave the address for an id; nil if the user gave it
 }
 
-// findRecipient reads --account. A short text after 0x is a truncated address here, not an id, because a deposit cannot
-// be undone. The contract knows only addresses, so an id must be the account that its address deposits to.
+// findRecipient reads --account. The contract knows only addresses, so an id must be that of the account which receives
+// the deposits of its address.
 func findRecipient(ctx context.Context, a *app.App, text string) (to recipient, err error) {
-	var account arg.Account
-	if account.Set(text) != nil || account.ID == 0 || strings.HasPrefix(strings.ToLower(text), "0x") {
+	account, err := arg.ParseAccount(text)
+	if err != nil || account.ID == 0 {
 		err = arg.Address("--account", text, &to.address)
 		return to, err
 	}
