@@ -60,7 +60,7 @@
 //     internal/cmd/verify/consistency.go is a short model: it asks, prints, and returns an error with an exit status.
 //     Code that another group needs, or that decides about money or deployments, goes into a package of internal.
 //  2. Check arguments and flags before the first call, and refuse them with exitcode.Usagef. Print results only with
-//     Print and output.Row, because they serve -o json and escape control characters.
+//     Print and output.Row, because they serve -o json and keep a user's text in its cell.
 //  3. Add the command to its group's New, or a new group to helpSections in internal/root/root.go, and the values of
 //     its flags to internal/root/completion.go. A flag that other commands have must mean the same: see
 //     TestEachFlagHasOneMeaning. Declare the command's cli.Traits if it only reads, takes its L1 from the context, or

@@ -40,7 +40,7 @@ type App struct {
 // New returns the App of one command line.
 func New(version string, args, env []string, stdout, stderr io.Writer) *App {
 	return &App{
-		Printer: &output.Printer{Stdout: stdout, Stderr: stderr},
+		Printer: output.NewPrinter(stdout, stderr),
 		Cluster: &remote.Cluster{Asked: new(bool)},
 		Version: version, Env: env, args: args,
 	}

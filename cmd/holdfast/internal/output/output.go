@@ -8,11 +8,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"text/tabwriter"
 
-	"golang.org/x/term"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -44,11 +42,11 @@ func Tabulate(out io.Writer, table func(w io.Writer)) error {
 	return w.Flush()
 }
 
-// Documents returns an encoder that writes JSON to standard output. It escapes control characters, because standard
-// output may be a terminal.
+// Documents returns an encoder that writes JSON to standard output. It escapes control characters in JSON's own
+// notation, so that a reader gets the original values.
 func (out *Printer) Documents() *json.Encoder { return json.NewEncoder(textfile.Escape(out.Stdout)) }
 
-// Row writes one line of a table.
+// Row writes one line of a table. Line feeds and tabs in a cell are escaped, so that it cannot forge another.
 func Row(w io.Writer, cells ...any) {
 	text := make([]string, len(cells))
 	for i, c := range cells {
@@ -130,11 +128,5 @@ func (out *Printer) PrintLine(m proto.Message) error {
 
 // Progress prints a line for people on standard error.
 func (out *Printer) Progress(format string, args ...any) {
-	_, _ = fmt.Fprintln(out.Stderr, textfile.PrintableLines(fmt.Sprintf(format, args...)))
-}
-
-// IsTerminal reports whether w is a terminal.
-func IsTerminal(w io.Writer) bool {
-	f, ok := w.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
+	_, _ = fmt.Fprintf(out.Stderr, format+"\n", args...)
 }

@@ -29,7 +29,7 @@ func TestCellsStayCells(t *testing.T) {
 // screen.
 func TestPainter(t *testing.T) {
 	var out bytes.Buffer
-	p := Painter{W: &out}
+	p := Painter{W: NewPrinter(&out, nil).Stdout}
 	p.Paint([]string{"one", strings.Repeat("é", 100)})
 	if got := out.String(); strings.Contains(got, "A\x1b") || strings.Count(got, "é") != 80 {
 		t.Errorf("first picture %q", got)

@@ -35,12 +35,12 @@ func (p *Painter) Paint(lines []string) {
 	}
 	b.WriteString("\x1b[J")
 	p.painted = min(len(lines), height-1)
-	_, _ = io.WriteString(p.W, b.String())
+	_, _ = io.WriteString(Raw(p.W), b.String())
 }
 
 // terminalSize returns the size of the terminal, or the usual smallest size if w is none.
 func terminalSize(w io.Writer) (width, height int) {
-	if f, ok := w.(*os.File); ok {
+	if f, ok := Raw(w).(*os.File); ok {
 		if width, height, err := term.GetSize(int(f.Fd())); err == nil && width > 0 && height > 1 {
 			return width, height
 		}

@@ -31,6 +31,8 @@ func TestForeignTextIsShownEscaped(t *testing.T) {
 	for name, show := range map[string]func() error{
 		"document":    func() error { return a.Print(map[string]string{foreign: foreign}, nil) },
 		"message":     func() error { return a.PrintLine(&pb.HaltRequest{Reason: foreign}) },
+		"stdout":      func() error { _, err := a.Stdout.Write([]byte(foreign)); return err },
+		"stderr":      func() error { _, err := a.Stderr.Write([]byte(foreign)); return err },
 		"progress":    func() error { a.Progress("at %s", foreign); return nil },
 		"error":       func() error { reportError(a, errors.New(foreign)); return nil },
 		"log in JSON": func() error { return log("json") },

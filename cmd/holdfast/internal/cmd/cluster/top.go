@@ -201,21 +201,17 @@ func (s *topSample) picture() []string {
 	_ = w.Flush() // into memory
 	fmt.Fprintf(&b, "\nL1 block %d, safe %d, finalized %d; %d anchors in flight\n",
 		s.LayersReply.GetL1Latest().GetNumber(), s.LayersReply.GetL1Safe().GetNumber(), s.LayersReply.GetL1Finalized().GetNumber(), len(s.LayersReply.GetAnchors()))
-	fmt.Fprintln(&b, health.VerdictsText(s.verdicts.GetVerdicts()))
+	output.Row(&b, health.VerdictsText(s.verdicts.GetVerdicts()))
 	if money := s.verdicts.GetSolvency(); money != nil {
-		fmt.Fprintf(&b, "solvency: %s, %s\n",
-			output.NameOf(money.GetKind()), strings.ReplaceAll(money.GetDetail(), "\n", " "))
+		output.Row(&b, "solvency: "+output.NameOf(money.GetKind())+", "+strings.ReplaceAll(money.GetDetail(), "\n", " "))
 	}
 	if len(s.Alerts) == 0 {
-		b.WriteString("no alerts")
+		output.Row(&b, "no alerts")
 	}
-	for i, x := range s.Alerts {
-		if i > 0 {
-			b.WriteByte('\n')
-		}
-		fmt.Fprintf(&b, "ALERT %s: %s", x.Name, strings.ReplaceAll(x.Text, "\n", " "))
+	for _, x := range s.Alerts {
+		output.Row(&b, "ALERT "+x.Name+": "+strings.ReplaceAll(x.Text, "\n", " "))
 	}
-	return strings.Split(b.String(), "\n")
+	return strings.Split(strings.TrimSuffix(b.String(), "\n"), "\n")
 }
 
 func (s *topSample) replicaRow(w io.Writer, r *health.Replica) {

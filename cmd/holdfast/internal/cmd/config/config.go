@@ -65,6 +65,6 @@ func writeEncoded[T string | []byte](out *output.Printer, encode func() (T, erro
 	if err != nil {
 		return err
 	}
-	_, err = out.Stdout.Write([]byte(text))
+	_, err = output.Raw(out.Stdout).Write([]byte(text)) // a replica must read the same values from it
 	return err
 }

@@ -42,7 +42,7 @@ func benchEnv(a *app.App) bench.Env {
 		},
 	}
 	if output.IsTerminal(a.Stderr) {
-		env.Terminal = a.Stderr
+		env.Terminal = output.Raw(a.Stderr)
 	}
 	return env
 }

@@ -136,5 +136,5 @@ func verdictText(s devnet.Sample) string {
 	if len(out) == 0 {
 		return "consistent"
 	}
-	return strings.Join(out, "; ")
+	return textfile.Printable(strings.Join(out, "; ")) // a line feed in a reason must not begin a line
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
@@ -39,7 +40,7 @@ func NewExecutor(a *app.App) *cobra.Command {
 				}
 			}
 			// Ignore interrupts: the replica handles them, and this process ends when its standard input ends.
-			return zkvm.Serve(context.WithoutCancel(cmd.Context()), config, ready, cmd.InOrStdin(), a.Stdout)
+			return zkvm.Serve(context.WithoutCancel(cmd.Context()), config, ready, cmd.InOrStdin(), output.Raw(a.Stdout))
 		},
 	}
 	flags := c.Flags()

@@ -88,7 +88,9 @@ func (f workerFlags) make(out *output.Printer) (prover.Prover, error) {
 	switch {
 	case f.sp1 && f.prover == "" && f.exec == "":
 		path, err := prover.FindSP1()
-		return prover.SP1{Path: path, Flags: strings.Fields(f.sp1Flags), Stderr: out.Stderr, ExecuteOnly: f.dry}, err
+		return prover.SP1{
+			Path: path, Flags: strings.Fields(f.sp1Flags), Stderr: output.Raw(out.Stderr), ExecuteOnly: f.dry,
+		}, err
 	case f.sp1 || (f.prover == "") == (f.exec == ""):
 		return nil, exitcode.Usagef(
 			"give one of --prover and --exec, or --sp1 alone; see `holdfast proof worker --help`")
@@ -102,7 +104,7 @@ func (f workerFlags) make(out *output.Printer) (prover.Prover, error) {
 		if _, err := exec.LookPath(command[0]); err != nil {
 			return nil, exitcode.Usagef("--exec: %v", err)
 		}
-		return prover.Exec{Command: command, Stderr: out.Stderr}, nil
+		return prover.Exec{Command: command, Stderr: output.Raw(out.Stderr)}, nil
 	case f.prover != "development":
 		return nil, exitcode.Usagef("--prover is %q; must be development; attach other provers with --sp1 or --exec",
 			f.prover)
