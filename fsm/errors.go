@@ -12,7 +12,7 @@ var (
 	// exit.
 	ErrPoisoned = errors.New("fsm: the machine is poisoned")
 	// ErrVersionReleased: the tree version or the payload of the batch is not kept.
-	ErrVersionReleased = errors.New("fsm: VERSION_RELEASED")
+	ErrVersionReleased = errors.New("this replica no longer keeps it (VERSION_RELEASED)")
 	// ErrUnknownBatch: no such batch was sealed, or a rollback removed it.
 	ErrUnknownBatch = errors.New("fsm: no such batch")
 	// ErrNoLineage: no genesis was applied, and the machine refuses everything

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/spf13/pflag"
-	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
@@ -66,8 +65,7 @@ func (a *App) Known() units.Catalog { return *cmp.Or(a.Listed, new(units.Catalog
 
 // withoutReplica explains why a command that may need no replica has asked one.
 func withoutReplica(symbol string, err error) error {
-	return &exitcode.Error{Code: exitcode.Of(err), Err: fmt.Errorf(
-		"only a replica knows the symbol %s; ids and base units need none: %s", symbol, status.Convert(err).Message())}
+	return fmt.Errorf("look up the symbol %s (ids and base units need no lookup): %w", symbol, err)
 }
 
 // AssetID returns the id that a reference stands for; 0 for an empty one.

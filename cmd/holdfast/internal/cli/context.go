@@ -72,11 +72,24 @@ func findContext(a *app.App, flags *pflag.FlagSet) (*contextfile.Context, error)
 	if overrides(a, flags, "endpoints") && len(a.Endpoints) > 0 &&
 		!slices.ContainsFunc(a.Endpoints, func(e string) bool { return slices.Contains(c.Endpoints, e) }) {
 		if a.ContextFlag != "" {
-			a.Progress("not using context %s, which lacks the endpoints %s", c.Path, strings.Join(a.Endpoints, ","))
+			leaveContext(a, c, flags)
 		}
-		return nil, nil //nolint:nilnil // the command is about another cluster
+		return nil, nil //nolint:nilnil // the command may be about another cluster
 	}
 	return c, nil
+}
+
+// leaveContext says that a context does not apply to the endpoints, and offers them its credentials. Its L1 and its key
+// stay unused even if the credentials fit, because two clusters may share an authority.
+func leaveContext(a *app.App, c *contextfile.Context, flags *pflag.FlagSet) {
+	lacks := c.Path + ", which lacks the endpoints " + strings.Join(a.Endpoints, ",")
+	if c.Credentials == "" || a.Credentials != "" || flags.Changed("credentials") {
+		a.Progress("not using context %s", lacks)
+	} else if err := a.Offer(c.Credentials); err != nil { // a plaintext cluster does not need them
+		a.Progress("not using context %s, nor its credentials: %v", lacks, err)
+	} else {
+		a.Progress("not using context %s, except its credentials for replicas of the same authority", lacks)
+	}
 }
 
 // overrides reports whether the user has set a global flag. Its variable counts, unless a flag selects the context.

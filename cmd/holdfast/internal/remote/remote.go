@@ -24,7 +24,9 @@ type Cluster struct {
 	Endpoints []string
 	// Credentials is the directory of the client's certificate. It is empty for plaintext.
 	Credentials string
-	Timeout     time.Duration
+	// offer has the credentials of a context that lacks the Endpoints, or is nil.
+	offer   *offer
+	Timeout time.Duration
 	// RefuseUsed is for how long the command's session refuses used client ids.
 	RefuseUsed time.Duration
 	// l1 is the L1 against which the client verifies proofs. Most commands have none.
@@ -34,10 +36,13 @@ type Cluster struct {
 	Asked *bool
 }
 
-// DialOptions returns the client's credentials for the endpoints, from --credentials.
+// DialOptions returns the client's credentials for the endpoints, from --credentials or from Offer.
 func (rem *Cluster) DialOptions() ([]grpc.DialOption, error) {
 	*rem.Asked = true
 	if rem.Credentials == "" {
+		if rem.offer != nil {
+			return []grpc.DialOption{grpc.WithTransportCredentials(rem.offer)}, nil
+		}
 		return nil, nil
 	}
 	store, err := mtls.Open(rem.Credentials)

@@ -24,7 +24,7 @@ func (rem *Cluster) Diagnose(endpoints []string) []string {
 	var all sync.WaitGroup
 	for i, addr := range endpoints {
 		all.Go(func() {
-			if problem, next := doctor.Connection(ctx, addr, rem.Credentials != ""); problem != "" {
+			if problem, next := doctor.Connection(ctx, addr, rem.usedCredentials() != ""); problem != "" {
 				causes[i] = addr + " " + problem + "; " + next
 			}
 		})
@@ -33,21 +33,59 @@ func (rem *Cluster) Diagnose(endpoints []string) []string {
 	return slices.DeleteFunc(causes, func(cause string) bool { return cause == "" })
 }
 
-// UnreachableText lists the endpoints that the command asked, and why it could not reach each.
-func (rem *Cluster) UnreachableText() string {
-	lines := []string{"asked " + strings.Join(rem.Endpoints, ", ")}
-	if rem.Credentials != "" {
-		lines[0] += " with " + rem.Credentials
+// Diagnosis is the state of the endpoints after a call has failed.
+type Diagnosis struct {
+	// Leaderless is set if replicas answer, and none of them knows a leader.
+	Leaderless bool
+	// Lines name the endpoints, what is wrong with each, and the next step.
+	Lines []string
+}
+
+// Examine finds out why the cluster did not answer a call. The call's own error cannot tell: it is that of the last
+// try, which may have gone to a stopped replica while the others lacked a leader.
+func (rem *Cluster) Examine() Diagnosis {
+	var causes []string
+	var connecting sync.WaitGroup
+	connecting.Go(func() { causes = rem.Diagnose(rem.Endpoints) })
+	replies := rem.statuses()
+	connecting.Wait()
+	led := slices.ContainsFunc(replies, func(r *pb.StatusResponse) bool { return r.GetLeader() != "" })
+	asked, credentials := "asked "+strings.Join(rem.Endpoints, ", "), rem.usedCredentials()
+	if credentials != "" {
+		asked += " with " + credentials
 	}
-	causes := rem.Diagnose(rem.Endpoints)
-	if len(causes) == 0 {
-		causes = []string{"the address accepts connections: if it is a replica's rpc.bind, and not its raft.bind, see that replica's log"}
-		if rem.Credentials != "" {
-			causes = []string{"the replica accepts connections: " +
-				"`holdfast cluster tls inspect` shows your certificate, and the replica's log says what it refused"}
+	switch {
+	case led:
+		causes = append(causes, "a replica answers now, and `holdfast status` shows its state")
+	case len(replies) > 0:
+		causes = append(causes, "an election needs a majority of the replicas: start or reconnect the others. "+
+			"If they are lost, see `holdfast recover quorum --help`")
+	case len(causes) > 0:
+	case credentials != "":
+		causes = []string{"the replica accepts connections: " +
+			"`holdfast cluster tls inspect` shows your certificate, and the replica's log says what it refused"}
+	default:
+		causes = []string{"the address accepts connections: " +
+			"if it is a replica's rpc.bind, and not its raft.bind, see that replica's log"}
+	}
+	return Diagnosis{Leaderless: len(replies) > 0 && !led, Lines: append([]string{asked}, causes...)}
+}
+
+// statuses returns the status of each endpoint that answers in time.
+func (rem *Cluster) statuses() []*pb.StatusResponse {
+	replies := make([]*pb.StatusResponse, len(rem.Endpoints))
+	_ = rem.Within(diagnosisLimit).WithClient(context.Background(), func(ctx context.Context, c *client.Client) error {
+		var all sync.WaitGroup
+		for i, at := range rem.Endpoints {
+			all.Go(func() {
+				replies[i], _ = client.AskAt(ctx, c, at, pb.NewAdminServiceClient, pb.AdminServiceClient.Status,
+					&pb.StatusRequest{})
+			})
 		}
-	}
-	return strings.Join(append(lines, causes...), "\n  ")
+		all.Wait()
+		return nil
+	})
+	return slices.DeleteFunc(replies, func(r *pb.StatusResponse) bool { return r == nil })
 }
 
 // probeLimit bounds the wait for a server's status before a command does without the server.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/contextfile"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 )
 
@@ -67,6 +68,12 @@ func (x *anchoredReplica) checkReleasedBatch(t *testing.T, n int) {
 		mustTrade(t, x.endpoint, false)
 		x.awaitHead(t, "finalized")
 	}
+	mustRefuse(t, exitcode.NotFound, "no longer keeps it", "verify", "batch", strconv.Itoa(n), "--endpoints", x.endpoint)
+	context, err := contextfile.Write(t.TempDir(), &contextfile.Context{Endpoints: []string{x.endpoint}, Config: x.config})
+	if err != nil {
+		t.Fatal(err)
+	}
+	mustRun(t, append(show, "--context", context)...)
 	doc := mustRun(t, append(show, "--config", x.config)...)
 	b, found := doc["batch"].(map[string]any), doc["evidence"].(map[string]any)
 	if b["number"].(float64) != float64(n) || b["header_hash"] != found["header_hash"] || found["finalized"] != true || len(found["holders"].([]any)) != 2 {

@@ -13,38 +13,36 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/former"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
-	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
+
+const noLeader = "the replicas that answer have no leader"
 
 // reportError prints err for people and returns its exit status.
 func reportError(a *app.App, err error) int {
 	if err == nil {
 		return exitcode.OK
 	}
-	msg, code := err.Error(), exitcode.Of(err)
-	if strings.HasPrefix(msg, "unknown command") {
-		code = exitcode.Usage
-		if !strings.Contains(msg, "\n") { // cobra has no suggestion
-			msg += "; see `holdfast --help`"
+	code := exitcode.Of(err)
+	lines := []string{former.WithCurrentNames(errorText(err))}
+	switch hint := nextStep(err, code); {
+	case hint != "":
+		lines = append(lines, hint)
+	case code == exitcode.Unreachable && *a.Asked:
+		found := a.Examine()
+		if lines = append(lines, found.Lines...); found.Leaderless {
+			lines = slices.Insert(lines, 0, noLeader)
 		}
-	}
-	if own, ok := errors.AsType[*exitcode.Error](err); ok && own.Error() == msg {
-		err = own.Err // so that a replica's answer is printed below without gRPC's wording
-	}
-	if st, ok := status.FromError(err); ok && st.Code() != codes.OK {
-		msg = st.Message()
-		if st.Code() == codes.DeadlineExceeded && wire.ErrorDetails(err).Reason == "" && errors.Unwrap(err) == nil { // gRPC's own message
-			msg = "no answer came in time; a longer --timeout (or --wait) waits longer"
+	case code == exitcode.Unknown: // the unknown outcome stays first, because it matters more than its cause
+		if *a.Asked && a.Examine().Leaderless {
+			lines = append(lines, noLeader+"; see `holdfast status`")
 		}
+		lines = append(lines, "check the state before you try again")
 	}
 	a.NameContext()
-	_, _ = fmt.Fprintf(a.Stderr, "holdfast: %s\n", textfile.PrintableLines(former.WithCurrentNames(msg)))
-	if hint := nextStep(a.Cluster, err, code); hint != "" {
-		_, _ = fmt.Fprintf(a.Stderr, "  %s\n", textfile.PrintableLines(hint))
-	}
+	a.Progress("holdfast: %s", strings.Join(lines, "\n  "))
 	if code == exitcode.Unreachable && *a.Asked && a.Context == nil &&
 		slices.Equal(a.Endpoints, remote.DefaultEndpoints(nil)) {
 		_, _ = fmt.Fprintln(a.Stderr, "  no devnet is in use: start one with `holdfast devnet`, "+
@@ -53,13 +51,31 @@ func reportError(a *app.App, err error) int {
 	return code
 }
 
-// nextStep returns the next step for an error, or "" if the error names it.
-func nextStep(rem *remote.Cluster, err error, code int) string {
+// errorText returns the text of an error, without the words that gRPC puts around a replica's answer.
+func errorText(err error) string {
+	answer, ok := errors.AsType[interface {
+		error
+		GRPCStatus() *status.Status
+	}](err)
+	if !ok {
+		return err.Error()
+	}
+	st := answer.GRPCStatus()
+	text := st.Message()
+	if st.Code() == codes.DeadlineExceeded && wire.ErrorDetails(err).Reason == "" { // gRPC's own message
+		text = "no answer came in time; a longer --timeout (or --wait) waits longer"
+	}
+	return strings.Replace(err.Error(), answer.Error(), text, 1)
+}
+
+// nextStep returns the next step that follows from an error alone, or "".
+func nextStep(err error, code int) string {
 	switch wire.ErrorDetails(err).Reason { //nolint:exhaustive // the messages of the other errors name the next step
 	case wire.ReasonNotSealed:
 		return "see `holdfast status` for how far each head is"
 	case wire.ReasonVersionReleased:
-		return "replicas keep only the newest batches: `holdfast batch list` shows them"
+		return "replicas keep only the newest batches: `holdfast batch list` shows them, " +
+			"and `holdfast batch show NUMBER` checks an older one against L1 and the archive"
 	case wire.ReasonDenied:
 		return "`holdfast cluster tls inspect` shows your identity; " +
 			"`holdfast cluster tls issue --authority DIR --client NAME --role ROLE --out DIR`, or tls.roles of the replicas, gives it a role"
@@ -89,12 +105,6 @@ func nextStep(rem *remote.Cluster, err error, code int) string {
 		return "check --contract and --l1, or l1.contract in the configuration"
 	case code == exitcode.Unreachable && errors.As(err, new(*layer1.TransportError)):
 		return "check --l1, or l1.endpoints in the configuration"
-	}
-	switch {
-	case code == exitcode.Unreachable && *rem.Asked:
-		return rem.UnreachableText()
-	case code == exitcode.Unknown:
-		return "check the state before you try again"
 	case errors.Is(err, client.ErrProofFailed):
 		return "`holdfast verify consistency` shows the difference and what to do"
 	default:

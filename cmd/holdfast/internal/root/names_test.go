@@ -26,7 +26,7 @@ func TestDepositInWholeUnits(t *testing.T) {
 	}
 	mustRefuse(t, exitcode.Inconsistent, "12 decimals in the rollup, but 9", at(other.endpoint, "deposit", "1.5ETH")...)
 	mustRefuse(t, exitcode.Inconsistent, "12 decimals", at(other.endpoint, "contract", "fund", "--amount", "1ETH")...)
-	mustRefuse(t, exitcode.Unreachable, "only a replica knows the symbol ETH",
+	mustRefuse(t, exitcode.Unreachable, "look up the symbol ETH",
 		at(freeAddress(t), "deposit", "1ETH", "--timeout", "100ms")...)
 	mustRun(t, at(freeAddress(t), "deposit", "7", "--asset", "1", "--timeout", "100ms")...)
 

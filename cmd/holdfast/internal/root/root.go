@@ -69,11 +69,19 @@ func useReaders(c *cobra.Command) {
 	}
 }
 
+const purpose = "Keep an order book, its zkVM execution and its L1 anchors the same"
+
+// mainTasks names the commands that serve this purpose, which the list of groups would hide.
+const mainTasks = `  batch synchronize   wait for all layers    debug drill     rehearse a fault
+  verify consistency  find a divergence      backup restore  restore a backup
+  recover reconcile   repair a divergence    exit watcher    check the operator from L1`
+
 // newProgram returns the root command with the global flags.
 func newProgram(a *app.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:           "holdfast",
-		Short:         "Keep an order book, its zkVM execution and its L1 anchors the same",
+		Short:         purpose,
+		Long:          purpose + ":\n" + mainTasks,
 		Version:       a.Version,
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -88,6 +96,7 @@ func newProgram(a *app.App) *cobra.Command {
 			return cli.UseContext(a, c, cli.Taken(c))
 		},
 	}
+	root.DisableSuggestions = true // cobra knows only the top level; see withSuggestions
 	root.SetFlagErrorFunc(flagError)
 	root.SetVersionTemplate("{{.Name}} {{.Version}}\n")
 	f := root.PersistentFlags()

@@ -18,18 +18,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/former"
 )
 
-// listed returns a command and all commands below it that the help lists.
-func listed(c *cobra.Command) []*cobra.Command {
-	if c.Hidden {
-		return nil
-	}
-	all := []*cobra.Command{c}
-	for _, sub := range c.Commands() {
-		all = append(all, listed(sub)...)
-	}
-	return all
-}
-
 func isFormer(f *pflag.Flag) bool {
 	_, ok := f.Value.(flagAlias)
 	return ok
@@ -43,6 +31,13 @@ func TestHelpFitsOneScreen(t *testing.T) {
 	lines := strings.Split(strings.TrimSpace(help.String()), "\n")
 	if len(lines) > 40 || slices.ContainsFunc(lines, func(line string) bool { return len(line) > 100 }) {
 		t.Errorf("the help is larger than 40 lines of 100 columns:\n%s", &help)
+	}
+	for _, task := range []string{
+		"batch synchronize", "verify consistency", "recover reconcile", "debug drill", "backup restore", "exit watcher",
+	} {
+		if !strings.Contains(help.String(), task) || commandAt(allCommands(), task) == nil {
+			t.Errorf("the help does not lead to %s", task)
+		}
 	}
 	top := slices.DeleteFunc(slices.Clone(allCommands().Commands()), func(c *cobra.Command) bool { return c.Hidden })
 	if len(top) > 24 {

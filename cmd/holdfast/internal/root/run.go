@@ -25,7 +25,8 @@ func execute(ctx context.Context, version string, args []string, stdout, stderr 
 	cmd.SetArgs(args)
 	cmd.SetOut(stdout)
 	cmd.SetErr(stderr)
-	return reportError(a, cmd.ExecuteContext(ctx))
+	last, err := cmd.ExecuteContextC(ctx)
+	return reportError(a, withSuggestions(last, args, err))
 }
 
 // ProgramVersion returns the version that the linker set, or else the one of the module's build information.

@@ -67,7 +67,8 @@ func newBatchShow(a *app.App) *cobra.Command {
 		Long: `Show prints a batch as a replica has it: its header, the places of its payload,
 and the transactions that commit and verify it. With --config it also asks L1 and
 every DA provider of that configuration itself, and trusts no replica. Replicas do
-not keep old batches: Show reads those from L1 and the archive alone.`,
+not keep old batches: Show reads those from L1 and the archive alone, with
+--config or else the context's configuration.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			n, err := arg.BatchNumber(args[0])
 			if err != nil {
@@ -75,7 +76,11 @@ not keep old batches: Show reads those from L1 and the archive alone.`,
 			}
 			resp, err := remote.Ask(cmd.Context(), a.Cluster, pb.NewStateServiceClient, pb.StateServiceClient.GetBatch,
 				&pb.GetBatchRequest{Number: n})
-			switch released := wire.ErrorDetails(err).Reason == wire.ReasonVersionReleased; {
+			released := wire.ErrorDetails(err).Reason == wire.ReasonVersionReleased
+			if released && file == "" && a.Context != nil {
+				file = a.Context.Config
+			}
+			switch {
 			case released && file == "":
 				return exitcode.NotFoundf(
 					"no replica keeps batch %d any more: read it from L1 and the archive with --config FILE", n)

@@ -23,7 +23,8 @@ runs at the default address, commands that name no L1 or credentials use its con
   key: {keystore: me.json, passphrase: me.txt}   # written like l1.submitter_key
 
 Flags and their environment variables override the context. If they name none of its endpoints,
-nothing of it is used. Commands that run, check or recover one replica always need --config.
+its L1 and its key are not used, and its credentials only with replicas whose certificates are
+of the same authority. Commands that run, check or recover one replica always need --config.
 Errors, and commands that change something, name the context on standard error.`
 
 func newConfigContext(a *app.App) *cobra.Command {
