@@ -74,7 +74,8 @@ func runbook(t *testing.T, page string, want int) [][]string {
 	return all
 }
 
-// adapted returns a block whose commands ask replica r. names are pairs of a text on the page and its replacement.
+// adapted returns a block in which the default endpoint is replica r. names are pairs of a text on the page and its
+// replacement.
 func adapted(r *replica, commands []string, names ...string) []string {
 	var out []string
 	for _, c := range commands {
@@ -136,13 +137,31 @@ func (c *cluster) runLine(line string) (string, error) {
 	return string(out), err
 }
 
-// shell returns a command that runs a script with the program under test in its PATH. It has no context but the one
-// that a page exports.
+// shell returns a command that runs a script with the program under test in its PATH. A context that a page exports
+// replaces that of contextFor.
 func (c *cluster) shell(script string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(c.t.Context(), "bash", append([]string{"-e", "-c", script}, args...)...)
 	path := filepath.Dir(binary(c.t)) + string(filepath.ListSeparator) + os.Getenv("PATH")
-	cmd.Dir, cmd.Env = c.dir, append(environment("PATH="+path, "HOLDFAST_CONTEXT=none"), c.shellEnv...)
+	cmd.Dir, cmd.Env = c.dir, append(environment("PATH="+path, "HOLDFAST_CONTEXT="+c.contextFor(script)), c.shellEnv...)
 	return cmd
+}
+
+// contextFor returns the operator's context, which the runbooks assume, or "none" for a script that names endpoints. It
+// is written here because the init of older releases writes none, and because tests change the replicas.
+func (c *cluster) contextFor(script string) string {
+	if len(c.replicas) == 0 || strings.Contains(script, "--endpoints") || strings.Contains(script, "HOLDFAST_ENDPOINTS") {
+		return "none"
+	}
+	lines := []string{"endpoints:"}
+	for _, r := range c.replicas {
+		lines = append(lines, "- "+r.rpc)
+	}
+	if len(c.dial) > 0 {
+		lines = append(lines, "credentials: "+filepath.Join(c.dir, "cluster", "clients", "operator"))
+	}
+	path := filepath.Join(c.t.TempDir(), "context.yaml")
+	must(c.t, os.WriteFile(path, []byte(strings.Join(lines, "\n")), 0o600))
+	return path
 }
 
 // startLine starts a line that runs until the test ends, and returns a function that waits for a pattern in its output.

@@ -144,6 +144,9 @@ func TestPagesNameCommandsThatExist(t *testing.T) {
 		current, _, _ := strings.Cut(string(text), "\n## 0.") // the changelog's releases keep the names of their time
 		for _, line := range commandLine.FindAllStringSubmatch(current, -1) {
 			seen++
+			if filepath.Base(filepath.Dir(page)) == "runbooks" && strings.Contains(line[1], "--endpoints 127.") {
+				t.Errorf("%s: `holdfast %s` overrides the reader's context", page, line[1])
+			}
 			if problem := unknownPart(commands, strings.Fields(strings.ReplaceAll(line[1], "\\\n", " "))); problem != "" {
 				t.Errorf("%s: `holdfast %s`: %s", page, strings.TrimSpace(line[1]), problem)
 			}
