@@ -68,6 +68,9 @@ type Config struct {
 	CallTimeout       time.Duration
 	KeepaliveInterval time.Duration
 	KeepaliveTimeout  time.Duration
+
+	// TokenSymbol names an asset that has no symbol in the state, or returns "". It must not block, and may be nil.
+	TokenSymbol func(asset uint32) string
 }
 
 // Cluster is the replica's part in the cluster; *cluster.Node is one.

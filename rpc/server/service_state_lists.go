@@ -93,10 +93,11 @@ func (s *stateService) ListOrders(ctx context.Context, req *pb.ListOrdersRequest
 }
 
 func (s *stateService) assetProto(id uint32, a state.Asset) *pb.Asset {
-	return &pb.Asset{
-		Id: id, Decimals: uint32(a.Decimals), Token: bytes.Clone(a.Token[:]), Supply: a.Supply,
-		Symbol: s.cfg.Machine.Cursor().Symbol(cursor.Listing{ID: id}),
+	symbol := s.cfg.Machine.Cursor().Symbol(cursor.Listing{ID: id})
+	if symbol == "" && s.cfg.TokenSymbol != nil {
+		symbol = s.cfg.TokenSymbol(id)
 	}
+	return &pb.Asset{Id: id, Decimals: uint32(a.Decimals), Token: bytes.Clone(a.Token[:]), Supply: a.Supply, Symbol: symbol}
 }
 
 func (s *stateService) marketProto(id uint32, m state.Market) *pb.Market {

@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"github.com/gofrs/flock"
@@ -55,6 +56,8 @@ const watcherID = "watcher"
 type watcher struct {
 	WatcherOptions
 	money    *server.Money // nil with StateOnly
+	client   *layer1.Client
+	symbols  atomic.Pointer[map[uint32]string] // by asset; nil until L1 was asked
 	anchors  *anchorReader
 	follower *recovery.Follower
 	closers  []func() error
@@ -106,6 +109,7 @@ func (w *watcher) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	w.client = client
 	w.closers = append(w.closers, func() error { client.Close(); return nil })
 	address := w.Config.ContractAddress()
 	reader, err := anchor.Open(anchor.Config{Endpoints: l1.Endpoints, ChainID: l1.ChainID, Contract: address})
@@ -167,7 +171,7 @@ func (w *watcher) serve(ctx context.Context) error {
 	machine, archive, metrics := w.follower.Machine(), w.follower.Archive(), newMetrics(w.Version)
 	api, err := server.New(server.Config{
 		NodeID: watcherID, Follower: w.follower, Machine: machine, L1: w.anchors, Archive: archiveReader{archive},
-		Withdrawals: filepath.Join(w.Dir, "withdrawals"), Money: w.money,
+		Withdrawals: filepath.Join(w.Dir, "withdrawals"), Money: w.money, TokenSymbol: w.tokenSymbol,
 		Observe: metrics, Version: w.Version, Logger: w.Logger,
 	})
 	if err != nil {
@@ -185,6 +189,7 @@ func (w *watcher) serve(ctx context.Context) error {
 	g.Go(func() error { return api.Run(ctx) })
 	g.Go(func() error { return w.follower.Run(ctx, w.Poll) })
 	g.Go(func() error { watchMoney(ctx, w.money, w.Poll); return nil })
+	g.Go(func() error { w.watchSymbols(ctx); return nil })
 	g.Go(func() error { return serveRPC(grpcServer, w.RPC) })
 	g.Go(func() error { return httpAPI.serve(ctx, w.HTTP) })
 	<-ctx.Done()

@@ -138,6 +138,9 @@ func TestExitWithoutAnyBatch(t *testing.T) {
 	} {
 		mustRefuse(t, exitcode.Failed, "this is a watcher", append(write, "--endpoints", rpc)...)
 	}
+	eventuallyHolds(t, "the watcher names the asset", func() bool {
+		return strings.Contains(fmt.Sprint(mustRun(t, "market", "asset", "list", "--endpoints", rpc)), "symbol:ETH")
+	})
 	var status map[string]any
 	eventuallyHolds(t, "the request is late", func() bool {
 		status = mustRun(t, on("exit", "status", address(holder))...)
