@@ -1,5 +1,6 @@
-// What every view shows once the replica that served the page no longer answers.
+// What every view shows in place of its headline once the replica that served the page no longer answers.
 import type { Member, StatusResponse } from '@holdfast-rollup/client'
+import { Fit } from './fit'
 import { clock, listed } from './format'
 import type { Heard } from './poll'
 import { usePoll } from './poll'
@@ -38,16 +39,15 @@ export function Gone({ status, members }: { status: Heard<StatusResponse>, membe
   const others = members.filter(m => m.id !== status.value?.id), ids = others.map(m => m.id)
   const { value: live } = usePoll(ids.join(), 2000, async ({ signal }) =>
     (await Promise.all(others.map(m => reach(m, signal)))).flat())
+  const text = `${status.value?.id ?? 'The replica'}, which serves this page, does not answer.`
+    + (status.atMs ? ` Everything below is as it was at ${clock(status.atMs)}.` : '')
+    + (others.length && live?.length === 0 ? ` This browser cannot reach ${listed(ids)} either.` : '')
   return (
-    <div class="gone" role="alert">
-      <p>
-        <b>{status.value?.id ?? 'The replica'}, which serves this page, does not answer.</b>
-        {status.atMs ? ` Everything below is as it was at ${clock(status.atMs)}.` : ''}
-      </p>
-      <p class="others">
+    <div class="summary broken gone" role="alert">
+      <p><Fit key={live?.length} text={text} /></p>
+      <div class="others">
         {live?.map(({ id, origin }) => <a key={id} href={`${origin}/${location.hash}`}>Continue on {id}</a>)}
-        {others.length && live?.length === 0 ? `This browser cannot reach ${listed(ids)} either.` : ''}
-      </p>
+      </div>
     </div>
   )
 }

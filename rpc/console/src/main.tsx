@@ -2,14 +2,14 @@ import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { AccountView } from './account'
 import { BatchView } from './batch'
+import type { Cluster } from './cluster'
+import { useCluster } from './cluster'
 import { Gone } from './gone'
+import { Headline } from './headline'
 import { Markets } from './markets'
-import type { Cluster } from './overview'
 import { Overview } from './overview'
 import { denied, Trouble } from './parts'
-import { usePoll } from './poll'
-import { api } from './replica'
-import { isWatcher } from './watcher'
+import { escapeAllText } from './printable'
 
 /** The view that the address names: #/markets/3 is market 3. */
 function useRoute(): string[] {
@@ -39,8 +39,7 @@ const views = [['', 'Overview'], ['markets', 'Markets'], ['account', 'Account']]
 
 function Console() {
   const route = useRoute()
-  const status = usePoll('status', 1000, o => api.admin.status({}, o))
-  const members = usePoll(isWatcher(status.value) ? null : 'members', 1000, o => api.members.listMembers({}, o))
+  const cluster = useCluster(), { status, members } = cluster
   const refused = status.error && denied(status.error), gone = status.error && !refused
   return (
     <>
@@ -54,13 +53,15 @@ function Console() {
         </nav>
       </header>
       {gone ? <Gone status={status} members={members.value?.members ?? []} /> : null}
+      {status.error ? null : <Headline {...cluster} />}
       <main class={gone ? 'stale' : undefined}>
         {refused
           ? <Trouble error={status.error} what="its state" />
-          : <View route={route} cluster={{ status, members }} />}
+          : <View route={route} cluster={cluster} />}
       </main>
     </>
   )
 }
 
+escapeAllText()
 render(<Console />, document.body)

@@ -1,7 +1,7 @@
 import type { ListMembersResponse, Member } from '@holdfast-rollup/client'
+import type { Cluster } from './cluster'
 import { Fit } from './fit'
 import { duration, grouped } from './format'
-import type { Cluster } from './overview'
 import type { Mood } from './parts'
 import { Command, Panel, Trouble } from './parts'
 
@@ -29,7 +29,7 @@ function tolerance(members: ListMembersResponse): string {
   }
 }
 
-export function Replicas({ members: { value: members, error }, status }: Cluster) {
+export function Replicas({ members: { value: members, error }, status }: Pick<Cluster, 'members' | 'status'>) {
   const outdated = error ?? status.error
   const next = members?.members.find(m => m.voter && m.healthy && !m.leader)
   const row = (m: Member) => {

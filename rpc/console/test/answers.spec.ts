@@ -1,12 +1,12 @@
 // Forces what a busy cluster does by chance: answers that are late or fail, numbers that grow, lists that change their
-// length, and each fault. The answers are the devnet's, changed on their way. Nothing may move, or be cut off.
+// length, and each fault. The answers are the devnet's, changed on their way. Nothing may move or be obscured.
 import type { DescMethodUnary, DescMessage, MessageShape } from '@bufbuild/protobuf'
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
 import * as pb from '@holdfast-rollup/client'
 import type { Page, Route } from '@playwright/test'
 import { expect } from '@playwright/test'
-import { checkLink, settled, site, test } from './devnet'
-import { cutOff, displaced, screens, watchLayout } from './layout'
+import { checkLink, devnet, settled, site, test } from './devnet'
+import { covered, cutOff, displaced, screens, watchLayout } from './layout'
 
 test.beforeAll(settled)
 
@@ -67,6 +67,7 @@ async function play(page: Page, url: string, scenes: Scene[]) {
     for (const text of scene.shows) await expect(page.locator('body')).toContainText(text)
     for (const [size, width] of screens) {
       expect.soft(await displaced(page, width), `moved in scene ${i}, ${size}`).toEqual([])
+      expect.soft(await covered(page), `covered in scene ${i}, ${size}`).toEqual([])
       expect.soft(await cutOff(page), `cut off in scene ${i}, ${size}`).toEqual([])
     }
   }
@@ -127,6 +128,19 @@ test('the overview stays in place', ({ page }) => play(page, site(), [
   { changes: [], shows: ['Trading runs', 'may fail'] },
 ]))
 
+test('a watcher names its contract and tokens', ({ page }) => play(page, site(), [{
+  changes: [
+    edit(status, a => { a.state = 'watcher' }),
+    edit(consistency, a => {
+      const token = new Uint8Array(20).fill(0xab)
+      if (a.solvency) a.solvency.assets = [create(pb.AssetSolvencySchema, { asset: 1, listed: true, token })]
+    }),
+  ],
+  shows: [`--contract ${devnet.contract}`, `USDC, asset 10x${'ab'.repeat(20)}`],
+}]))
+
+const leaderless = edit(listMembers, a => { a.leader = '' })
+
 const trades = (n: number, size: bigint, timeMs: bigint) => edit(listTrades, a => {
   a.trades = times(n, () => create(pb.TradeSchema, { timeMs, fill: { market: 1, size, price: size, makerFee: size } }))
 })
@@ -140,7 +154,7 @@ test('a market stays in place', ({ page }) => play(page, `${site()}/#/markets/1`
   { changes: [...late(listTrades), ...fail(listCandles)], shows: ['cannot show the candles'] },
   { changes: [trades(21, 1n, now), candles(1_230_000n, 0n)], shows: ['1.23 USDC', /Time0\.00/] },
   { changes: [trades(21, most, yesterday), candles(most, yesterday)], shows: [/709\.55 USDC/, /Time18\s446/] },
-  { changes: fail(listTrades), shows: ['cannot show the trades'] },
+  { changes: [...fail(listTrades), leaderless], shows: ['cannot show the trades', 'No replica leads'] },
 ]))
 
 /** Full pages of an account's lists. */
@@ -162,7 +176,10 @@ test('an account stays in place', ({ page }) => play(page, checkLink, [
     changes: activity(most, yesterday, pb.Head.COMMITTED),
     shows: [/USDC18\s446/, 'Sell 184', 'Bought 184', 'waits for verification'],
   },
-  { changes: fail(listBalances, listOrders), shows: ['cannot show the current balances', 'cannot show the orders'] },
+  {
+    changes: [...fail(listBalances, listOrders), leaderless],
+    shows: ['cannot show the current balances', 'cannot show the orders', 'No replica leads'],
+  },
 ]))
 
 /** Batch 1 at a stage of its way. `sent` counts its transactions: the commit, and the verification. */
@@ -178,7 +195,7 @@ const batch = (head: pb.Head, sent: number, block: bigint): Change => [getBatch.
 test('a batch stays in place', ({ page }) => play(page, `${site()}/#/batch/1`, [
   { changes: [batch(pb.Head.SEALED, 0, 0n), ...late(status)], shows: ['It is sealed'] },
   { changes: [batch(pb.Head.COMMITTED, 2, 0n)], shows: ['in no block yet'] },
-  { changes: fail(getBatch), shows: ['cannot show batch 1'] },
+  { changes: [...fail(getBatch), leaderless], shows: ['cannot show batch 1', 'No replica leads'] },
   { changes: [batch(pb.Head.PROVEN, 2, far)], shows: ['not final yet. It was executed'] },
   { changes: [batch(pb.Head.FINALIZED, 0, 0n)], shows: ['no longer keeps'] },
 ]))

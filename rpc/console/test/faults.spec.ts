@@ -146,15 +146,16 @@ test('an L1 outage and a reorganization, watched live, and a withdrawal that wai
 })
 
 test('a halt shows its exit, and its reason stays text', async ({ page }) => {
-  const halt = { scope: HaltScope.ANCHORING, reason: '<i>a `drill`</i>' }
+  const halt = { scope: HaltScope.ANCHORING, reason: '<i>a `drill`</i>\u202e' }, shown = '<i>a `drill`</i>\\u202e'
   const alert = page.locator('[data-alert=HoldfastAnchoringHalted]')
   await page.goto(site())
   await service(AdminService).halt(halt)
   await expect(page.locator('.summary')).toContainText('nothing is sent to L1')
-  await expect(alert).toContainText(`An operator gave the reason “${halt.reason}”.`)
+  await expect(alert).toContainText(`An operator gave the reason “${shown}”.`)
   await expect(alert.locator('code:visible')).toHaveText([/^holdfast cluster resume --scope anchoring/])
-  const who = `An operator at 127.0.0.1 gave the reason “${halt.reason}”.`
+  const who = `An operator at 127.0.0.1 gave the reason “${shown}”.`
   await happened(page, `Anchoring on L1 was halted. ${who}`)
+  expect(await page.locator('body').textContent()).not.toContain('\u202e')
   await picture(page, 'halt')
   await service(AdminService).resume(halt)
   await expect(alert).toHaveCount(0)

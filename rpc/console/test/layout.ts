@@ -65,3 +65,15 @@ export function cutOff(page: Page): Promise<(string | null)[]> {
     return e.tagName === 'HTML' ? tooWide : hidden && (tooWide || tooHigh)
   }).map(e => e.textContent))
 }
+
+/** The visible texts that lie under an error, or under the notice that the replica is gone. */
+export function covered(page: Page): Promise<(string | null)[]> {
+  return page.evaluate(() => [...document.querySelectorAll('.trouble, .gone')].flatMap(notice => {
+    const a = notice.getBoundingClientRect()
+    return [...document.querySelectorAll('body *')].filter(e => {
+      const b = e.getBoundingClientRect(), text = [...e.childNodes].some(n => n instanceof Text && n.data.trim())
+      const overlaps = a.left < b.right && b.left < a.right && a.top + 1 < b.bottom && b.top + 1 < a.bottom
+      return text && overlaps && !notice.contains(e) && e.checkVisibility({ visibilityProperty: true })
+    }).map(e => e.textContent)
+  }))
+}

@@ -1,19 +1,22 @@
 // Sentences for the entries of the audit trail. The entries' texts are replicated, so their wording never changes, and
 // patterns can take them apart. The calls of operators are left to the audit command.
 import type { AuditEntry } from '@holdfast-rollup/client'
+import type { ComponentChildren } from 'preact'
 import { capitalized, counted, grouped } from './format'
 import type { Mood } from './parts'
 import { pairName } from './verdicts'
 
 /** An event for people. `raw` is the replica's own text, where that has more to say. */
-export interface Told { mood: Mood, title: string, says?: string, raw?: string }
+export interface Told { mood: Mood, title: string, says?: ComponentChildren, raw?: string }
 
 const byOperator = 'operator: '
 const byReconciliation = 'reconciliation: '
 
-/** The reason of a halt, as a sentence. */
-export function haltCause(reason: string, operator = 'An operator'): string {
-  if (reason.startsWith(byOperator)) return `${operator} gave the reason “${reason.slice(byOperator.length)}”.`
+/** The reason of a halt, as a sentence. An operator's words are isolated, because they may read from right to left. */
+export function haltCause(reason: string, operator = 'An operator'): ComponentChildren {
+  if (reason.startsWith(byOperator)) {
+    return <>{operator} gave the reason “<bdi>{reason.slice(byOperator.length)}</bdi>”.</>
+  }
   const [cause = ''] = reason.replace(byReconciliation, '').split(': ')
   const [, pair] = /^(\w+) (?:divergent|foreign|reverted)$/.exec(cause) ?? []
   if (pair) return `${capitalized(pairName(pair))} disagree.`
