@@ -58,8 +58,8 @@ func (rem *Cluster) Examine() Diagnosis {
 	case led:
 		causes = append(causes, "a replica answers now, and `holdfast status` shows its state")
 	case len(replies) > 0:
-		causes = append(causes, "an election needs a majority of the replicas: start or reconnect the others. "+
-			"If they are lost, see `holdfast recover quorum --help`")
+		causes = append(causes, "an election needs a majority of the replicas: start or reconnect the others "+
+			"(deploy/manual/runbooks/HoldfastNoLeader.md)")
 	case len(causes) > 0:
 	case credentials != "":
 		causes = []string{"the replica accepts connections: " +

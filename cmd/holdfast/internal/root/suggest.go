@@ -51,6 +51,9 @@ func suggestions(c *cobra.Command, words []string) (paths []string) {
 		if score == unrelated || candidate == c {
 			continue
 		}
+		if score == sameName && candidate.Parent() == c.Root() { // it has no group to name
+			score += namedGroup
+		}
 		for group := candidate.Parent(); group.HasParent(); group = group.Parent() {
 			if slices.ContainsFunc(others, func(word string) bool { return likeness(word, group) >= oneEdit }) {
 				score += namedGroup

@@ -19,6 +19,7 @@ func TestSuggestionsComeFromTheWholeTree(t *testing.T) {
 		"recover restore":             "backup restore\n  holdfast debug bench restore",
 		"reconsile":                   "recover reconcile",
 		"cluster reconcile --dry-run": "recover reconcile",
+		"cluster status":              "cluster core status\n  holdfast cluster upgrade status\n  holdfast status",
 		"drills":                      "debug drill",
 		"list orders":                 "order list",
 		"member list":                 "cluster members list",
