@@ -39,8 +39,8 @@ var ErrSessionLost = errors.New("session lost")
 var ErrTakenOver = fmt.Errorf("%w: another program has taken it over", ErrSessionLost)
 
 // ErrStaleState says that this program's next sequence number is not the session's, so it does not know what the
-// session has submitted. It must bring its state up to date, and then use Client.TakeOverSession. It also matches
-// ErrSessionLost.
+// session has submitted. It must bring its state up to date, and then use Client.TakeOverSession. Check for it first:
+// it also matches ErrSessionLost, except where Client.ResumeSession says otherwise.
 var ErrStaleState = fmt.Errorf("%w: this program's state is stale", ErrSessionLost)
 
 // Config names the replicas of the cluster, and sets the client's limits.
@@ -215,7 +215,8 @@ func perhapsApplied(err error) bool {
 	default:
 		return false
 	}
-	if _, free := errors.AsType[*notTakenError](err); free || errors.Is(err, ErrSessionLost) {
+	if _, free := errors.AsType[*notTakenError](err); free || errors.Is(err, ErrSessionLost) ||
+		errors.Is(err, ErrStaleState) {
 		return false
 	}
 	if strings.HasPrefix(status.Convert(err).Message(), "connection error: ") {

@@ -16,7 +16,8 @@
 //   - After [ErrUnknownOutcome], submit the same transition next: the session gives it the same number, and its first receipt
 //     comes back. Another transition gets an [*UnsettledError].
 //   - To continue after a restart, keep [Session.State] for [Client.ResumeSession]. A standby uses
-//     [Client.TakeOverSession]. After [ErrTakenOver], stop submitting.
+//     [Client.TakeOverSession]. After [ErrTakenOver], stop submitting. After [ErrStaleState], do not submit the same
+//     transitions in a new session: they may have run.
 //   - Compare proofs with L1 by an endpoint of your own ([Config].L1). A replica's own statement is no evidence.
 //
 // # How a submission survives a failover

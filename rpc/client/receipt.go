@@ -14,7 +14,7 @@ import (
 // checkSettled returns nil if the receipt settles the submission. If the submission had no effect and its number is still
 // free, the error allows another try. If the session is gone or belongs to another program, the error is ErrSessionLost; an
 // earlier try may then have had an effect.
-func checkSettled(r *pb.Receipt) error {
+func (s *Session) checkSettled(r *pb.Receipt) error {
 	switch r.GetStatus() {
 	case pb.ReceiptStatus_RECEIPT_STATUS_GAP, pb.ReceiptStatus_RECEIPT_STATUS_HALTED, pb.ReceiptStatus_RECEIPT_STATUS_WINDOW_FULL:
 		return &notTakenError{receipt: r}
@@ -26,8 +26,8 @@ func checkSettled(r *pb.Receipt) error {
 		return fmt.Errorf("%w: sequence %d of session %d was used for another transition", ErrStaleState,
 			r.GetSequence(), r.GetSession())
 	case pb.ReceiptStatus_RECEIPT_STATUS_ACKNOWLEDGED: // a Session never repeats a number that it has acknowledged
-		return fmt.Errorf("%w: sequence %d of session %d was used and acknowledged", ErrStaleState, r.GetSequence(),
-			r.GetSession())
+		return s.misnumbered(fmt.Errorf("sequence %d of session %d was used and acknowledged", r.GetSequence(),
+			r.GetSession()))
 	default:
 		return nil
 	}

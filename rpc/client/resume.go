@@ -16,8 +16,11 @@ import (
 // ResumeSession continues a session that was opened before. This program becomes the session's owner only with its
 // first submission; a standby uses TakeOverSession. If the fate of some submissions was unknown, state.Next must be the
 // number of the first one, and the same transitions must be submitted first. An ErrSessionLost then does not say
-// whether they took effect before. If the session has acknowledged state.Next, or has not reached it, submissions get
-// ErrStaleState.
+// whether they took effect before.
+//
+// If the session has acknowledged state.Next, or has not reached it, submissions get an error that matches
+// ErrStaleState and not ErrSessionLost: the session is alive, and a new one would repeat or skip transitions. A program
+// that replays a journal calls TakeOverSession with state.Next 0, and continues at that session's State().Next.
 func (c *Client) ResumeSession(state SessionState) *Session {
 	return &Session{client: c, state: state, resumedAt: state.Next}
 }
@@ -27,6 +30,7 @@ func (c *Client) ResumeSession(state SessionState) *Session {
 // next number. Its first submission then drops the previous owner's receipts, so read those that you need before.
 func (c *Client) TakeOverSession(ctx context.Context, state SessionState) (*Session, error) {
 	s := c.ResumeSession(state)
+	s.takenOver = true
 	var resp *pb.ResumeSessionResponse
 	err := c.write(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 		resp, err = s.resume(ctx, conn)
@@ -76,16 +80,39 @@ func (s *Session) resume(ctx context.Context, conn grpc.ClientConnInterface) (*p
 	})
 	switch next := resp.GetNextSequence(); { // 0 from a replica before version 3
 	case wire.ErrorDetails(err).Reason == wire.ReasonStaleSequence:
-		s.stale = fmt.Errorf("%w: %w", ErrStaleState, tryError{err})
+		s.stale = s.misnumbered(tryError{err})
 	case err != nil:
 		return nil, err
 	case at != 0 && next != 0 && (at <= resp.GetAcknowledged() || at > next):
-		s.stale = fmt.Errorf("%w: it continues at sequence %d, and session %d at %d", ErrStaleState, at, s.state.ID,
-			next)
+		s.stale = s.misnumbered(fmt.Errorf("it continues at sequence %d, and session %d at %d", at, s.state.ID, next))
 	}
 	if err = cmp.Or(s.stale, c.checkOptions(resp)); err != nil {
 		return nil, err
 	}
 	s.reference = resp.GetReference()
 	return resp, nil
+}
+
+// misnumbered returns the error for a sequence number that the session has acknowledged, or has not reached.
+//
+// It must be an error, although release 0.2.0 returned a receipt for an acknowledged number: the cluster no longer
+// knows that number's transition, so a new order would pass for a replay and be lost. But programs of 0.2.0 answer
+// ErrSessionLost with a new session, in which their replay would execute again. So the error matches ErrSessionLost
+// only for the sessions of TakeOverSession and Lead, which those programs cannot have.
+func (s *Session) misnumbered(cause error) error {
+	if s.takenOver || s.leased {
+		return fmt.Errorf("%w: %w", ErrStaleState, cause)
+	}
+	return misnumberedError{cause}
+}
+
+// misnumberedError matches ErrStaleState, but not the ErrSessionLost which that wraps.
+type misnumberedError struct{ cause error }
+
+func (e misnumberedError) Unwrap() error      { return e.cause }
+func (misnumberedError) Is(target error) bool { return target == ErrStaleState }
+
+func (e misnumberedError) Error() string {
+	return fmt.Sprintf("this program's state is stale: %v; continue at the session's number, not in a new session",
+		e.cause)
 }

@@ -40,7 +40,8 @@ func TestStaleStateIsRefused(t *testing.T) {
 				"Submit": submitted, "Close": stale.Close(ctx), "TakeOverSession": taken,
 				"Stream": errors.Join(stream.Send(ctx, []command.Transition{order}), stream.Close(ctx)),
 			} {
-				if !errors.Is(err, client.ErrStaleState) || !errors.Is(err, client.ErrSessionLost) {
+				if !errors.Is(err, client.ErrStaleState) || errors.Is(err, client.ErrUnknownOutcome) ||
+					errors.Is(err, client.ErrSessionLost) != (name == "TakeOverSession") {
 					t.Errorf("%s: %v", name, err)
 				}
 			}
@@ -51,13 +52,46 @@ func TestStaleStateIsRefused(t *testing.T) {
 
 			ahead := owner.State()
 			ahead.Next++
-			if r, err := c.ResumeSession(ahead).Submit(ctx, order); !errors.Is(err, client.ErrStaleState) {
+			if r, err := c.ResumeSession(ahead).Submit(ctx, order); !errors.Is(err, client.ErrStaleState) ||
+				errors.Is(err, client.ErrSessionLost) {
 				t.Errorf("a number that the session has not reached: %v, %v", r, err)
 			}
 			if _, err := c.TakeOverSession(ctx, client.SessionState{ID: 99}); !errors.Is(err, client.ErrSessionLost) {
 				t.Errorf("a session that never was: %v", err)
 			}
 		})
+	}
+}
+
+// A program replays its journal from an old state. It gets no error that asks for a new session or a retry, whether the
+// resumption or a receipt shows that the number was acknowledged. After the remedy each order has run once.
+func TestReplayedJournalRunsOnce(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, options{replicas: 1, minVersion: 1}) // without owners, so that behind is not fenced
+	c, ctx := g.client(nil), within(t, time.Minute)
+	behind := openWith(t, c, setup()...)
+	saved, journal := behind.State(), []command.Transition{bid(100, 1, 0), bid(100, 2, 0), bid(100, 3, 0)}
+	crashed := c.ResumeSession(saved)
+	mustAccept(t, crashed, journal[0])
+	mustAccept(t, crashed, journal[1])
+
+	for name, s := range map[string]*client.Session{"resumption": c.ResumeSession(saved), "receipt": behind} {
+		if _, err := s.Submit(ctx, journal[0]); !errors.Is(err, client.ErrStaleState) ||
+			errors.Is(err, client.ErrSessionLost) || errors.Is(err, client.ErrUnknownOutcome) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	s, err := c.TakeOverSession(ctx, client.SessionState{ID: saved.ID})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, order := range journal[s.State().Next-saved.Next:] {
+		mustAccept(t, s, order)
+	}
+	book, err := client.Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.ListOrders,
+		&pb.ListOrdersRequest{Account: journal[0].Account})
+	if err != nil || len(book.GetOrders()) != len(journal) {
+		t.Errorf("the book has %v, %v", book.GetOrders(), err)
 	}
 }
 

@@ -28,6 +28,7 @@ type Session struct {
 	// reference is the session's name in requests; 0 until this program has resumed the session.
 	reference uint64
 	leased    bool   // the session belongs to a Lease
+	takenOver bool   // the session comes from TakeOverSession
 	resumedAt uint64 // state.Next when the session was resumed
 	stale     error  // why the cluster's session cannot continue there
 
@@ -182,7 +183,7 @@ func (s *Session) SubmitClaimed(ctx context.Context, t command.Transition, claim
 		if r, err = s.submitOne(ctx, conn, &req); err != nil || s.leaseEnded(r) {
 			return err
 		}
-		return checkSettled(r)
+		return s.checkSettled(r)
 	})
 	if err == nil && s.leaseEnded(r) {
 		err = ErrFenced

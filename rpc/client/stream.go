@@ -186,6 +186,9 @@ func (st *Stream) Close(ctx context.Context) error {
 	st.cancel(nil)
 	st.mu.Lock()
 	defer st.mu.Unlock()
+	if len(st.queue) > 0 && st.session.stale != nil { // nothing was sent, and a retry would be refused again
+		st.session.state.Next, st.queue = st.queue[0].first, nil
+	}
 	if len(st.queue) > 0 {
 		var subs []byte
 		for _, g := range st.queue {
@@ -407,7 +410,7 @@ func (st *Stream) deliver(raw []byte) error {
 		}
 		if st.session.leaseEnded(r) || r.GetCode() == uint32(state.ClaimDiffers) {
 			st.fenced.Store(true)
-		} else if err := checkSettled(r); err != nil {
+		} else if err := st.session.checkSettled(r); err != nil {
 			return err
 		}
 	}

@@ -52,7 +52,10 @@ class TakenOver(SessionLost):
 
 
 class StaleState(SessionLost):
-    """The session has used this program's next number, so the program does not know what the session has submitted."""
+    """The session has used this program's next number, so the program does not know what the session has submitted.
+
+    Catch it before SessionLost: in a new session, transitions that have run would run again.
+    """
 
 
 class Fenced(SessionLost):
