@@ -37,8 +37,10 @@ func TestAlerts(t *testing.T) {
 		t.Run(x.name, func(t *testing.T) {
 			t.Parallel()
 			w := watch(t, &x)
-			w.pager.await(t, "silence before the fault", x.fires, false)
-			w.pager.forget()
+			if !x.standing {
+				w.pager.await(t, "silence before the fault", x.fires, false)
+				w.pager.forget()
+			}
 			heal := x.cause(w)
 			w.pager.await(t, "the alerts", x.fires, true)
 			if heal != nil {

@@ -43,6 +43,13 @@ func solvencyIncidents() []incident {
 			return func() { w.operate(fmt.Sprint("contract deposits close --asset ", quoteAsset+1, byOwner)) }
 		},
 	}, {
+		name: "imported ether is not listed", fires: []string{"HoldfastAssetUnlisted"}, standing: true,
+		spares: []string{"HoldfastShortfall", "HoldfastAssetMismatch"},
+		cause: func(w *watched) func() {
+			list := fmt.Sprint("contract list-token --token eth --scale 9 --asset ", quoteAsset, byOwner)
+			return func() { w.operate(list) }
+		},
+	}, {
 		name: "owner names another guardian", fires: []string{"HoldfastContractChanged"},
 		cause: func(w *watched) func() {
 			w.operate("contract roles --guardian " + w.key("stranger", strangerKey) + byOwner)

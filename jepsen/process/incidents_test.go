@@ -37,6 +37,7 @@ type incident struct {
 	fires, spares []string
 	options       options
 	prepare       func(w *watched) // before the replicas start; may be nil
+	standing      bool             // every watched cluster has the fault from its start
 	// cause does the fault. heal is nil if the fault is an event, whose alerts end by themselves.
 	cause func(w *watched) (heal func())
 }

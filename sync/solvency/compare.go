@@ -31,10 +31,7 @@ func (m *Monitor) compare(ctx context.Context) (*Report, error) {
 	consumed, all := m.queue.deposited(b.inbox.Next), m.queue.deposited(m.queue.end().Length)
 	imported := b.imported(consumed)
 	verified := m.importedAtVerified(l1, imported)
-	found, err := m.registries(ctx, l1, b)
-	if err != nil {
-		return nil, err
-	}
+	found := m.registries(ctx, l1, b, imported)
 	report := &Report{
 		ChainID: m.config.Client.ChainID(), Contract: m.config.Contract,
 		Block: l1.seen.Block.Number, Verified: l1.seen.Number, Batch: b.batch, Time: time.Now(),
@@ -158,7 +155,7 @@ func (m *Monitor) importedAtVerified(l1 *reading, newest sums) sums {
 }
 
 // registries pairs the rollup's assets with the contract's listings, by id.
-func (m *Monitor) registries(ctx context.Context, l1 *reading, b *books) (map[uint32]registries, error) {
+func (m *Monitor) registries(ctx context.Context, l1 *reading, b *books, imported sums) map[uint32]registries {
 	found, first := map[uint32]registries{}, map[[20]byte]uint32{}
 	for i := range l1.reserves {
 		x := &l1.reserves[i]
@@ -167,8 +164,9 @@ func (m *Monitor) registries(ctx context.Context, l1 *reading, b *books) (map[ui
 		found[x.Asset], first[x.Address] = registries{reserve: x, unregistered: unregistered}, x.Asset
 	}
 	for id := range b.withdrawn { // a forged batch may have returned a deposit under an id that nobody has
-		if _, ok := found[id]; !ok {
-			found[id] = registries{}
+		_, listed := found[id]
+		if _, registered := b.assets[id]; !listed && !registered {
+			found[id] = registries{diverted: true}
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(b.assets)) {
@@ -179,28 +177,10 @@ func (m *Monitor) registries(ctx context.Context, l1 *reading, b *books) (map[ui
 		} else if other != id {
 			r.twin = other
 		}
-		if r.reserve == nil && (own.Supply > 0 || b.withdrawn.of(id).Sign() > 0) {
-			var err error
-			if r.fictitious, err = m.fictitious(ctx, l1, own.Token); err != nil {
-				return nil, err
-			}
+		if twin := found[r.twin].reserve; twin != nil {
+			r.diverted = imported.of(r.twin).Cmp(wide(twin.Funded)) < 0
 		}
 		found[id] = r
 	}
-	return found, nil
-}
-
-// fictitious reports whether a token is an address without code on a development chain.
-func (m *Monitor) fictitious(ctx context.Context, l1 *reading, token [20]byte) (bool, error) {
-	if token == ([20]byte{}) || !layer1.IsDevelopmentChain(m.config.Client.ChainID()) {
-		return false, nil
-	}
-	if _, asked := l1.code[token]; !asked {
-		has, err := m.config.Client.HasCode(ctx, token, layer1.AtNumber(l1.seen.Block.Number))
-		if err != nil {
-			return false, err
-		}
-		l1.code[token] = has
-	}
-	return !l1.code[token], nil
+	return found
 }

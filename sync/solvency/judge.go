@@ -17,9 +17,9 @@ type registries struct {
 	twin uint32
 	// unregistered says that not even an unsealed transition has registered the asset.
 	unregistered bool
-	// fictitious says that own's token is an address without code on a development chain, as those of benchmarks are.
-	// Nobody can hold such a token, and the contract cannot list it.
-	fictitious bool
+	// diverted says that deposits of another id were booked under this one: the asset does not exist, or the contract
+	// holds more for twin than is owed of it.
+	diverted bool
 }
 
 // judge sets an asset's finding from its figures.
@@ -35,10 +35,11 @@ func judge(a *Asset, r registries) {
 	case r.reserve != nil:
 		judgeMoney(a, r.reserve, find)
 		judgeListing(r, find)
-	case a.Owed > 0 && r.fictitious:
-		find(Unmatched, "%d units are owed, the contract does not list it, and its token has no code", a.Owed)
-	case a.Owed > 0:
-		find(Shortfall, "%d units are owed, and the contract does not list it", a.Owed)
+	case a.Owed > 0 && r.diverted:
+		find(Shortfall, "%d units are owed, the contract does not list it, and its money is held under another id",
+			a.Owed)
+	case a.Owed > 0: // a book may have an asset that is never withdrawn; no claim of it can take anybody's deposit
+		find(Unmatched, "%d units are owed, and the contract does not list it", a.Owed)
 	}
 	// A registration is permanent, and a second one harmless until it has a supply, so this alone is only a remark.
 	if r.twin != 0 && r.reserve == nil {

@@ -16,7 +16,6 @@ type reading struct {
 	consumed layer1.Inbox      // the queue's position after that batch
 	frozen   bool
 	reserves []layer1.Reserve
-	code     map[[20]byte]bool // whether a token has code, as far as that was asked
 }
 
 var errMoved = errors.New("L1 was reorganized while it was read")
@@ -34,7 +33,7 @@ func (m *Monitor) readL1(ctx context.Context, block layer1.Block) (*reading, err
 	if seen.Block.Hash != block.Hash {
 		return nil, errMoved
 	}
-	l1 := &reading{seen: seen, code: map[[20]byte]bool{}}
+	l1 := &reading{seen: seen}
 	if l1.consumed, err = verifiedInbox(m.config.Rollup, seen); err != nil {
 		return nil, err
 	}

@@ -11,7 +11,7 @@ type Finding uint8
 // Findings. The API's SolvencyKind has the same numbers.
 const (
 	Solvent   Finding = 1 + iota
-	Unmatched         // only one registry has the asset, and no real money is missing
+	Unmatched         // only one registry has the asset, and no deposited money is missing
 	Unknown           // L1 or the token could not be read
 	Mismatch          // the registries have different tokens or units under one id
 	Shortfall         // the contract cannot pay all that is owed

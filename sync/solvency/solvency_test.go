@@ -87,6 +87,20 @@ func TestDepositCreditedToASecondAssetWithTheToken(t *testing.T) {
 	w.expect(coin, "solvent: 0 (0) of 40", "")
 }
 
+// An asset that is never listed fails no check, and hides no shortfall of a listed one.
+func TestUnlistedAssetIsAWarning(t *testing.T) {
+	w := newWorld(t, 1)
+	w.seal(command.Transition{Kind: command.RegisterAsset, Asset: 3, Decimals: 6, Address: w.token},
+		imported(3, 40), imported(ether, 7))
+	if finding, detail := w.monitor.Poll(t.Context()).Verdict(); finding != solvency.Shortfall {
+		t.Errorf("with unfunded ether: %s, %s", finding, detail)
+	}
+	w.fund(ether, 7)
+	if finding, detail := w.monitor.Poll(t.Context()).Verdict(); finding != solvency.Unmatched {
+		t.Errorf("with funded ether: %s, %s", finding, detail)
+	}
+}
+
 func TestTokenLosesOrBlocksMoney(t *testing.T) {
 	w := newWorld(t, 1)
 	bank := w.bank.Address()
@@ -130,8 +144,8 @@ func TestRegistriesAreCompared(t *testing.T) {
 	w.send(w.bank.ListTokenOrder(4, fourth, 0))
 	w.expect(3, "mismatch: 0 (0) of 0", "the token has 6 decimals")
 	w.expect(4, "mismatch: 0 (0) of 0", "under this id")
-	w.expect(5, "shortfall: 50 (0) of 0", "does not list it")
-	w.expect(6, "unmatched: 60 (0) of 0", "has no code")
+	w.expect(5, "unmatched: 50 (0) of 0", "does not list it")
+	w.expect(6, "unmatched: 60 (0) of 0", "does not list it")
 	w.send(w.bank.OpenDepositsOrder(4, false))
 	w.expect(4, "solvent: 0 (0) of 0", "")
 

@@ -46,7 +46,7 @@ func solvencyFindings(s *pb.Solvency) (out []Finding) {
 			out = append(out, wrong(key, see("HoldfastSolvencyUnknown"), "%s", a.GetDetail()))
 		case a.GetListed():
 			out = append(out, wrong(key, see("HoldfastAssetMismatch"), "%s", a.GetDetail()))
-		default: // a benchmark's fictitious token, or a second registration that has no supply
+		default: // the contract does not list the asset
 			out = append(out, note(key, "%s", a.GetDetail()))
 		}
 	}

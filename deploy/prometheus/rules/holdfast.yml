@@ -35,15 +35,30 @@ groups:
             `holdfast cluster top` shows each change. If you did not make it, the owner's key is stolen.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastContractChanged.md
       - alert: HoldfastAssetMismatch
-        expr: max by (job, asset, finding) (holdfast_solvency_asset{finding=~"mismatch|unmatched"}) == 1
+        expr: >-
+          max by (job, asset, finding) (
+            holdfast_solvency_asset{finding=~"mismatch|unmatched"}
+            unless ignoring (finding) holdfast_solvency_missing_units > 0
+          ) == 1
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "the contract and the rollup of {{ $labels.job }} disagree about asset {{ $labels.asset }}"
           description: >-
-            They have different tokens or units under this id, or only one of them has it. `holdfast verify consistency` says
+            They have different tokens or units under this id, or only the contract has it. `holdfast verify consistency` says
             which. Close the asset's deposits before somebody makes one.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastAssetMismatch.md
+      - alert: HoldfastAssetUnlisted
+        expr: >-
+          max by (job, asset) (
+            holdfast_solvency_asset{finding="unmatched"} and ignoring (finding) holdfast_solvency_missing_units > 0
+          ) == 1
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "the contract of {{ $labels.job }} does not list asset {{ $labels.asset }}, which has balances"
+          description: Nobody can claim them on L1. List and fund the asset, unless it is never to be withdrawn.
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastAssetUnlisted.md
       - alert: HoldfastSolvencyUnknown
         expr: >-
           max by (job, instance) (holdfast_solvency_verdict{finding="unknown"}) == 1

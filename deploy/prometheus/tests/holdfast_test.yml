@@ -30,12 +30,16 @@ tests:
       - {series: 'holdfast_solvency_asset{job="a",instance="n2",asset="1",finding="shortfall"}', values: '1x4'}
       - {series: 'holdfast_solvency_asset{job="a",instance="n1",asset="2",finding="mismatch"}', values: '1x4'}
       - {series: 'holdfast_solvency_asset{job="a",instance="n1",asset="3",finding="unmatched"}', values: '1 stale'}
+      - {series: 'holdfast_solvency_asset{job="a",instance="n1",asset="4",finding="unmatched"}', values: '1x4'}
+      - {series: 'holdfast_solvency_missing_units{job="a",instance="n1",asset="4"}', values: '9x4'}
     promql_expr_test:
-      - expr: ALERTS{alertname=~"HoldfastShortfall|HoldfastAssetMismatch",alertstate="firing"}
+      - expr: ALERTS{alertname=~"HoldfastShortfall|HoldfastAsset.*",alertstate="firing"}
         eval_time: 1m
         exp_samples:
           - {labels: 'ALERTS{alertname="HoldfastShortfall",alertstate="firing",job="a",asset="1",severity="critical"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastAssetMismatch",alertstate="firing",job="a",asset="2",finding="mismatch",severity="critical"}', value: 1}
+          - labels: 'ALERTS{alertname="HoldfastAssetUnlisted",alertstate="firing",job="a",asset="4",severity="warning"}'
+            value: 1
 
   - name: a changed role fires at once; money, a token or changes that cannot be read, after five minutes
     interval: 1m

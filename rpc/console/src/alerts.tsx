@@ -37,6 +37,7 @@ const wordings: Record<string, Wording> = {
   HoldfastShortfall: { title: 'The contract cannot pay all that is owed', urgent: true },
   HoldfastContractChanged: { title: "The contract's roles or programs have changed", urgent: true },
   HoldfastAssetMismatch: { title: 'An asset is not the same in the rollup and in the contract', urgent: true },
+  HoldfastAssetUnlisted: { title: 'The contract does not list an asset that has balances' },
   HoldfastAuditDisagreement: {
     title: 'Replicas see different things on L1', says: "A follower's L1 endpoint contradicts the leader's.",
   },

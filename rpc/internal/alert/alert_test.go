@@ -117,6 +117,10 @@ func TestEvaluate(t *testing.T) {
 		{"Shortfall/asset 7", asset(pb.SolvencyKind_SOLVENCY_KIND_SHORTFALL)},
 		{"AssetMismatch/asset 7", asset(pb.SolvencyKind_SOLVENCY_KIND_MISMATCH)},
 		{"AssetMismatch/asset 7", asset(pb.SolvencyKind_SOLVENCY_KIND_UNMATCHED)},
+		{"AssetUnlisted/asset 7", func(f *Facts) {
+			asset(pb.SolvencyKind_SOLVENCY_KIND_UNMATCHED)(f)
+			f.Consistency.Solvency.Assets[0].Missing = 1
+		}},
 		{"SolvencyUnknown/money", uncompared(9, 0)},
 		{"SolvencyUnknown/money", uncompared(0, time.Minute)},
 		{"", uncompared(0, time.Second)},

@@ -13,20 +13,37 @@ import (
 // firstComparison is how long a server may take after its start to compare the contract's money.
 const firstComparison = time.Minute
 
-// assets fires for each asset with one of these findings.
+func (fire fireFunc) asset(a *pb.AssetSolvency) {
+	subject := fmt.Sprint("asset ", a.GetAsset())
+	fire(subject, "%s: %s", subject, a.GetDetail())
+}
+
+// assets fires for each asset with one of these findings, except those of assetUnlisted.
 func (fire fireFunc) assets(f *Facts, kinds ...pb.SolvencyKind) {
 	for _, a := range f.Consistency.GetSolvency().GetAssets() {
-		if slices.Contains(kinds, a.GetKind()) {
-			subject := fmt.Sprint("asset ", a.GetAsset())
-			fire(subject, "%s: %s", subject, a.GetDetail())
+		if slices.Contains(kinds, a.GetKind()) && !unlisted(a) {
+			fire.asset(a)
 		}
 	}
+}
+
+// unlisted reports whether an asset's only fault is that it has balances and no listing.
+func unlisted(a *pb.AssetSolvency) bool {
+	return a.GetKind() == pb.SolvencyKind_SOLVENCY_KIND_UNMATCHED && a.GetMissing() > 0
 }
 
 func shortfall(f *Facts, fire fireFunc) { fire.assets(f, pb.SolvencyKind_SOLVENCY_KIND_SHORTFALL) }
 
 func assetMismatch(f *Facts, fire fireFunc) {
 	fire.assets(f, pb.SolvencyKind_SOLVENCY_KIND_MISMATCH, pb.SolvencyKind_SOLVENCY_KIND_UNMATCHED)
+}
+
+func assetUnlisted(f *Facts, fire fireFunc) {
+	for _, a := range f.Consistency.GetSolvency().GetAssets() {
+		if unlisted(a) {
+			fire.asset(a)
+		}
+	}
 }
 
 func solvencyUnknown(f *Facts, fire fireFunc) {

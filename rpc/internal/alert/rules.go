@@ -28,6 +28,7 @@ var rules = []rule{
 	},
 	{name: "HoldfastLayerUnreadable", check: layerUnreadable},
 	{name: "HoldfastSolvencyUnknown", check: solvencyUnknown},
+	{name: "HoldfastAssetUnlisted", check: assetUnlisted},
 	{
 		name: "HoldfastHeadLagging", check: headLagging,
 		thresholds: []threshold{localLag, attestedLag, committedLag, provenLag, finalizedLag, committedPace, finalizedPace},
