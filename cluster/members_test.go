@@ -172,6 +172,7 @@ func TestAddPromoteLeadRemove(t *testing.T) {
 			t.Errorf("add %v: %v", wrong, err)
 		}
 	}
+	eventually(t, "d to be a read replica", func() bool { return d.node.Status().ReadReplica })
 	if _, err := leader.node.Promote(ctx, "d", index, false, nil); err != nil {
 		t.Fatal(err)
 	}

@@ -128,7 +128,7 @@ func TestAReturningMemberLearnsTheMembership(t *testing.T) {
 			s.open(s.c)
 			eventually(t, "its vote", func() bool {
 				status := s.c.node.Status()
-				if !status.NoVote && s.c.resyncs() {
+				if !status.AwaitsVote() && s.c.resyncs() {
 					t.Fatal("it is ready while it is resynced")
 				}
 				return !status.NoVote

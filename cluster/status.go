@@ -52,6 +52,7 @@ type Status struct {
 	Quarantined  bool
 	Memory       string  // describes lost durable state, a clone or a fork; empty if there is none
 	NoVote       bool    // it is no voter, may not vote yet, or is being resynced
+	ReadReplica  bool    // it is a member that is not meant to vote, and has all its state
 	InFlight     int64   // admitted transitions without an outcome
 	Slowed       string  // why this node, which leads, slows intake; empty if it does not
 	SlowedTotal  uint64  // transitions refused for that, since the start
@@ -59,6 +60,9 @@ type Status struct {
 	Backlog      string  // what the backlog consists of; empty below half of its limit
 	Peers        []PeerStatus
 }
+
+// AwaitsVote reports whether the node lacks a vote for another reason than being a read replica.
+func (s Status) AwaitsVote() bool { return s.NoVote && !s.ReadReplica }
 
 // Status returns the node's state.
 func (n *Node) Status() Status {
@@ -80,8 +84,10 @@ func (n *Node) Status() Status {
 	if at := n.raft.LastContact(); n.raft.State() != raft.Leader && !at.IsZero() {
 		s.SinceLeader = time.Since(at)
 	}
-	voters := n.raft.Voters()
-	s.NoVote = !slices.Contains(voters, n.cfg.NodeID) || !n.gate.Whole() || n.links.Removed()
+	voters, whole := n.raft.Voters(), n.gate.Whole() && !n.links.Removed()
+	self, member := n.raft.Servers()[n.cfg.NodeID]
+	s.NoVote = !whole || !slices.Contains(voters, n.cfg.NodeID)
+	s.ReadReplica = whole && member && self.Suffrage != raft.Voter
 	for _, p := range n.peers.Peers() {
 		if p.ID == n.cfg.NodeID {
 			continue

@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// A replica is ready while it votes and can answer a linearizable read: a rolling operation stops the next replica as
-// soon as this one is ready. It is cut off after some seconds without a leader. A caller that waits for news at a
-// replica that is cut off gets an error, and can wait at another replica. An election does not end a wait.
+// A replica is ready while it can answer a linearizable read and does not wait for its vote: a rolling operation stops
+// the next replica as soon as this one is ready. It is cut off after some seconds without a leader. A caller that waits
+// for news at a replica that is cut off gets an error, and can wait at another replica. An election ends no wait.
 
 // readinessInterval is how often a replica checks that its state is current.
 const readinessInterval = time.Second
@@ -29,12 +29,12 @@ type readiness struct {
 	replayed atomic.Bool // a read barrier has passed since the start
 }
 
-// run reports ready while this replica is current and votes, and notes whether a leader is known.
+// run reports whether this replica is ready, and notes whether a leader is known.
 func (r *readiness) run(ctx context.Context) error {
 	tick := time.NewTicker(readinessInterval)
 	defer tick.Stop()
 	for {
-		r.set(r.caughtUp(ctx) && !r.cluster.Status().NoVote)
+		r.set(r.caughtUp(ctx) && !r.cluster.Status().AwaitsVote())
 		leader, _ := r.cluster.Leader()
 		r.contact.observe(leader != "")
 		select {

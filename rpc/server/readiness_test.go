@@ -18,11 +18,11 @@ import (
 // partitionableCluster has a leader, except while cut is set.
 type partitionableCluster struct {
 	followerOnly
-	cut, noVote atomic.Bool
+	cut, noVote, readReplica atomic.Bool
 }
 
 func (c *partitionableCluster) Status() cluster.Status {
-	return cluster.Status{NoVote: c.noVote.Load()}
+	return cluster.Status{NoVote: c.noVote.Load(), ReadReplica: c.readReplica.Load()}
 }
 
 func (c *partitionableCluster) Leader() (id, rpcAddr string) {
@@ -134,7 +134,7 @@ func TestLayersWaitForTheReplay(t *testing.T) {
 	}
 }
 
-func TestReadyMeansThatTheReplicaVotes(t *testing.T) {
+func TestReadyUnlessTheReplicaAwaitsItsVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		replica := &partitionableCluster{}
 		r := &readiness{
@@ -142,12 +142,15 @@ func TestReadyMeansThatTheReplicaVotes(t *testing.T) {
 			health: health.NewServer(),
 		}
 		go func() { _ = r.run(t.Context()) }()
-		for _, noVote := range []bool{true, false, true} {
-			replica.noVote.Store(noVote)
+		for _, c := range []struct{ noVote, readReplica, ready bool }{
+			{true, false, false}, {false, false, true}, {true, false, false}, {true, true, true},
+		} {
+			replica.noVote.Store(c.noVote)
+			replica.readReplica.Store(c.readReplica)
 			time.Sleep(2 * readinessInterval)
 			got, err := r.health.Check(t.Context(), &healthpb.HealthCheckRequest{})
-			if err != nil || (got.GetStatus() == healthpb.HealthCheckResponse_SERVING) == noVote {
-				t.Errorf("without a vote %t: %v, %v", noVote, got, err)
+			if err != nil || (got.GetStatus() == healthpb.HealthCheckResponse_SERVING) != c.ready {
+				t.Errorf("%+v: %v, %v", c, got, err)
 			}
 		}
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/rpc/console"
@@ -49,7 +50,7 @@ type httpServer struct {
 	machine     healthChecker
 	ready       readinessChecker
 	roles       authorizer
-	leader      func() (id, rpcAddr string)
+	status      func() cluster.Status
 	origins     []string     // http.allow_origins
 	credentials *mtls.Store  // nil for plaintext, where every caller may do everything
 	api         *web.Handler // nil if HTTP serves no API
@@ -57,7 +58,7 @@ type httpServer struct {
 
 func newHTTPServer(
 	cfg *config.Config, registry *prometheus.Registry, machine healthChecker, api *server.Server,
-	leader func() (id, rpcAddr string), credentials *mtls.Store,
+	status func() cluster.Status, credentials *mtls.Store,
 ) *httpServer {
 	if cfg.HTTP.Profiles { // the runtime samples neither by default
 		runtime.SetMutexProfileFraction(contentionsPerSample)
@@ -67,8 +68,8 @@ func newHTTPServer(
 	traces := cfg.Traces.Endpoint != ""
 	metrics := api.LimitScrapes(promhttp.HandlerFor(registry, promhttp.HandlerOpts{Registry: registry, EnableOpenMetrics: traces}))
 	s := &httpServer{
-		profiles: cfg.HTTP.Profiles, traces: traces, metrics: metrics, machine: machine, ready: api, roles: api, leader: leader,
-		origins: cfg.HTTP.AllowOrigins,
+		profiles: cfg.HTTP.Profiles, traces: traces, metrics: metrics, machine: machine, ready: api, roles: api,
+		status: status, origins: cfg.HTTP.AllowOrigins,
 	}
 	if cfg.HTTP.TLS {
 		s.credentials = credentials
@@ -114,6 +115,18 @@ func (s *httpServer) serve(ctx context.Context, l net.Listener) error {
 	return nil
 }
 
+// whyUnready returns the text with which /readyz fails.
+func whyUnready(s cluster.Status) string {
+	switch {
+	case s.LeaderID == "":
+		return "no leader is known: fewer than a majority of the replicas are up, or an election is running"
+	case s.AwaitsVote():
+		return "waits for its vote: it is being resynced, or is not a member"
+	default:
+		return "not caught up"
+	}
+}
+
 func (s *httpServer) mux() *http.ServeMux {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", s.requireRole(server.RoleReader, s.metrics))
@@ -126,11 +139,7 @@ func (s *httpServer) mux() *http.ServeMux {
 	})
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
 		if !s.ready.Ready(r.Context()) {
-			reason := "not caught up"
-			if id, _ := s.leader(); id == "" {
-				reason = "no leader is known: fewer than a majority of the replicas are up, or an election is running"
-			}
-			http.Error(w, reason, http.StatusServiceUnavailable)
+			http.Error(w, whyUnready(s.status()), http.StatusServiceUnavailable)
 			return
 		}
 		_, _ = fmt.Fprintln(w, "ok")

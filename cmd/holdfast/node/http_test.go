@@ -17,6 +17,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/rpc/server"
@@ -205,6 +206,18 @@ func TestHTTPOpensTheAPIAsGRPC(t *testing.T) {
 		c.set(&cfg)
 		if o := apiOptions(&cfg, nil); (o.Closed == "") != c.open {
 			t.Errorf("%s: closed %q, want open: %v", c.name, o.Closed, c.open)
+		}
+	}
+}
+
+func TestWhyUnready(t *testing.T) {
+	for want, s := range map[string]cluster.Status{
+		"no leader":          {NoVote: true},
+		"waits for its vote": {LeaderID: "a", NoVote: true},
+		"not caught up":      {LeaderID: "a", NoVote: true, ReadReplica: true},
+	} {
+		if got := whyUnready(s); !strings.HasPrefix(got, want) {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -152,7 +152,7 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 	}
 	grpcServer := grpc.NewServer(api.Options()...)
 	api.Register(grpcServer)
-	httpAPI := newHTTPServer(cfg, p.metrics.registry, machine, api, p.cluster.Leader, p.credentials)
+	httpAPI := newHTTPServer(cfg, p.metrics.registry, machine, api, p.cluster.Status, p.credentials)
 	if httpAPI.api, err = web.New(api, apiOptions(cfg, p.credentials)); err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 
+	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/rpc/server"
@@ -180,8 +181,8 @@ func (w *watcher) serve(ctx context.Context) error {
 	metrics.registry.MustRegister(w.collector())
 	grpcServer := grpc.NewServer(api.Options()...)
 	api.Register(grpcServer)
-	leader := func() (id, rpcAddr string) { return watcherID, "" }
-	httpAPI := newHTTPServer(&config.Config{}, metrics.registry, machine, api, leader, nil)
+	status := func() cluster.Status { return cluster.Status{LeaderID: watcherID} }
+	httpAPI := newHTTPServer(&config.Config{}, metrics.registry, machine, api, status, nil)
 	if httpAPI.api, err = web.New(api, web.Options{}); err != nil {
 		return err
 	}
