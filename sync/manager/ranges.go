@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm/queue"
 )
 
 // RangePolicy says when the open range of batches is closed: when it reaches the first of these limits. With the zero
@@ -47,6 +48,9 @@ func (p *Prover) closesRanges(cur *cursor.Cursor) bool {
 // and batches are proved one by one.
 func (p *Prover) rangeStep(ctx context.Context) (bool, error) {
 	cur := p.parts.Machine.Cursor()
+	if err := p.checkNextProgram(cur); err != nil {
+		return false, err
+	}
 	if half, ok := p.failingHalf(cur); ok {
 		p.log.WarnContext(ctx, "a range is halved, because its proof failed twice",
 			slog.Uint64("first_batch", half.First), slog.Uint64("last_batch", cur.RangeOf(half.First).Last))
@@ -75,6 +79,23 @@ func (p *Prover) rangeStep(ctx context.Context) (bool, error) {
 			ErrNoRanges, version)
 	}
 	return false, nil
+}
+
+// checkNextProgram fails if no key is configured for the oldest batch that needs a proof. Workers are refused then, and
+// no later batch can become final.
+func (p *Prover) checkNextProgram(cur *cursor.Cursor) error {
+	next, version := cur.Heads().Proven+1, p.parts.Machine.Status().ProgramVersion
+	if next <= cur.Heads().Sealed {
+		sealed, err := p.parts.Machine.SealedHeader(next)
+		if err != nil {
+			return fmt.Errorf("batch %d: %w", next, err)
+		}
+		version = sealed.Header.ProgramVersion
+	}
+	if _, known := p.proofs.Programs[version]; !known && version != 0 { // 0 before the genesis
+		return fmt.Errorf("batch %d has program version %d: %w", next, version, queue.ErrProgramUnknown)
+	}
+	return nil
 }
 
 func provesRanges(program uint32) bool { return state.Rules(program) >= state.Version2 }

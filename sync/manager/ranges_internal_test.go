@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm/queue"
 )
 
 // sealedHeaders is a machine of which only the headers are read.
@@ -105,5 +107,20 @@ func TestRangesAwaitTheContractsTerms(t *testing.T) {
 	p := newProver(&replica{parts: Parts{Machine: machine}}, ProofsConfig{Ranges: RangePolicy{MaxAge: time.Minute}})
 	if _, err = p.rangeStep(t.Context()); err != nil {
 		t.Error(err)
+	}
+}
+
+// onProgram2 is a machine whose open batch has program version 2.
+type onProgram2 struct{ Machine }
+
+func (onProgram2) Status() fsm.Status { return fsm.Status{ProgramVersion: 2} }
+
+func TestProgramWithoutAKeyFailsTheDuty(t *testing.T) {
+	r := &replica{parts: Parts{Machine: onProgram2{&fakeReplica{t: t, cursor: cursor.New()}}}}
+	for configured, want := range map[uint32]error{1: queue.ErrProgramUnknown, 2: nil} {
+		p := newProver(r, ProofsConfig{Programs: map[uint32][32]byte{configured: {1}}})
+		if _, err := p.rangeStep(t.Context()); !errors.Is(err, want) {
+			t.Errorf("with the key of version %d: %v", configured, err)
+		}
 	}
 }

@@ -173,3 +173,40 @@ func (d *decoder) warnOfTipCap() {
 			tip, fee)})
 	}
 }
+
+// warnOfChecksums warns of each address whose letter case is not that of EIP-55, which releases up to 0.2.0 did not
+// check. No money is sent to such an address: a mistyped one names no contract, no signer's account and no submitter.
+func (d *decoder) warnOfChecksums() {
+	check := func(path, address string) {
+		_, malformed := ParseAddress(strings.ToLower(address))
+		if _, err := ParseAddress(address); err != nil && malformed == nil {
+			d.warn(Fault{Path: path, Problem: err.Error()})
+		}
+	}
+	check("l1.contract", d.config.L1.Contract)
+	check("l1.submitter_key.account", d.config.L1.SubmitterKey.Account)
+	check("l1.prover_key.account", d.config.L1.ProverKey.Account)
+	for i, address := range d.config.Consistency.AcceptedSubmitters {
+		check(fmt.Sprintf("consistency.accepted_submitters[%d]", i), address)
+	}
+}
+
+// continuesInit reports whether a repeated section only adds to the zkvm.genesis_version that `holdfast init` wrote.
+// In release 0.2.0 that command wrote no section zkvm, so the runbook for proofs appended one.
+func (d *decoder) continuesInit(n ast.Node, path string) bool {
+	section, ok := n.(ast.MapNode)
+	if !ok || path != "zkvm" {
+		return false
+	}
+	for given := range d.given {
+		if strings.HasPrefix(given, "zkvm.") && given != "zkvm.genesis_version" {
+			return false
+		}
+	}
+	for it := section.MapRange(); it.Next(); {
+		if it.Key().GetToken().Value == "genesis_version" {
+			return false
+		}
+	}
+	return true
+}

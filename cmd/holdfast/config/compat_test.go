@@ -194,3 +194,32 @@ func TestNothingGivenIsAWarning(t *testing.T) {
 		t.Errorf("a dotted key: %v", err)
 	}
 }
+
+func TestWrongChecksumIsAWarning(t *testing.T) {
+	const address = "0x90F79BF6EB2C4F870365e785982e1f101e93b906"
+	c, warnings := warned(t, config.Sources{File: write(t, strings.ReplaceAll(`
+l1:
+  endpoints: [http://127.0.0.1:8545]
+  chain_id: 1337
+  contract: "ADDRESS"
+  submitter_key: {clef: "http://127.0.0.1:1", account: "ADDRESS"}
+  prover_key: {clef: "http://127.0.0.1:2", account: "ADDRESS"}
+consistency: {accepted_submitters: ["ADDRESS"]}
+da: {archive: "file:///archive"}
+`, "ADDRESS", address))})
+	if got := c.ContractAddress(); got[0] != 0x90 || strings.Count(warnings, "EIP-55") != 4 {
+		t.Errorf("the contract is %x, with the warnings\n%s", got, warnings)
+	}
+}
+
+// The proofs runbook of 0.2.0 appends a section with the key of version 1 to what `holdfast init` wrote.
+func TestAppendedProofsSection(t *testing.T) {
+	for version, warns := range map[string]bool{"1": true, "2": false, "3": false} {
+		c, warnings := warned(t, config.Sources{File: write(t, "zkvm:\n  genesis_version: 2\n"+
+			"zkvm:\n  proofs: sp1\n  keys: [vk]\n"+
+			"  program: [{version: "+version+", key: '0x"+strings.Repeat("01", 32)+"'}]\n")})
+		if c.ZKVM.GenesisVersion != 2 || strings.Contains(warnings, "no key of program version 2") != warns {
+			t.Errorf("with the key of version %s: %+v, warnings %q", version, c.ZKVM, warnings)
+		}
+	}
+}

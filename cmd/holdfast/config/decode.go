@@ -126,7 +126,7 @@ func (d *decoder) object(n ast.Node, v reflect.Value, path string) {
 		case !ok && d.retired(it.Key(), it.Value(), at):
 		case !ok:
 			d.fault(it.Key(), at, "unknown key; "+suggestKey(v, path, key))
-		case seen[key] > 0:
+		case seen[key] > 0 && !d.continuesInit(it.Value(), at):
 			d.fault(it.Key(), at, fmt.Sprintf("is given twice; line %d has it too: remove one", seen[key]))
 		default:
 			d.value(it.Value(), field, at)

@@ -92,6 +92,8 @@ func TestFaultsSayWhatToDo(t *testing.T) {
 		"rpc:\n  max-rate: 5\n":                                  "did you mean max_rate?",
 		"RPC:\n  max_rate: 5\n":                                  "did you mean rpc?",
 		"rpc:\n  max_rate=5\n":                                   "each with a colon and a space behind it",
+		"zkvm: {lease: 1s}\nzkvm: {lease: 2s}\n":                 "zkvm (node.yaml:2): is given twice",
+		"zkvm: {genesis_version: 2}\nzkvm: {genesis_version: 1}": "zkvm (node.yaml:2): is given twice",
 		"rpc:\n  max_rate: 5\n  max_rate: 6\n":                   "rpc.max_rate (node.yaml:3): is given twice; line 2 has it too",
 		"rpc:\n  max_rate: 5\nlog: {}\nrpc:\n  max_streams: 5\n": "rpc (node.yaml:4): is given twice; line 1 has it too",
 		"l1:\n  daily_budget_gwei: 5.5\n":                        `l1.daily_budget_gwei (node.yaml:2): is "5.5"; must be a whole number, such as 1000`,

@@ -83,7 +83,7 @@ func (k *Key) Validate() error {
 	external := k.Web3Signer != "" || k.Clef != ""
 	if external != (k.Account != "") {
 		errs = append(errs, errors.New("account and an external signer (web3signer or clef) need each other"))
-	} else if _, err := ParseAddress(k.Account); external && err != nil {
+	} else if _, err := ParseAddress(strings.ToLower(k.Account)); external && err != nil {
 		errs = append(errs, fmt.Errorf("account %w", err))
 	}
 	if k.TLS != "" && !external {

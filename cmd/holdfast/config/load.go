@@ -77,6 +77,8 @@ func Load(src Sources) (*Config, error) {
 	d.flags(src.Set)
 	d.warnOfUnknownVariables(src)
 	d.warnOfTipCap()
+	d.warnOfChecksums()
+	d.warnOfMissingProgram()
 	c.Rebase(dir)
 	faults := d.faults
 	if invalid, ok := errors.AsType[*FaultsError](c.Validate()); ok {

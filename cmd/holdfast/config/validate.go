@@ -152,7 +152,7 @@ func (c *Config) validateConsistency(v *validator) {
 	v.within("consistency.tolerance_threshold.batches", int(min(k.ToleranceThreshold.Batches, 1<<31)), 0, 1<<20)
 	v.within("consistency.tolerance_threshold.blocks", int(min(k.ToleranceThreshold.Blocks, 1<<31)), 1, 1<<20)
 	for i, a := range k.AcceptedSubmitters {
-		if _, err := ParseAddress(a); err != nil {
+		if _, err := ParseAddress(strings.ToLower(a)); err != nil {
 			v.fault(fmt.Sprintf("consistency.accepted_submitters[%d]", i), err.Error())
 		}
 	}
@@ -185,7 +185,7 @@ func (c *Config) validateL1(v *validator) {
 		limit := c.L1.capOf(s)
 		v.notZero(s.Key(), max(limit.Whole, limit.Wei))
 	}
-	if _, err := ParseAddress(c.L1.Contract); err != nil {
+	if _, err := ParseAddress(strings.ToLower(c.L1.Contract)); err != nil {
 		v.fault("l1.contract", err.Error()+" (`holdfast init` deploys a contract on a development chain)")
 	}
 	if c.L1.SubmitterKey.Given() && c.L1.SubmitterKey == c.L1.ProverKey {
@@ -302,6 +302,6 @@ func (v *validator) address(path, addr string, anywhere bool) {
 
 // ContractAddress returns l1.contract as bytes, or zeros if there is none.
 func (c *Config) ContractAddress() (a [20]byte) {
-	a, _ = ParseAddress(c.L1.Contract)
+	a, _ = ParseAddress(strings.ToLower(c.L1.Contract))
 	return a
 }

@@ -3,6 +3,7 @@ package config
 import (
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -64,6 +65,21 @@ func (c *Config) validateZKVM(v *validator) {
 			v.fault("zkvm.program", "must name the key of each program version that is proved")
 		}
 	}
+}
+
+// warnOfMissingProgram warns if every key is of a program version from before the cluster's first one.
+func (d *decoder) warnOfMissingProgram() {
+	z := &d.config.ZKVM
+	usable := func(p Program) bool { return p.Version >= z.GenesisVersion }
+	if len(z.Program) == 0 || slices.ContainsFunc(z.Program, usable) {
+		return
+	}
+	effect := "no batch can be proved"
+	if z.Rehearsal && z.System() == cursor.ProofSP1 {
+		effect = "the rehearsal uses this build's"
+	}
+	d.warn(Fault{Path: "zkvm.program", Problem: fmt.Sprintf(
+		"has no key of program version %d, with which the cluster begins, so %s: add one", z.GenesisVersion, effect)})
 }
 
 // Hash returns the key as bytes.

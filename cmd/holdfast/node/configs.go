@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"path/filepath"
+	"strings"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
@@ -79,7 +80,7 @@ func managerConfig(cfg *config.Config, l *layers, m *metrics) manager.Config {
 // acceptedSubmitters reads addresses that the configuration has checked.
 func acceptedSubmitters(texts []string) (out [][20]byte) {
 	for _, text := range texts {
-		if a, err := config.ParseAddress(text); err == nil {
+		if a, err := config.ParseAddress(strings.ToLower(text)); err == nil {
 			out = append(out, a)
 		}
 	}

@@ -55,7 +55,7 @@ func externalSigner(at config.Endpoint, k *config.Key) (layer1.ExternalSigner, e
 	if err != nil {
 		return layer1.ExternalSigner{}, fmt.Errorf("the signer's URL %w", err)
 	}
-	address, err := config.ParseAddress(k.Account)
+	address, err := config.ParseAddress(strings.ToLower(k.Account))
 	signer := layer1.ExternalSigner{URL: url, Account: address}
 	if err != nil || k.TLS == "" {
 		return signer, err
