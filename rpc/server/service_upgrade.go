@@ -59,6 +59,8 @@ func (u *upgradeService) Activate(ctx context.Context, req *pb.ActivateRequest) 
 	if a.ProgramVersion == 0 { // the scheduled program version stays
 		a.ProgramVersion, a.AtBatch = last.ProgramVersion, max(a.AtBatch, last.AtBatch)
 	}
+	// A script that names the version with which its release began a cluster does not ask for a downgrade.
+	a.ProgramVersion = max(a.ProgramVersion, s.Genesis.ProgramVersion)
 	if err := checkMemberVersions(u.cfg.Cluster.Membership(), a.MinVersion); err != nil {
 		return nil, err
 	}
