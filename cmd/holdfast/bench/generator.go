@@ -134,7 +134,8 @@ func (g *generator) submitAll(ctx context.Context, ts []command.Transition) erro
 		return err
 	}
 	if n := t.rejected.Load(); n > 0 {
-		return fmt.Errorf("%d of %d transitions of the import were rejected: another client writes to the cluster", n, len(ts))
+		return fmt.Errorf("%d of %d transitions of the import were rejected: "+
+			"trading or a deposit has ended the cluster's import, or another client writes to it", n, len(ts))
 	}
 	return nil
 }
