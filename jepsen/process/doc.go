@@ -26,6 +26,10 @@
 // L1 endpoint, another contract, proofs, and rolling restarts and upgrades (from the release to this build, and from
 // this build to the next version).
 //
+// With HOLDFAST_RELEASE=COMMIT the same tests take their pages from that release, and two more run its example
+// programs, all with today's binary and clients. `make test-full STEPS=releases` does so for every release. If a page's
+// blocks change, its test must keep the steps that the released pages need.
+//
 // # The alerts
 //
 // With -alerts (`make test-alerts`) Prometheus and Alertmanager watch a cluster of its own through each incident of

@@ -35,16 +35,18 @@ func TestProofsAndBack(t *testing.T) {
 	c.runBlock(dry[2:])
 
 	reconfigure := c.reconfigurer(w)
-	text, err := os.ReadFile("../../deploy/manual/runbooks/proofs.md")
-	must(t, err)
-	keys := regexp.MustCompile("(?s)```yaml\nzkvm:\n(.*?)```").FindStringSubmatch(string(text))[1]
+	text := pageText(t, "proofs.md")
+	keys := regexp.MustCompile("(?s)```yaml\nzkvm:\n(.*?)```").FindStringSubmatch(text)[1]
 	reconfigure(strings.NewReplacer(names...).Replace(keys))
 	c.runBlock(check)
 	c.awaitUnproved(w)
 	c.expectOutput(waiting[0], "sp1")
+	if out := c.runBlock([]string{c.commandLine("status")}); strings.Contains(out, "names no key") {
+		t.Errorf("the rehearsal can prove nothing:\n%s", out)
+	}
 	if prover := os.Getenv("HOLDFAST_PROVER_SP1"); prover != "" {
 		t.Setenv("PATH", filepath.Dir(prover)+":"+os.Getenv("PATH"))
-		execute := exec.CommandContext(t.Context(), "sh", "-ec", regexp.MustCompile(`(?m)^prover-sp1 .*`).FindString(string(text)))
+		execute := exec.CommandContext(t.Context(), "sh", "-ec", regexp.MustCompile(`(?m)^prover-sp1 .*`).FindString(text))
 		execute.Dir = c.dir
 		if out, failed := execute.CombinedOutput(); failed != nil || !strings.Contains(string(out), "public_values") {
 			t.Errorf("%s: %v\n%s", execute, failed, out)
@@ -98,6 +100,9 @@ func (c *cluster) reconfigurer(w *writer) func(keys string) {
 		leader := c.awaitLeader()
 		for _, r := range append(c.followersOf(leader), leader) {
 			before, after, _ := strings.Cut(string(present[r.config]), "\nzkvm:\n")
+			if before030() && keys != "" { // the page adds a section
+				before, after = string(present[r.config]), ""
+			}
 			must(c.t, os.WriteFile(r.config, []byte(before+"\nzkvm:\n"+keys+after), 0o600))
 			c.stop(r)
 			w.write(c.t)

@@ -18,22 +18,15 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// released is the commit of the newest release.
-const released = "9ea16e7"
-
-// releasedBuild builds the release from the repository's history.
+// releasedBuild builds release 0.2.0, the last one with an older minimum version, from the repository's history.
 func releasedBuild(t *testing.T) string {
 	t.Helper()
-	src := t.TempDir()
+	src := checkOut(t, release020)
 	program := filepath.Join(src, "holdfast")
-	for _, args := range [][]string{
-		{"git", "clone", "--quiet", "--shared", "--no-checkout", filepath.Join("..", ".."), src},
-		{"git", "-C", src, "checkout", "--quiet", "--detach", released},
-		{"go", "-C", src, "build", "-buildvcs=false", "-o", program, "./cmd/holdfast"},
-	} {
-		if out, err := exec.CommandContext(t.Context(), args[0], args[1:]...).CombinedOutput(); err != nil {
-			t.Fatalf("%v: %v\n%s", args, err, out)
-		}
+	cmd := exec.CommandContext(t.Context(), "go", "-C", src, "build", "-buildvcs=false",
+		"-o", program, "./cmd/holdfast")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, out)
 	}
 	return program
 }

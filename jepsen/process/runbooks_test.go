@@ -213,6 +213,9 @@ func TestL1Migration(t *testing.T) {
 	skipWithoutRunbooks(t)
 	page := runbook(t, "l1-migration.md", 4)
 	before, configure, healthy, after := page[0], page[1], page[2], page[3]
+	if before030() { // those pages lack the quotes around sed's script
+		configure[0] = regexp.MustCompile(`s\|\S+`).ReplaceAllString(configure[0], "'$0'")
+	}
 	chain := startL1(t, blockInterval)
 	target, err := url.Parse(chain.URL())
 	must(t, err)
@@ -285,39 +288,27 @@ func (c *cluster) depositAndWithdraw(l *load) (payee func() (int64, error)) {
 // every market unchanged. The tokens move to the new contract, and no withdrawal stays unpaid in the old one.
 func TestContractMigration(t *testing.T) {
 	skipWithoutRunbooks(t)
+	if before030() {
+		t.Skip("TestContractMigrationWithoutASweep runs this release's page")
+	}
 	page := runbook(t, "contract-migration.md", 5)
 	halt, export, sweep, begin, after := page[0], page[1], page[2], page[3], page[4]
 	c, l := finalizedCluster(t)
 	exchange := checkModel(t, c.anchoredChain(), l.histories())
 	payee := c.depositAndWithdraw(l)
-	c.runBlock(halt)
-	out, err := c.runLine("holdfast backup checkpoint list -o json --config cluster/node1/holdfast.yaml")
-	must(t, err)
-	c.runBlock(adapted(c.replicas[0], export, "CHECKPOINT", regexp.MustCompile(`"name": "([^"]+)"`).FindStringSubmatch(out)[1]))
+	c.exportBook(halt, export)
 	c.expectOutput(strings.Replace(export[1], "book.txt", "again.txt", 1), "5 units of asset 100 are unclaimed")
 	c.runBlock(sweep)
 	c.expectOutput(sweep[1], "995 units swept, 0 left") // a second run takes nothing more
 	if paid, failed := payee(); failed != nil || paid != 5e9 {
 		t.Errorf("the unclaimed withdrawal paid %d wei, %v", paid, failed)
 	}
-	for _, r := range c.replicas {
-		c.stop(r)
-		r.process = nil // for good
-	}
-	c.key("submitter", 0)
-	c.key("prover", 1)
-	next := &cluster{t: t, dir: c.dir, l1: c.l1}
-	next.initialize("next", begin[:1], options{})
-	next.runBlock(begin[1:])
-	next.awaitLeader()
-	next.runBlock(after)
-	if next.contract.Address() == c.contract.Address() {
-		t.Error("the contract is the old one")
-	}
+	next := c.succeed(begin, after)
 	if token, failed := next.contract.Token(t.Context(), 100, layer1.Latest); failed != nil || token.Held != 995 {
 		t.Errorf("the new contract holds %d of 995 units, %v", token.Held, failed)
 	}
-	if out, err = next.runLine(strings.ReplaceAll(sweep[1], "cluster/", "next/")); err == nil || !strings.Contains(out, "name the old contract") {
+	out, err := next.runLine(strings.ReplaceAll(sweep[1], "cluster/", "next/"))
+	if err == nil || !strings.Contains(out, "name the old contract") {
 		t.Errorf("a sweep of the new cluster: %v: %s", err, out)
 	}
 	next.checkBooks(exchange, l)
@@ -326,4 +317,34 @@ func TestContractMigration(t *testing.T) {
 	next.awaitDrained()
 	next.checkRoots(next.anchoredChain())
 	next.checkConsistent()
+}
+
+// exportBook runs the blocks of a migration that halt the cluster and write its book.
+func (c *cluster) exportBook(halt, export []string) {
+	c.t.Helper()
+	c.runBlock(halt)
+	out, err := c.runLine("holdfast backup checkpoint list -o json --config cluster/node1/holdfast.yaml")
+	must(c.t, err)
+	c.runBlock(adapted(c.replicas[0], export, "CHECKPOINT",
+		regexp.MustCompile(`"name": "([^"]+)"`).FindStringSubmatch(out)[1]))
+}
+
+// succeed stops the cluster, and runs the blocks of a migration that start and check the next one.
+func (c *cluster) succeed(begin, after []string) *cluster {
+	c.t.Helper()
+	for _, r := range c.replicas {
+		c.stop(r)
+		r.process = nil // for good
+	}
+	c.key("submitter", 0)
+	c.key("prover", 1)
+	next := &cluster{t: c.t, dir: c.dir, l1: c.l1}
+	next.initialize("next", begin[:1], options{})
+	next.runBlock(begin[1:])
+	next.awaitLeader()
+	next.runBlock(after)
+	if next.contract.Address() == c.contract.Address() {
+		c.t.Error("the contract is the old one")
+	}
+	return next
 }

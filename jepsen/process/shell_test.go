@@ -28,9 +28,7 @@ type codeBlock struct{ language, text string }
 // codeBlocks returns the blocks of a page, whose path begins at deploy/manual/runbooks.
 func codeBlocks(t *testing.T, page string) (blocks []codeBlock) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", "..", "deploy", "manual", "runbooks", page))
-	must(t, err)
-	for i, part := range strings.Split(string(text), "```") {
+	for i, part := range strings.Split(pageText(t, page), "```") {
 		if language, rest, _ := strings.Cut(part, "\n"); i%2 == 1 {
 			blocks = append(blocks, codeBlock{language, rest})
 		}
@@ -89,7 +87,7 @@ func (c *cluster) runBlock(commands []string) (output string) {
 	c.t.Helper()
 	for _, command := range commands {
 		// The leader refuses a transfer while the successor is busy.
-		if strings.HasPrefix(command, "holdfast cluster leader transfer ") {
+		if strings.Contains(command, " leader transfer ") {
 			c.repeat(command)
 		} else if out, err := c.runLine(command); err != nil {
 			c.t.Fatalf("%s: %v\n%s", command, err, out)

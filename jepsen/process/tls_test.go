@@ -75,7 +75,7 @@ func TestRotateKeysUnderLoad(t *testing.T) {
 		c.awaitMetric("holdfast_tls_reloads_total", func(r *replica, v float64) bool { before[r] = v; return true })
 		c.runBlock(commands)
 		if strings.Contains(strings.Join(commands, "\n"), "cluster/node3/tls") &&
-			!strings.HasPrefix(commands[0], "holdfast cluster tls inspect") {
+			!strings.Contains(commands[0], " tls inspect ") {
 			rounds++
 			c.awaitMetric("holdfast_tls_reloads_total", func(r *replica, v float64) bool { return v > before[r] })
 		}

@@ -99,6 +99,9 @@ func copySource(t *testing.T, to string) {
 // old build does not run. Nothing acknowledged is lost, and L1 has batches of both versions in one chain.
 func TestRollingUpgrade(t *testing.T) {
 	skipWithoutRunbooks(t)
+	if release != "" {
+		t.Skip("TestRollingUpgradeFromTheRelease runs the same page")
+	}
 	next := nextBuild(t)
 	page := rollingPage(t)
 	before, handOver, healthy, use, after := page[0], page[1], page[2], page[3], page[4]
