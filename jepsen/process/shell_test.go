@@ -147,7 +147,8 @@ func (c *cluster) shell(script string, args ...string) *exec.Cmd {
 // contextFor returns the operator's context, which the runbooks assume, or "none" for a script that names endpoints. It
 // is written here because the init of older releases writes none, and because tests change the replicas.
 func (c *cluster) contextFor(script string) string {
-	if len(c.replicas) == 0 || strings.Contains(script, "--endpoints") || strings.Contains(script, "HOLDFAST_ENDPOINTS") {
+	if len(c.replicas) == 0 || strings.Contains(script, "--endpoints") ||
+		strings.Contains(script, "HOLDFAST_ENDPOINTS") {
 		return "none"
 	}
 	lines := []string{"endpoints:"}

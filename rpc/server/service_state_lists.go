@@ -97,7 +97,9 @@ func (s *stateService) assetProto(id uint32, a state.Asset) *pb.Asset {
 	if symbol == "" && s.cfg.TokenSymbol != nil {
 		symbol = s.cfg.TokenSymbol(id)
 	}
-	return &pb.Asset{Id: id, Decimals: uint32(a.Decimals), Token: bytes.Clone(a.Token[:]), Supply: a.Supply, Symbol: symbol}
+	return &pb.Asset{
+		Id: id, Decimals: uint32(a.Decimals), Token: bytes.Clone(a.Token[:]), Supply: a.Supply, Symbol: symbol,
+	}
 }
 
 func (s *stateService) marketProto(id uint32, m state.Market) *pb.Market {

@@ -68,8 +68,10 @@ func (x *anchoredReplica) checkReleasedBatch(t *testing.T, n int) {
 		mustTrade(t, x.endpoint, false)
 		x.awaitHead(t, "finalized")
 	}
-	mustRefuse(t, exitcode.NotFound, "no longer keeps it", "verify", "batch", strconv.Itoa(n), "--endpoints", x.endpoint)
-	context, err := contextfile.Write(t.TempDir(), &contextfile.Context{Endpoints: []string{x.endpoint}, Config: x.config})
+	mustRefuse(t, exitcode.NotFound, "no longer keeps it",
+		"verify", "batch", strconv.Itoa(n), "--endpoints", x.endpoint)
+	context, err := contextfile.Write(t.TempDir(),
+		&contextfile.Context{Endpoints: []string{x.endpoint}, Config: x.config})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -203,7 +203,8 @@ func (s *topSample) picture() []string {
 		s.LayersReply.GetL1Latest().GetNumber(), s.LayersReply.GetL1Safe().GetNumber(), s.LayersReply.GetL1Finalized().GetNumber(), len(s.LayersReply.GetAnchors()))
 	output.Row(&b, health.VerdictsText(s.verdicts.GetVerdicts()))
 	if money := s.verdicts.GetSolvency(); money != nil {
-		output.Row(&b, "solvency: "+output.NameOf(money.GetKind())+", "+strings.ReplaceAll(money.GetDetail(), "\n", " "))
+		detail := strings.ReplaceAll(money.GetDetail(), "\n", " ")
+		output.Row(&b, "solvency: "+output.NameOf(money.GetKind())+", "+detail)
 	}
 	if len(s.Alerts) == 0 {
 		output.Row(&b, "no alerts")

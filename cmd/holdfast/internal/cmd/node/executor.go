@@ -40,7 +40,8 @@ func NewExecutor(a *app.App) *cobra.Command {
 				}
 			}
 			// Ignore interrupts: the replica handles them, and this process ends when its standard input ends.
-			return zkvm.Serve(context.WithoutCancel(cmd.Context()), config, ready, cmd.InOrStdin(), output.Raw(a.Stdout))
+			return zkvm.Serve(context.WithoutCancel(cmd.Context()), config, ready,
+				cmd.InOrStdin(), output.Raw(a.Stdout))
 		},
 	}
 	flags := c.Flags()
