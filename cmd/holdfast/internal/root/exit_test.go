@@ -110,7 +110,7 @@ func TestExitStatus(t *testing.T) {
 		{"asset register --asset 1 --token eth", exitcode.Usage, "--decimals"},
 		{"init --owner 0x12 --l1 http://" + closed, exitcode.Usage, "--owner"},
 		{"deposit 5 --asset 1 --l1 http://" + closed, exitcode.Usage, "--key-file"},
-		{"deposit 0x5 --asset 1", exitcode.Usage, "not an amount"},
+		{"deposit 5e3 --asset 1", exitcode.Usage, "not an amount"},
 		{"claim x", exitcode.Usage, "index"},
 		{"da check", exitcode.Usage, "--config"},
 		{"da check --from 3 --to 2", exitcode.Usage, "above"},
