@@ -24,7 +24,8 @@ and accounts of its own, and all trade on the same markets. In mode stream a cli
 groups, with up to --window of them unanswered. In mode unary it sends one transition per
 call, and waits for the answer. Mode http does so over HTTP, with idempotency keys.
 
-The cluster must be empty, because submit first imports assets, markets and accounts. For a
+Submit first imports assets, markets and accounts, with ids from 1 on. So the cluster must
+have had no order or deposit, which would end its import, and those ids must be free. For a
 cluster that an earlier run set up, use --setup=false. Submit checks this before it writes,
 and refuses a cluster that is not on a development chain. If intake stays halted, it exits
 with the reason for the halt and the remedy.`,

@@ -46,8 +46,9 @@ checkpoint. Orders get new ids in the same priority. Sessions, withdrawals and t
 queue stay behind with the old history. Collected fees go to the account of --fees-to.
 
 A frozen contract pays its book out itself, and a snapshot may be older than the freeze.
-So for a history on contract 2, name the L1 with --config or --l1. Export then also says
-how much the contract holds beyond the book: withdrawals that nobody has claimed.`,
+So for a history on contract 2, name the L1 with --config or --l1; without one, export can
+only warn. With one, it also says how much the contract holds beyond the book: withdrawals
+that nobody has claimed.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if from == "" || to == "" {
 				return exitcode.Usagef("--file must name a snapshot and --out a new file")
@@ -100,8 +101,9 @@ func checkNotFrozen(ctx context.Context, a *app.App, chain *onchain.Flags, snaps
 	a.Progress("warning: anybody can still freeze the old contract, which then pays these balances out; " +
 		"run `holdfast contract sweep` before a new contract gets funds for them")
 	if !chain.Named() {
-		return exitcode.Usagef(
-			"L1 must confirm that the snapshot's contract is not frozen: give --config, or --l1 and --contract")
+		a.Progress("warning: L1 was not asked whether the contract is frozen already; " +
+			"to check that, give --config, or --l1 and --contract")
+		return nil
 	}
 	return chain.WithChain(ctx, a, true, func(ctx context.Context, _ *layer1.Client, c *layer1.Contract) error {
 		if c.Address() != s.Contract {

@@ -22,7 +22,8 @@ func newConsistency(a *app.App) *cobra.Command {
 		Long: `Consistency shows the last verdict about each pair of layers, and for each asset what the
 rollup owes and what the contract can pay. It exits with status 5 if a batch diverges, is
 foreign or was reverted, if money is missing, or if the contract lists an asset with another
-token or unit than the rollup has. Lag is no inconsistency.`,
+token or unit than the rollup has. Lag is no inconsistency, and neither is an asset that
+the contract does not list.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			resp,
 				err := remote.Ask(cmd.Context(), a.Cluster, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency,
