@@ -169,6 +169,8 @@ func (m *Monitor) registries(ctx context.Context, l1 *reading, b *books, importe
 			found[id] = registries{diverted: true}
 		}
 	}
+	surplus := func(x layer1.Reserve) bool { return imported.of(x.Asset).Cmp(wide(x.Funded)) < 0 }
+	anySurplus := slices.ContainsFunc(l1.reserves, surplus)
 	for _, id := range slices.Sorted(maps.Keys(b.assets)) {
 		own, r := b.assets[id], found[id]
 		r.own = &own
@@ -177,9 +179,9 @@ func (m *Monitor) registries(ctx context.Context, l1 *reading, b *books, importe
 		} else if other != id {
 			r.twin = other
 		}
-		if twin := found[r.twin].reserve; twin != nil {
-			r.diverted = imported.of(r.twin).Cmp(wide(twin.Funded)) < 0
-		}
+		// A deposit can be credited only to an asset with its token, but returned under any id.
+		twin := found[r.twin].reserve
+		r.diverted = twin != nil && surplus(*twin) || anySurplus && b.withdrawn.of(id).Sign() > 0
 		found[id] = r
 	}
 	return found

@@ -18,7 +18,7 @@ type registries struct {
 	// unregistered says that not even an unsealed transition has registered the asset.
 	unregistered bool
 	// diverted says that deposits of another id were booked under this one: the asset does not exist, or the contract
-	// holds more for twin than is owed of it.
+	// holds more for that other id than is owed of it.
 	diverted bool
 }
 

@@ -87,6 +87,14 @@ func TestDepositCreditedToASecondAssetWithTheToken(t *testing.T) {
 	w.expect(coin, "solvent: 0 (0) of 40", "")
 }
 
+// The queue's hash omits the asset, so L1 verifies a batch that returns a deposit under another id. Nobody can claim that.
+func TestDepositReturnedUnderAnUnlistedAsset(t *testing.T) {
+	w := newWorld(t, 2)
+	w.seal(command.Transition{Kind: command.RegisterAsset, Asset: 9, Decimals: 6, Address: w.deployToken()},
+		command.NewReturn(w.deposit(coin, 40).Inbox, 9, w.token, w.owner.Address(), 40))
+	w.expect(9, "shortfall: 40 (0) of 0", "held under another id")
+}
+
 // An asset that is never listed fails no check, and hides no shortfall of a listed one.
 func TestUnlistedAssetIsAWarning(t *testing.T) {
 	w := newWorld(t, 1)
