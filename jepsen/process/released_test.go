@@ -18,10 +18,10 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// releasedBuild builds release 0.2.0, the last one with an older minimum version, from the repository's history.
-func releasedBuild(t *testing.T) string {
+// releasedBuild builds a release from the repository's history.
+func releasedBuild(t *testing.T, commit string) string {
 	t.Helper()
-	src := checkOut(t, release020)
+	src := checkOut(t, commit)
 	program := filepath.Join(src, "holdfast")
 	cmd := exec.CommandContext(t.Context(), "go", "-C", src, "build", "-buildvcs=false",
 		"-o", program, "./cmd/holdfast")
@@ -31,16 +31,21 @@ func releasedBuild(t *testing.T) string {
 	return program
 }
 
-// A cluster that the release made and runs goes to this build by runbooks/rolling-upgrade.md, under the load of this
-// build's client. While the builds are mixed each of them leads and anchors, and a replica goes back. Then program
+// A cluster that 0.2.0 made goes through 0.3.0 to this build by runbooks/rolling-upgrade.md, under the load of this
+// build's client. While the last two are mixed each of them leads and anchors, and a replica goes back. Then program
 // version 2 is activated and used. At last the cluster is lost, and recovered from a history that has both versions.
 // Nothing acknowledged is lost.
 func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	skipWithoutRunbooks(t)
-	old := releasedBuild(t)
+	oldest, old := releasedBuild(t, release020), releasedBuild(t, release030)
 	page := rollingPage(t)
 	before, handOver, healthy, use, after := page[0], page[1], page[2], page[3], page[4]
-	c, l := underLoad(t, options{program: old, guarded: true})
+	c, l := underLoad(t, options{program: oldest, guarded: true})
+	c.awaitCommit()
+	c.restartEach(l, c.awaitLeader(), handOver, healthy, old) // replicas may be only one version apart
+	if out, err := c.runLine(c.commandLine("cluster upgrade activate")); err != nil {
+		t.Fatalf("activate the version of 0.3.0: %v\n%s", err, out)
+	}
 	c.awaitCommit()
 	leader := c.awaitLeader()
 	c.runBlock(adapted(leader, before))
@@ -54,8 +59,8 @@ func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	first := c.followersOf(leader)[0]
 	c.restart(l, first, binary(t))
 	lead(first)
-	if out, err := c.runLine("holdfast cluster upgrade activate --minimum 3 --endpoints " + first.rpc); err == nil ||
-		!strings.Contains(out, "version 2") {
+	if out, err := c.runLine("holdfast cluster upgrade activate --minimum 4 --endpoints " + first.rpc); err == nil ||
+		!strings.Contains(out, "version 3") {
 		t.Errorf("a minimum that two members do not have: %v\n%s", err, out)
 	}
 	killed(c, l, first, 0)
@@ -67,6 +72,10 @@ func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	early := c.commandLine("account transfer 1 --from 1 --to 2 --asset 1")
 	if out, err := c.runLine(early); err == nil || !strings.Contains(out, "needs program version 2") {
 		t.Errorf("a transfer before the activation: %v\n%s", err, out)
+	}
+	early = c.commandLine("market create 9 --base 1 --quote 2 --symbol 1INCH-USDC")
+	if out, err := c.runLine(early); err == nil || !strings.Contains(out, "nothing was created") {
+		t.Errorf("a symbol of version 4 before the activation: %v\n%s", err, out)
 	}
 	c.activate(leader, use, 2)
 	l.transfer()

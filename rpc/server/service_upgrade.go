@@ -61,6 +61,7 @@ func (u *upgradeService) Activate(ctx context.Context, req *pb.ActivateRequest) 
 	}
 	// A script that names the version with which its release began a cluster does not ask for a downgrade.
 	a.ProgramVersion = max(a.ProgramVersion, s.Genesis.ProgramVersion)
+	a.MinVersion = max(a.MinVersion, s.Genesis.MinVersion)
 	if err := checkMemberVersions(u.cfg.Cluster.Membership(), a.MinVersion); err != nil {
 		return nil, err
 	}

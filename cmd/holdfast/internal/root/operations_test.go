@@ -40,6 +40,10 @@ func TestOperationsByCommand(t *testing.T) {
 	if doc, _ := do("upgrade status"); doc["minimum_version"] != 4.0 || len(doc["activations"].([]any)) != 1 {
 		t.Errorf("after the activation: %v", doc)
 	}
+	// A script of 0.3.0 names the versions with which that release began a cluster.
+	if doc, _ := do("upgrade activate --minimum 3"); doc["activation"].(map[string]any)["minimum_version"] != 4.0 {
+		t.Errorf("activation of an earlier minimum: %v", doc)
+	}
 	do("upgrade activate --program 2 --at-batch 5000")
 	if doc, _ := do("upgrade activate"); doc["activation"].(map[string]any)["at_batch"] != 5000.0 { // the scheduled activation stays
 		t.Errorf("%v", doc)
