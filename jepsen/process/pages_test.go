@@ -60,7 +60,7 @@ func released(t *testing.T, name string) bool {
 // pageText returns a page, whose path begins at the runbooks. It skips the test of a runbook that the release lacks.
 func pageText(t *testing.T, page string) string {
 	t.Helper()
-	name := path.Join("deploy/runbooks", page)
+	name := path.Join("deploy/manual/runbooks", page)
 	if release == "" {
 		return source(t, name)
 	}
