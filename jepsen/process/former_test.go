@@ -38,6 +38,9 @@ func TestPathToOperateRelease020(t *testing.T) {
 		"HOLDFAST_ENDPOINTS=" + strings.Join(c.client.Endpoints(), ","),
 		fmt.Sprintf("L1=--l1 %s --contract 0x%x", c.l1.URL(), c.contract.Address()),
 	}
+	// The load withdraws too, and the page says to claim the number that `withdraw` printed.
+	money[4] += " &> withdrawn.txt"
+	money[6] = strings.Replace(money[6], "claim 0", `$(grep -om 1 'claim [0-9]\+' withdrawn.txt)`, 1)
 	for _, commands := range [][]string{configure, set, money[:2], look, verify, prove, money[2:7]} {
 		newest := fmt.Sprint("batch ", c.statusOf(c.replicas[0]).GetHeads().GetFinalized())
 		for _, line := range adapted(c.replicas[0], commands, "trial/", "cluster/", "owner.key", "keys/guardian",

@@ -46,7 +46,8 @@ func TestProofsAndBack(t *testing.T) {
 	}
 	if prover := os.Getenv("HOLDFAST_PROVER_SP1"); prover != "" {
 		t.Setenv("PATH", filepath.Dir(prover)+":"+os.Getenv("PATH"))
-		execute := exec.CommandContext(t.Context(), "sh", "-ec", regexp.MustCompile(`(?m)^prover-sp1 .*`).FindString(text))
+		execute := exec.CommandContext(t.Context(), "sh", "-ec",
+			regexp.MustCompile(`(?m)^prover-sp1 .*`).FindString(text))
 		execute.Dir = c.dir
 		if out, failed := execute.CombinedOutput(); failed != nil || !strings.Contains(string(out), "public_values") {
 			t.Errorf("%s: %v\n%s", execute, failed, out)
