@@ -92,7 +92,8 @@ func tryRollbacks(t *testing.T, n int) string {
 const namesHead = `
 ## Names
 
-Every other text is shown with its control characters escaped: in tables, logs, JSON, metrics and completions.
+Every other text is shown with its control characters escaped: in the output of commands, and in logs, JSON, metrics,
+completions and the console.
 
 ` + tableHead
 
