@@ -23,6 +23,7 @@ func before030() bool { return release == release010 || release == release020 }
 // formerPaths gives the paths of pages in the releases up to 0.3.0.
 var formerPaths = strings.NewReplacer(
 	"deploy/manual/runbooks/", "deploy/runbooks/",
+	"deploy/manual/start/devnet.md", "README.md",
 	"deploy/manual/operate/tasks.md", "deploy/operating.md",
 	"deploy/manual/operate/production.md", "deploy/production.md",
 	"deploy/manual/integrate/sequencer.md", "rpc/INTEGRATING.md",
