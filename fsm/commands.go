@@ -311,6 +311,12 @@ func (a *applier) applyCursor(ev cursor.Event, result *Result) error {
 	switch ev := ev.(type) {
 	case cursor.Attested:
 		a.applyAttested(ev, result)
+	case cursor.Halting:
+		r.clamp(ev.TimeMs)
+		result.Err = r.cursor.Apply(ev, r.at())
+	case cursor.Resuming:
+		r.clamp(ev.TimeMs)
+		result.Err = r.cursor.Apply(ev, r.at())
 	case cursor.Named:
 		result.Err = r.applyNamed(ev)
 	default:

@@ -215,8 +215,7 @@ func (r *replica) depositAccount(t *command.Transition) uint64 {
 	return account
 }
 
-// orphanExit tells operators how to end a halt after orphaned deposits that no
-// rollback can take back.
+// orphanExit is stored with a halt for orphaned deposits below the minimum version cursor.TypedHalts.
 const orphanExit = "wait until L1 has queued the same deposits again, then `holdfast resume --scope intake --reason WHY` and " +
 	"`holdfast resume --scope anchoring --reason WHY`; if it never does, recover from L1 as a new lineage"
 
@@ -236,7 +235,10 @@ func (a *applier) rollBackOrphanedDeposits(ev cursor.L1Reorg) error {
 		return err
 	}
 	// The halt is replicated state, so the texts of rollBack's refusals must never change.
-	r.cursor.Halt(cursor.ScopeIntake|cursor.ScopeAnchoring, reason+": "+refusal.Error(), orphanExit, r.at())
+	r.cursor.HaltFor(cursor.Halting{
+		Scope: cursor.ScopeIntake | cursor.ScopeAnchoring, Kind: cursor.HaltOrphanedDeposits,
+		Reason: reason + ": " + refusal.Error(),
+	}, orphanExit, r.at())
 	a.effects.events = append(a.effects.events, Halted{Halts: r.cursor.Halts()})
 	return nil
 }

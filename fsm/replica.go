@@ -126,7 +126,9 @@ func (r *replica) sessionLimits() session.Limits {
 // clamp moves the clock to a command's time, but never back.
 func (r *replica) clamp(timeMs int64) { r.clockMs = max(r.clockMs, timeMs) }
 
-func (r *replica) at() cursor.Context { return cursor.Context{Index: r.index, TimeMs: r.clockMs} }
+func (r *replica) at() cursor.Context {
+	return cursor.Context{Index: r.index, TimeMs: r.clockMs, MinVersion: r.minVersion}
+}
 
 func (r *replica) hasGenesis() bool { return r.genesis.Lineage != [16]byte{} }
 

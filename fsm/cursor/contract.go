@@ -35,8 +35,6 @@ func (e *Contract) fields(c *codec) {
 	c.uint(&e.Verified)
 }
 
-const frozenExit = "it cannot be ended: users take their money from the contract with `holdfast exit`"
-
 func (e Contract) apply(c *Cursor, at Context) error {
 	switch {
 	case e.Version < 2 || e.ExitDelayMs < 0 || !e.Frozen && e.Verified != 0:
@@ -45,19 +43,18 @@ func (e Contract) apply(c *Cursor, at Context) error {
 		return errRepeat
 	}
 	if e.Frozen != c.contract.Frozen {
-		reason, exit := "L1 no longer shows the contract as frozen", thawedExit
+		kind, reason, exit := HaltThawed, "L1 no longer shows the contract as frozen", thawedExit
 		if e.Frozen {
-			reason, exit = fmt.Sprintf("the contract is frozen at batch %d", e.Verified), frozenExit
+			kind, reason, exit = HaltFrozen, fmt.Sprintf("the contract is frozen at batch %d", e.Verified), frozenExit
 		}
-		c.halts = nil // an earlier halt names an exit that no longer applies; the audit trail keeps its reason
-		c.halt(ScopeIntake|ScopeAnchoring, reason, exit, at)
+		c.removeHalts(func(h HaltRecord) bool { // where a scope has one halt, an earlier one would hide this one
+			return at.MinVersion < TypedHalts || h.Kind == HaltFrozen || h.Kind == HaltThawed
+		})
+		c.HaltFor(Halting{Scope: bothScopes, Kind: kind, Reason: reason}, exit, at)
 	}
 	c.contract = e
 	return nil
 }
-
-const thawedExit = "find out whether a reorg removed the freeze or an endpoint lied, " +
-	"then `holdfast resume --scope all --reason WHY`"
 
 // ValidHeads returns the heads without the batches that L1 is known not to hold, or can never verify. Every answer to a
 // client uses these. [Cursor.Heads] keeps such batches until a reconciliation has decided what becomes of them.

@@ -155,15 +155,12 @@ func (c *Cursor) recordAgreement(at Context) {
 	c.setVerdict(Verdict{Pair: LocalCore, Batch: c.core.agreed, Finding: Consistent, Cause: CauseNone}, at)
 }
 
-// haltForDispute makes sure that anchoring is halted, and that the halt names the dispute. An operator who ends an
-// older halt ends the dispute too, and must know that.
+// haltForDispute makes sure that a halt of anchoring names the dispute. Below TypedHalts that may be an older halt. An
+// operator who ends it ends the dispute too, and must know that.
 func (c *Cursor) haltForDispute(v Verdict, at Context) {
-	reason := v.haltReason()
-	c.halt(ScopeAnchoring, reason, v.Exit(), at)
-	for i, h := range c.halts {
-		if h.Scope == ScopeAnchoring && !strings.Contains(h.Reason, reason) {
-			c.halts[i].Reason = Clip(h.Reason, MaxText/2) + "; also " + reason
-		}
+	c.HaltFor(v.Halting(), v.Exit(), at)
+	if at.MinVersion < TypedHalts {
+		c.nameInOldHalt(ScopeAnchoring, v.Halting().Reason)
 	}
 }
 

@@ -48,6 +48,8 @@ type Heads struct {
 type Context struct {
 	Index  uint64 // Raft index
 	TimeMs int64  // log time, which never moves back
+
+	MinVersion uint32 // the cluster's minimum version
 }
 
 // Cursor is the replicated record. See the package comment for its rules. Each embedded part knows only its own data. The
@@ -59,11 +61,11 @@ type Cursor struct {
 	observedChain
 	depositQueue
 	auditTrail
+	haltSet
 
 	heads          Heads
 	epoch          Epoch
 	verdicts       []VerdictRecord // sorted by pair
-	halts          []HaltRecord    // sorted by scope
 	quarantines    []QuarantineRecord
 	rollbacks      []RollbackRecord
 	revertedAck    uint64 // the sequencer has acknowledged the rollbacks up to this one

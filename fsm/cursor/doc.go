@@ -93,6 +93,13 @@
 //   - Compare the pair in Checker.Check (sync/consistency), and describe it in deploy/manual/concepts/consistency.md,
 //     in the runbook of HoldfastDivergence and in the console (rpc/console/src/verdicts.tsx).
 //
+// # Adding a cause of a halt
+//
+//   - Append its [HaltKind], and give it a row in haltRows (haltkinds.go): who may end it, and its remedies (remedies.go).
+//     A kind that is added after a release needs a minimum version of its own.
+//   - Its safeguard proposes [Cursor.HaltCommand] whenever the condition holds and [Cursor.Lacks] the halt.
+//   - Describe it in deploy/manual/repair/halts.md.
+//
 // # Minimum versions
 //
 // An older replica stops at a value that it cannot decode. So the row of every event, pair and setting names the

@@ -55,7 +55,14 @@ var eventTypes = []eventType{
 	row[Named](83, "named", 3, nil),
 	row(84, "range_closed", 3, func(e RangeClosed) (batch, nonce uint64) { return e.Last, 0 }),
 	row(85, "range_proved", 3, func(e RangeProved) (batch, nonce uint64) { return e.Batch, 0 }),
+	row[Halting](haltingNumber, "halt", TypedHalts, nil),
+	row[Resuming](91, "resume", TypedHalts, nil),
 }
+
+const haltingNumber = 90
+
+// IsHalting reports whether an encoded event is a [Halting], which must not wait as routine records do.
+func IsHalting(encoded []byte) bool { return len(encoded) > 0 && encoded[0] == haltingNumber }
 
 type eventType struct {
 	number  uint8

@@ -55,7 +55,10 @@ func (e Executed) apply(c *Cursor, at Context) error {
 	detail := fmt.Sprintf("the zkVM on %.255q states another result: %s", e.Node, e.Detail)
 	c.setVerdict(Verdict{Pair: LocalZKVM, Batch: e.Batch, Finding: Divergent, Cause: CauseContradiction, Detail: detail}, at)
 	if len(b.Mismatches) > 0 { // the difference remained after another execution
-		c.halt(ScopeAnchoring, fmt.Sprintf("batch %d: %s", e.Batch, detail), haltExit, at)
+		c.HaltFor(Halting{
+			Scope: ScopeAnchoring, Kind: HaltExecution, HaltDetails: HaltDetails{Batch: e.Batch},
+			Reason: fmt.Sprintf("batch %d: %s", e.Batch, detail),
+		}, haltExit, at)
 	}
 	return nil
 }

@@ -102,9 +102,6 @@ func (c *codec) haltRecord(h *HaltRecord) {
 	c.text(&h.Exit)
 	c.uint(&h.Index)
 	c.ms(&h.TimeMs)
-	if c.r != nil {
-		h.Cause = causeOf(h.Reason)
-	}
 }
 
 func (c *codec) quarantineRecord(q *QuarantineRecord) {
@@ -158,7 +155,7 @@ func (c *codec) cursor(x *Cursor) {
 	c.uint(&x.epoch.L1Block)
 	c.hash(&x.epoch.L1Hash)
 	list(c, &x.verdicts, int(lastPair), 22, (*codec).verdictRecord)
-	list(c, &x.halts, 2, 12, (*codec).haltRecord)
+	c.oldHalts(&x.haltSet)
 	list(c, &x.quarantines, maxReports, 12, (*codec).quarantineRecord)
 	list(c, &x.rollbacks, maxRollbacks, 16, (*codec).rollbackRecord)
 	list(c, &x.audit, MaxHeldAudit, 14, (*codec).auditEntry)
@@ -186,6 +183,7 @@ func (c *codec) additions(x *Cursor) {
 		{func() bool { return x.recordLimit == RecordLimit{} }, func() { x.recordLimit.fields(c) }},
 		{func() bool { return x.auditHeld == 0 }, func() { c.uint(&x.auditHeld) }},
 		{func() bool { return len(x.symbols) == 0 }, func() { c.symbols(&x.symbols) }},
+		{func() bool { return !x.typed && x.waivedMark == 0 }, func() { c.typedHalts(&x.haltSet) }},
 	}
 	if c.w != nil {
 		for len(sections) > 0 && sections[len(sections)-1].empty() {

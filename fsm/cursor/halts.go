@@ -1,143 +1,264 @@
 package cursor
 
 import (
+	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
+
+// Halts are a set, keyed by scope and kind, so one never hides another. Below the minimum version TypedHalts a scope
+// has one halt, which is stored as text (oldhalts.go).
+
+// TypedHalts is the minimum version from which halts are a set, and the log has [Halting] and [Resuming].
+const TypedHalts uint32 = 4
 
 // Scopes of a halt.
 const (
 	ScopeIntake    = command.ScopeIntake
 	ScopeAnchoring = command.ScopeAnchoring
+
+	bothScopes = ScopeIntake | ScopeAnchoring
 )
 
 // HaltRecord is a halt that has not ended.
 type HaltRecord struct {
-	Scope        command.Scope // one scope
-	Cause        HaltCause
-	Reason, Exit string // why it was made, and how to end it
-	Index        uint64
-	TimeMs       int64
+	Scope  command.Scope // one scope
+	Cause  HaltCause
+	Reason string
+	Exit   string // how to end it. In an old halt this is the stored text, so show [Cursor.Remedies] instead
+	Index  uint64
+	TimeMs int64
+	Kind   HaltKind
+	HaltDetails
 }
 
-// HaltCause decides who may end a halt.
-type HaltCause uint8
+// haltSet is the cursor's record of halts.
+type haltSet struct {
+	halts      []HaltRecord // sorted by scope, then the oldest first
+	typed      bool         // there are halts, and they are stored with their kinds
+	waivedMark int64        // MarkMs of the newest HaltOlderCopy of intake that was ended; 0 below TypedHalts
+}
 
-// Causes of a halt.
-const (
-	NeedsOperator HaltCause = iota // only an operator ends the halt
-	L1Differs                      // L1 has other batches; a reconciliation ends the halt
-)
-
-// Logs and snapshots have no field for the cause, and replicas of every release must compute the same digest of them. So a
-// stored reason begins with a mark. Mark writes it, causeOf reads it, and all other code uses [HaltRecord.Cause].
-const differsMark = "reconciliation: "
-
-// Mark returns the reason that a command must carry for this cause.
-func (c HaltCause) Mark(reason string) string {
-	if c == L1Differs {
-		return differsMark + reason
+// Halts returns the halts that have not ended, sorted by scope, then the oldest first.
+func (c *Cursor) Halts() []HaltRecord {
+	halts := slices.Clone(c.halts)
+	for i, h := range halts {
+		if h.Exit == "" {
+			halts[i].Exit = Advice(c.Remedies(h))
+		}
 	}
-	return reason
+	return halts
 }
-
-func causeOf(reason string) HaltCause {
-	if strings.HasPrefix(reason, differsMark) || strings.HasPrefix(reason, LocalL1.String()+" ") { // a verdict's reason begins with its pair
-		return L1Differs
-	}
-	return NeedsOperator
-}
-
-// Halts returns the halts that have not ended, sorted by scope.
-func (c *Cursor) Halts() []HaltRecord { return slices.Clone(c.halts) }
 
 // Halted reports whether one of the scopes is halted.
 func (c *Cursor) Halted(scope command.Scope) bool {
 	return slices.ContainsFunc(c.halts, func(h HaltRecord) bool { return h.Scope&scope != 0 })
 }
 
-// Halt halts those of the scopes that Unhalted returns for the reason.
-func (c *Cursor) Halt(scope command.Scope, reason, exit string, at Context) {
-	c.unshare()
-	c.halt(scope, reason, exit, at)
-}
-
-// Unhalted returns the scopes that a halt for the given reason would halt. A halt that a reconciliation may end gives way
-// to one that it must not end. Every other halt stays as it is.
-func (c *Cursor) Unhalted(scope command.Scope, reason string) command.Scope {
+// HaltedFor returns the scopes that have a halt of the kind.
+func (c *Cursor) HaltedFor(kind HaltKind) (scopes command.Scope) {
 	for _, h := range c.halts {
-		if h.Cause == NeedsOperator || causeOf(reason) == L1Differs {
-			scope &^= h.Scope
+		if h.Kind == kind {
+			scopes |= h.Scope
 		}
 	}
-	return scope
+	return scopes
 }
 
-func (c *Cursor) halt(scope command.Scope, reason, exit string, at Context) {
-	scope = c.Unhalted(scope, reason)
-	c.halts = slices.DeleteFunc(c.halts, func(h HaltRecord) bool { return h.Scope&scope != 0 })
-	for _, s := range []command.Scope{ScopeIntake, ScopeAnchoring} {
-		if scope&s == 0 {
-			continue
+// ResumedDespite reports whether an operator has resumed intake although the high-water mark of that time was ahead.
+func (c *Cursor) ResumedDespite(markMs int64) bool {
+	if markMs == 0 || c.HaltedFor(HaltOlderCopy)&ScopeIntake != 0 {
+		return false
+	}
+	return c.waivedMark == markMs || c.auditNamesMark(markMs)
+}
+
+// Halting halts scopes for one cause. A scope that has a halt of this kind keeps it, unless the event has news.
+type Halting struct {
+	Scope command.Scope
+	Kind  HaltKind
+	HaltDetails
+	Reason string // below TypedHalts, the kind is read from it again (oldhalts.go)
+	TimeMs int64
+}
+
+func (e *Halting) fields(c *codec) {
+	enum(c, &e.Scope, bothScopes)
+	enum(c, &e.Kind, lastHaltKind)
+	c.haltDetails(&e.HaltDetails)
+	c.text(&e.Reason)
+	c.ms(&e.TimeMs)
+}
+
+func (e Halting) apply(c *Cursor, at Context) error {
+	if e.Kind == 0 || e.Kind > lastHaltKind || e.Obstacle >= obstacleEnd {
+		return ErrMalformed
+	}
+	c.addHalt(e, "", at)
+	return nil
+}
+
+func (e Halting) record(scope command.Scope, exit string, at Context) HaltRecord {
+	return HaltRecord{
+		Scope: scope, Cause: e.Kind.EndedBy(), Kind: e.Kind, HaltDetails: e.HaltDetails,
+		Reason: Clip(e.Reason, MaxText), Exit: Clip(exit, MaxText), Index: at.Index, TimeMs: at.TimeMs,
+	}
+}
+
+// outdates reports whether e replaces h, which has the same kind.
+func (c *Cursor) outdates(e Halting, h HaltRecord) bool {
+	if e.Kind.row().disputes { // the halt names the first disputed batch that is still part of the history
+		return e.Kind != HaltCoreDispute && e.Batch != 0 && (e.Batch < h.Batch || c.removedSince(h))
+	}
+	return e.HaltDetails != h.HaltDetails && (e.Obstacle != 0 || e.Kind == HaltSuperseded || e.Kind == HaltOlderCopy)
+}
+
+// Lacks returns those of the halt's scopes in which it would change something. While its condition holds, a safeguard
+// proposes its halt whenever this is not 0. Below TypedHalts, a hidden halt then appears once the other one has ended.
+func (c *Cursor) Lacks(e Halting, minVersion uint32) command.Scope {
+	if minVersion < TypedHalts {
+		return c.Unhalted(e.Scope, e.Reason)
+	}
+	for _, h := range c.halts {
+		if h.Kind == e.Kind && !c.outdates(e, h) {
+			e.Scope &^= h.Scope
 		}
-		c.halts = append(c.halts, HaltRecord{
-			Scope: s, Cause: causeOf(reason), Reason: Clip(reason, MaxText), Exit: Clip(exit, MaxText), Index: at.Index, TimeMs: at.TimeMs,
-		})
-		slices.SortFunc(c.halts, func(a, b HaltRecord) int { return int(a.Scope) - int(b.Scope) })
-		c.addAudit(at, AuditHalt, 0, scopeName(s), reason)
 	}
+	return e.Scope
 }
 
-// Resume ends the halts of the scopes, and with the halt of anchoring a dispute with a required core. It
-// refuses while the contract is frozen.
-func (c *Cursor) Resume(scope command.Scope, reason string, at Context) error {
-	if c.contract.Frozen {
-		return c.refuse("resume", 0, ErrFrozen)
+// HaltCommand returns the command that records a halt under a minimum version.
+func (c *Cursor) HaltCommand(e Halting, minVersion uint32) (command.Type, []byte) {
+	e.Reason = Clip(e.Reason, command.MaxReason)
+	if minVersion >= TypedHalts {
+		return command.TypeCursor, Append(nil, e)
 	}
-	dispute, _ := c.Dispute()
-	disputed := c.HaltsOn(dispute)
-	if disputed && causeOf(reason) == L1Differs { // the reconciliation decided to resume before the dispute began
-		scope &^= ScopeAnchoring
-	}
-	if !c.Halted(scope) {
-		return c.refuse("resume", 0, ErrNothingHalted)
-	}
+	old := command.Halt{Scope: e.Scope, Reason: e.Reason, Exit: c.exitToStore(e), TimeMs: e.TimeMs}
+	return command.TypeHalt, old.Append(nil)
+}
+
+// HaltFor records a halt that the state machine itself decides on. oldExit is stored with it below TypedHalts, where
+// replicas of every release must store the same text.
+func (c *Cursor) HaltFor(e Halting, oldExit string, at Context) {
 	c.unshare()
-	for _, h := range slices.Clone(c.halts) {
-		if h.Scope&scope != 0 {
-			c.addAudit(at, AuditResume, 0, scopeName(h.Scope), reason)
+	if at.MinVersion < TypedHalts {
+		c.addOldHalt(e.Scope, e.Reason, oldExit, at)
+	} else {
+		c.addHalt(e, "", at)
+	}
+}
+
+func (c *Cursor) addHalt(e Halting, exit string, at Context) {
+	scopes := c.Lacks(e, TypedHalts)
+	c.removeHalts(func(h HaltRecord) bool { return h.Kind == e.Kind && h.Scope&scopes != 0 })
+	for _, s := range []command.Scope{ScopeIntake, ScopeAnchoring} {
+		if scopes&s != 0 {
+			c.insertHalt(e.record(s, exit, at))
+			c.typed = true
+			c.addAudit(at, AuditHalt, e.Batch, scopeName(s), e.Reason)
 		}
 	}
-	c.halts = slices.DeleteFunc(c.halts, func(h HaltRecord) bool { return h.Scope&scope != 0 })
-	if disputed && scope&ScopeAnchoring != 0 {
-		c.recordAgreement(at)
-		c.settleCore(at)
+}
+
+func (s *haltSet) insertHalt(h HaltRecord) {
+	s.halts = append(s.halts, h)
+	slices.SortStableFunc(s.halts, func(a, b HaltRecord) int { return cmp.Compare(a.Scope, b.Scope) })
+}
+
+func (s *haltSet) removeHalts(which func(HaltRecord) bool) {
+	s.halts = slices.DeleteFunc(s.halts, which)
+	s.typed = s.typed && len(s.halts) > 0
+}
+
+// Resuming ends the halts of some kinds. Its proposer lists the kinds that it has seen, so a halt that begins meanwhile
+// stays.
+type Resuming struct {
+	Scope  command.Scope
+	Kinds  []HaltKind
+	Reason string
+	TimeMs int64
+}
+
+func (e *Resuming) fields(c *codec) {
+	enum(c, &e.Scope, bothScopes)
+	list(c, &e.Kinds, int(lastHaltKind), 1, func(c *codec, k *HaltKind) { enum(c, k, lastHaltKind) })
+	c.text(&e.Reason)
+	c.ms(&e.TimeMs)
+}
+
+// Command returns the command that records the resume under a minimum version. Below TypedHalts it ends the one halt of
+// each scope, whatever its kind.
+func (e Resuming) Command(minVersion uint32) (command.Type, []byte) {
+	e.Reason = Clip(e.Reason, command.MaxReason)
+	if minVersion >= TypedHalts {
+		return command.TypeCursor, Append(nil, e)
+	}
+	return command.TypeResume, command.Resume{Scope: e.Scope, Reason: e.Reason, TimeMs: e.TimeMs}.Append(nil)
+}
+
+// apply ends the halts, and with the halt for a dispute with a required core, that dispute.
+func (e Resuming) apply(c *Cursor, at Context) error {
+	ends := func(h HaltRecord) bool { return h.Scope&e.Scope != 0 && slices.Contains(e.Kinds, h.Kind) }
+	if c.contract.Frozen {
+		return ErrFrozen
+	}
+	if !slices.ContainsFunc(c.halts, ends) {
+		return ErrNothingHalted
+	}
+	for _, h := range c.halts {
+		switch {
+		case !ends(h):
+		case at.MinVersion < TypedHalts:
+			c.addAudit(at, AuditResume, 0, scopeName(h.Scope), e.Reason)
+		default:
+			c.addAudit(at, AuditResume, h.Batch, scopeName(h.Scope), e.Reason+" (cause "+h.Kind.String()+")")
+			if h.Kind == HaltOlderCopy && h.Scope == ScopeIntake {
+				c.waivedMark = h.MarkMs
+			}
+		}
+	}
+	c.removeHalts(ends)
+	if dispute, _ := c.Dispute(); c.HaltsOn(dispute) && e.Scope&ScopeAnchoring != 0 {
+		if slices.Contains(e.Kinds, HaltCoreDispute) {
+			c.recordAgreement(at)
+		}
+		c.settleCore(at) // a dispute that shared an old halt's record gets its own
 	}
 	return nil
 }
 
-// Exit tells operators how to end a halt that the verdict makes.
-func (v Verdict) Exit() string {
-	switch {
-	case v.Pair == LocalL1 && v.Finding == Reverted:
-		return "`holdfast reconcile --re-anchor --reason WHY`, or `holdfast reconcile --to BATCH --reason WHY`"
-	case v.Pair == LocalL1:
-		return "`holdfast reconcile --dry-run` says what can be done: `holdfast reconcile`, `holdfast reconcile --accept-foreign --reason WHY`, or a revert by the contract's guardian"
-	case v.Pair == LocalCore:
-		return "find the cause with `holdfast core diff`; if the order flow was wrong, roll it back with " +
-			"`holdfast reconcile --to BATCH --reason WHY`; then `holdfast resume --scope anchoring --reason WHY`"
+// Halting returns the halt of anchoring that follows from a verdict, if [Cursor.HaltsOn] says that one does.
+func (v Verdict) Halting() Halting {
+	return Halting{
+		Scope: ScopeAnchoring, Kind: cmp.Or(v.Pair.row().halt, HaltOther), HaltDetails: HaltDetails{Batch: v.Batch},
+		Reason: v.Pair.String() + " " + v.Finding.String() + ": " + v.Detail,
 	}
-	return haltExit
 }
 
-// haltExit tells operators how to end a halt of anchoring.
-const haltExit = "find and remove the cause, then `holdfast resume --scope anchoring --reason WHY`"
+// typedHalts walks what the minimum version TypedHalts added. Halts are either all here, or all in the old list.
+func (c *codec) typedHalts(s *haltSet) {
+	var halts []HaltRecord
+	if s.typed {
+		halts = s.halts
+	}
+	list(c, &halts, 2*int(lastHaltKind), 12, func(c *codec, h *HaltRecord) {
+		c.haltRecord(h)
+		enum(c, &h.Kind, lastHaltKind)
+		c.haltDetails(&h.HaltDetails)
+		if c.r != nil {
+			h.Cause = h.Kind.EndedBy()
+		}
+	})
+	c.ms(&s.waivedMark)
+	if c.r != nil && len(halts) > 0 {
+		if len(s.halts) > 0 {
+			c.r.Fail(command.ErrValue)
+		}
+		s.halts, s.typed = halts, true
+	}
+}
 
 func scopeName(s command.Scope) string {
-	if s == ScopeIntake {
-		return "intake"
-	}
-	return "anchoring"
+	return nameFrom([]string{"", "intake", "anchoring", "all"}, uint8(s))
 }

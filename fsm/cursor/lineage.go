@@ -74,7 +74,7 @@ func (c *Cursor) Renew(s Standing, at Context) error {
 		return fmt.Errorf("renew as %x: %w", s.Lineage, ErrLineage)
 	}
 	next := &Cursor{
-		epoch: Epoch{Lineage: s.Lineage}, halts: c.halts, quarantines: c.quarantines, rollbacks: c.rollbacks,
+		epoch: Epoch{Lineage: s.Lineage}, haltSet: c.haltSet, quarantines: c.quarantines, rollbacks: c.rollbacks,
 		auditTrail: c.auditTrail, illegal: c.illegal, revertedAck: c.revertedAck, settings: c.settings, core: c.core,
 		outflows:     c.outflows,
 		contract:     c.contract,
@@ -107,6 +107,7 @@ func (c *Cursor) Renew(s Standing, at Context) error {
 	*c = *next
 	c.shared = true // earlier clones share the slices that stayed
 	c.unshare()
+	c.fitHalts(at.MinVersion)
 	c.rollBackCore(c.heads.Sealed, at)
 	c.addAudit(at, AuditGenesis, s.Committed, fmt.Sprintf("%x", s.Lineage), origin+": "+s.Detail)
 	return nil

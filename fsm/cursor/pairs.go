@@ -17,16 +17,16 @@ const (
 // pairRows declares the pairs. The package comment says how to add one.
 var pairRows = [...]pairRow{
 	// The executed head stays before the batch, which is executed again. If that result differs too, Executed halts.
-	LocalZKVM: {name: "local_zkvm", since: always, divergence: blocksBatch},
-	LocalDA:   {name: "local_da", since: always, divergence: haltsAnchoring},
-	LocalL1:   {name: "local_l1", since: always, divergence: haltsAnchoring},
-	L1DA:      {name: "l1_da", since: always, divergence: haltsAnchoring},
+	LocalZKVM: {name: "local_zkvm", since: always, divergence: blocksBatch, halt: HaltExecution},
+	LocalDA:   {name: "local_da", since: always, divergence: haltsAnchoring, halt: HaltWrongData},
+	LocalL1:   {name: "local_l1", since: always, divergence: haltsAnchoring, halt: HaltL1Differs},
+	L1DA:      {name: "l1_da", since: always, divergence: haltsAnchoring, halt: HaltWrongData},
 	// The majority continues (invariant 1), and without one the leader makes no intent. A minority's report stays
 	// until its batch is final, so a halt would never end.
 	Replicas: {name: "replicas", since: always, divergence: blocksBatch},
 	// One replica's endpoint must not stop the others.
 	Audit:     {name: "audit", since: always, divergence: alertsOnly},
-	LocalCore: {name: "local_core", since: 3, divergence: haltsIfCoreRequired},
+	LocalCore: {name: "local_core", since: 3, divergence: haltsIfCoreRequired, halt: HaltCoreDispute},
 }
 
 const lastPair = Pair(len(pairRows) - 1)
@@ -35,6 +35,7 @@ type pairRow struct {
 	name       string
 	since      uint32 // the minimum version from which a verdict about the pair may be in the log
 	divergence consequence
+	halt       HaltKind // of a halt for its divergence
 }
 
 // consequence is what follows from the finding Divergent.

@@ -127,7 +127,7 @@ func (c *Cursor) setVerdict(v Verdict, at Context) {
 	v.Detail = Clip(v.Detail, MaxText)
 	c.storeVerdict(v, at)
 	if c.HaltsOn(v) {
-		c.halt(ScopeAnchoring, v.haltReason(), v.Exit(), at)
+		c.HaltFor(v.Halting(), v.Exit(), at)
 	}
 }
 
@@ -147,10 +147,6 @@ func (c *Cursor) storeVerdict(v Verdict, at Context) {
 	if v.Finding.Stops() {
 		c.addAudit(at, AuditVerdict, v.Batch, v.Pair.String()+" "+v.Finding.String(), v.Detail)
 	}
-}
-
-func (v Verdict) haltReason() string {
-	return v.Pair.String() + " " + v.Finding.String() + ": " + v.Detail
 }
 
 func (v Verdict) since() uint32 { return v.Pair.row().since }

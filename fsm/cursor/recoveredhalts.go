@@ -1,0 +1,61 @@
+package cursor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// Below TypedHalts these reasons stand for their kinds, so they never change.
+const (
+	heldBackReason         = "a recovery brought back batches that were reverted, disputed or behind a halt"
+	unknownDecisionsReason = "a recovery could not learn the decisions"
+)
+
+// HeldBack returns the halt of a recovered cluster that has batches, from first on, which were kept from L1.
+func HeldBack(first uint64) Halting {
+	return Halting{
+		Scope: bothScopes, Kind: HaltHeldBack, HaltDetails: HaltDetails{Batch: first},
+		Reason: fmt.Sprintf("%s, from batch %d on", heldBackReason, first),
+	}
+}
+
+// UnknownDecisions returns the halt of a recovered cluster that may lack halts, limits and settings of the lost one.
+func UnknownDecisions() Halting {
+	return Halting{Scope: bothScopes, Kind: HaltUnknownDecisions, Reason: unknownDecisionsReason}
+}
+
+// BeginHalted adds a halt to the cursor of a recovered cluster, after [Cursor.Renew] and before any replica runs on it.
+// No halt is lost under any minimum version: below TypedHalts, the halts of a scope share one record.
+func (c *Cursor) BeginHalted(e Halting, at Context) {
+	c.unshare()
+	c.addHalt(e, "", at)
+	c.fitHalts(at.MinVersion)
+}
+
+// fitHalts stores the halts in the form that a minimum version allows. Of the halts that come to share a record, the
+// one that is most dangerous to overlook gives it its kind.
+func (c *Cursor) fitHalts(minVersion uint32) {
+	if minVersion >= TypedHalts {
+		return
+	}
+	c.waivedMark = 0
+	if !c.typed {
+		return
+	}
+	rank := func(h HaltRecord) int {
+		return slices.Index([]bool{
+			h.Kind == HaltHeldBack, h.Cause == NeedsOperator && h.Kind != HaltOperator, h.Cause == NeedsOperator, true,
+		}, true)
+	}
+	halts := slices.SortedStableFunc(slices.Values(c.halts), func(a, b HaltRecord) int { return rank(a) - rank(b) })
+	c.haltSet = haltSet{}
+	for _, h := range halts {
+		if c.Halted(h.Scope) {
+			c.nameInOldHalt(h.Scope, Clip(h.Reason, MaxText/4))
+			continue
+		}
+		h.Exit = cmp.Or(h.Exit, Advice(c.Remedies(h)))
+		c.insertHalt(h.reread())
+	}
+}

@@ -1,0 +1,265 @@
+package cursor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Remedy is one way to end a halt. Remedies are derived from the present state whenever they are shown.
+type Remedy struct {
+	Text     string   // when to choose it, what to do first, and what it costs; it may be empty
+	Commands []string // whole command lines, to be run in this order
+}
+
+// Advice returns remedies as one line, with each command between backquotes.
+func Advice(remedies []Remedy) string {
+	var choices []string
+	for _, r := range remedies {
+		text := r.Text
+		if len(r.Commands) > 0 {
+			text = strings.TrimPrefix(text+": `"+strings.Join(r.Commands, "`, then `")+"`", ": ")
+		}
+		choices = append(choices, text)
+	}
+	return strings.Join(choices, "; or ")
+}
+
+// Remedies returns the ways to end a halt, the safe choice first. There is at least one.
+func (c *Cursor) Remedies(h HaltRecord) []Remedy {
+	f := remedyFacts{c: c, HaltRecord: h}
+	if c.contract.Frozen {
+		return f.frozen()
+	}
+	if scopes := h.Scope | c.HaltedFor(h.Kind); scopes != 0 {
+		if h.Kind == HaltOperator { // an operator halts each scope for a reason of its own
+			scopes = h.Scope
+		}
+		f.resume = "holdfast cluster resume --scope " + scopeName(scopes)
+		if c.typed && slices.ContainsFunc(c.halts, func(o HaltRecord) bool { return o.Scope&scopes != 0 && o.Kind != h.Kind }) {
+			f.resume += " --cause " + h.Kind.String()
+		}
+		f.resume += withReason
+	}
+	if dispute, _ := c.Dispute(); c.HaltsOn(dispute) && c.HaltedFor(HaltCoreDispute) == 0 &&
+		h.Scope == ScopeAnchoring && h.Kind != HaltCoreDispute {
+		// The dispute shares this halt's record, so a resume would accept the disputed batch.
+		return c.Remedies(c.asHalt(LocalCore))
+	}
+	if h.Kind.row().disputes && c.removedSince(h) {
+		return []Remedy{remedy(fmt.Sprintf("batch %d has been rolled back", h.Batch), f.resume)}
+	}
+	return h.Kind.row().remedies(f)
+}
+
+// remedyFacts is what the remedies of one halt are derived from.
+type remedyFacts struct {
+	HaltRecord
+	c      *Cursor
+	resume string // the command that ends this halt and no other; empty if nothing is halted
+}
+
+// Parts of commands. A replica cannot know where the operator keeps files, so the paths are those of the runbooks.
+const (
+	withReason    = " --reason WHY"
+	asGuardian    = " --key-file keys/guardian"
+	reconcile     = "holdfast recover reconcile"
+	acceptForeign = reconcile + " --accept-foreign" + withReason
+	recoverL1     = "holdfast recover l1 --dir recovered" + asGuardian
+	exportBook    = "holdfast market book export --out exported.book"
+	newContract   = "carry the book to a new contract, with init's flag --book"
+)
+
+// remedy leaves empty commands out.
+func remedy(text string, commands ...string) Remedy {
+	return Remedy{text, slices.DeleteFunc(commands, func(line string) bool { return line == "" })}
+}
+
+func revertFrom(n uint64) string {
+	return fmt.Sprintf("holdfast contract revert --from %d", n) + asGuardian
+}
+
+func rollBackTo(n uint64) string { return fmt.Sprintf("%s --batch %d", reconcile, n) + withReason }
+
+// removal returns the remedy that removes the halt's batch, and the unanchored ones above the trusted one. There is none
+// if L1 has verified the batch.
+func (f remedyFacts) removal(trusted uint64) []Remedy {
+	if f.Batch <= f.c.heads.Proven {
+		return nil
+	}
+	landed := f.c.Landed(^uint64(0))
+	if v, _ := f.c.LastVerdict(LocalL1); v.Finding == Reverted {
+		landed = min(landed, v.Batch-1)
+	}
+	keep, revert := min(max(trusted, landed), f.Batch-1), ""
+	if keep < landed {
+		revert = revertFrom(keep + 1)
+	}
+	text := fmt.Sprintf("remove batch %d and everything after it", keep+1)
+	return []Remedy{remedy(text, revert, rollBackTo(keep), f.resume)}
+}
+
+func (f remedyFacts) other() []Remedy {
+	return []Remedy{remedy(cmp.Or(f.Exit, "find and remove the cause"), f.resume)}
+}
+
+func (f remedyFacts) operator() []Remedy { return []Remedy{remedy("", f.resume)} }
+
+func (f remedyFacts) disputedRoots() []Remedy {
+	if f.c.recoveredSince(f.HaltRecord) {
+		return []Remedy{remedy("the cluster has been recovered since", f.resume)}
+	}
+	return []Remedy{remedy(
+		"stop all replicas, and restart them from the data of a correct one, here node1 (runbook disputed-roots)",
+		"holdfast recover quorum --survivor cluster/node1/data --dir recovered --accept-data-loss"+asGuardian, f.resume)}
+}
+
+func (f remedyFacts) execution() []Remedy {
+	text := fmt.Sprintf("fix the build or the machine that is wrong, and batch %d is executed again", f.Batch)
+	return append([]Remedy{remedy(text, f.resume)}, f.removal(f.Batch-1)...)
+}
+
+// coreDispute goes back to the attested head, because a statement also covers the batches since the one before it.
+func (f remedyFacts) coreDispute() []Remedy {
+	text := fmt.Sprintf("if the core was wrong and the orders were right, reload the core and keep batch %d", f.Batch)
+	return append(f.removal(f.c.heads.Attested), remedy(text, f.resume))
+}
+
+func (f remedyFacts) wrongData() []Remedy {
+	return []Remedy{remedy("put the right payloads back at the provider", "holdfast batch da check", f.resume)}
+}
+
+// l1Details returns what is known about the difference from L1: the leader's survey, or else the verdict.
+func (f remedyFacts) l1Details() HaltDetails {
+	for _, h := range append([]HaltRecord{f.HaltRecord}, f.c.halts...) {
+		if h.Kind == HaltL1Differs && h.Obstacle != 0 {
+			return h.HaltDetails
+		}
+	}
+	if v, _ := f.c.LastVerdict(LocalL1); v.Finding == Reverted {
+		return HaltDetails{Batch: v.Batch, Obstacle: ObstacleReverted}
+	}
+	return HaltDetails{}
+}
+
+func (f remedyFacts) l1Differs() []Remedy {
+	if _, active := f.c.Reconciling(); active {
+		return []Remedy{remedy("it ends with the reconciliation in flight; to see that", reconcile+" --dry-run")}
+	}
+	v, _ := f.c.LastVerdict(LocalL1)
+	if agrees := v.Finding != Unknown && !v.Finding.Stops(); agrees && f.precedes(v.FirstMs, v.FirstIndex) {
+		return []Remedy{remedy("L1 agrees with this history again", reconcile)}
+	}
+	return f.l1Details().L1Remedies()
+}
+
+// L1Remedies returns the ways past the obstacle of a difference from L1, the safe choice first.
+func (d HaltDetails) L1Remedies() []Remedy {
+	rollBack := remedy(fmt.Sprintf("remove batch %d and everything after it", d.Batch), rollBackTo(max(d.Batch, 1)-1))
+	switch d.Obstacle {
+	case ObstacleUnvouched:
+		return d.revertOr(remedy("adopt L1's batches in place of this history's", acceptForeign))
+	case ObstacleUnreadable:
+		return d.revertOr(remedy("make the payload readable again (archive, blobs or the alt-DA server)", reconcile))
+	case ObstacleRefused:
+		return d.revertOr(remedy("if this release lacks the batch's program, upgrade it; otherwise "+newContract, exportBook))
+	case ObstacleNetDiffs:
+		return d.revertOr(remedy("stop the cluster, and recover it from L1", recoverL1))
+	case ObstacleFinalized:
+		return []Remedy{remedy("L1 contradicts what it had finalized, so stop the cluster and recover it", recoverL1)}
+	case ObstacleReverted:
+		return []Remedy{rollBack, remedy("send the reverted batches to L1 again", reconcile+" --re-anchor"+withReason)}
+	case ObstacleOlderLineage:
+		return []Remedy{rollBack}
+	case ObstacleConsent, obstacleEnd:
+	}
+	return []Remedy{remedy("read the plan, and carry it out", reconcile+" --dry-run", reconcile)}
+}
+
+// revertOr puts the guardian's revert before another remedy, while the contract allows it.
+func (d HaltDetails) revertOr(other Remedy) []Remedy {
+	if d.Verified {
+		other.Text = fmt.Sprintf("L1 has verified batch %d, so it cannot be reverted; %s", d.Batch, other.Text)
+		return []Remedy{other}
+	}
+	text := fmt.Sprintf("unless L1 verifies batch %d first, have the contract's guardian revert it", d.Batch)
+	return []Remedy{remedy(text, revertFrom(d.Batch), reconcile), other}
+}
+
+func (remedyFacts) anotherChain() []Remedy {
+	return []Remedy{
+		remedy("correct l1.endpoints and restart the replicas, or restore a development chain's data", reconcile),
+		remedy("if the chain is gone for good, "+newContract, exportBook),
+	}
+}
+
+// superseded relies on two rules of the contract: it is handed over only at its newest batch, and it reverts no batch
+// that is verified.
+func (f remedyFacts) superseded() []Remedy {
+	if f.c.epoch.Counter != 0 { // otherwise it never had the contract: it was recovered
+		return []Remedy{remedy("stop this cluster: another one has taken its place")}
+	}
+	last, _ := f.c.Batch(f.c.heads.Committed)
+	takeOver := fmt.Sprintf("holdfast contract take-over --lineage %x --last %d --header-hash %x",
+		f.c.epoch.Lineage, last.Number, last.HeaderHash) + asGuardian
+	again := remedy("recover again from L1, which has moved on", recoverL1)
+	switch {
+	case f.Verified:
+		return []Remedy{again}
+	case f.Batch != 0:
+		const text = "revert L1's later batches before they are verified"
+		return []Remedy{again, remedy(text, revertFrom(f.Batch), takeOver, reconcile)}
+	}
+	return []Remedy{remedy("have the contract's guardian hand it over", takeOver, reconcile)}
+}
+
+func (f remedyFacts) finalityReorg() []Remedy {
+	return []Remedy{
+		remedy("compare the finalized block with sources that you trust, and take an endpoint that lies out of "+
+			"l1.endpoints", f.resume),
+		remedy("if the chain itself went back, stop the cluster and recover it as a new lineage", recoverL1),
+	}
+}
+
+func (f remedyFacts) orphanedDeposits() []Remedy {
+	return []Remedy{
+		remedy("wait until L1 has queued the same deposits again", f.resume),
+		remedy("if it never does, stop the cluster and recover it as a new lineage", recoverL1),
+	}
+}
+
+func (f remedyFacts) olderCopy() []Remedy {
+	if f.c.recoveredSince(f.HaltRecord) {
+		return []Remedy{remedy("the cluster has been recovered since", f.resume)}
+	}
+	return []Remedy{
+		remedy("stop all replicas, and put back newer data directories, or catch up from a backup and the archive",
+			"holdfast backup restore backup --dir recovered"+asGuardian),
+		remedy("without a backup, catch up from L1", recoverL1),
+		remedy("continue from this state, and lose the later transitions that L1 lacks", acceptForeign, f.resume),
+	}
+}
+
+func (remedyFacts) frozen() []Remedy {
+	return []Remedy{remedy("it cannot be ended, and users take their money from the contract", "holdfast exit --help")}
+}
+
+func (f remedyFacts) thawed() []Remedy {
+	return []Remedy{remedy("find out whether a reorg removed the freeze or an endpoint lied", f.resume)}
+}
+
+func (remedyFacts) recoveredWithoutL1() []Remedy {
+	return []Remedy{remedy("when L1 answers, stop the replicas, and recover into a new directory",
+		"holdfast recover l1 --dir recovered-from-l1"+asGuardian)}
+}
+
+func (f remedyFacts) heldBack() []Remedy {
+	text := fmt.Sprintf("if batch %d and the later ones are right, anchor them", f.Batch)
+	return append(f.removal(f.Batch-1), remedy(text, f.resume))
+}
+
+func (f remedyFacts) unknownDecisions() []Remedy {
+	return []Remedy{remedy("set the lost cluster's limits and settings again, and check the batches that L1 lacks",
+		f.resume)}
+}
