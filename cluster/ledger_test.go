@@ -136,6 +136,11 @@ func (l *ledger) apply(log *raft.Log) *fsm.Result {
 		l.Actions++
 	case command.TypeHalt:
 		l.Halts++
+		if h, err := command.DecodeHalt(body); err == nil {
+			halted := cursor.New()
+			halted.Halt(h.Scope, h.Reason, h.Exit, cursor.Context{})
+			l.cursor.Store(halted)
+		}
 	case command.TypeQuarantine:
 		l.Quarantines++
 	default:

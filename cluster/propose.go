@@ -46,7 +46,7 @@ func (pr *proposer) propose(ctx context.Context, t command.Type, body []byte) (*
 	if len(frame) > pr.maxBytes {
 		return nil, &TooLargeError{What: "bytes", Size: len(frame), Limit: pr.maxBytes}
 	}
-	if isRecord(t) {
+	if isRecord(t, body) {
 		future, err := pr.records.join(ctx, frame, time.Duration(pr.latency.Load()))
 		if err != nil {
 			return nil, err

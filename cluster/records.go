@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 // A follower syncs one request at a time. If a record of the leader's duties went to Raft on its own, an order that
@@ -24,8 +25,8 @@ const maxRecordWait = 50 * time.Millisecond
 
 // isRecord reports whether a command is routine work of the duties: a cut, a seal, a root or evidence. The others are
 // urgent, like a halt, or a client waits for them.
-func isRecord(t command.Type) bool {
-	return t == command.TypeCut || t == command.TypeSeal || t == command.TypeCursor
+func isRecord(t command.Type, body []byte) bool {
+	return t == command.TypeCut || t == command.TypeSeal || t == command.TypeCursor && !cursor.IsHalting(body)
 }
 
 // record is a frame that waits for an entry.

@@ -47,6 +47,7 @@ func (a *applier) applyFrame(frame []byte, result *Result) error {
 	if err != nil {
 		return fmt.Errorf("decode committed frame: %w", err)
 	}
+	defer a.r.logAuditAfter(a.r.cursor.AuditCount())
 	switch kind {
 	case command.TypeEntry:
 		return a.applyEntry(body, result)

@@ -34,7 +34,7 @@ func (r *replica) uncreditable(
 ) (command.Transition, error) {
 	_, registered := r.store.Asset(d.Asset)
 	permanent := registered && errors.Is(refusal, ErrDepositAsset)
-	remedy := fmt.Sprintf("register it: `holdfast asset register --asset %d --token 0x%x`", d.Asset, d.Token)
+	remedy := fmt.Sprintf("register it: `holdfast market asset register --asset %d --token 0x%x`", d.Asset, d.Token)
 	if registered {
 		remedy = "it fits once enough of the asset is withdrawn"
 	}

@@ -56,6 +56,12 @@ func (t *auditTrail) Audit() (entries []AuditEntry, count uint64, digest Hash) {
 	return slices.Clone(t.audit), t.auditCount, t.auditDigest
 }
 
+// AuditAfter returns the kept entries whose numbers are above n, oldest first.
+func (t *auditTrail) AuditAfter(n uint64) []AuditEntry {
+	newer := min(t.auditCount-min(n, t.auditCount), uint64(len(t.audit)))
+	return slices.Clone(t.audit[len(t.audit)-int(newer):])
+}
+
 func (t *auditTrail) addAudit(at Context, kind AuditKind, batch uint64, subject, detail string) {
 	t.auditCount++
 	e := AuditEntry{

@@ -5,12 +5,15 @@ import (
 	"slices"
 )
 
-// Causes returns a halt for each cause that stops a scope. It differs from [Cursor.Halts] only where a dispute with the
-// required core shares the record of an old halt.
+// Causes returns the halts as operators see them. Unlike in [Cursor.Halts], every Exit has the present remedies, and a
+// dispute with the required core is listed even if it shares the record of an old halt.
 func (c *Cursor) Causes() []HaltRecord {
-	halts := c.Halts()
+	halts := slices.Clone(c.halts)
 	if dispute, _ := c.Dispute(); c.HaltsOn(dispute) && c.HaltedFor(HaltCoreDispute) == 0 {
 		halts = append(halts, c.asHalt(LocalCore))
+	}
+	for i, h := range halts {
+		halts[i].Exit = Advice(c.Remedies(h))
 	}
 	return halts
 }

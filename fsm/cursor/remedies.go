@@ -37,7 +37,8 @@ func (c *Cursor) Remedies(h HaltRecord) []Remedy {
 			scopes = h.Scope
 		}
 		f.resume = "holdfast cluster resume --scope " + scopeName(scopes)
-		if c.typed && slices.ContainsFunc(c.halts, func(o HaltRecord) bool { return o.Scope&scopes != 0 && o.Kind != h.Kind }) {
+		other := func(o HaltRecord) bool { return o.Scope&scopes != 0 && o.Kind != h.Kind }
+		if c.typed && slices.ContainsFunc(c.halts, other) {
 			f.resume += " --cause " + h.Kind.String()
 		}
 		f.resume += withReason
@@ -67,8 +68,8 @@ const (
 	reconcile     = "holdfast recover reconcile"
 	acceptForeign = reconcile + " --accept-foreign" + withReason
 	recoverL1     = "holdfast recover l1 --dir recovered" + asGuardian
-	exportBook    = "holdfast market book export --out exported.book"
-	newContract   = "carry the book to a new contract, with init's flag --book"
+	exportBook    = "holdfast market book export --help"
+	newContract   = "export the book, and begin a new contract with it"
 )
 
 // remedy leaves empty commands out.
@@ -101,7 +102,13 @@ func (f remedyFacts) removal(trusted uint64) []Remedy {
 }
 
 func (f remedyFacts) other() []Remedy {
-	return []Remedy{remedy(cmp.Or(f.Exit, "find and remove the cause"), f.resume)}
+	text := "find and remove the cause"
+	for _, h := range f.c.halts { // only its author knows more about this halt
+		if h.Kind == HaltOther && h.Scope == f.Scope {
+			text = cmp.Or(h.Exit, text)
+		}
+	}
+	return []Remedy{remedy(text, f.resume)}
 }
 
 func (f remedyFacts) operator() []Remedy { return []Remedy{remedy("", f.resume)} }
@@ -163,7 +170,8 @@ func (d HaltDetails) L1Remedies() []Remedy {
 	case ObstacleUnreadable:
 		return d.revertOr(remedy("make the payload readable again (archive, blobs or the alt-DA server)", reconcile))
 	case ObstacleRefused:
-		return d.revertOr(remedy("if this release lacks the batch's program, upgrade it; otherwise "+newContract, exportBook))
+		return d.revertOr(remedy("if this release lacks the batch's program, upgrade it; otherwise "+newContract,
+			exportBook))
 	case ObstacleNetDiffs:
 		return d.revertOr(remedy("stop the cluster, and recover it from L1", recoverL1))
 	case ObstacleFinalized:

@@ -5,12 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
-	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -36,7 +34,8 @@ func (a *adminService) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.Sta
 			resp.Peers = append(resp.Peers, peerProto(&c.Peers[i]))
 		}
 	}
-	resp.Halts, resp.ConfigDigest, resp.ChainId = a.halts(), a.cfg.ConfigDigest, m.Genesis.ChainID
+	resp.Halts, resp.ActiveHalts = a.halts()
+	resp.ConfigDigest, resp.ChainId = a.cfg.ConfigDigest, m.Genesis.ChainID
 	resp.Disk, resp.Contract = diskProto(&c), contractProto(a.cfg.Machine.Cursor(), resp.GetClockMs())
 	resp.BacklogPercent, resp.Backlog = uint32(min(100*c.BacklogFill, 1e6)), c.Backlog
 	if m.Lease.Epoch > 0 {
@@ -81,90 +80,6 @@ func failingProto(duties []manager.DutyStatus) (out []*pb.FailingDuty) {
 		}
 	}
 	return out
-}
-
-func (a *adminService) halts() (out []string) {
-	for _, h := range a.cfg.Machine.Cursor().Halts() {
-		out = append(out, haltText(&h))
-	}
-	return out
-}
-
-func haltText(h *cursor.HaltRecord) string {
-	return scopeName(h.Scope) + " halted: " + h.Reason + "; exit: " + h.Exit
-}
-
-// operatorReason begins the reason of every halt that an operator asked for. A reconciliation ends only its own halts, never
-// these.
-const operatorReason = "operator: "
-
-// maxHaltReason is the most bytes that an operator may give as a reason.
-const maxHaltReason = 512
-
-func (a *adminService) Halt(ctx context.Context, req *pb.HaltRequest) (*pb.HaltResponse, error) {
-	scope, err := parseScope(req.GetScope(), req.GetReason(), maxHaltReason)
-	if err != nil {
-		return nil, err
-	}
-	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.Halt, req)
-	}
-	halt := command.Halt{
-		Scope: scope, Reason: operatorReason + req.GetReason(), Exit: "`holdfast cluster resume --scope " + scopeName(scope) + " --reason WHY`", TimeMs: a.cfg.Cluster.TimeMs(),
-	}
-	r, err := propose(ctx, a.cfg.Cluster, command.TypeHalt, halt.Append(nil))
-	if err != nil {
-		return nil, err
-	}
-	made := func(h cursor.HaltRecord) bool { return h.Scope == scope && h.Index == r.Index }
-	return &pb.HaltResponse{
-		Halted: slices.ContainsFunc(a.cfg.Machine.Cursor().Halts(), made), Position: positionProto(r.Position), Halts: a.halts(),
-	}, nil
-}
-
-func (a *adminService) Resume(ctx context.Context, req *pb.ResumeRequest) (*pb.ResumeResponse, error) {
-	scope, err := parseScope(req.GetScope(), req.GetReason(), command.MaxReason)
-	if err != nil {
-		return nil, err
-	}
-	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.Resume, req)
-	}
-	resume := command.Resume{Scope: scope, Reason: req.GetReason(), TimeMs: a.cfg.Cluster.TimeMs()}
-	r, err := a.cfg.Cluster.Propose(ctx, command.TypeResume, resume.Append(nil))
-	if err != nil {
-		return nil, err
-	}
-	if r.Err != nil && !errors.Is(r.Err, cursor.ErrNothingHalted) {
-		return nil, refused(r.Err)
-	}
-	return &pb.ResumeResponse{Resumed: r.Err == nil, Position: positionProto(r.Position), Halts: a.halts()}, nil
-}
-
-// parseScope checks the scope and the reason of a Halt or Resume call.
-func parseScope(s pb.HaltScope, reason string, most int) (scope command.Scope, err error) {
-	switch s {
-	case pb.HaltScope_HALT_SCOPE_INTAKE:
-		scope = command.ScopeIntake
-	case pb.HaltScope_HALT_SCOPE_ANCHORING:
-		scope = command.ScopeAnchoring
-	case pb.HaltScope_HALT_SCOPE_UNSPECIFIED:
-		return 0, &wire.FieldError{Field: "scope", Problem: "must be given"}
-	default:
-		return 0, &wire.FieldError{Field: "scope", Problem: "is unknown"}
-	}
-	return scope, checkLength("reason", reason, 1, most)
-}
-
-func scopeName(s command.Scope) string {
-	switch s {
-	case command.ScopeIntake:
-		return "intake"
-	case command.ScopeAnchoring:
-		return "anchoring"
-	default:
-		return "intake and anchoring"
-	}
 }
 
 func peerProto(p *cluster.PeerStatus) *pb.Peer {

@@ -166,6 +166,7 @@ func parseReconcileOrder(ctx context.Context, req *pb.ReconcileRequest) (reconci
 	who := cmp.Or(callerOf(ctx).who, "operator")
 	order := reconcile.Order{
 		Who: who, Reason: req.GetReason(), AcceptForeign: req.GetAcceptForeign(), Reanchor: req.GetReanchor(), To: req.To,
+		KeepDisputed: req.GetKeepDisputed(),
 	}
 	choices := 0
 	for _, chosen := range []bool{order.AcceptForeign, order.Reanchor, order.To != nil} {
@@ -187,6 +188,7 @@ func reconciledProto(r manager.Reconciled) *pb.ReconcileResult {
 	m := &pb.ReconcileResult{
 		Verb: pb.ReconcileVerb(d.Verb) + 1, Finding: pb.VerdictKind(d.Finding), FirstBatch: d.First, Reason: d.Reason, Exit: d.Exit,
 		Steps: d.Steps, Done: r.Record.Outcome == cursor.Done, Number: r.Record.Number,
+		Remedies: remediesProto(d.Remedies),
 	}
 	if d.Verb == reconcile.Act {
 		m.Action, m.ToBatch = d.Plan.Action.String(), d.Plan.To

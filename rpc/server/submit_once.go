@@ -146,7 +146,7 @@ func keyOwner(ctx context.Context) string {
 // intakeHaltError returns the error for a transition that a halt of intake kept out, with the halt's reason and exit; nil if
 // intake is open.
 func (q *sequencerService) intakeHaltError() error {
-	for _, h := range q.cfg.Machine.Cursor().Halts() {
+	for _, h := range q.cfg.Machine.Cursor().Causes() {
 		if h.Scope&command.ScopeIntake != 0 {
 			return fail(wire.ReasonRefused, "%s", haltText(&h))
 		}

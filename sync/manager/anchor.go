@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -150,11 +149,8 @@ func (a *Anchorer) followStep(ctx context.Context) (bool, error) {
 	another, is := errors.AsType[*layer1.AnotherChainError](err)
 	a.another.Store(is)
 	if is { // a reconciliation ends the halt once the endpoints serve the chain again
-		exit := layer1.AnotherChainExit
-		if a.config.Strategy == consistency.Halt || a.config.Strategy == consistency.AlertOnly { // no duty ends it
-			exit = strings.Replace(exit, ": anchoring resumes by itself", ", then run `holdfast recover reconcile`", 1)
-		}
-		return false, errors.Join(err, a.halt(ctx, command.ScopeAnchoring, cursor.L1Differs.Mark(another.Error()), exit))
+		h := halting(command.ScopeAnchoring, cursor.HaltAnotherChain, another.Error())
+		return false, errors.Join(err, a.halt(ctx, h))
 	}
 	_, fork := errors.AsType[*layer1.InboxForkError](err)
 	if fork || errors.Is(err, layer1.ErrFinalityReorg) || errors.Is(err, layer1.ErrDeepReorg) {
@@ -162,7 +158,7 @@ func (a *Anchorer) followStep(ctx context.Context) (bool, error) {
 		if a.config.Strategy != consistency.AlertOnly { // further transitions might spend deposits that L1 no longer has
 			scopes |= command.ScopeIntake
 		}
-		return false, errors.Join(err, a.halt(ctx, scopes, err.Error(), layer1.ReorgExit))
+		return false, errors.Join(err, a.halt(ctx, halting(scopes, cursor.HaltFinalityReorg, err.Error())))
 	}
 	if err != nil {
 		return false, err
@@ -175,6 +171,9 @@ func (a *Anchorer) followStep(ctx context.Context) (bool, error) {
 // creditStep consumes the entries of the L1 queue that are deep enough. A deposit that waits for its asset blocks those
 // behind it, because the queue has one order; the step's error then names the remedy.
 func (a *Anchorer) creditStep(ctx context.Context) (bool, error) {
+	if h, orphaned := a.orphanedDeposits(); orphaned {
+		return false, a.halt(ctx, h)
+	}
 	if a.parts.Machine.Cursor().Halted(command.ScopeIntake) {
 		return false, nil
 	}
@@ -273,28 +272,9 @@ func (a *Anchorer) haltIfSuperseded(ctx context.Context, seen layer1.Inspection)
 		return nil
 	}
 	err := fmt.Errorf("%w: contract %x has %x, this cluster is %x", ErrSuperseded, a.l1.config.Contract, seen.State.Lineage, lineage)
-	exit := supersededExit(a.parts.Machine.Cursor(), seen.State)
-	return errors.Join(err, a.halt(ctx, command.ScopeIntake|command.ScopeAnchoring, cursor.L1Differs.Mark(err.Error()), exit))
-}
-
-// supersededExit tells an operator what to do about a contract of another lineage. The contract can be handed over only
-// at its newest batch, and reverts no batch that is verified.
-func supersededExit(cur *cursor.Cursor, l1 layer1.State) string {
-	if cur.Epoch().Counter != 0 { // otherwise it never had the contract: it was recovered
-		return "stop this cluster: another one has taken its place"
-	}
-	last, _ := cur.Batch(cur.Heads().Committed)
-	handOver := fmt.Sprintf("have the contract's guardian hand it over: "+
-		"`holdfast contract take-over --lineage %x --last %d --header-hash %x`", cur.Epoch().Lineage, last.Number, last.HeaderHash)
-	again := fmt.Sprintf("recover again from L1, which is at batch %d", l1.LastCommitted)
-	switch {
-	case l1.LastCommitted == last.Number && l1.LastHash == last.HeaderHash:
-		return handOver
-	case l1.LastCommitted > last.Number && l1.LastVerified <= last.Number:
-		return fmt.Sprintf("%s; or revert L1's later batches before they are verified (`holdfast contract revert --from %d`), and %s",
-			again, last.Number+1, handOver)
-	}
-	return again
+	h := halting(bothScopes, cursor.HaltSuperseded, err.Error())
+	h.HaltDetails = supersededDetails(a.parts.Machine.Cursor(), seen.State)
+	return errors.Join(err, a.halt(ctx, h))
 }
 
 // commitNext sends one commit of the next batches that may go out, if there are any.

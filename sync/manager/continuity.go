@@ -17,7 +17,6 @@ import (
 	"fmt"
 	"slices"
 	"sort"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -38,11 +37,7 @@ const (
 	// markClockSlack is how far a mark's time may be behind the log's: 0.2.0 dates marks by the leader's wall clock.
 	markClockSlack = time.Second
 
-	olderCopy     = "the replicas run on older copies of their data"
-	olderCopyExit = "stop all replicas, and put back newer data directories, or catch up with `holdfast backup restore` or " +
-		"`holdfast recover l1`; to continue from this state instead, run `holdfast recover reconcile --accept-foreign " +
-		"--reason WHY` and then `holdfast cluster resume --scope all --reason WHY` (deploy/backups.md)"
-	behindL1Exit = "`holdfast recover reconcile --dry-run` says what can be done"
+	olderCopy = "the replicas run on older copies of their data"
 )
 
 // traces are the signs of how far the history had come.
@@ -223,7 +218,7 @@ func (c *continuity) step(ctx context.Context) error {
 	if c.confirmed.Load() {
 		return nil
 	}
-	if haltedAsOlder(c.parts.Machine.Cursor()) {
+	if c.parts.Machine.Cursor().HaltedFor(cursor.HaltOlderCopy)&command.ScopeIntake != 0 {
 		return nil
 	}
 	known := c.found.Load().mark
@@ -232,7 +227,7 @@ func (c *continuity) step(ctx context.Context) error {
 		found = &traces{mark: known, markErr: found.markErr, l1Batch: found.l1Batch}
 		c.found.Store(found)
 	}
-	resumed := resumedDespite(c.parts.Machine.Cursor(), found.mark)
+	resumed := c.parts.Machine.Cursor().ResumedDespite(found.mark.TimeMs)
 	undecided := c.awaitsSeal(found.mark)
 	const both = command.ScopeIntake | command.ScopeAnchoring
 	if m := found.mark; !resumed && c.markAhead(m, c.began) {
@@ -241,12 +236,14 @@ func (c *continuity) step(ctx context.Context) error {
 		if m.Sequence <= c.began {
 			state = "the state has gone on with other transitions"
 		}
-		return c.halt(ctx, both, fmt.Sprintf("%s: %s, but %s had accepted %d transitions in %d batches at %s",
-			olderCopy, state, m.Node, m.Sequence, m.Batch, markTime(m)), olderCopyExit)
+		h := halting(both, cursor.HaltOlderCopy, fmt.Sprintf("%s: %s, but %s had accepted %d transitions in %d batches at %s",
+			olderCopy, state, m.Node, m.Sequence, m.Batch, markTime(m)))
+		h.MarkMs = m.TimeMs
+		return c.halt(ctx, h)
 	}
 	if c.l1Ahead(found) {
 		reason := fmt.Sprintf("L1 holds batches up to %d that this history does not", found.l1Batch)
-		if err := c.halt(ctx, both, cursor.L1Differs.Mark(reason), behindL1Exit); err != nil {
+		if err := c.halt(ctx, halting(both, cursor.HaltL1Differs, reason)); err != nil {
 			return err
 		}
 	}
@@ -256,22 +253,6 @@ func (c *continuity) step(ctx context.Context) error {
 	}
 	c.confirmed.Store(resumed || !undecided)
 	return nil
-}
-
-// haltedAsOlder reports whether intake is halted because the state is an older copy.
-func haltedAsOlder(cur *cursor.Cursor) bool {
-	return slices.ContainsFunc(cur.Halts(), func(h cursor.HaltRecord) bool {
-		return h.Scope == command.ScopeIntake && strings.HasPrefix(h.Reason, olderCopy)
-	})
-}
-
-// resumedDespite reports whether an operator has ended a halt of intake that named this mark.
-func resumedDespite(cur *cursor.Cursor, mark recovery.Mark) bool {
-	entries, _, _ := cur.Audit()
-	return !haltedAsOlder(cur) && slices.ContainsFunc(entries, func(e cursor.AuditEntry) bool {
-		return e.Kind == cursor.AuditHalt && e.Subject == "intake" && strings.HasPrefix(e.Detail, olderCopy) &&
-			strings.HasSuffix(e.Detail, markTime(mark))
-	})
 }
 
 func markTime(m recovery.Mark) string { return time.UnixMilli(m.TimeMs).UTC().Format(time.RFC3339Nano) }

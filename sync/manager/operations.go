@@ -118,7 +118,7 @@ func (m *Manager) Synchronize(ctx context.Context, until Head, progress Progress
 			progress.tell(string(until), at, target, "%s", describeHeads(cur))
 		}
 		if blocked(cur, until, target) {
-			return heads, &BlockedError{Heads: heads, Halts: cur.Halts()}
+			return heads, &BlockedError{Heads: heads, Halts: cur.Causes()}
 		}
 		if duty.Pause(ctx, watchInterval, nil); ctx.Err() != nil {
 			return heads, context.Cause(ctx)
@@ -206,9 +206,9 @@ func (m *Manager) awaitPlan(ctx context.Context, plan cursor.Plan, progress Prog
 		switch {
 		case ok && r.Plan.Digest() == plan.Digest():
 			done := adoptedOf(cur, plan)
-			if now := fmt.Sprintf("%s %d", r.Step, done); now != told {
+			if now := planProgress(r.Step, done, total); now != told {
 				told = now
-				progress.tell("reconcile", done, total, "step %q is done, %d of %d batches are adopted", r.Step, done, total)
+				progress.tell("reconcile", done, total, "%s", now)
 			}
 			switch r.Outcome {
 			case cursor.Done:
@@ -224,4 +224,16 @@ func (m *Manager) awaitPlan(ctx context.Context, plan cursor.Plan, progress Prog
 			return r, context.Cause(ctx)
 		}
 	}
+}
+
+// planProgress says how far a plan has come.
+func planProgress(step string, adopted, total uint64) string {
+	text := "the plan is recorded"
+	if step != "" {
+		text = fmt.Sprintf("step %q is done", step)
+	}
+	if total > 0 {
+		text += fmt.Sprintf(", %d of %d batches are adopted", adopted, total)
+	}
+	return text
 }

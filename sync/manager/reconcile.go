@@ -84,7 +84,11 @@ func (r *reconciler) enact(ctx context.Context, cur *cursor.Cursor, d reconcile.
 	case reconcile.Act:
 		return true, r.record(ctx, cursor.Planned{Plan: d.Plan})
 	case reconcile.Wait, reconcile.Stop:
-		return false, r.halt(ctx, d.Halts, cursor.L1Differs.Mark(d.Reason), d.Exit)
+		h := halting(d.Halts, cursor.HaltL1Differs, d.Reason)
+		if h.HaltDetails = d.Details; h.Obstacle != 0 { // the verdict's halt learns of the obstacle too
+			h.Scope |= cur.HaltedFor(cursor.HaltL1Differs)
+		}
+		return false, r.halt(ctx, h)
 	case reconcile.Nothing:
 		if r.config.Strategy == consistency.L1Wins { // the cause is gone: a reorganization or the guardian removed it
 			return false, r.resume(ctx, cur, command.ScopeIntake|command.ScopeAnchoring, "L1 holds what this history holds")
@@ -99,12 +103,14 @@ func (r *reconciler) resume(ctx context.Context, cur *cursor.Cursor, scopes comm
 	if scopes == 0 {
 		return nil
 	}
-	resume := command.Resume{Scope: scopes, Reason: clip(cursor.L1Differs.Mark(reason), command.MaxReason), TimeMs: r.parts.Cluster.TimeMs()}
-	return r.propose(ctx, command.TypeResume, resume.Append(nil))
+	t, body := cursor.Resuming{
+		Scope: scopes, Reason: clip(cursor.L1Differs.Mark(reason), command.MaxReason), TimeMs: r.parts.Cluster.TimeMs(),
+		Kinds: slices.DeleteFunc(cursor.HaltKinds(), func(k cursor.HaltKind) bool {
+			return k.EndedBy() != cursor.L1Differs
+		}),
+	}.Command(r.parts.Machine.Status().MinVersion)
+	return r.commit(ctx, command.TypeResume.String(), t, body)
 }
-
-// planExit is the exit of the halts that a plan makes.
-const planExit = "it ends with the reconciliation; should that stop, `holdfast recover reconcile --dry-run` says why and what can be done"
 
 // advancePlan does the next step of the plan under way.
 func (r *reconciler) advancePlan(ctx context.Context, cur *cursor.Cursor, plan cursor.Plan) (bool, error) {
@@ -112,7 +118,7 @@ func (r *reconciler) advancePlan(ctx context.Context, cur *cursor.Cursor, plan c
 	var err error
 	switch {
 	case plan.Action != cursor.ActionReanchor && record.Step == "":
-		if err = r.halt(ctx, command.ScopeIntake|command.ScopeAnchoring, cursor.L1Differs.Mark(plan.Reason), planExit); err == nil {
+		if err = r.halt(ctx, halting(bothScopes, cursor.HaltL1Differs, plan.Reason)); err == nil {
 			err = r.stepped(ctx, plan, stepHalted)
 		}
 	case plan.Action == cursor.ActionAdopt:
@@ -330,12 +336,11 @@ func (r *reconciler) decideBy(ctx context.Context, order reconcile.Order, progre
 	if err != nil {
 		return out, err
 	}
-	switch out.Decision.Verb {
-	case reconcile.Act:
+	switch { // otherwise the duty makes the halts of the strategy
+	case out.Decision.Verb == reconcile.Act:
 		err = r.record(ctx, cursor.Planned{Plan: out.Decision.Plan})
-	case reconcile.Nothing:
-		err = r.resume(ctx, cur, command.ScopeIntake|command.ScopeAnchoring, "an operator had it checked: "+out.Decision.Reason)
-	case reconcile.Wait, reconcile.Stop: // the duty makes the halts of the strategy
+	case out.Decision.L1Agrees:
+		err = r.resume(ctx, cur, bothScopes, "an operator had it checked: L1 holds what this history holds")
 	}
 	return out, err
 }

@@ -41,7 +41,7 @@ func TestTextFromOutsideIsCut(t *testing.T) {
 	if f := ev.(cursor.Failed); !strings.HasPrefix(f.Reason, "bad gateway ? \u00e9") || !utf8.ValidString(f.Reason) || len(f.Reason) > cursor.MaxText {
 		t.Errorf("%d bytes, valid %v", len(f.Reason), utf8.ValidString(f.Reason))
 	}
-	if err = m.halt(t.Context(), command.ScopeAnchoring, page, "an exit"); err != nil {
+	if err = m.halt(t.Context(), halting(command.ScopeAnchoring, cursor.HaltFinalityReorg, page)); err != nil {
 		t.Fatal(err)
 	}
 	h, err := command.DecodeHalt(p.bodies[command.TypeHalt])

@@ -81,18 +81,6 @@ func (r *replica) commit(ctx context.Context, fact string, t command.Type, body 
 	return r.parts.Failpoint.at(ctx, fact+Recorded)
 }
 
-// halt halts those of the scopes that are not halted for this reason yet (cursor.Unhalted). exit tells the operator how to end
-// the halt.
-func (r *replica) halt(ctx context.Context, scopes command.Scope, reason, exit string) error {
-	if scopes = r.parts.Machine.Cursor().Unhalted(scopes, reason); scopes == 0 {
-		return nil
-	}
-	r.log.ErrorContext(ctx, "halted", slog.Bool("intake", scopes&command.ScopeIntake != 0),
-		slog.Bool("anchoring", scopes&command.ScopeAnchoring != 0), slog.String("reason", reason), slog.String("exit", exit))
-	h := command.Halt{Scope: scopes, Reason: clip(reason, command.MaxReason), Exit: clip(exit, command.MaxReason), TimeMs: r.parts.Cluster.TimeMs()}
-	return r.propose(ctx, command.TypeHalt, h.Append(nil))
-}
-
 // clip makes another program's text fit to be recorded: at most limit bytes of valid UTF-8. An endpoint's error may
 // hold a whole page.
 func clip(s string, limit int) string { return cursor.Clip(strings.ToValidUTF8(s, "?"), limit) }

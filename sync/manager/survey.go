@@ -58,9 +58,7 @@ var errNotFollowed = errors.New("the L1 chain is not followed yet, or the endpoi
 func (s *survey) decide(ctx context.Context, order *reconcile.Order) (reconcile.Decision, error) {
 	cur := s.parts.Machine.Cursor()
 	if cur.Contract().Frozen {
-		return reconcile.Decision{
-			Verb: reconcile.Stop, Finding: cursor.Consistent, Reason: cursor.ErrFrozen.Error(), Exit: cur.Halts()[0].Exit,
-		}, nil
+		return reconcile.Decide(reconcile.Input{Cursor: cur, Order: order}), nil
 	}
 	in := reconcile.Input{
 		Cursor: cur, Kind: batch.PayloadKind(s.parts.Machine.Status().Genesis.PayloadKind), Strategy: s.config.Strategy,
@@ -69,8 +67,10 @@ func (s *survey) decide(ctx context.Context, order *reconcile.Order) (reconcile.
 	var err error
 	in.L1, err = s.readL1(ctx, cur)
 	if errors.Is(err, errNotFollowed) && s.l1.contradictsFinality(ctx, cur) { // the follower has made the halts
+		remedies := cur.Remedies(cursor.HaltRecord{Kind: cursor.HaltFinalityReorg, Scope: cursor.ScopeAnchoring})
 		return reconcile.Decision{
-			Verb: reconcile.Stop, Finding: cursor.Divergent, Reason: layer1.ErrFinalityReorg.Error(), Exit: layer1.ReorgExit,
+			Verb: reconcile.Stop, Finding: cursor.Divergent, Reason: layer1.ErrFinalityReorg.Error(),
+			Exit: cursor.Advice(remedies), Remedies: remedies,
 		}, nil
 	}
 	if errors.Is(err, errNotFollowed) {

@@ -18,9 +18,9 @@ import (
 // verdicts is the verdict duty: it records the checker's findings, and halts on them.
 type verdicts struct {
 	*Checker
-	ofTerm uint64 // term of the leadership that the fields below are of
-	halted bool   // whether anchoring was halted at the last step
-	fresh  uint64 // the first check that certainly began in this leadership, and after the end of the last halt
+	ofTerm uint64              // term of the leadership that the fields below are of
+	halts  []cursor.HaltRecord // at the last step
+	fresh  uint64              // the first check that certainly began in this leadership, and after the end of the last halt
 	since  map[cursor.Pair]findingSince
 }
 
@@ -44,11 +44,11 @@ func (d *verdicts) verdictStep(ctx context.Context) (bool, error) {
 	}
 	// An operator who ended a halt may have removed its cause since the last check: an older report must not halt again.
 	// The check under way may have begun before the end; the one after it has not.
-	halted := cur.Halted(command.ScopeAnchoring)
-	if d.halted && !halted {
+	ended := func(h cursor.HaltRecord) bool { return h.Scope&^cur.HaltedFor(h.Kind) == command.ScopeAnchoring }
+	if slices.ContainsFunc(d.halts, ended) {
 		d.fresh = d.checks.Load() + 2
 	}
-	d.halted = halted
+	d.halts = cur.Halts()
 	if checks < d.fresh {
 		return false, nil
 	}
@@ -84,6 +84,9 @@ func (d *verdicts) recordVerdict(ctx context.Context, cur *cursor.Cursor, v curs
 		return fmt.Errorf("record verdict: %w", err)
 	}
 	delete(d.since, v.Pair) // its next figures are recorded after another interval
+	if v.Finding.Stops() {
+		return nil // every replica logs its audit entry
+	}
 	if v.Finding != cursor.Consistent && v.Finding != cursor.Lagging && (!lasts || v.Cause.Fatal()) {
 		d.log.WarnContext(ctx, "layers disagree", slog.String("pair", v.Pair.String()), slog.Uint64("batch", v.Batch),
 			slog.String("finding", v.Finding.String()), slog.String("cause", v.Cause.String()), slog.String("detail", v.Detail))
@@ -109,14 +112,16 @@ func (d *verdicts) shouldRecord(v cursor.Verdict) bool {
 	return time.Since(s.since) >= d.config.Interval
 }
 
-// haltOn halts anchoring on the gravest of this replica's own findings that call for a halt.
+// haltOn halts anchoring on each of this replica's own findings that calls for a halt. The cursor itself keeps the halt
+// for a dispute with the core, which a late proposal would bring back after the dispute's end.
 func (d *verdicts) haltOn(ctx context.Context, cur *cursor.Cursor, report consistency.Report) error {
-	report.Verdicts = slices.DeleteFunc(slices.Clone(report.Verdicts), func(v cursor.Verdict) bool {
-		return !cur.HaltsOn(v)
-	})
-	if len(report.Verdicts) == 0 {
-		return nil
+	for _, v := range report.Verdicts {
+		if v.Pair == cursor.LocalCore || !cur.HaltsOn(v) {
+			continue
+		}
+		if err := d.halt(ctx, v.Halting()); err != nil {
+			return err
+		}
 	}
-	worst := report.Worst()
-	return d.halt(ctx, command.ScopeAnchoring, fmt.Sprintf("%s %s at batch %d: %s", worst.Pair, worst.Finding, worst.Batch, worst.Detail), worst.Exit())
+	return nil
 }

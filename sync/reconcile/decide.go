@@ -50,6 +50,7 @@ type Order struct {
 	AcceptForeign bool    // adopt L1's batches although no rule vouches for them
 	Reanchor      bool    // send the batches again that L1 took back, as they are
 	To            *uint64 // go back to this batch
+	KeepDisputed  bool    // with To: even if a disputed batch stays
 }
 
 // Input is everything that a decision rests on.
@@ -89,29 +90,15 @@ type Decision struct {
 	Steps   []string // of Act, in words
 	// Unsettled says that the decision waits only for blocks, because L1 has moved on since the block at depth.
 	Unsettled bool
+	// L1Agrees says that L1 holds what this history holds, so the halts for a difference from L1 may end.
+	L1Agrees bool
+	Details  cursor.HaltDetails // of the halt that a difference from L1 calls for
+	Remedies []cursor.Remedy    // which Exit describes; none if no command helps
 }
 
-// Exits of the decisions that a duty may not make.
-const (
-	exitAccept  = "`holdfast recover reconcile --accept-foreign --reason WHY`"
-	exitRecover = "stop the cluster and recover it from L1 (`holdfast recover l1`)"
-	exitRefused = "if this release lacks the batch's program, upgrade it; otherwise no cluster can continue on this contract, " +
-		"so carry the book to a new one: `holdfast market book export`, then `holdfast init --book`"
-	exitPassed   = "`holdfast recover reconcile --batch %d --reason WHY`: what was accepted since is in `holdfast recover reverted watch`, and goes out again when it is submitted again"
-	exitReverted = "`holdfast recover reconcile --re-anchor --reason WHY` sends the same batches again, `holdfast recover reconcile --batch BATCH --reason WHY` rolls the state back to one that L1 holds or a later one"
-	exitChoose   = "`holdfast recover reconcile --dry-run` shows the plan, `holdfast recover reconcile` carries it out"
-	exitFinal    = "L1 contradicts what it had finalized: " + exitRecover
-	exitMissing  = "make the payload readable again (archive, blobs or the alt-DA server)"
-)
-
-// revertOr returns the exit for batch n on L1: the guardian's revert while the contract allows it, and the other exit.
-// It holds later too, because a halt keeps its text when L1 verifies the batch.
-func (in *Input) revertOr(n uint64, other string) string {
-	if in.verified(n) {
-		return fmt.Sprintf("L1 has verified batch %d, so it cannot be reverted; what is left: %s", n, other)
-	}
-	return fmt.Sprintf("unless L1 verifies it first, have the contract's guardian revert it "+
-		"(`holdfast contract revert --from %d`), then run `holdfast recover reconcile`; or else: %s", n, other)
+// obstacle describes what stands in the way at batch n.
+func (in *Input) obstacle(o cursor.Obstacle, n uint64) cursor.HaltDetails {
+	return cursor.HaltDetails{Obstacle: o, Batch: n, Verified: in.verified(n)}
 }
 
 func (in *Input) verified(n uint64) bool {
@@ -123,8 +110,27 @@ const MaxAdopted = cursor.MaxRange
 
 // Decide returns the decision that follows from an Input.
 func Decide(in Input) Decision {
+	d := in.aboutL1()
+	divergences := in.Cursor.Divergences()
+	if in.Order == nil || d.Finding != cursor.Consistent || len(divergences) == 0 {
+		return d
+	}
+	// The duty looks after L1 alone. An operator must not read "consistent" while another layer disagrees.
+	first := divergences[0]
+	d.Finding, d.First = cursor.Divergent, first.Batch
+	if d.Verb == Nothing {
+		return d.advise(first.Reason, in.Cursor.Remedies(first))
+	}
+	return d
+}
+
+// aboutL1 decides by comparing this history with L1's.
+func (in *Input) aboutL1() Decision {
 	heads := in.Cursor.Heads()
 	switch {
+	case in.Cursor.Contract().Frozen:
+		remedies := in.Cursor.Remedies(cursor.HaltRecord{Kind: cursor.HaltFrozen})
+		return Decision{Finding: cursor.Consistent}.advise(cursor.ErrFrozen.Error(), remedies)
 	case len(in.L1.Above) > 0:
 		return in.adopt(heads)
 	case in.L1.Last < in.landed():
@@ -135,7 +141,10 @@ func Decide(in Input) Decision {
 		d := Decision{Finding: cursor.Consistent, First: *in.Order.To + 1, Halts: in.stops()}
 		return in.goBack(d, heads, "an operator takes the state back")
 	}
-	return Decision{Verb: Nothing, Finding: cursor.Consistent, Reason: "L1 holds what this history holds, as far as it has come"}
+	return Decision{
+		Verb: Nothing, Finding: cursor.Consistent, L1Agrees: true,
+		Reason: "L1 holds what this history holds, as far as it has come",
+	}
 }
 
 // adopt decides about batches that L1 holds and this history does not.
@@ -150,25 +159,31 @@ func (in *Input) adopt(heads cursor.Heads) Decision {
 	where := fmt.Sprintf("L1 holds batches %d to %d that this history does not", first, above[len(above)-1].Number)
 	switch refused := slices.IndexFunc(above, func(h Held) bool { return h.Refused != nil }); {
 	case first-1 < heads.Finalized:
-		return d.stop(where+fmt.Sprintf(", and %d is finalized", heads.Finalized), exitFinal)
+		return d.blocked(where+fmt.Sprintf(", and %d is finalized", heads.Finalized),
+			in.obstacle(cursor.ObstacleFinalized, d.First))
 	case in.Kind != batch.PayloadTransitions:
-		return d.stop(where+"; L1's data hold net diffs, which no execution can prove", in.revertOr(first, exitRecover))
+		return d.blocked(where+"; L1's data hold net diffs, which no execution can prove",
+			in.obstacle(cursor.ObstacleNetDiffs, first))
 	case refused >= 0:
-		return d.stop(fmt.Sprintf("%s, and %v: it is never adopted", where, above[refused].Refused), in.revertOr(above[refused].Number, exitRefused))
+		return d.blocked(fmt.Sprintf("%s, and %v: it is never adopted", where, above[refused].Refused),
+			in.obstacle(cursor.ObstacleRefused, above[refused].Number))
 	case in.Order != nil && (in.Order.Reanchor || in.Order.To != nil):
-		return d.stop(where+": going back or sending again does not remove them", in.revertOr(first, exitAccept))
+		return d.blocked(where+": going back or sending again does not remove them",
+			in.obstacle(cursor.ObstacleUnvouched, first))
 	}
 	if foreign >= 0 {
 		if h := above[foreign]; !in.vouched(h) {
-			return d.stop(fmt.Sprintf("%s; nobody vouches for %d, header %x, which %x submitted (verified on L1: %t, by a verifier of proofs: %t, submitter allow-listed: %t)",
-				where, h.Number, h.HeaderHash, h.Submitter, h.Verified, in.L1.Verifies, slices.Contains(in.Allowed, h.Submitter)), in.revertOr(h.Number, exitAccept))
+			return d.blocked(fmt.Sprintf("%s; nobody vouches for %d, header %x, which %x submitted (verified on L1: %t, by a verifier of proofs: %t, submitter allow-listed: %t)",
+				where, h.Number, h.HeaderHash, h.Submitter, h.Verified, in.L1.Verifies, slices.Contains(in.Allowed, h.Submitter)),
+				in.obstacle(cursor.ObstacleUnvouched, h.Number))
 		}
 	}
 	if in.Order == nil && in.Strategy != consistency.L1Wins {
-		return d.stop(where, exitChoose)
+		return d.blocked(where, in.obstacle(cursor.ObstacleConsent, d.First))
 	}
 	if i := slices.IndexFunc(above, func(h Held) bool { return h.Missing != nil }); i >= 0 {
-		return d.wait(fmt.Sprintf("%s; batch %d cannot be read: %v", where, above[i].Number, above[i].Missing), in.revertOr(above[i].Number, exitMissing))
+		return d.blocked(fmt.Sprintf("%s; batch %d cannot be read: %v", where, above[i].Number, above[i].Missing),
+			in.obstacle(cursor.ObstacleUnreadable, above[i].Number))
 	}
 	if !in.settled() {
 		return d.unsettled(where)
@@ -205,11 +220,13 @@ func (in *Input) takenBack(heads cursor.Heads) Decision {
 	where := fmt.Sprintf("batches %d to %d had landed on L1 and are taken back", in.L1.Last+1, in.landed())
 	switch {
 	case in.L1.Last < heads.Finalized:
-		return d.stop(where+fmt.Sprintf(", and %d is finalized", heads.Finalized), exitFinal)
+		return d.blocked(where+fmt.Sprintf(", and %d is finalized", heads.Finalized),
+			in.obstacle(cursor.ObstacleFinalized, d.First))
 	case in.L1.Passed && (in.Order == nil || in.Order.To == nil || *in.Order.To > in.L1.Last):
-		return d.stop(where+"; they are of the lineage before this one, which the contract takes no more", fmt.Sprintf(exitPassed, in.L1.Last))
+		return d.blocked(where+"; they are of the lineage before this one, which the contract takes no more",
+			in.obstacle(cursor.ObstacleOlderLineage, d.First))
 	case in.Order == nil || !in.Order.Reanchor && in.Order.To == nil:
-		return d.stop(where, exitReverted)
+		return d.blocked(where, in.obstacle(cursor.ObstacleReverted, d.First))
 	case !in.settled():
 		return d.unsettled(where)
 	case in.Order.To != nil:
@@ -233,7 +250,48 @@ func (in *Input) goBack(d Decision, heads cursor.Heads, where string) Decision {
 	case to > heads.Sealed:
 		return d.stop(fmt.Sprintf("the newest batch is %d", heads.Sealed), "name a batch that exists")
 	}
+	if kept := in.keptDisputes(to); len(kept) > 0 && !in.Order.KeepDisputed {
+		anyway := cursor.Remedy{Text: "roll back, and keep it all the same", Commands: []string{
+			fmt.Sprintf("holdfast recover reconcile --batch %d --keep-disputed --reason WHY", to),
+		}}
+		reason := fmt.Sprintf("going back to batch %d would keep batch %d, which is disputed: %s",
+			to, kept[0].Batch, kept[0].Reason)
+		return d.advise(reason, append(in.Cursor.Remedies(kept[0]), anyway))
+	}
 	return in.act(d, cursor.Plan{Action: cursor.ActionRollBack, To: to}, where)
+}
+
+// keptDisputes returns the disputes about batches that a rollback keeps, although a deeper one could remove them.
+func (in *Input) keptDisputes(to uint64) []cursor.HaltRecord {
+	return slices.DeleteFunc(in.Cursor.Divergences(), func(h cursor.HaltRecord) bool {
+		return !in.Cursor.Disputes(h) || h.Batch > to || h.Batch <= in.L1.Verified
+	})
+}
+
+// rollbackSteps says what a rollback keeps and what it removes.
+func (in *Input) rollbackSteps(to uint64) []string {
+	removes := "no later batch is sealed yet"
+	if sealed := in.Cursor.Heads().Sealed; sealed > to {
+		removes = "remove " + batches(to+1, sealed) + " and what is open, which go to the Reverted stream"
+	}
+	out := []string{fmt.Sprintf("roll back to batch %d: keep %s; %s", to, batches(1, to), removes)}
+	for _, h := range in.keptDisputes(to) {
+		out = append(out, fmt.Sprintf("keep batch %d, although it is disputed (%s)", h.Batch, h.Kind))
+	}
+	if reverted := min(to, in.landed()); reverted > in.L1.Last {
+		out = append(out, "send "+batches(in.L1.Last+1, reverted)+" to L1 again, despite the guardian's revert")
+	}
+	return out
+}
+
+func batches(first, last uint64) string {
+	if first > last {
+		return "no batch"
+	}
+	if first == last {
+		return fmt.Sprintf("batch %d", first)
+	}
+	return fmt.Sprintf("batches %d to %d", first, last)
 }
 
 // stops returns the scopes that have to stop while L1 holds batches that this history lacks.
@@ -250,7 +308,8 @@ func (in *Input) act(d Decision, plan cursor.Plan, where string) Decision {
 	last, ok := in.Cursor.Reconciliation()
 	if ok && in.Order == nil && last.Outcome == cursor.Stopped && last.Plan.Action == plan.Action && last.Plan.To == plan.To &&
 		slices.Equal(last.Plan.Adopts, plan.Adopts) {
-		return d.stop(fmt.Sprintf("%s; reconciliation %d stopped: %s", where, last.Number, last.Detail), exitChoose)
+		return d.blocked(fmt.Sprintf("%s; reconciliation %d stopped: %s", where, last.Number, last.Detail),
+			in.obstacle(cursor.ObstacleConsent, d.First))
 	}
 	plan.Who, plan.Reason = "strategy "+string(in.Strategy), where
 	if in.Order != nil {
@@ -260,7 +319,10 @@ func (in *Input) act(d Decision, plan cursor.Plan, where string) Decision {
 		}
 	}
 	plan.Reason = cursor.Clip(plan.Reason, cursor.MaxText/4)
-	plan.Ends = Ends(in.Cursor, d.Halts)
+	plan.Ends = command.ScopeIntake | command.ScopeAnchoring // halts for other causes stay
+	if plan.Action == cursor.ActionReanchor {                // the only plan that halts nothing itself
+		plan.Ends = Ends(in.Cursor, d.Halts)
+	}
 	d.Verb, d.Plan, d.Reason = Act, plan, where
 	d.Steps = in.steps(plan)
 	return d
@@ -269,13 +331,12 @@ func (in *Input) act(d Decision, plan cursor.Plan, where string) Decision {
 // Ends returns the scopes whose halts end with a divergence from L1: those of scopes that are not halted yet, and those
 // that the verdict or a reconciliation halted. A halt for another reason stays.
 func Ends(c *cursor.Cursor, scopes command.Scope) (ends command.Scope) {
-	for _, s := range []command.Scope{command.ScopeIntake, command.ScopeAnchoring} {
-		i := slices.IndexFunc(c.Halts(), func(h cursor.HaltRecord) bool { return h.Scope == s })
-		if i < 0 && scopes&s != 0 || i >= 0 && c.Halts()[i].Cause == cursor.L1Differs {
-			ends |= s
+	for _, h := range c.Halts() {
+		if scopes &^= h.Scope; h.Cause == cursor.L1Differs {
+			ends |= h.Scope
 		}
 	}
-	return ends
+	return ends | scopes
 }
 
 // steps returns the steps of a plan in words.
@@ -289,17 +350,17 @@ func (in *Input) steps(p cursor.Plan) (out []string) {
 	}
 	switch p.Action {
 	case cursor.ActionAdopt:
-		out = append(out, fmt.Sprintf("roll back to batch %d: batches %d to %d and what is open go to the Reverted stream", p.To, p.To+1, heads.Sealed))
+		out = append(out, in.rollbackSteps(p.To)...)
 		for i, hash := range p.Adopts {
 			out = append(out, fmt.Sprintf("adopt batch %d with header %x from DA: execute it, prove its root", p.To+1+uint64(i), hash))
 		}
 		out = append(out, "let the zkVM execute them and the archive keep them, then record that L1 holds them")
 	case cursor.ActionRollBack:
-		out = append(out, fmt.Sprintf("roll back to batch %d: batches %d to %d and what is open go to the Reverted stream", p.To, p.To+1, heads.Sealed))
+		out = append(out, in.rollbackSteps(p.To)...)
 	case cursor.ActionReanchor:
 		out = append(out, fmt.Sprintf("send batches %d to %d again, as they are, at new nonces", p.To+1, heads.Sealed))
 	}
-	return append(out, "end the halts that go with the divergence")
+	return append(out, "end the halts that go with the divergence from L1; other halts stay")
 }
 
 func (d Decision) stop(reason, exit string) Decision {
@@ -307,12 +368,23 @@ func (d Decision) stop(reason, exit string) Decision {
 	return d
 }
 
-func (d Decision) unsettled(reason string) Decision {
-	d.Unsettled = true
-	return d.wait(reason+"; L1 has moved on since", "it ends by itself when the newest blocks are at depth")
+// advise stops, and names the remedies.
+func (d Decision) advise(reason string, remedies []cursor.Remedy) Decision {
+	d.Remedies = remedies
+	return d.stop(reason, cursor.Advice(remedies))
 }
 
-func (d Decision) wait(reason, exit string) Decision {
-	d.Verb, d.Reason, d.Exit = Wait, reason, exit
+// blocked stops at an obstacle, or waits if the obstacle may pass without a decision.
+func (d Decision) blocked(reason string, by cursor.HaltDetails) Decision {
+	d = d.advise(reason, by.L1Remedies())
+	if d.Details = by; by.Obstacle == cursor.ObstacleUnreadable {
+		d.Verb = Wait
+	}
+	return d
+}
+
+func (d Decision) unsettled(reason string) Decision {
+	d.Verb, d.Unsettled = Wait, true
+	d.Reason, d.Exit = reason+"; L1 has moved on since", "it ends by itself when the newest blocks are at depth"
 	return d
 }

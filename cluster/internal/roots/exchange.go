@@ -39,6 +39,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 const (
@@ -51,6 +52,8 @@ const (
 type Machine interface {
 	Position() fsm.Position
 	Unfinalized() []fsm.SealInfo
+	Cursor() *cursor.Cursor
+	Status() fsm.Status
 }
 
 // Raft is what the exchange needs of the consensus instance.

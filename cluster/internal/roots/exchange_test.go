@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 func ids(n int) []string { return []string{"a", "b", "c", "d", "e"}[:n] }
@@ -33,6 +34,14 @@ type cluster struct {
 	leader string
 	silent []string // calls to these time out
 	events []string
+	cursor cursor.Cursor
+}
+
+func (c *cluster) Status() fsm.Status { return fsm.Status{} }
+
+func (c *cluster) Cursor() (cur *cursor.Cursor) {
+	c.locked(func() { cur = c.cursor.Clone() })
+	return cur
 }
 
 func (c *cluster) Voters() []string            { return c.voters }
@@ -62,7 +71,10 @@ func (m member) note(what string) { m.locked(func() { m.events = append(m.events
 
 func (m member) IsLeader() bool { return m.LeaderID() == m.id }
 
-func (m member) Commit(_ context.Context, t command.Type, _ []byte) error {
+func (m member) Commit(_ context.Context, t command.Type, body []byte) error {
+	if h, err := command.DecodeHalt(body); t == command.TypeHalt && err == nil {
+		m.locked(func() { m.cursor.Halt(h.Scope, h.Reason, h.Exit, cursor.Context{}) })
+	}
 	m.note(map[command.Type]string{command.TypeHalt: "halts", command.TypeQuarantine: "records a quarantine"}[t])
 	return nil
 }
@@ -213,4 +225,32 @@ func TestRootsOfOthersAreRefused(t *testing.T) {
 			t.Errorf("%s was taken", name)
 		}
 	}
+}
+
+// Below the minimum version of typed halts, a halt for maintenance hides that of the dispute.
+func TestDisputeHaltsForAsLongAsItLasts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const both = command.ScopeIntake | command.ScopeAnchoring
+		c := newCluster(t, 3)
+		c.cursor.Halt(both, "operator: maintenance", "", cursor.Context{})
+		c.link(c.voters...)
+		for i, id := range c.voters {
+			c.seal(id, byte(i))
+		}
+		haltedAfterResume := func() command.Scope {
+			c.after(time.Second)
+			c.locked(func() { _ = c.cursor.Resume(both, "done", cursor.Context{}) })
+			c.after(time.Second)
+			return c.Cursor().HaltedFor(cursor.HaltDisputedRoots)
+		}
+		for range 2 {
+			if haltedAfterResume() != both {
+				t.Fatal("a resume has ended the halt of a dispute that lasts")
+			}
+		}
+		c.locked(func() { _, _ = c.cursor.RollbackTo(0, 0, "test", nil, cursor.Context{Index: 71}) })
+		if haltedAfterResume() != 0 {
+			t.Error("a seal that was rolled back still halts")
+		}
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 const (
@@ -27,7 +28,7 @@ func (x *Exchange) evaluate(k sealKey) {
 	case noMajority:
 		x.cfg.Logger.Error("replicas' roots have no majority",
 			slog.Uint64("batch", k.batch), slog.Uint64("index", k.index))
-		x.once(haltAction(k), func() { x.halt(k) })
+		x.once(haltAction(k), func() { x.keepHalted(k) })
 	case agreed:
 		for _, r := range minority {
 			if r.Node == x.cfg.Self {
@@ -61,27 +62,33 @@ func (x *Exchange) commit(t command.Type, body []byte) error {
 	return x.cfg.Log.Commit(ctx, t, body)
 }
 
-// halt stops intake and anchoring if this replica leads. It leaves that to another leader if there is one, and retries
-// while there is none.
-func (x *Exchange) halt(k sealKey) {
+// keepHalted runs for as long as a seal is disputed. Whenever this replica leads and the halt is absent, it proposes
+// the halt: an operator may have resumed, or have ended another halt that hid this one.
+func (x *Exchange) keepHalted(k sealKey) {
+	defer x.acted.Delete(haltAction(k))
+	h := cursor.Halting{
+		Scope: command.ScopeIntake | command.ScopeAnchoring, Kind: cursor.HaltDisputedRoots,
+		HaltDetails: cursor.HaltDetails{Batch: k.batch},
+		Reason:      fmt.Sprintf("replicas state different roots for batch %d and none has a majority", k.batch),
+	}
 	for ctx := x.cfg.Tasks.Context(); ctx.Err() == nil; task.Sleep(ctx, pushBackoff) {
-		if x.cfg.Log.IsLeader() {
-			h := command.Halt{
-				Scope:  command.ScopeIntake | command.ScopeAnchoring,
-				Reason: fmt.Sprintf("replicas state different roots for batch %d and none has a majority", k.batch),
-				Exit: "find the correct replica, recover the cluster from it (deploy/runbooks/disputed-roots.md), " +
-					"then resume",
-				TimeMs: x.cfg.NowMs(),
-			}
-			if x.commit(command.TypeHalt, h.Append(nil)) == nil {
-				return
-			}
+		cur, version := x.cfg.Machine.Cursor(), x.cfg.Machine.Status().MinVersion
+		if !x.disputed(cur, k) {
+			return
 		}
-		if leader := x.cfg.Raft.LeaderID(); leader != "" && leader != x.cfg.Self {
-			x.acted.Delete(haltAction(k))
-			return // the leader has the same claims, or will have them
+		if x.cfg.Log.IsLeader() && cur.Lacks(h, version) != 0 {
+			h.TimeMs = x.cfg.NowMs()
+			_ = x.commit(cur.HaltCommand(h, version)) // the next round tries again
 		}
 	}
+}
+
+// disputed reports whether no root of a seal has a majority, and no rollback has removed that seal.
+func (x *Exchange) disputed(cur *cursor.Cursor, k sealKey) bool {
+	v, _, _ := x.claims.judge(k, x.cfg.Raft.Voters())
+	return v == noMajority && !slices.ContainsFunc(cur.Rollbacks(), func(r cursor.RollbackRecord) bool {
+		return r.Index > k.index && r.To < k.batch
+	})
 }
 
 // recordQuarantine records the quarantine of a replica in the minority, if this replica leads.

@@ -203,8 +203,12 @@ func (x *examination) self(ctx context.Context) []Finding {
 	if s.GetLeader() == "" {
 		out = append(out, x.noLeader(ctx)...)
 	}
-	for _, halt := range s.GetHalts() {
-		reason, exit, _ := strings.Cut(halt, "; exit: ")
+	for i, halt := range s.GetHalts() {
+		reason, exit, _ := strings.Cut(halt, "; exit: ") // a replica of an earlier release has only the text
+		if typed := s.GetActiveHalts(); i < len(typed) {
+			exit = typed[i].GetExit()
+			reason = strings.TrimSuffix(halt, "; exit: "+exit)
+		}
 		out = append(out, wrong(own.id, exit, "%s", reason))
 	}
 	if why := s.GetDisk().GetRefuses(); why != "" {

@@ -3,7 +3,6 @@ import type { AuditEntry, GetJournalResponse, JournalEvent } from '@holdfast-rol
 import { JournalEventKind } from '@holdfast-rollup/client'
 import { useState } from 'preact/hooks'
 import { clock, duration } from './format'
-import { withCurrentNames } from './former'
 import { denied, Details, Panel, Trouble } from './parts'
 import type { Heard } from './poll'
 import { usePoll } from './poll'
@@ -82,7 +81,7 @@ export function Events(records: Records) {
             <span class="dot" aria-hidden="true" />
             <div>
               <b>{title}</b> {says}
-              {raw ? <Details>{withCurrentNames(raw)}</Details> : null}
+              {raw ? <Details>{raw}</Details> : null}
             </div>
           </li>
         ))}

@@ -2,7 +2,6 @@ import type { ConnectError } from '@holdfast-rollup/client'
 import { Code, reasonOf } from '@holdfast-rollup/client'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { withCurrentNames } from './former'
 
 export type Mood = 'well' | 'warned' | 'broken' | 'unknown'
 
@@ -35,7 +34,7 @@ export function Command({ text }: { text: string }) {
 
 /** Text in which commands stand between backquotes, as replicas write it. */
 export function Prose({ text }: { text: string }) {
-  return <>{withCurrentNames(text).split('`').map((part, i) => i % 2 ? <code key={i}>{part}</code> : part)}</>
+  return <>{text.split('`').map((part, i) => i % 2 ? <code key={i}>{part}</code> : part)}</>
 }
 
 /** The replica's own words, such as an error. They are for finding a cause, and stay folded until then. */

@@ -3,7 +3,6 @@ import { StateService, SubmitLatencyResponseSchema } from '@holdfast-rollup/clie
 import type { Locator, Page } from '@playwright/test'
 import { expect } from '@playwright/test'
 import { amount, counted } from '../src/format'
-import { withCurrentNames } from '../src/former'
 import { within } from '../src/latency'
 import { checkLink, heads, service, settled, site, test } from './devnet'
 import { cutOff, screens, shifted, watchLayout } from './layout'
@@ -141,13 +140,6 @@ test('numbers keep all their digits, and nouns agree with them', () => {
   expect(amounts).toEqual(['0', '0.000005', '1.5', '100', '1.50'])
   expect(amount(2n ** 64n - 1n, 18)).toBe('18.446744073709551615')
   expect([0, 1n, 2].map(n => counted(n, 'transition'))).toEqual(['0 transitions', '1 transition', '2 transitions'])
-})
-
-test("a halt's commands have today's names", () => {
-  const quoted = (...commands: string[]) => commands.map(c => `\`holdfast ${c}\``).join(', or ')
-  expect(withCurrentNames(quoted('reconcile --to 7', 'reconcile', 'core diff', 'asset register', 'cluster resume')))
-    .toBe(quoted('recover reconcile --batch 7', 'recover reconcile', 'cluster core diff', 'market asset register',
-      'cluster resume'))
 })
 
 test('latency is that of the time between two looks at one leader', () => {

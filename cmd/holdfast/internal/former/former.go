@@ -54,18 +54,3 @@ func Flags() []Flag {
 		{"price", "cycle-price", "bench prove"},
 	}
 }
-
-// WithCurrentNames rewrites the commands that a replica's text quotes. Replicas store the texts of halts, so those keep
-// the names of their time.
-func WithCurrentNames(text string) string {
-	if !strings.Contains(text, "`holdfast ") {
-		return text
-	}
-	pairs := []string{"`holdfast " + "reconcile --to ", "`holdfast recover reconcile --batch "}
-	for old, now := range Commands() {
-		for _, end := range []string{" ", "`"} {
-			pairs = append(pairs, "`holdfast "+old+end, "`holdfast "+now+end)
-		}
-	}
-	return strings.NewReplacer(pairs...).Replace(text)
-}

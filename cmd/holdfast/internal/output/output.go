@@ -15,7 +15,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/former"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 )
 
@@ -50,7 +49,7 @@ func (out *Printer) Documents() *json.Encoder { return json.NewEncoder(textfile.
 func Row(w io.Writer, cells ...any) {
 	text := make([]string, len(cells))
 	for i, c := range cells {
-		text[i] = textfile.Printable(former.WithCurrentNames(fmt.Sprint(c)))
+		text[i] = textfile.Printable(fmt.Sprint(c))
 	}
 	_, _ = fmt.Fprintln(w, strings.Join(text, "\t"))
 }

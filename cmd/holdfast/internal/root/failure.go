@@ -11,7 +11,6 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/former"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -26,7 +25,7 @@ func reportError(a *app.App, err error) int {
 		return exitcode.OK
 	}
 	code := exitcode.Of(err)
-	lines := []string{former.WithCurrentNames(errorText(err))}
+	lines := []string{errorText(err)}
 	switch hint := nextStep(err, code); {
 	case hint != "":
 		lines = append(lines, hint)

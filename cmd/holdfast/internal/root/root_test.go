@@ -2,6 +2,7 @@ package root
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"io/fs"
 	"os"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/former"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 func isFormer(f *pflag.Flag) bool {
@@ -96,14 +98,37 @@ func TestFormerNamesAreTheSameCommands(t *testing.T) {
 		mustRefuse(t, exitcode.Usage, "--first 3 is above --last 2", strings.Fields(line)...)
 	}
 	mustRefuse(t, exitcode.Usage, "unknown flag: --from", "batch", "da", "check", "--from", "3")
+}
 
-	got := former.WithCurrentNames("`holdfast " + "reconcile --to 7`, `holdfast " + "resume` or `holdfast status`")
-	if want := "`holdfast recover reconcile --batch 7`, `holdfast cluster resume` or `holdfast status`"; got != want {
-		t.Errorf("got %s, want %s", got, want)
+// Every command of every remedy can be pasted: it has today's names, and its flags and arguments parse.
+func TestRemediesAreCommands(t *testing.T) {
+	lines := map[string]bool{}
+	for _, kind := range cursor.HaltKinds() {
+		for obstacle := range cursor.ObstacleOlderLineage + 1 {
+			h := cursor.HaltRecord{Scope: cursor.ScopeIntake, Kind: kind}
+			h.Batch, h.Obstacle = 3, obstacle
+			for _, remedy := range cursor.New().Remedies(h) {
+				for _, line := range remedy.Commands {
+					lines[line] = true
+				}
+			}
+		}
+	}
+	program := allCommands()
+	for line := range lines {
+		args := strings.Fields(line)[1:]
+		if problem := unknownPart(program, args); problem != "" {
+			t.Fatalf("%s: %s", line, problem)
+		}
+		c, rest, _ := program.Find(args)
+		c.InitDefaultHelpFlag()
+		if err := errors.Join(c.ParseFlags(rest), c.ValidateArgs(c.Flags().Args())); err != nil {
+			t.Errorf("%s: %v", line, err)
+		}
 	}
 }
 
-// Hints and errors quote commands by today's names. Those of fsm are replicated, so they keep theirs.
+// Hints and errors quote commands by today's names. The former names in fsm are stored, and never shown.
 func TestHintsUseCurrentNames(t *testing.T) {
 	program, quoted, seen := allCommands(), regexp.MustCompile("`holdfast ([a-z][\\w -]*)"), 0
 	for _, top := range []string{"cluster", "sync", "rpc/server", "rpc/client", "rpc/internal", "cmd/holdfast"} {

@@ -374,7 +374,9 @@ type StatusResponse struct {
 	// transitions.
 	BacklogPercent uint32 `protobuf:"varint,40,opt,name=backlog_percent,json=backlogPercent,proto3" json:"backlog_percent,omitempty"`
 	// What the backlog consists of, in words; empty below half of the limit.
-	Backlog       string `protobuf:"bytes,41,opt,name=backlog,proto3" json:"backlog,omitempty"`
+	Backlog string `protobuf:"bytes,41,opt,name=backlog,proto3" json:"backlog,omitempty"`
+	// The halts, each with its cause and its remedies.
+	ActiveHalts   []*ActiveHalt `protobuf:"bytes,50,rep,name=active_halts,json=activeHalts,proto3" json:"active_halts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -596,6 +598,13 @@ func (x *StatusResponse) GetBacklog() string {
 		return x.Backlog
 	}
 	return ""
+}
+
+func (x *StatusResponse) GetActiveHalts() []*ActiveHalt {
+	if x != nil {
+		return x.ActiveHalts
+	}
+	return nil
 }
 
 // ContractStatus describes the contract as the leader has read it. Version 1 has no other field.
@@ -936,6 +945,161 @@ func (x *TransferLeadershipResponse) GetFrom() string {
 	return ""
 }
 
+// ActiveHalt is one cause that stops one activity.
+type ActiveHalt struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The activity that is stopped.
+	Scope HaltScope `protobuf:"varint,1,opt,name=scope,proto3,enum=holdfast.v1.HaltScope" json:"scope,omitempty"`
+	// Name of the cause, such as "operator" or "core_dispute". The manual's page repair/halts lists all.
+	Cause string `protobuf:"bytes,2,opt,name=cause,proto3" json:"cause,omitempty"`
+	// What happened, for people.
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The first batch that the halt is about; 0 if none.
+	Batch uint64 `protobuf:"varint,4,opt,name=batch,proto3" json:"batch,omitempty"`
+	// True if that batch may be wrong, and is still part of the history.
+	Disputed bool `protobuf:"varint,5,opt,name=disputed,proto3" json:"disputed,omitempty"`
+	// The ways to end the halt in the present state, the safe choice first.
+	Remedies []*Remedy `protobuf:"bytes,6,rep,name=remedies,proto3" json:"remedies,omitempty"`
+	// The remedies as one line of text.
+	Exit          string `protobuf:"bytes,7,opt,name=exit,proto3" json:"exit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ActiveHalt) Reset() {
+	*x = ActiveHalt{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ActiveHalt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ActiveHalt) ProtoMessage() {}
+
+func (x *ActiveHalt) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ActiveHalt.ProtoReflect.Descriptor instead.
+func (*ActiveHalt) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ActiveHalt) GetScope() HaltScope {
+	if x != nil {
+		return x.Scope
+	}
+	return HaltScope_HALT_SCOPE_UNSPECIFIED
+}
+
+func (x *ActiveHalt) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *ActiveHalt) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *ActiveHalt) GetBatch() uint64 {
+	if x != nil {
+		return x.Batch
+	}
+	return 0
+}
+
+func (x *ActiveHalt) GetDisputed() bool {
+	if x != nil {
+		return x.Disputed
+	}
+	return false
+}
+
+func (x *ActiveHalt) GetRemedies() []*Remedy {
+	if x != nil {
+		return x.Remedies
+	}
+	return nil
+}
+
+func (x *ActiveHalt) GetExit() string {
+	if x != nil {
+		return x.Exit
+	}
+	return ""
+}
+
+// Remedy is one way to end a halt.
+type Remedy struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// When to choose it, and what to do before the commands. May be empty.
+	Text string `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	// Whole command lines, to be run in this order. No argument has spaces or quotes.
+	Commands      []string `protobuf:"bytes,2,rep,name=commands,proto3" json:"commands,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Remedy) Reset() {
+	*x = Remedy{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Remedy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Remedy) ProtoMessage() {}
+
+func (x *Remedy) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Remedy.ProtoReflect.Descriptor instead.
+func (*Remedy) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Remedy) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *Remedy) GetCommands() []string {
+	if x != nil {
+		return x.Commands
+	}
+	return nil
+}
+
 // HaltRequest names the activity to stop.
 type HaltRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -949,7 +1113,7 @@ type HaltRequest struct {
 
 func (x *HaltRequest) Reset() {
 	*x = HaltRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[8]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -961,7 +1125,7 @@ func (x *HaltRequest) String() string {
 func (*HaltRequest) ProtoMessage() {}
 
 func (x *HaltRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[8]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -974,7 +1138,7 @@ func (x *HaltRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HaltRequest.ProtoReflect.Descriptor instead.
 func (*HaltRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{8}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *HaltRequest) GetScope() HaltScope {
@@ -994,8 +1158,8 @@ func (x *HaltRequest) GetReason() string {
 // HaltResponse lists the active halts.
 type HaltResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// True if this call halted the scope, or made a reconciliation's halt outlast that reconciliation. False if the scope was
-	// already halted; halts then gives the reason.
+	// True if this call halted the scope, or made the halt outlast its other causes. False if it changed nothing; halts
+	// then gives the reason.
 	Halted bool `protobuf:"varint,1,opt,name=halted,proto3" json:"halted,omitempty"`
 	// State with the halt.
 	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
@@ -1007,7 +1171,7 @@ type HaltResponse struct {
 
 func (x *HaltResponse) Reset() {
 	*x = HaltResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[9]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1019,7 +1183,7 @@ func (x *HaltResponse) String() string {
 func (*HaltResponse) ProtoMessage() {}
 
 func (x *HaltResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[9]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1032,7 +1196,7 @@ func (x *HaltResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HaltResponse.ProtoReflect.Descriptor instead.
 func (*HaltResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{9}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *HaltResponse) GetHalted() bool {
@@ -1062,14 +1226,16 @@ type ResumeRequest struct {
 	// The activity to resume.
 	Scope HaltScope `protobuf:"varint,1,opt,name=scope,proto3,enum=holdfast.v1.HaltScope" json:"scope,omitempty"`
 	// The reason, for the audit trail. 1 to 1024 bytes.
-	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	Reason string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Ends only the halt with this cause (ActiveHalt.cause). Empty ends all halts of the scope.
+	Cause         string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[10]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1081,7 +1247,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[10]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1094,7 +1260,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{10}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ResumeRequest) GetScope() HaltScope {
@@ -1111,6 +1277,13 @@ func (x *ResumeRequest) GetReason() string {
 	return ""
 }
 
+func (x *ResumeRequest) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
 // ResumeResponse lists the remaining halts.
 type ResumeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1119,14 +1292,16 @@ type ResumeResponse struct {
 	// State with the halt ended.
 	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
 	// Remaining halts, each with the way to end it; empty if there are none.
-	Halts         []string `protobuf:"bytes,3,rep,name=halts,proto3" json:"halts,omitempty"`
+	Halts []string `protobuf:"bytes,3,rep,name=halts,proto3" json:"halts,omitempty"`
+	// The halts that this call ended.
+	Ended         []*ActiveHalt `protobuf:"bytes,4,rep,name=ended,proto3" json:"ended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[11]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1138,7 +1313,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[11]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1151,7 +1326,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{11}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ResumeResponse) GetResumed() bool {
@@ -1175,6 +1350,13 @@ func (x *ResumeResponse) GetHalts() []string {
 	return nil
 }
 
+func (x *ResumeResponse) GetEnded() []*ActiveHalt {
+	if x != nil {
+		return x.Ended
+	}
+	return nil
+}
+
 // AnchorAttempt is one signed transaction at an anchor's nonce.
 type AnchorAttempt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1192,7 +1374,7 @@ type AnchorAttempt struct {
 
 func (x *AnchorAttempt) Reset() {
 	*x = AnchorAttempt{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[12]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1204,7 +1386,7 @@ func (x *AnchorAttempt) String() string {
 func (*AnchorAttempt) ProtoMessage() {}
 
 func (x *AnchorAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[12]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1217,7 +1399,7 @@ func (x *AnchorAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnchorAttempt.ProtoReflect.Descriptor instead.
 func (*AnchorAttempt) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{12}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AnchorAttempt) GetTxHash() []byte {
@@ -1285,7 +1467,7 @@ type InFlightAnchor struct {
 
 func (x *InFlightAnchor) Reset() {
 	*x = InFlightAnchor{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[13]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1297,7 +1479,7 @@ func (x *InFlightAnchor) String() string {
 func (*InFlightAnchor) ProtoMessage() {}
 
 func (x *InFlightAnchor) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[13]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1310,7 +1492,7 @@ func (x *InFlightAnchor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InFlightAnchor.ProtoReflect.Descriptor instead.
 func (*InFlightAnchor) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{13}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *InFlightAnchor) GetKind() AnchorKind {
@@ -1420,7 +1602,7 @@ type ListAnchorsRequest struct {
 
 func (x *ListAnchorsRequest) Reset() {
 	*x = ListAnchorsRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[14]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1432,7 +1614,7 @@ func (x *ListAnchorsRequest) String() string {
 func (*ListAnchorsRequest) ProtoMessage() {}
 
 func (x *ListAnchorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[14]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1445,7 +1627,7 @@ func (x *ListAnchorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAnchorsRequest.ProtoReflect.Descriptor instead.
 func (*ListAnchorsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{14}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{16}
 }
 
 // ListAnchorsResponse is the anchors, as this replica has them.
@@ -1461,7 +1643,7 @@ type ListAnchorsResponse struct {
 
 func (x *ListAnchorsResponse) Reset() {
 	*x = ListAnchorsResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[15]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1473,7 +1655,7 @@ func (x *ListAnchorsResponse) String() string {
 func (*ListAnchorsResponse) ProtoMessage() {}
 
 func (x *ListAnchorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[15]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1486,7 +1668,7 @@ func (x *ListAnchorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAnchorsResponse.ProtoReflect.Descriptor instead.
 func (*ListAnchorsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{15}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListAnchorsResponse) GetAnchors() []*InFlightAnchor {
@@ -1518,7 +1700,7 @@ type RetryAnchorRequest struct {
 
 func (x *RetryAnchorRequest) Reset() {
 	*x = RetryAnchorRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[16]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1530,7 +1712,7 @@ func (x *RetryAnchorRequest) String() string {
 func (*RetryAnchorRequest) ProtoMessage() {}
 
 func (x *RetryAnchorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[16]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1543,7 +1725,7 @@ func (x *RetryAnchorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryAnchorRequest.ProtoReflect.Descriptor instead.
 func (*RetryAnchorRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{16}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RetryAnchorRequest) GetKind() AnchorKind {
@@ -1578,7 +1760,7 @@ type RetryAnchorResponse struct {
 
 func (x *RetryAnchorResponse) Reset() {
 	*x = RetryAnchorResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[17]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1590,7 +1772,7 @@ func (x *RetryAnchorResponse) String() string {
 func (*RetryAnchorResponse) ProtoMessage() {}
 
 func (x *RetryAnchorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[17]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1603,7 +1785,7 @@ func (x *RetryAnchorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryAnchorResponse.ProtoReflect.Descriptor instead.
 func (*RetryAnchorResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{17}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RetryAnchorResponse) GetAnchor() *InFlightAnchor {
@@ -1628,7 +1810,7 @@ type CancelAnchorRequest struct {
 
 func (x *CancelAnchorRequest) Reset() {
 	*x = CancelAnchorRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[18]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1640,7 +1822,7 @@ func (x *CancelAnchorRequest) String() string {
 func (*CancelAnchorRequest) ProtoMessage() {}
 
 func (x *CancelAnchorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[18]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1653,7 +1835,7 @@ func (x *CancelAnchorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelAnchorRequest.ProtoReflect.Descriptor instead.
 func (*CancelAnchorRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{18}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CancelAnchorRequest) GetKind() AnchorKind {
@@ -1688,7 +1870,7 @@ type CancelAnchorResponse struct {
 
 func (x *CancelAnchorResponse) Reset() {
 	*x = CancelAnchorResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[19]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1700,7 +1882,7 @@ func (x *CancelAnchorResponse) String() string {
 func (*CancelAnchorResponse) ProtoMessage() {}
 
 func (x *CancelAnchorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[19]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1713,7 +1895,7 @@ func (x *CancelAnchorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelAnchorResponse.ProtoReflect.Descriptor instead.
 func (*CancelAnchorResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{19}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CancelAnchorResponse) GetAnchor() *InFlightAnchor {
@@ -1732,7 +1914,7 @@ type ConfigRequest struct {
 
 func (x *ConfigRequest) Reset() {
 	*x = ConfigRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[20]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1744,7 +1926,7 @@ func (x *ConfigRequest) String() string {
 func (*ConfigRequest) ProtoMessage() {}
 
 func (x *ConfigRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[20]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1757,7 +1939,7 @@ func (x *ConfigRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigRequest.ProtoReflect.Descriptor instead.
 func (*ConfigRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{20}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{22}
 }
 
 // ConfigResponse is the effective configuration.
@@ -1771,7 +1953,7 @@ type ConfigResponse struct {
 
 func (x *ConfigResponse) Reset() {
 	*x = ConfigResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[21]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1783,7 +1965,7 @@ func (x *ConfigResponse) String() string {
 func (*ConfigResponse) ProtoMessage() {}
 
 func (x *ConfigResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[21]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1796,7 +1978,7 @@ func (x *ConfigResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigResponse.ProtoReflect.Descriptor instead.
 func (*ConfigResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{21}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ConfigResponse) GetYaml() string {
@@ -1821,7 +2003,7 @@ type SessionFilter struct {
 
 func (x *SessionFilter) Reset() {
 	*x = SessionFilter{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[22]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1833,7 +2015,7 @@ func (x *SessionFilter) String() string {
 func (*SessionFilter) ProtoMessage() {}
 
 func (x *SessionFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[22]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1846,7 +2028,7 @@ func (x *SessionFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionFilter.ProtoReflect.Descriptor instead.
 func (*SessionFilter) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{22}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SessionFilter) GetSession() uint64 {
@@ -1889,7 +2071,7 @@ type OpenSession struct {
 
 func (x *OpenSession) Reset() {
 	*x = OpenSession{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[23]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1901,7 +2083,7 @@ func (x *OpenSession) String() string {
 func (*OpenSession) ProtoMessage() {}
 
 func (x *OpenSession) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[23]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1914,7 +2096,7 @@ func (x *OpenSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSession.ProtoReflect.Descriptor instead.
 func (*OpenSession) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{23}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *OpenSession) GetSession() uint64 {
@@ -1967,7 +2149,7 @@ type ListSessionsRequest struct {
 
 func (x *ListSessionsRequest) Reset() {
 	*x = ListSessionsRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[24]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1979,7 +2161,7 @@ func (x *ListSessionsRequest) String() string {
 func (*ListSessionsRequest) ProtoMessage() {}
 
 func (x *ListSessionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[24]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1992,7 +2174,7 @@ func (x *ListSessionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSessionsRequest.ProtoReflect.Descriptor instead.
 func (*ListSessionsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{24}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListSessionsRequest) GetFilter() *SessionFilter {
@@ -2031,7 +2213,7 @@ type ListSessionsResponse struct {
 
 func (x *ListSessionsResponse) Reset() {
 	*x = ListSessionsResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[25]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2043,7 +2225,7 @@ func (x *ListSessionsResponse) String() string {
 func (*ListSessionsResponse) ProtoMessage() {}
 
 func (x *ListSessionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[25]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2056,7 +2238,7 @@ func (x *ListSessionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSessionsResponse.ProtoReflect.Descriptor instead.
 func (*ListSessionsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{25}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ListSessionsResponse) GetSessions() []*OpenSession {
@@ -2091,7 +2273,7 @@ type EndSessionsRequest struct {
 
 func (x *EndSessionsRequest) Reset() {
 	*x = EndSessionsRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[26]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2103,7 +2285,7 @@ func (x *EndSessionsRequest) String() string {
 func (*EndSessionsRequest) ProtoMessage() {}
 
 func (x *EndSessionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[26]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2116,7 +2298,7 @@ func (x *EndSessionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionsRequest.ProtoReflect.Descriptor instead.
 func (*EndSessionsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{26}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *EndSessionsRequest) GetFilter() *SessionFilter {
@@ -2139,7 +2321,7 @@ type EndSessionsResponse struct {
 
 func (x *EndSessionsResponse) Reset() {
 	*x = EndSessionsResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[27]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2151,7 +2333,7 @@ func (x *EndSessionsResponse) String() string {
 func (*EndSessionsResponse) ProtoMessage() {}
 
 func (x *EndSessionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[27]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2164,7 +2346,7 @@ func (x *EndSessionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionsResponse.ProtoReflect.Descriptor instead.
 func (*EndSessionsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{27}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *EndSessionsResponse) GetEnded() uint64 {
@@ -2192,7 +2374,7 @@ type SetLogLevelRequest struct {
 
 func (x *SetLogLevelRequest) Reset() {
 	*x = SetLogLevelRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[28]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2204,7 +2386,7 @@ func (x *SetLogLevelRequest) String() string {
 func (*SetLogLevelRequest) ProtoMessage() {}
 
 func (x *SetLogLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[28]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2217,7 +2399,7 @@ func (x *SetLogLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLogLevelRequest.ProtoReflect.Descriptor instead.
 func (*SetLogLevelRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{28}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SetLogLevelRequest) GetLevel() string {
@@ -2238,7 +2420,7 @@ type SetLogLevelResponse struct {
 
 func (x *SetLogLevelResponse) Reset() {
 	*x = SetLogLevelResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2250,7 +2432,7 @@ func (x *SetLogLevelResponse) String() string {
 func (*SetLogLevelResponse) ProtoMessage() {}
 
 func (x *SetLogLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2263,7 +2445,7 @@ func (x *SetLogLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLogLevelResponse.ProtoReflect.Descriptor instead.
 func (*SetLogLevelResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{29}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SetLogLevelResponse) GetBefore() string {
@@ -2288,7 +2470,7 @@ type Setting struct {
 
 func (x *Setting) Reset() {
 	*x = Setting{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2300,7 +2482,7 @@ func (x *Setting) String() string {
 func (*Setting) ProtoMessage() {}
 
 func (x *Setting) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2313,7 +2495,7 @@ func (x *Setting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setting.ProtoReflect.Descriptor instead.
 func (*Setting) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{30}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Setting) GetName() string {
@@ -2346,7 +2528,7 @@ type ListSettingsRequest struct {
 
 func (x *ListSettingsRequest) Reset() {
 	*x = ListSettingsRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2358,7 +2540,7 @@ func (x *ListSettingsRequest) String() string {
 func (*ListSettingsRequest) ProtoMessage() {}
 
 func (x *ListSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2371,7 +2553,7 @@ func (x *ListSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSettingsRequest.ProtoReflect.Descriptor instead.
 func (*ListSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{31}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{33}
 }
 
 // ListSettingsResponse has every setting.
@@ -2385,7 +2567,7 @@ type ListSettingsResponse struct {
 
 func (x *ListSettingsResponse) Reset() {
 	*x = ListSettingsResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[32]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2397,7 +2579,7 @@ func (x *ListSettingsResponse) String() string {
 func (*ListSettingsResponse) ProtoMessage() {}
 
 func (x *ListSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[32]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2410,7 +2592,7 @@ func (x *ListSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSettingsResponse.ProtoReflect.Descriptor instead.
 func (*ListSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{32}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListSettingsResponse) GetSettings() []*Setting {
@@ -2433,7 +2615,7 @@ type ChangeSettingRequest struct {
 
 func (x *ChangeSettingRequest) Reset() {
 	*x = ChangeSettingRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[33]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2445,7 +2627,7 @@ func (x *ChangeSettingRequest) String() string {
 func (*ChangeSettingRequest) ProtoMessage() {}
 
 func (x *ChangeSettingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[33]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2458,7 +2640,7 @@ func (x *ChangeSettingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSettingRequest.ProtoReflect.Descriptor instead.
 func (*ChangeSettingRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{33}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ChangeSettingRequest) GetName() string {
@@ -2488,7 +2670,7 @@ type ChangeSettingResponse struct {
 
 func (x *ChangeSettingResponse) Reset() {
 	*x = ChangeSettingResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[34]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2500,7 +2682,7 @@ func (x *ChangeSettingResponse) String() string {
 func (*ChangeSettingResponse) ProtoMessage() {}
 
 func (x *ChangeSettingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[34]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2513,7 +2695,7 @@ func (x *ChangeSettingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSettingResponse.ProtoReflect.Descriptor instead.
 func (*ChangeSettingResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{34}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ChangeSettingResponse) GetBefore() *Setting {
@@ -2539,7 +2721,7 @@ type SubmitLatencyRequest struct {
 
 func (x *SubmitLatencyRequest) Reset() {
 	*x = SubmitLatencyRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[35]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2551,7 +2733,7 @@ func (x *SubmitLatencyRequest) String() string {
 func (*SubmitLatencyRequest) ProtoMessage() {}
 
 func (x *SubmitLatencyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[35]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2564,7 +2746,7 @@ func (x *SubmitLatencyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitLatencyRequest.ProtoReflect.Descriptor instead.
 func (*SubmitLatencyRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{35}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{37}
 }
 
 // SubmitLatencyResponse is a histogram of the time from a group of submissions to its receipts, since the leader's
@@ -2583,7 +2765,7 @@ type SubmitLatencyResponse struct {
 
 func (x *SubmitLatencyResponse) Reset() {
 	*x = SubmitLatencyResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[36]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2595,7 +2777,7 @@ func (x *SubmitLatencyResponse) String() string {
 func (*SubmitLatencyResponse) ProtoMessage() {}
 
 func (x *SubmitLatencyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[36]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2608,7 +2790,7 @@ func (x *SubmitLatencyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitLatencyResponse.ProtoReflect.Descriptor instead.
 func (*SubmitLatencyResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{36}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SubmitLatencyResponse) GetLeader() string {
@@ -2645,7 +2827,7 @@ type LatencyBucket struct {
 
 func (x *LatencyBucket) Reset() {
 	*x = LatencyBucket{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[37]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2657,7 +2839,7 @@ func (x *LatencyBucket) String() string {
 func (*LatencyBucket) ProtoMessage() {}
 
 func (x *LatencyBucket) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[37]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2670,7 +2852,7 @@ func (x *LatencyBucket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LatencyBucket.ProtoReflect.Descriptor instead.
 func (*LatencyBucket) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{37}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *LatencyBucket) GetWithinUs() uint32 {
@@ -2701,7 +2883,7 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x05voter\x18\x04 \x01(\bR\x05voter\x12&\n" +
 	"\x0flast_contact_ms\x18\x05 \x01(\x03R\rlastContactMs\x12\x1d\n" +
 	"\n" +
-	"last_index\x18\x06 \x01(\x04R\tlastIndex\"\xaa\a\n" +
+	"last_index\x18\x06 \x01(\x04R\tlastIndex\"\xe6\a\n" +
 	"\x0eStatusResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x12\n" +
@@ -2732,7 +2914,8 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\bcontract\x18\x18 \x01(\v2\x1b.holdfast.v1.ContractStatusR\bcontract\x12\x19\n" +
 	"\bchain_id\x18\x1e \x01(\x04R\achainId\x12'\n" +
 	"\x0fbacklog_percent\x18( \x01(\rR\x0ebacklogPercent\x12\x18\n" +
-	"\abacklog\x18) \x01(\tR\abacklog\"\xdd\x02\n" +
+	"\abacklog\x18) \x01(\tR\abacklog\x12:\n" +
+	"\factive_halts\x182 \x03(\v2\x17.holdfast.v1.ActiveHaltR\vactiveHalts\"\xdd\x02\n" +
 	"\x0eContractStatus\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x16\n" +
 	"\x06rollup\x18\x02 \x01(\bR\x06rollup\x12\x16\n" +
@@ -2755,21 +2938,35 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x19TransferLeadershipRequest\x12\x0e\n" +
 	"\x02to\x18\x01 \x01(\tR\x02to\"0\n" +
 	"\x1aTransferLeadershipResponse\x12\x12\n" +
-	"\x04from\x18\x01 \x01(\tR\x04from\"S\n" +
+	"\x04from\x18\x01 \x01(\tR\x04from\"\xdf\x01\n" +
+	"\n" +
+	"ActiveHalt\x12,\n" +
+	"\x05scope\x18\x01 \x01(\x0e2\x16.holdfast.v1.HaltScopeR\x05scope\x12\x14\n" +
+	"\x05cause\x18\x02 \x01(\tR\x05cause\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x14\n" +
+	"\x05batch\x18\x04 \x01(\x04R\x05batch\x12\x1a\n" +
+	"\bdisputed\x18\x05 \x01(\bR\bdisputed\x12/\n" +
+	"\bremedies\x18\x06 \x03(\v2\x13.holdfast.v1.RemedyR\bremedies\x12\x12\n" +
+	"\x04exit\x18\a \x01(\tR\x04exit\"8\n" +
+	"\x06Remedy\x12\x12\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\x12\x1a\n" +
+	"\bcommands\x18\x02 \x03(\tR\bcommands\"S\n" +
 	"\vHaltRequest\x12,\n" +
 	"\x05scope\x18\x01 \x01(\x0e2\x16.holdfast.v1.HaltScopeR\x05scope\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"o\n" +
 	"\fHaltResponse\x12\x16\n" +
 	"\x06halted\x18\x01 \x01(\bR\x06halted\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12\x14\n" +
-	"\x05halts\x18\x03 \x03(\tR\x05halts\"U\n" +
+	"\x05halts\x18\x03 \x03(\tR\x05halts\"k\n" +
 	"\rResumeRequest\x12,\n" +
 	"\x05scope\x18\x01 \x01(\x0e2\x16.holdfast.v1.HaltScopeR\x05scope\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"s\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x14\n" +
+	"\x05cause\x18\x03 \x01(\tR\x05cause\"\xa2\x01\n" +
 	"\x0eResumeResponse\x12\x18\n" +
 	"\aresumed\x18\x01 \x01(\bR\aresumed\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12\x14\n" +
-	"\x05halts\x18\x03 \x03(\tR\x05halts\"m\n" +
+	"\x05halts\x18\x03 \x03(\tR\x05halts\x12-\n" +
+	"\x05ended\x18\x04 \x03(\v2\x17.holdfast.v1.ActiveHaltR\x05ended\"m\n" +
 	"\rAnchorAttempt\x12\x17\n" +
 	"\atx_hash\x18\x01 \x01(\fR\x06txHash\x12\x16\n" +
 	"\x06cancel\x18\x02 \x01(\bR\x06cancel\x12\x14\n" +
@@ -2905,7 +3102,7 @@ func file_holdfast_v1_admin_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_v1_admin_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_holdfast_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_holdfast_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_holdfast_v1_admin_proto_goTypes = []any{
 	(HaltScope)(0),                     // 0: holdfast.v1.HaltScope
 	(AnchorKind)(0),                    // 1: holdfast.v1.AnchorKind
@@ -2918,104 +3115,110 @@ var file_holdfast_v1_admin_proto_goTypes = []any{
 	(*OpenBatch)(nil),                  // 8: holdfast.v1.OpenBatch
 	(*TransferLeadershipRequest)(nil),  // 9: holdfast.v1.TransferLeadershipRequest
 	(*TransferLeadershipResponse)(nil), // 10: holdfast.v1.TransferLeadershipResponse
-	(*HaltRequest)(nil),                // 11: holdfast.v1.HaltRequest
-	(*HaltResponse)(nil),               // 12: holdfast.v1.HaltResponse
-	(*ResumeRequest)(nil),              // 13: holdfast.v1.ResumeRequest
-	(*ResumeResponse)(nil),             // 14: holdfast.v1.ResumeResponse
-	(*AnchorAttempt)(nil),              // 15: holdfast.v1.AnchorAttempt
-	(*InFlightAnchor)(nil),             // 16: holdfast.v1.InFlightAnchor
-	(*ListAnchorsRequest)(nil),         // 17: holdfast.v1.ListAnchorsRequest
-	(*ListAnchorsResponse)(nil),        // 18: holdfast.v1.ListAnchorsResponse
-	(*RetryAnchorRequest)(nil),         // 19: holdfast.v1.RetryAnchorRequest
-	(*RetryAnchorResponse)(nil),        // 20: holdfast.v1.RetryAnchorResponse
-	(*CancelAnchorRequest)(nil),        // 21: holdfast.v1.CancelAnchorRequest
-	(*CancelAnchorResponse)(nil),       // 22: holdfast.v1.CancelAnchorResponse
-	(*ConfigRequest)(nil),              // 23: holdfast.v1.ConfigRequest
-	(*ConfigResponse)(nil),             // 24: holdfast.v1.ConfigResponse
-	(*SessionFilter)(nil),              // 25: holdfast.v1.SessionFilter
-	(*OpenSession)(nil),                // 26: holdfast.v1.OpenSession
-	(*ListSessionsRequest)(nil),        // 27: holdfast.v1.ListSessionsRequest
-	(*ListSessionsResponse)(nil),       // 28: holdfast.v1.ListSessionsResponse
-	(*EndSessionsRequest)(nil),         // 29: holdfast.v1.EndSessionsRequest
-	(*EndSessionsResponse)(nil),        // 30: holdfast.v1.EndSessionsResponse
-	(*SetLogLevelRequest)(nil),         // 31: holdfast.v1.SetLogLevelRequest
-	(*SetLogLevelResponse)(nil),        // 32: holdfast.v1.SetLogLevelResponse
-	(*Setting)(nil),                    // 33: holdfast.v1.Setting
-	(*ListSettingsRequest)(nil),        // 34: holdfast.v1.ListSettingsRequest
-	(*ListSettingsResponse)(nil),       // 35: holdfast.v1.ListSettingsResponse
-	(*ChangeSettingRequest)(nil),       // 36: holdfast.v1.ChangeSettingRequest
-	(*ChangeSettingResponse)(nil),      // 37: holdfast.v1.ChangeSettingResponse
-	(*SubmitLatencyRequest)(nil),       // 38: holdfast.v1.SubmitLatencyRequest
-	(*SubmitLatencyResponse)(nil),      // 39: holdfast.v1.SubmitLatencyResponse
-	(*LatencyBucket)(nil),              // 40: holdfast.v1.LatencyBucket
-	(*Heads)(nil),                      // 41: holdfast.v1.Heads
-	(*Position)(nil),                   // 42: holdfast.v1.Position
-	(*Disk)(nil),                       // 43: holdfast.v1.Disk
-	(*Lease)(nil),                      // 44: holdfast.v1.Lease
+	(*ActiveHalt)(nil),                 // 11: holdfast.v1.ActiveHalt
+	(*Remedy)(nil),                     // 12: holdfast.v1.Remedy
+	(*HaltRequest)(nil),                // 13: holdfast.v1.HaltRequest
+	(*HaltResponse)(nil),               // 14: holdfast.v1.HaltResponse
+	(*ResumeRequest)(nil),              // 15: holdfast.v1.ResumeRequest
+	(*ResumeResponse)(nil),             // 16: holdfast.v1.ResumeResponse
+	(*AnchorAttempt)(nil),              // 17: holdfast.v1.AnchorAttempt
+	(*InFlightAnchor)(nil),             // 18: holdfast.v1.InFlightAnchor
+	(*ListAnchorsRequest)(nil),         // 19: holdfast.v1.ListAnchorsRequest
+	(*ListAnchorsResponse)(nil),        // 20: holdfast.v1.ListAnchorsResponse
+	(*RetryAnchorRequest)(nil),         // 21: holdfast.v1.RetryAnchorRequest
+	(*RetryAnchorResponse)(nil),        // 22: holdfast.v1.RetryAnchorResponse
+	(*CancelAnchorRequest)(nil),        // 23: holdfast.v1.CancelAnchorRequest
+	(*CancelAnchorResponse)(nil),       // 24: holdfast.v1.CancelAnchorResponse
+	(*ConfigRequest)(nil),              // 25: holdfast.v1.ConfigRequest
+	(*ConfigResponse)(nil),             // 26: holdfast.v1.ConfigResponse
+	(*SessionFilter)(nil),              // 27: holdfast.v1.SessionFilter
+	(*OpenSession)(nil),                // 28: holdfast.v1.OpenSession
+	(*ListSessionsRequest)(nil),        // 29: holdfast.v1.ListSessionsRequest
+	(*ListSessionsResponse)(nil),       // 30: holdfast.v1.ListSessionsResponse
+	(*EndSessionsRequest)(nil),         // 31: holdfast.v1.EndSessionsRequest
+	(*EndSessionsResponse)(nil),        // 32: holdfast.v1.EndSessionsResponse
+	(*SetLogLevelRequest)(nil),         // 33: holdfast.v1.SetLogLevelRequest
+	(*SetLogLevelResponse)(nil),        // 34: holdfast.v1.SetLogLevelResponse
+	(*Setting)(nil),                    // 35: holdfast.v1.Setting
+	(*ListSettingsRequest)(nil),        // 36: holdfast.v1.ListSettingsRequest
+	(*ListSettingsResponse)(nil),       // 37: holdfast.v1.ListSettingsResponse
+	(*ChangeSettingRequest)(nil),       // 38: holdfast.v1.ChangeSettingRequest
+	(*ChangeSettingResponse)(nil),      // 39: holdfast.v1.ChangeSettingResponse
+	(*SubmitLatencyRequest)(nil),       // 40: holdfast.v1.SubmitLatencyRequest
+	(*SubmitLatencyResponse)(nil),      // 41: holdfast.v1.SubmitLatencyResponse
+	(*LatencyBucket)(nil),              // 42: holdfast.v1.LatencyBucket
+	(*Heads)(nil),                      // 43: holdfast.v1.Heads
+	(*Position)(nil),                   // 44: holdfast.v1.Position
+	(*Disk)(nil),                       // 45: holdfast.v1.Disk
+	(*Lease)(nil),                      // 46: holdfast.v1.Lease
 }
 var file_holdfast_v1_admin_proto_depIdxs = []int32{
-	41, // 0: holdfast.v1.StatusResponse.heads:type_name -> holdfast.v1.Heads
-	42, // 1: holdfast.v1.StatusResponse.position:type_name -> holdfast.v1.Position
+	43, // 0: holdfast.v1.StatusResponse.heads:type_name -> holdfast.v1.Heads
+	44, // 1: holdfast.v1.StatusResponse.position:type_name -> holdfast.v1.Position
 	4,  // 2: holdfast.v1.StatusResponse.peers:type_name -> holdfast.v1.Peer
 	8,  // 3: holdfast.v1.StatusResponse.open_batch:type_name -> holdfast.v1.OpenBatch
-	43, // 4: holdfast.v1.StatusResponse.disk:type_name -> holdfast.v1.Disk
+	45, // 4: holdfast.v1.StatusResponse.disk:type_name -> holdfast.v1.Disk
 	7,  // 5: holdfast.v1.StatusResponse.failing:type_name -> holdfast.v1.FailingDuty
-	44, // 6: holdfast.v1.StatusResponse.lease:type_name -> holdfast.v1.Lease
+	46, // 6: holdfast.v1.StatusResponse.lease:type_name -> holdfast.v1.Lease
 	6,  // 7: holdfast.v1.StatusResponse.contract:type_name -> holdfast.v1.ContractStatus
-	0,  // 8: holdfast.v1.HaltRequest.scope:type_name -> holdfast.v1.HaltScope
-	42, // 9: holdfast.v1.HaltResponse.position:type_name -> holdfast.v1.Position
-	0,  // 10: holdfast.v1.ResumeRequest.scope:type_name -> holdfast.v1.HaltScope
-	42, // 11: holdfast.v1.ResumeResponse.position:type_name -> holdfast.v1.Position
-	1,  // 12: holdfast.v1.InFlightAnchor.kind:type_name -> holdfast.v1.AnchorKind
-	2,  // 13: holdfast.v1.InFlightAnchor.status:type_name -> holdfast.v1.AnchorStatus
-	15, // 14: holdfast.v1.InFlightAnchor.attempts:type_name -> holdfast.v1.AnchorAttempt
-	16, // 15: holdfast.v1.ListAnchorsResponse.anchors:type_name -> holdfast.v1.InFlightAnchor
-	42, // 16: holdfast.v1.ListAnchorsResponse.position:type_name -> holdfast.v1.Position
-	1,  // 17: holdfast.v1.RetryAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
-	16, // 18: holdfast.v1.RetryAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
-	1,  // 19: holdfast.v1.CancelAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
-	16, // 20: holdfast.v1.CancelAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
-	25, // 21: holdfast.v1.ListSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
-	26, // 22: holdfast.v1.ListSessionsResponse.sessions:type_name -> holdfast.v1.OpenSession
-	25, // 23: holdfast.v1.EndSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
-	42, // 24: holdfast.v1.EndSessionsResponse.position:type_name -> holdfast.v1.Position
-	33, // 25: holdfast.v1.ListSettingsResponse.settings:type_name -> holdfast.v1.Setting
-	33, // 26: holdfast.v1.ChangeSettingResponse.before:type_name -> holdfast.v1.Setting
-	33, // 27: holdfast.v1.ChangeSettingResponse.after:type_name -> holdfast.v1.Setting
-	40, // 28: holdfast.v1.SubmitLatencyResponse.buckets:type_name -> holdfast.v1.LatencyBucket
-	3,  // 29: holdfast.v1.AdminService.Status:input_type -> holdfast.v1.StatusRequest
-	9,  // 30: holdfast.v1.AdminService.TransferLeadership:input_type -> holdfast.v1.TransferLeadershipRequest
-	11, // 31: holdfast.v1.AdminService.Halt:input_type -> holdfast.v1.HaltRequest
-	13, // 32: holdfast.v1.AdminService.Resume:input_type -> holdfast.v1.ResumeRequest
-	17, // 33: holdfast.v1.AdminService.ListAnchors:input_type -> holdfast.v1.ListAnchorsRequest
-	19, // 34: holdfast.v1.AdminService.RetryAnchor:input_type -> holdfast.v1.RetryAnchorRequest
-	21, // 35: holdfast.v1.AdminService.CancelAnchor:input_type -> holdfast.v1.CancelAnchorRequest
-	23, // 36: holdfast.v1.AdminService.Config:input_type -> holdfast.v1.ConfigRequest
-	27, // 37: holdfast.v1.AdminService.ListSessions:input_type -> holdfast.v1.ListSessionsRequest
-	29, // 38: holdfast.v1.AdminService.EndSessions:input_type -> holdfast.v1.EndSessionsRequest
-	31, // 39: holdfast.v1.AdminService.SetLogLevel:input_type -> holdfast.v1.SetLogLevelRequest
-	34, // 40: holdfast.v1.AdminService.ListSettings:input_type -> holdfast.v1.ListSettingsRequest
-	36, // 41: holdfast.v1.AdminService.ChangeSetting:input_type -> holdfast.v1.ChangeSettingRequest
-	38, // 42: holdfast.v1.AdminService.SubmitLatency:input_type -> holdfast.v1.SubmitLatencyRequest
-	5,  // 43: holdfast.v1.AdminService.Status:output_type -> holdfast.v1.StatusResponse
-	10, // 44: holdfast.v1.AdminService.TransferLeadership:output_type -> holdfast.v1.TransferLeadershipResponse
-	12, // 45: holdfast.v1.AdminService.Halt:output_type -> holdfast.v1.HaltResponse
-	14, // 46: holdfast.v1.AdminService.Resume:output_type -> holdfast.v1.ResumeResponse
-	18, // 47: holdfast.v1.AdminService.ListAnchors:output_type -> holdfast.v1.ListAnchorsResponse
-	20, // 48: holdfast.v1.AdminService.RetryAnchor:output_type -> holdfast.v1.RetryAnchorResponse
-	22, // 49: holdfast.v1.AdminService.CancelAnchor:output_type -> holdfast.v1.CancelAnchorResponse
-	24, // 50: holdfast.v1.AdminService.Config:output_type -> holdfast.v1.ConfigResponse
-	28, // 51: holdfast.v1.AdminService.ListSessions:output_type -> holdfast.v1.ListSessionsResponse
-	30, // 52: holdfast.v1.AdminService.EndSessions:output_type -> holdfast.v1.EndSessionsResponse
-	32, // 53: holdfast.v1.AdminService.SetLogLevel:output_type -> holdfast.v1.SetLogLevelResponse
-	35, // 54: holdfast.v1.AdminService.ListSettings:output_type -> holdfast.v1.ListSettingsResponse
-	37, // 55: holdfast.v1.AdminService.ChangeSetting:output_type -> holdfast.v1.ChangeSettingResponse
-	39, // 56: holdfast.v1.AdminService.SubmitLatency:output_type -> holdfast.v1.SubmitLatencyResponse
-	43, // [43:57] is the sub-list for method output_type
-	29, // [29:43] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	11, // 8: holdfast.v1.StatusResponse.active_halts:type_name -> holdfast.v1.ActiveHalt
+	0,  // 9: holdfast.v1.ActiveHalt.scope:type_name -> holdfast.v1.HaltScope
+	12, // 10: holdfast.v1.ActiveHalt.remedies:type_name -> holdfast.v1.Remedy
+	0,  // 11: holdfast.v1.HaltRequest.scope:type_name -> holdfast.v1.HaltScope
+	44, // 12: holdfast.v1.HaltResponse.position:type_name -> holdfast.v1.Position
+	0,  // 13: holdfast.v1.ResumeRequest.scope:type_name -> holdfast.v1.HaltScope
+	44, // 14: holdfast.v1.ResumeResponse.position:type_name -> holdfast.v1.Position
+	11, // 15: holdfast.v1.ResumeResponse.ended:type_name -> holdfast.v1.ActiveHalt
+	1,  // 16: holdfast.v1.InFlightAnchor.kind:type_name -> holdfast.v1.AnchorKind
+	2,  // 17: holdfast.v1.InFlightAnchor.status:type_name -> holdfast.v1.AnchorStatus
+	17, // 18: holdfast.v1.InFlightAnchor.attempts:type_name -> holdfast.v1.AnchorAttempt
+	18, // 19: holdfast.v1.ListAnchorsResponse.anchors:type_name -> holdfast.v1.InFlightAnchor
+	44, // 20: holdfast.v1.ListAnchorsResponse.position:type_name -> holdfast.v1.Position
+	1,  // 21: holdfast.v1.RetryAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
+	18, // 22: holdfast.v1.RetryAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
+	1,  // 23: holdfast.v1.CancelAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
+	18, // 24: holdfast.v1.CancelAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
+	27, // 25: holdfast.v1.ListSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
+	28, // 26: holdfast.v1.ListSessionsResponse.sessions:type_name -> holdfast.v1.OpenSession
+	27, // 27: holdfast.v1.EndSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
+	44, // 28: holdfast.v1.EndSessionsResponse.position:type_name -> holdfast.v1.Position
+	35, // 29: holdfast.v1.ListSettingsResponse.settings:type_name -> holdfast.v1.Setting
+	35, // 30: holdfast.v1.ChangeSettingResponse.before:type_name -> holdfast.v1.Setting
+	35, // 31: holdfast.v1.ChangeSettingResponse.after:type_name -> holdfast.v1.Setting
+	42, // 32: holdfast.v1.SubmitLatencyResponse.buckets:type_name -> holdfast.v1.LatencyBucket
+	3,  // 33: holdfast.v1.AdminService.Status:input_type -> holdfast.v1.StatusRequest
+	9,  // 34: holdfast.v1.AdminService.TransferLeadership:input_type -> holdfast.v1.TransferLeadershipRequest
+	13, // 35: holdfast.v1.AdminService.Halt:input_type -> holdfast.v1.HaltRequest
+	15, // 36: holdfast.v1.AdminService.Resume:input_type -> holdfast.v1.ResumeRequest
+	19, // 37: holdfast.v1.AdminService.ListAnchors:input_type -> holdfast.v1.ListAnchorsRequest
+	21, // 38: holdfast.v1.AdminService.RetryAnchor:input_type -> holdfast.v1.RetryAnchorRequest
+	23, // 39: holdfast.v1.AdminService.CancelAnchor:input_type -> holdfast.v1.CancelAnchorRequest
+	25, // 40: holdfast.v1.AdminService.Config:input_type -> holdfast.v1.ConfigRequest
+	29, // 41: holdfast.v1.AdminService.ListSessions:input_type -> holdfast.v1.ListSessionsRequest
+	31, // 42: holdfast.v1.AdminService.EndSessions:input_type -> holdfast.v1.EndSessionsRequest
+	33, // 43: holdfast.v1.AdminService.SetLogLevel:input_type -> holdfast.v1.SetLogLevelRequest
+	36, // 44: holdfast.v1.AdminService.ListSettings:input_type -> holdfast.v1.ListSettingsRequest
+	38, // 45: holdfast.v1.AdminService.ChangeSetting:input_type -> holdfast.v1.ChangeSettingRequest
+	40, // 46: holdfast.v1.AdminService.SubmitLatency:input_type -> holdfast.v1.SubmitLatencyRequest
+	5,  // 47: holdfast.v1.AdminService.Status:output_type -> holdfast.v1.StatusResponse
+	10, // 48: holdfast.v1.AdminService.TransferLeadership:output_type -> holdfast.v1.TransferLeadershipResponse
+	14, // 49: holdfast.v1.AdminService.Halt:output_type -> holdfast.v1.HaltResponse
+	16, // 50: holdfast.v1.AdminService.Resume:output_type -> holdfast.v1.ResumeResponse
+	20, // 51: holdfast.v1.AdminService.ListAnchors:output_type -> holdfast.v1.ListAnchorsResponse
+	22, // 52: holdfast.v1.AdminService.RetryAnchor:output_type -> holdfast.v1.RetryAnchorResponse
+	24, // 53: holdfast.v1.AdminService.CancelAnchor:output_type -> holdfast.v1.CancelAnchorResponse
+	26, // 54: holdfast.v1.AdminService.Config:output_type -> holdfast.v1.ConfigResponse
+	30, // 55: holdfast.v1.AdminService.ListSessions:output_type -> holdfast.v1.ListSessionsResponse
+	32, // 56: holdfast.v1.AdminService.EndSessions:output_type -> holdfast.v1.EndSessionsResponse
+	34, // 57: holdfast.v1.AdminService.SetLogLevel:output_type -> holdfast.v1.SetLogLevelResponse
+	37, // 58: holdfast.v1.AdminService.ListSettings:output_type -> holdfast.v1.ListSettingsResponse
+	39, // 59: holdfast.v1.AdminService.ChangeSetting:output_type -> holdfast.v1.ChangeSettingResponse
+	41, // 60: holdfast.v1.AdminService.SubmitLatency:output_type -> holdfast.v1.SubmitLatencyResponse
+	47, // [47:61] is the sub-list for method output_type
+	33, // [33:47] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_admin_proto_init() }
@@ -3032,7 +3235,7 @@ func file_holdfast_v1_admin_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_admin_proto_rawDesc), len(file_holdfast_v1_admin_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   38,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -2,6 +2,7 @@ package clustercmd
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"strings"
 
@@ -15,14 +16,13 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// The text of every halt names this command as the way to end it.
-
 func newResume(a *app.App) *cobra.Command {
-	var scope, reason string
+	var scope, cause, reason string
 	c := &cobra.Command{
 		Use: "resume", Short: "End a halt once its cause is removed", Args: cli.NoArgs,
 		Long: "Resume lets the cluster continue after a halt. `holdfast status` shows what is halted and why.\n" +
-			"The cause must be removed first: if it is still there, the cluster halts again.",
+			"The cause must be removed first: if it is still there, the cluster halts again.\n\n" +
+			"A scope can be halted for several causes. Resume ends all of them and lists them, unless --cause names one.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			which, err := parseScopes(scope)
 			if err != nil {
@@ -31,35 +31,43 @@ func newResume(a *app.App) *cobra.Command {
 			if strings.TrimSpace(reason) == "" {
 				return exitcode.Usagef("--reason must say why the cluster may continue; the audit trail keeps it")
 			}
-			return runResume(cmd.Context(), a, which, reason)
+			return runResume(cmd.Context(), a, which, cause, reason)
 		},
 	}
 	c.Flags().StringVar(&scope, "scope", "", "part to resume: intake, anchoring or all")
+	c.Flags().StringVar(&cause, "cause", "", "end only the halt with this cause, such as operator")
 	c.Flags().StringVar(&reason, "reason", "", "why the cluster may continue; kept in the audit trail")
 	return c
 }
 
 // runResume ends the halts of the given scopes, and prints the last answer.
-func runResume(ctx context.Context, a *app.App, which []pb.HaltScope, reason string) error {
+func runResume(ctx context.Context, a *app.App, which []pb.HaltScope, cause, reason string) error {
 	var resp *pb.ResumeResponse
-	ended := false
+	var ended []*pb.ActiveHalt
+	resumed := false
 	for _, scope := range which {
 		// A repeated resume is harmless, so any replica may answer.
 		var err error
 		resp, err = remote.Ask(ctx, a.Cluster, pb.NewAdminServiceClient, pb.AdminServiceClient.Resume,
-			&pb.ResumeRequest{Scope: scope, Reason: reason})
+			&pb.ResumeRequest{Scope: scope, Cause: cause, Reason: reason})
 		if err != nil {
 			return err
 		}
-		if resp.GetResumed() {
-			ended = true
+		resumed, ended = resumed || resp.GetResumed(), append(ended, resp.GetEnded()...)
+		switch {
+		case cause != "" && resp.GetResumed():
+			a.Progress("%s is no longer halted for the cause %s", output.NameOf(scope), cause)
+		case cause != "":
+			a.Progress("%s was not halted for the cause %s", output.NameOf(scope), cause)
+		case resp.GetResumed():
 			a.Progress("%s is resumed", output.NameOf(scope))
-		} else {
+		default:
 			a.Progress("%s was not halted", output.NameOf(scope))
 		}
 	}
-	resp.Resumed = ended
+	resp.Resumed, resp.Ended = resumed, ended
 	return a.Print(output.Document(resp), func(w io.Writer) {
+		printEnded(w, ended)
 		if len(resp.GetHalts()) == 0 {
 			output.Row(w, "nothing is halted")
 		}
@@ -67,4 +75,15 @@ func runResume(ctx context.Context, a *app.App, which []pb.HaltScope, reason str
 			output.Row(w, h)
 		}
 	})
+}
+
+// printEnded lists the halts that have ended, and warns of the disputed batches that they kept from L1.
+func printEnded(w io.Writer, ended []*pb.ActiveHalt) {
+	for _, h := range ended {
+		output.Row(w, fmt.Sprintf("ended for %s (%s): %s", output.NameOf(h.GetScope()), h.GetCause(), h.GetReason()))
+		if h.GetDisputed() && h.GetScope() == pb.HaltScope_HALT_SCOPE_ANCHORING {
+			output.Row(w, fmt.Sprintf(
+				"warning: batch %d is disputed, and will be anchored unless another check stops it", h.GetBatch()))
+		}
+	}
 }

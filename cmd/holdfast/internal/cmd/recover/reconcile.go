@@ -22,6 +22,7 @@ import (
 // reconcileFlags are an operator's choices.
 type reconcileFlags struct {
 	dryRun, acceptForeign, reanchor bool
+	keepDisputed                    bool
 	to                              string
 	reason                          string
 	wait                            time.Duration
@@ -33,12 +34,15 @@ func (f *reconcileFlags) request() (*pb.ReconcileRequest, error) {
 	if chosen > 1 {
 		return nil, exitcode.Usagef("--accept-foreign, --re-anchor and --batch exclude each other: give one of them")
 	}
+	if f.keepDisputed && f.to == "" {
+		return nil, exitcode.Usagef("--keep-disputed needs --batch")
+	}
 	if f.to != "" {
 		n, err := literal.Uint(f.to, 64)
 		if err != nil {
 			return nil, exitcode.Usagef("--batch: %q is not a batch's number", f.to)
 		}
-		req.To = &n
+		req.To, req.KeepDisputed = &n, f.keepDisputed
 	}
 	if chosen > 0 && !f.dryRun && strings.TrimSpace(f.reason) == "" {
 		return nil, exitcode.Usagef("--reason must say why; the audit trail keeps it")
@@ -56,7 +60,8 @@ func newReconcile(a *app.App) *cobra.Command {
 			"verified it by a proof and an account of consistency.accepted_submitters submitted it. Instead an operator may choose:\n" +
 			"  --accept-foreign  adopt other batches too; a batch whose execution does not give its root is still refused\n" +
 			"  --re-anchor       send the batches unchanged again that the contract's guardian reverted\n" +
-			"  --batch BATCH     roll the state back to this batch, which must not be older than L1's newest\n\n" +
+			"  --batch BATCH     keep this batch and remove all later ones; it must not be older than L1's newest\n\n" +
+			"A rollback that would keep a disputed batch is refused without --keep-disputed.\n" +
 			"`holdfast recover reverted watch` shows the removed transitions until they are acknowledged. " +
 			"Reconcile exits with status 5 if the\ndivergence is still there.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -84,7 +89,8 @@ func newReconcile(a *app.App) *cobra.Command {
 	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "print the plan and change nothing")
 	c.Flags().BoolVar(&f.acceptForeign, "accept-foreign", false, "adopt batches from L1 that neither this cluster sealed nor an accepted submitter sent")
 	c.Flags().BoolVar(&f.reanchor, "re-anchor", false, "send the batches again that the contract's guardian reverted")
-	c.Flags().StringVar(&f.to, "batch", "", "roll the state back to this batch")
+	c.Flags().StringVar(&f.to, "batch", "", "roll the state back to this batch, which is the last one kept")
+	c.Flags().BoolVar(&f.keepDisputed, "keep-disputed", false, "with --batch: roll back even if a disputed batch stays")
 	c.Flags().StringVar(&f.reason, "reason", "", "why; kept in the audit trail")
 	c.Flags().DurationVar(&f.wait, "wait", 10*time.Minute, "how long to wait for the result")
 	return c

@@ -1,0 +1,234 @@
+package cursor_test
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+)
+
+const everything = cursor.ScopeIntake | cursor.ScopeAnchoring
+
+// underBothForms runs a test on five sealed batches, below the minimum version of typed halts and with it.
+func underBothForms(t *testing.T, test func(t *testing.T, w *world)) {
+	t.Helper()
+	for _, version := range []uint32{cursor.TypedHalts - 1, cursor.TypedHalts} {
+		t.Run(fmt.Sprint("version ", version), func(t *testing.T) {
+			w := newWorld(t, 5)
+			w.at = cursor.Context{Index: 10, TimeMs: 100, MinVersion: version}
+			test(t, w)
+		})
+	}
+}
+
+// halt records a halt as its proposer would.
+func (w *world) halt(e cursor.Halting) {
+	w.t.Helper()
+	kind, body := w.c.HaltCommand(e, w.at.MinVersion)
+	if kind == command.TypeCursor {
+		w.must(e)
+		return
+	}
+	old, err := command.DecodeHalt(body)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	w.c.Halt(old.Scope, old.Reason, old.Exit, w.at)
+}
+
+// wantRemedy checks the commands of the safe remedy for a cause, as a replica shows them after a restart.
+func (w *world) wantRemedy(kind cursor.HaltKind, want string) {
+	w.t.Helper()
+	c, err := cursor.Decode(w.c.Append(nil))
+	if err != nil || !slices.Equal(c.Halts(), w.c.Halts()) || c.Digest() != w.c.Digest() {
+		w.t.Fatalf("the halts %+v do not survive a snapshot: %v", w.c.Halts(), err)
+	}
+	got := "not halted"
+	for _, h := range c.Causes() {
+		if h.Kind == kind {
+			got = strings.Join(c.Remedies(h)[0].Commands, ", ")
+		}
+	}
+	short := strings.NewReplacer("holdfast ", "", " --reason WHY", "", " --key-file keys/guardian", "")
+	if got = short.Replace(got); got != want {
+		w.t.Errorf("%s: %q, want %q", kind, got, want)
+	}
+}
+
+// dispute has a required core agree with batch 2, and differ at batch 4.
+func (w *world) dispute() {
+	w.t.Helper()
+	w.c.SetCoreDefaults(true, "core")
+	w.must(cursor.Attested{Core: "core", Batch: 2, Sealed: hash(1002)},
+		cursor.Attested{Core: "core", Batch: 4, Sealed: hash(1004), Stated: state.Checksums{Orders: 1}})
+}
+
+func maintenance() cursor.Halting {
+	return cursor.Halting{Scope: everything, Kind: cursor.HaltOperator, Reason: "operator: maintenance"}
+}
+
+func TestNoHaltHidesAnother(t *testing.T) {
+	w := newWorld(t, 1)
+	w.at.MinVersion = cursor.TypedHalts
+	kinds := cursor.HaltKinds()
+	for _, kind := range slices.Concat(kinds, kinds) {
+		w.halt(cursor.Halting{Scope: everything, Kind: kind, Reason: "r"})
+	}
+	w.wantRemedy(cursor.HaltOperator, "cluster resume --scope anchoring --cause operator")
+	for i, kind := range kinds {
+		if n := len(w.c.Halts()); n != 2*(len(kinds)-i) || w.c.Halts()[0].Exit == "" {
+			t.Fatalf("%d halts before the end of %s, or it has no remedy", n, kind)
+		}
+		w.must(cursor.Resuming{Scope: everything, Kinds: []cursor.HaltKind{kind}})
+	}
+	w.refused(cursor.Resuming{Scope: everything, Kinds: kinds}, cursor.ErrNothingHalted)
+}
+
+func TestHaltsOutlastAFreezeAndAReconciliation(t *testing.T) {
+	w := newWorld(t, 1)
+	w.halt(maintenance())
+	w.at.MinVersion = cursor.TypedHalts
+	w.must(verdict(cursor.LocalL1, 1, cursor.Foreign, ""), cursor.Contract{Version: 2, Frozen: true})
+	w.wantRemedy(cursor.HaltOperator, "exit --help")
+	w.must(cursor.Contract{Version: 2})
+	if err := w.c.Resume(everything, cursor.L1Differs.Mark("done"), w.at); err != nil {
+		t.Fatal(err)
+	}
+	w.wantRemedy(cursor.HaltFrozen, "not halted")
+	w.wantRemedy(cursor.HaltL1Differs, "not halted")
+	w.wantRemedy(cursor.HaltThawed, "cluster resume --scope all --cause thawed")
+}
+
+func TestRemedyOfADisputeFollowsTheState(t *testing.T) {
+	underBothForms(t, func(t *testing.T, w *world) {
+		w.dispute()
+		w.wantRemedy(cursor.HaltCoreDispute, "recover reconcile --batch 2, cluster resume --scope anchoring")
+		w.at.Index++
+		if _, err := w.c.RollbackTo(2, 2, "drift", nil, w.at); err != nil {
+			t.Fatal(err)
+		}
+		w.seal(3) // other batches under the same numbers
+		w.wantRemedy(cursor.HaltCoreDispute, "cluster resume --scope anchoring")
+		if left := w.c.Divergences(); len(left) > 0 {
+			t.Errorf("still disputed: %+v", left)
+		}
+	})
+}
+
+func TestRemedyOfMaintenanceAcceptsNoDisputedBatch(t *testing.T) {
+	underBothForms(t, func(_ *testing.T, w *world) {
+		const rollBack = "recover reconcile --batch 2, cluster resume --scope anchoring"
+		w.halt(maintenance())
+		w.dispute()
+		if w.at.MinVersion < cursor.TypedHalts {
+			w.wantRemedy(cursor.HaltOperator, rollBack)
+			w.wantRemedy(cursor.HaltCoreDispute, rollBack)
+		}
+		w.at.MinVersion = cursor.TypedHalts
+		w.must(cursor.Resuming{Scope: everything, Kinds: []cursor.HaltKind{cursor.HaltOperator}})
+		w.wantRemedy(cursor.HaltCoreDispute, rollBack)
+	})
+}
+
+func TestRemedyRevertsWhatHasLanded(t *testing.T) {
+	underBothForms(t, func(_ *testing.T, w *world) {
+		w.ready(5)
+		w.anchor(cursor.Commit, 1, 4, 0, 90)
+		w.halt(cursor.HeldBack(3))
+		w.wantRemedy(cursor.HaltHeldBack,
+			"contract revert --from 3, recover reconcile --batch 2, cluster resume --scope all")
+	})
+}
+
+func TestRemediesOfADifferenceFromL1(t *testing.T) {
+	underBothForms(t, func(_ *testing.T, w *world) {
+		w.must(verdict(cursor.LocalL1, 3, cursor.Reverted, ""))
+		w.wantRemedy(cursor.HaltL1Differs, "recover reconcile --batch 2")
+		w.must(verdict(cursor.LocalL1, 3, cursor.Foreign, ""))
+		w.halt(cursor.Halting{
+			Scope: everything, Kind: cursor.HaltL1Differs, Reason: cursor.L1Differs.Mark("nobody vouches for 4"),
+			HaltDetails: cursor.HaltDetails{Batch: 4, Obstacle: cursor.ObstacleUnvouched},
+		})
+		w.wantRemedy(cursor.HaltL1Differs, "contract revert --from 4, recover reconcile")
+		w.must(verdict(cursor.LocalL1, 3, cursor.Consistent, ""))
+		w.wantRemedy(cursor.HaltL1Differs, "recover reconcile")
+	})
+}
+
+func TestRecoveryLosesNoHalt(t *testing.T) {
+	underBothForms(t, func(t *testing.T, w *world) {
+		w.halt(maintenance())
+		w.c.BeginHalted(cursor.UnknownDecisions(), w.at)
+		w.c.BeginHalted(cursor.HeldBack(3), w.at)
+		want := "recover reconcile --batch 2, cluster resume --scope all"
+		if w.at.MinVersion >= cursor.TypedHalts {
+			want += " --cause held_back"
+		} else if !bytes.HasSuffix(w.c.Append(nil), make([]byte, 32)) {
+			t.Error("the cursor ends with a section that earlier releases cannot read")
+		}
+		w.wantRemedy(cursor.HaltHeldBack, want)
+		for _, reason := range []string{maintenance().Reason, cursor.UnknownDecisions().Reason} {
+			if !strings.Contains(fmt.Sprint(w.c.Halts()), reason) {
+				t.Errorf("%q is lost", reason)
+			}
+		}
+	})
+}
+
+// An operator who accepts one older copy has not accepted the next.
+func TestResumeWaivesOneMark(t *testing.T) {
+	underBothForms(t, func(t *testing.T, w *world) {
+		for _, ms := range []int64{1_709_164_800_000, 1_767_225_599_120, 1_772_323_200_007} {
+			w.halt(cursor.Halting{
+				Scope: everything, Kind: cursor.HaltOlderCopy, HaltDetails: cursor.HaltDetails{MarkMs: ms},
+				Reason: "the replicas run on older copies of their data: at " +
+					time.UnixMilli(ms).UTC().Format(time.RFC3339Nano),
+			})
+			before := w.c.ResumedDespite(ms)
+			if err := w.c.Resume(cursor.ScopeIntake, "r", w.at); err != nil {
+				t.Fatal(err)
+			}
+			for i := 0; i < cursor.MaxAudit && w.at.MinVersion >= cursor.TypedHalts; i++ {
+				w.c.Lease("core", "pushes the halt out of the audit trail", w.at)
+			}
+			if before || !w.c.ResumedDespite(ms) || w.c.ResumedDespite(ms+1) || w.c.ResumedDespite(0) {
+				t.Errorf("the resume does not waive exactly the mark of %d", ms)
+			}
+		}
+	})
+}
+
+// The reasons are those that releases have stored.
+func TestOldHaltsKeepTheirMeaning(t *testing.T) {
+	for reason, want := range map[string]string{
+		"operator: local_l1 foreign, L1: reorganization x":                      "operator 0",
+		"replicas state different roots for batch 7 and none has a majority":    "disputed_roots 7",
+		`batch 7: the zkVM on "a" states another result: x`:                     "execution 7",
+		"local_core divergent: core c states other checksums for batch 7: x":    "core_dispute 7",
+		"l1_da divergent at batch 7: x":                                         "wrong_data 0",
+		"local_l1 reverted: x":                                                  "l1_differs 0",
+		"reconciliation: L1 holds batches 7 to 8 that this history does not":    "l1_differs 7",
+		"reconciliation: L1 is another chain: it is at block 1":                 "another_chain 0",
+		"reconciliation: superseded: the contract belongs to another lineage":   "superseded 0",
+		"block 1 is a: L1: reorganization below the finalized block":            "finality_reorg 0",
+		"L1 contract holds a after 2 deposits, b was recorded":                  "finality_reorg 0",
+		"an L1 reorganization to block 9 took back deposits 1 to 2: x":          "orphaned_deposits 0",
+		"the contract is frozen at batch 7":                                     "frozen 0",
+		"L1 no longer shows the contract as frozen":                             "thawed 0",
+		"recovered without L1: nobody has confirmed that it anchors this state": "recovered_without_l1 0",
+		cursor.UnknownDecisions().Reason:                                        "unknown_decisions 0",
+		"anything else":                                                         "other 0",
+	} {
+		c := cursor.New()
+		c.Halt(cursor.ScopeIntake, reason, "stored", cursor.Context{})
+		if h := c.Halts()[0]; fmt.Sprint(h.Kind, h.Batch) != want || h.Exit != "stored" {
+			t.Errorf("%q: %+v, want %s", reason, h, want)
+		}
+	}
+}

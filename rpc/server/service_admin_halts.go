@@ -1,0 +1,154 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+)
+
+// halts returns the halts as text and as values. Every view of halts shows one of the two.
+func (a *adminService) halts() (texts []string, values []*pb.ActiveHalt) {
+	cur := a.cfg.Machine.Cursor()
+	for _, h := range cur.Causes() {
+		texts, values = append(texts, haltText(&h)), append(values, haltProto(cur, h))
+	}
+	return texts, values
+}
+
+func haltProto(cur *cursor.Cursor, h cursor.HaltRecord) *pb.ActiveHalt {
+	return &pb.ActiveHalt{
+		Scope: pb.HaltScope(h.Scope), Cause: h.Kind.String(), Reason: h.Reason, Batch: h.Batch,
+		Disputed: cur.Disputes(h), Remedies: remediesProto(cur.Remedies(h)), Exit: h.Exit,
+	}
+}
+
+func remediesProto(remedies []cursor.Remedy) (out []*pb.Remedy) {
+	for _, r := range remedies {
+		out = append(out, &pb.Remedy{Text: r.Text, Commands: r.Commands})
+	}
+	return out
+}
+
+func haltText(h *cursor.HaltRecord) string {
+	return scopeName(h.Scope) + " halted: " + h.Reason + "; exit: " + h.Exit
+}
+
+// operatorReason begins the reason of every halt that an operator asked for. A reconciliation ends only its own halts, never
+// these.
+const operatorReason = "operator: "
+
+// maxHaltReason is the most bytes that an operator may give as a reason.
+const maxHaltReason = 512
+
+func (a *adminService) Halt(ctx context.Context, req *pb.HaltRequest) (*pb.HaltResponse, error) {
+	scope, err := parseScope(req.GetScope(), req.GetReason(), maxHaltReason)
+	if err != nil {
+		return nil, err
+	}
+	if !a.cfg.Cluster.IsLeader() {
+		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.Halt, req)
+	}
+	t, body := a.cfg.Machine.Cursor().HaltCommand(cursor.Halting{
+		Scope: scope, Kind: cursor.HaltOperator, Reason: operatorReason + req.GetReason(),
+		TimeMs: a.cfg.Cluster.TimeMs(),
+	}, a.cfg.Machine.Status().MinVersion)
+	r, err := propose(ctx, a.cfg.Cluster, t, body)
+	if err != nil {
+		return nil, err
+	}
+	made := func(h cursor.HaltRecord) bool { return h.Scope == scope && h.Index == r.Index }
+	texts, _ := a.halts()
+	return &pb.HaltResponse{
+		Halted: slices.ContainsFunc(a.cfg.Machine.Cursor().Halts(), made), Position: positionProto(r.Position),
+		Halts: texts,
+	}, nil
+}
+
+func (a *adminService) Resume(ctx context.Context, req *pb.ResumeRequest) (*pb.ResumeResponse, error) {
+	scope, err := parseScope(req.GetScope(), req.GetReason(), command.MaxReason)
+	if err != nil {
+		return nil, err
+	}
+	if !a.cfg.Cluster.IsLeader() {
+		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.Resume, req)
+	}
+	// The answer lists the halts that this replica knows, so it must know all that were committed before the call.
+	if _, err = a.cfg.Cluster.ReadBarrier(ctx); err != nil {
+		return nil, err
+	}
+	cur, version := a.cfg.Machine.Cursor(), a.cfg.Machine.Status().MinVersion
+	ending, err := haltsToEnd(cur, scope, req.GetCause(), version)
+	if err != nil {
+		return nil, err
+	}
+	resume, resp := cursor.Resuming{Scope: scope, Reason: req.GetReason()}, &pb.ResumeResponse{}
+	for _, h := range ending {
+		resume.Kinds, resp.Ended = append(resume.Kinds, h.Kind), append(resp.Ended, haltProto(cur, h))
+	}
+	resume.TimeMs = a.cfg.Cluster.TimeMs()
+	t, body := resume.Command(version)
+	r, err := a.cfg.Cluster.Propose(ctx, t, body)
+	switch {
+	case err != nil:
+		return nil, err
+	case errors.Is(r.Err, cursor.ErrNothingHalted):
+		resp.Ended = nil
+	case r.Err != nil:
+		return nil, refused(r.Err)
+	}
+	resp.Resumed, resp.Position = r.Err == nil, positionProto(r.Position)
+	resp.Halts, _ = a.halts()
+	return resp, nil
+}
+
+// haltsToEnd returns the halts of a scope that have the cause, or all of them if no cause is given.
+func haltsToEnd(cur *cursor.Cursor, scope command.Scope, cause string, version uint32) ([]cursor.HaltRecord, error) {
+	named := func(k cursor.HaltKind) bool { return cause == "" || k.String() == cause }
+	if !slices.ContainsFunc(cursor.HaltKinds(), named) {
+		return nil, &wire.FieldError{Field: "cause", Problem: fmt.Sprintf("must be one of %v", cursor.HaltKinds())}
+	}
+	var ending []cursor.HaltRecord
+	for _, h := range cur.Causes() {
+		switch {
+		case h.Scope != scope:
+		case named(h.Kind):
+			ending = append(ending, h)
+		case version < cursor.TypedHalts:
+			return nil, fail(wire.ReasonRefused, "below minimum version %d, this would end the halt for %s too",
+				cursor.TypedHalts, h.Kind)
+		}
+	}
+	return ending, nil
+}
+
+// parseScope checks the scope and the reason of a Halt or Resume call.
+func parseScope(s pb.HaltScope, reason string, most int) (scope command.Scope, err error) {
+	switch s {
+	case pb.HaltScope_HALT_SCOPE_INTAKE:
+		scope = command.ScopeIntake
+	case pb.HaltScope_HALT_SCOPE_ANCHORING:
+		scope = command.ScopeAnchoring
+	case pb.HaltScope_HALT_SCOPE_UNSPECIFIED:
+		return 0, &wire.FieldError{Field: "scope", Problem: "must be given"}
+	default:
+		return 0, &wire.FieldError{Field: "scope", Problem: "is unknown"}
+	}
+	return scope, checkLength("reason", reason, 1, most)
+}
+
+func scopeName(s command.Scope) string {
+	switch s {
+	case command.ScopeIntake:
+		return "intake"
+	case command.ScopeAnchoring:
+		return "anchoring"
+	default:
+		return "intake and anchoring"
+	}
+}

@@ -1,0 +1,52 @@
+package manager
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+)
+
+// halt proposes a halt, unless the cursor has it. A safeguard calls it at every step at which its condition holds.
+func (r *replica) halt(ctx context.Context, h cursor.Halting) error {
+	cur, version := r.parts.Machine.Cursor(), r.parts.Machine.Status().MinVersion
+	if h.Scope = cur.Lacks(h, version); h.Scope == 0 {
+		return nil
+	}
+	h.Reason, h.TimeMs = clip(h.Reason, command.MaxReason), r.parts.Cluster.TimeMs()
+	t, body := cur.HaltCommand(h, version)
+	return r.commit(ctx, command.TypeHalt.String(), t, body)
+}
+
+// bothScopes are intake and anchoring.
+const bothScopes = command.ScopeIntake | command.ScopeAnchoring
+
+// halting returns a halt without details. Its reason has the mark by which earlier releases know who may end it.
+func halting(scopes command.Scope, kind cursor.HaltKind, reason string) cursor.Halting {
+	return cursor.Halting{Scope: scopes, Kind: kind, Reason: kind.EndedBy().Mark(reason)}
+}
+
+// supersededDetails says how far a contract of another lineage has moved on from this history.
+func supersededDetails(cur *cursor.Cursor, l1 layer1.State) cursor.HaltDetails {
+	last, _ := cur.Batch(cur.Heads().Committed)
+	if l1.LastCommitted == last.Number && l1.LastHash == last.HeaderHash {
+		return cursor.HaltDetails{}
+	}
+	revertible := l1.LastCommitted > last.Number && l1.LastVerified <= last.Number
+	return cursor.HaltDetails{Batch: last.Number + 1, Verified: !revertible}
+}
+
+// orphanedDeposits returns a halt while the state has consumed deposits that L1 no longer has. The state machine halts
+// only once for that, at the reorg.
+func (r *replica) orphanedDeposits() (cursor.Halting, bool) {
+	m := r.parts.Machine
+	// The status is read twice, because a credit or a rollback may come between it and the cursor.
+	before, recorded, after := m.Status().Deposits, m.Cursor().Inbox().To, m.Status().Deposits
+	if min(before, after) <= recorded {
+		return cursor.Halting{}, false
+	}
+	reason := fmt.Sprintf("an L1 reorganization took back deposits %d to %d, which are credited", recorded, after-1)
+	return halting(bothScopes, cursor.HaltOrphanedDeposits, reason), true
+}
