@@ -55,7 +55,7 @@ func (w *world) wantRemedy(kind cursor.HaltKind, want string) {
 			got = strings.Join(c.Remedies(h)[0].Commands, ", ")
 		}
 	}
-	short := strings.NewReplacer("holdfast ", "", " --reason WHY", "", " --key-file keys/guardian", "")
+	short := strings.NewReplacer("holdfast ", "", " --reason WHY", "")
 	if got = short.Replace(got); got != want {
 		w.t.Errorf("%s: %q, want %q", kind, got, want)
 	}

@@ -62,12 +62,12 @@ type remedyFacts struct {
 }
 
 // Parts of commands. A replica cannot know where the operator keeps files, so the paths are those of the runbooks.
+// Nor can it know how the guardian signs, so the guardian adds those flags.
 const (
 	withReason    = " --reason WHY"
-	asGuardian    = " --key-file keys/guardian"
 	reconcile     = "holdfast recover reconcile"
 	acceptForeign = reconcile + " --accept-foreign" + withReason
-	recoverL1     = "holdfast recover l1 --dir recovered" + asGuardian
+	recoverL1     = "holdfast recover l1 --dir recovered"
 	exportBook    = "holdfast market book export --help"
 	newContract   = "export the book, and begin a new contract with it"
 )
@@ -78,7 +78,7 @@ func remedy(text string, commands ...string) Remedy {
 }
 
 func revertFrom(n uint64) string {
-	return fmt.Sprintf("holdfast contract revert --from %d", n) + asGuardian
+	return fmt.Sprintf("holdfast contract revert --from %d", n)
 }
 
 func rollBackTo(n uint64) string { return fmt.Sprintf("%s --batch %d", reconcile, n) + withReason }
@@ -94,10 +94,10 @@ func (f remedyFacts) removal(trusted uint64) []Remedy {
 		landed = min(landed, v.Batch-1)
 	}
 	keep, revert := min(max(trusted, landed), f.Batch-1), ""
-	if keep < landed {
-		revert = revertFrom(keep + 1)
-	}
 	text := fmt.Sprintf("remove batch %d and everything after it", keep+1)
+	if keep < landed {
+		text, revert = text+", first from L1 with the guardian's key", revertFrom(keep+1)
+	}
 	return []Remedy{remedy(text, revert, rollBackTo(keep), f.resume)}
 }
 
@@ -118,8 +118,8 @@ func (f remedyFacts) disputedRoots() []Remedy {
 		return []Remedy{remedy("the cluster has been recovered since", f.resume)}
 	}
 	return []Remedy{remedy(
-		"stop all replicas, and restart them from the data of a correct one, here node1 (runbook disputed-roots)",
-		"holdfast recover quorum --survivor cluster/node1/data --dir recovered --accept-data-loss"+asGuardian, f.resume)}
+		"stop all replicas, and restart them from the data of a correct one, here node1 (disputed-roots.md)",
+		"holdfast recover quorum --survivor cluster/node1/data --dir recovered --accept-data-loss", f.resume)}
 }
 
 func (f remedyFacts) execution() []Remedy {
@@ -179,7 +179,7 @@ func (d HaltDetails) L1Remedies() []Remedy {
 	case ObstacleReverted:
 		return []Remedy{rollBack, remedy("send the reverted batches to L1 again", reconcile+" --re-anchor"+withReason)}
 	case ObstacleOlderLineage:
-		return []Remedy{rollBack}
+		return []Remedy{{Commands: rollBack.Commands}}
 	case ObstacleConsent, obstacleEnd:
 	}
 	return []Remedy{remedy("read the plan, and carry it out", reconcile+" --dry-run", reconcile)}
@@ -210,7 +210,7 @@ func (f remedyFacts) superseded() []Remedy {
 	}
 	last, _ := f.c.Batch(f.c.heads.Committed)
 	takeOver := fmt.Sprintf("holdfast contract take-over --lineage %x --last %d --header-hash %x",
-		f.c.epoch.Lineage, last.Number, last.HeaderHash) + asGuardian
+		f.c.epoch.Lineage, last.Number, last.HeaderHash)
 	again := remedy("recover again from L1, which has moved on", recoverL1)
 	switch {
 	case f.Verified:
@@ -243,7 +243,7 @@ func (f remedyFacts) olderCopy() []Remedy {
 	}
 	return []Remedy{
 		remedy("stop all replicas, and put back newer data directories, or catch up from a backup and the archive",
-			"holdfast backup restore backup --dir recovered"+asGuardian),
+			"holdfast backup restore backup --dir recovered"),
 		remedy("without a backup, catch up from L1", recoverL1),
 		remedy("continue from this state, and lose the later transitions that L1 lacks", acceptForeign, f.resume),
 	}
@@ -259,7 +259,7 @@ func (f remedyFacts) thawed() []Remedy {
 
 func (remedyFacts) recoveredWithoutL1() []Remedy {
 	return []Remedy{remedy("when L1 answers, stop the replicas, and recover into a new directory",
-		"holdfast recover l1 --dir recovered-from-l1"+asGuardian)}
+		"holdfast recover l1 --dir recovered-from-l1")}
 }
 
 func (f remedyFacts) heldBack() []Remedy {

@@ -41,9 +41,9 @@ const ReorgExit = "compare the finalized block with sources that you trust; if a
 	"and recover it from L1 as a new lineage (`holdfast recover l1`)"
 
 // AnotherChainExit tells an operator how to end a halt for an [AnotherChainError].
-const AnotherChainExit = "if the endpoint is the wrong one, correct l1.endpoints and restart the replicas: anchoring resumes by itself; " +
-	"if a development chain lost its data, restore that; if it is gone for good, carry the book to a new contract: " +
-	"`holdfast market book export`, then `holdfast init --book`"
+const AnotherChainExit = "correct l1.endpoints and restart the replicas, or restore a development chain's data: " +
+	"`holdfast recover reconcile`; or if the chain is gone for good, export the book, and begin a new contract " +
+	"with it: `holdfast market book export --help`"
 
 // AnotherChainError says that the endpoints serve another chain than the follower followed: the chain was reset, another
 // network answers, or the contract is gone.

@@ -1,0 +1,42 @@
+package manager
+
+import (
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+)
+
+// overCredited has consumed a deposit that its cursor lacks.
+type overCredited struct{ *fakeReplica }
+
+func (overCredited) Status() fsm.Status { return fsm.Status{MinVersion: fsm.Version, Deposits: 1} }
+
+func TestOrphanedDepositsHaltAgain(t *testing.T) {
+	f := &fakeReplica{t: t, cursor: cursor.New()}
+	a := &Anchorer{replica: managerOf(t, Config{}, Parts{Machine: overCredited{f}, Cluster: f}).replica}
+	for round := range 2 {
+		for range 2 {
+			if _, err := a.creditStep(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if f.cursor.HaltedFor(cursor.HaltOrphanedDeposits) != bothScopes || f.events != round+1 {
+			t.Fatalf("round %d: %d proposals, halts %+v", round, f.events, f.cursor.Halts())
+		}
+		if err := f.cursor.Resume(bothScopes, "too early", cursor.Context{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestPlanProgress(t *testing.T) {
+	for got, want := range map[string]string{
+		planProgress("", 0, 0):         "the plan is recorded",
+		planProgress(stepHalted, 1, 2): `step "halted" is done, 1 of 2 batches are adopted`,
+	} {
+		if got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
