@@ -9,24 +9,23 @@ package manager
 // so a failover waits for nothing. After an operator's resume, the next mark supersedes the one that was ahead.
 //
 // While the archive is away, an older copy takes orders and may pass the mark. Its batches then contradict the mark,
-// which every later leader can see (contradicts). Until the marks are read it puts nothing into the archive, and so
+// which every later leader can see (oldercopy). Until the marks are read it puts nothing into the archive, and so
 // nothing on L1.
 
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sort"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
+	"github.com/holdfast-rollup/holdfast/sync/manager/internal/oldercopy"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
@@ -34,8 +33,6 @@ const (
 	// firstMarkTimeout and firstL1Timeout bound how long a cluster that starts waits for its archive and for L1.
 	firstMarkTimeout = 3 * time.Second
 	firstL1Timeout   = time.Second
-	// markClockSlack is how far a mark's time may be behind the log's: 0.2.0 dates marks by the leader's wall clock.
-	markClockSlack = time.Second
 
 	olderCopy = "the replicas run on older copies of their data"
 )
@@ -50,42 +47,39 @@ type traces struct {
 // continuity checks that the state is the end of its history.
 type continuity struct {
 	*replica
-	first     sync.Once
-	patience  time.Duration // of the first look
-	begun     atomic.Bool   // begin has run once
-	found     atomic.Pointer[traces]
-	confirmed atomic.Bool // it is the end, or an operator has made it so; this never ends
-	behind    atomic.Bool // it is not, and no operator has decided
-	began     uint64      // of the duties alone: the newest accepted transition when the leadership began
+	first    sync.Once
+	patience time.Duration // of the first look
+	found    atomic.Pointer[traces]
+	stage    atomic.Uint32 // an oldercopy.Stage
+	began    uint64        // of the duties alone: the newest accepted transition when the leadership began
 }
 
 // newContinuity returns a check that has passed if this replica writes no marks.
 func newContinuity(r *replica) *continuity {
 	c := &continuity{replica: r, patience: firstMarkTimeout}
-	c.confirmed.Store(r.config.L1 == nil || r.parts.Snapshots == nil || r.config.SealOnly)
+	if r.config.L1 == nil || r.parts.Snapshots == nil || r.config.SealOnly {
+		c.enter(oldercopy.Confirmed)
+	}
 	return c
 }
+
+func (c *continuity) enter(stage oldercopy.Stage) { c.stage.Store(uint32(stage)) }
+
+func (c *continuity) confirmed() bool { return oldercopy.Stage(c.stage.Load()) == oldercopy.Confirmed }
 
 // IntakeRefusal says why this leader must not take orders yet; empty if it may. It has the form that
 // cluster.Node.GuardIntake wants. In the first seconds of a process it may wait for the archive.
 func (m *Manager) IntakeRefusal() string {
 	c := m.continuity
-	if c.confirmed.Load() {
+	if c.confirmed() {
 		return ""
 	}
-	found, s := c.firstLook(context.Background()), c.parts.Machine.Status()
-	if found.markErr != nil && s.Open.Transitions > 0 && !c.begun.Load() {
-		return "the archive does not answer, and the open batch is being closed"
-	}
-	if s.IntakeHalted || !c.behind.Load() && !c.markAhead(found.mark, s.Heads.Applied) && !c.l1Ahead(found) {
-		return "" // during a halt, the receipt tells more
-	}
-	return "the state is behind the archive or L1, and is being compared with them"
+	return oldercopy.Refusal(c.gather(c.firstLook(context.Background())))
 }
 
 // prepare looks as soon as the lineage is known.
 func (c *continuity) prepare(ctx context.Context) {
-	for ; ctx.Err() == nil && !c.confirmed.Load(); duty.Pause(ctx, watchInterval, nil) {
+	for ; ctx.Err() == nil && !c.confirmed(); duty.Pause(ctx, watchInterval, nil) {
 		if c.parts.Machine.Status().Lineage != ([16]byte{}) {
 			c.firstLook(ctx)
 			return
@@ -121,80 +115,63 @@ func (c *continuity) look(ctx context.Context, timeout time.Duration) *traces {
 	return found
 }
 
-// markAhead reports whether a mark counts transitions that the state lacks, and no rollback explains that.
-func (c *continuity) markAhead(mark recovery.Mark, applied uint64) bool {
-	return (mark.Sequence > applied || c.contradicts(mark)) && !slices.ContainsFunc(c.parts.Machine.Cursor().Rollbacks(),
-		func(r cursor.RollbackRecord) bool { return r.Index > mark.Index })
-}
-
-// contradicts reports whether the retained batches show that this history never was where the mark says.
-func (c *continuity) contradicts(mark recovery.Mark) bool {
-	s := c.parts.Machine.Status()
-	if mark.Sequence == 0 || mark.Sequence > s.Heads.Applied {
-		return false
+// gather returns the facts about the present state, as if the leadership began now. It reads the status before the
+// batches: a batch that is sealed in between then still counts as cut, and is compared at the next step.
+func (c *continuity) gather(found *traces) oldercopy.Facts {
+	stage, s, mark := oldercopy.Stage(c.stage.Load()), c.parts.Machine.Status(), found.mark
+	f := oldercopy.Facts{
+		Stage: stage, NowMs: time.Now().UnixMilli(), Unread: found.markErr != nil,
+		Mark:  oldercopy.Mark{Sequence: mark.Sequence, Batch: mark.Batch, Index: mark.Index, TimeMs: mark.TimeMs},
+		Index: s.Index, Sealed: s.Batch, Began: s.Heads.Applied, Applied: s.Heads.Applied, Cut: s.Cut.Number != 0,
+		Open: uint64(s.Open.Transitions), OpenFirstMs: s.Open.FirstTimeMs, IntakeHalted: s.IntakeHalted,
 	}
-	// The mark's transition was accepted after the mark. A time in the future is that of a wrong clock, and says nothing.
-	late := func(firstMs int64) bool {
-		return firstMs > mark.TimeMs+markClockSlack.Milliseconds() && firstMs < time.Now().Add(time.Minute).UnixMilli()
+	if c.config.Strategy != "" && c.config.Strategy != consistency.AlertOnly {
+		f.L1Batch = found.l1Batch
 	}
-	if mark.Sequence > s.Heads.Applied-uint64(s.Open.Transitions) && late(s.Open.FirstTimeMs) {
-		return true
+	if mark.Sequence == 0 { // every order comes this way while the archive is away
+		return f
 	}
-	if b := c.batchWith(mark.Sequence); b != nil && late(b.Header.FirstTimeMs) {
-		return true
+	cur := c.parts.Machine.Cursor()
+	f.Waived = cur.ResumedDespite(mark.TimeMs)
+	for _, r := range cur.Rollbacks() {
+		f.RollbackIndex = max(f.RollbackIndex, r.Index)
 	}
-	// A later transition came before the mark. This shows what times cannot, while the log's time is still catching up.
-	next := c.batchWith(mark.Sequence + 1)
-	return s.Heads.Applied > mark.Sequence && s.Index <= mark.Index ||
-		next != nil && (next.Index <= mark.Index || next.Header.Number <= mark.Batch)
+	if mark.Sequence <= f.Applied {
+		f.Holder, f.Next = c.batchWith(mark.Sequence), c.batchWith(mark.Sequence+1)
+		if newest, err := c.parts.Machine.SealedHeader(s.Batch); err == nil {
+			f.InSealed = newest.Header.LastSequence
+		}
+	}
+	return f
 }
 
 // batchWith returns the sealed batch that holds a transition; nil if none is retained.
-func (c *continuity) batchWith(sequence uint64) *fsm.SealedBatch {
+func (c *continuity) batchWith(sequence uint64) *oldercopy.Batch {
 	machine := c.parts.Machine
 	before := sort.Search(int(machine.Status().Batch), func(i int) bool {
 		b, err := machine.SealedHeader(uint64(i) + 1)
 		return err == nil && b.Header.LastSequence >= sequence
 	})
 	if b, err := machine.SealedHeader(uint64(before) + 1); err == nil && b.Header.FirstSequence <= sequence {
-		return b
+		return &oldercopy.Batch{Number: b.Header.Number, Index: b.Index, FirstMs: b.Header.FirstTimeMs}
 	}
 	return nil
 }
 
-// awaitsSeal reports whether the mark's transition is in a batch that is cut, and so cannot be compared with it yet.
-func (c *continuity) awaitsSeal(mark recovery.Mark) bool {
-	s := c.parts.Machine.Status()
-	if s.Cut.Number == 0 || mark.Sequence == 0 || mark.Sequence > s.Heads.Applied-uint64(s.Open.Transitions) {
-		return false
-	}
-	newest, err := c.parts.Machine.SealedHeader(s.Batch)
-	return err != nil || newest.Header.LastSequence < mark.Sequence
-}
-
-// l1Ahead reports whether L1 holds batches above the state's, and the strategy halts intake for that.
-func (c *continuity) l1Ahead(found *traces) bool {
-	halts := c.config.Strategy != "" && c.config.Strategy != consistency.AlertOnly
-	return halts && found.l1Batch > c.parts.Machine.Status().Batch
-}
-
 // begin decides by the first look, before the duties of a leadership start. If that is not enough, step goes on.
 func (c *continuity) begin(ctx context.Context) {
-	if c.confirmed.Load() {
+	if c.confirmed() {
 		return
 	}
 	c.began = c.parts.Machine.Status().Heads.Applied
-	found := c.firstLook(ctx)
-	defer c.begun.Store(true)
-	undecided := c.awaitsSeal(found.mark)
-	switch {
-	case c.markAhead(found.mark, c.began) || c.l1Ahead(found):
-		c.behind.Store(true)
-		_ = c.step(ctx) // so that nothing is anchored meanwhile; the mark duty repeats it, and reports its error
-	case found.markErr != nil:
+	f := c.gather(c.firstLook(ctx))
+	f.Began = c.began
+	stage := oldercopy.Begin(f)
+	if stage == oldercopy.Undecided && f.Unread {
 		c.closeOpenBatch(ctx)
-	case !undecided && !c.behind.Load():
-		c.confirmed.Store(true)
+	}
+	if c.enter(stage); stage == oldercopy.Behind {
+		_ = c.step(ctx) // so that nothing is anchored meanwhile; the mark duty repeats it, and reports its error
 	}
 }
 
@@ -215,7 +192,7 @@ func (c *continuity) closeOpenBatch(ctx context.Context) {
 
 // step looks again, because the first look may have failed or be out of date, and halts if the state is behind.
 func (c *continuity) step(ctx context.Context) error {
-	if c.confirmed.Load() {
+	if c.confirmed() {
 		return nil
 	}
 	if c.parts.Machine.Cursor().HaltedFor(cursor.HaltOlderCopy)&command.ScopeIntake != 0 {
@@ -227,41 +204,45 @@ func (c *continuity) step(ctx context.Context) error {
 		found = &traces{mark: known, markErr: found.markErr, l1Batch: found.l1Batch}
 		c.found.Store(found)
 	}
-	resumed := c.parts.Machine.Cursor().ResumedDespite(found.mark.TimeMs)
-	undecided := c.awaitsSeal(found.mark)
-	const both = command.ScopeIntake | command.ScopeAnchoring
-	if m := found.mark; !resumed && c.markAhead(m, c.began) {
-		c.behind.Store(true)
-		state := fmt.Sprintf("the state ends at transition %d", c.began)
-		if m.Sequence <= c.began {
-			state = "the state has gone on with other transitions"
-		}
-		h := halting(both, cursor.HaltOlderCopy, fmt.Sprintf("%s: %s, but %s had accepted %d transitions in %d batches at %s",
-			olderCopy, state, m.Node, m.Sequence, m.Batch, markTime(m)))
-		h.MarkMs = m.TimeMs
-		return c.halt(ctx, h)
+	f := c.gather(found)
+	f.Began = c.began
+	d := oldercopy.Decide(f)
+	if d.Stage == oldercopy.Behind {
+		c.enter(d.Stage) // intake is refused even if the halt cannot be recorded
 	}
-	if c.l1Ahead(found) {
-		reason := fmt.Sprintf("L1 holds batches up to %d that this history does not", found.l1Batch)
-		if err := c.halt(ctx, halting(both, cursor.HaltL1Differs, reason)); err != nil {
+	if d.Halt != oldercopy.None {
+		if err := c.halt(ctx, c.haltFor(d.Halt, found)); err != nil {
 			return err
 		}
 	}
-	c.behind.Store(false)
-	if found.markErr != nil && !resumed {
+	if c.enter(d.Stage); d.Stage == oldercopy.Undecided && f.Unread {
 		return fmt.Errorf("read the high-water marks: %w", found.markErr)
 	}
-	c.confirmed.Store(resumed || !undecided)
 	return nil
 }
 
-func markTime(m recovery.Mark) string { return time.UnixMilli(m.TimeMs).UTC().Format(time.RFC3339Nano) }
+// haltFor returns the halt that a sign calls for.
+func (c *continuity) haltFor(sign oldercopy.Sign, found *traces) cursor.Halting {
+	if sign == oldercopy.BehindL1 {
+		reason := fmt.Sprintf("L1 holds batches up to %d that this history does not", found.l1Batch)
+		return halting(bothScopes, cursor.HaltL1Differs, reason)
+	}
+	m, state := found.mark, "the state has gone on with other transitions"
+	if sign == oldercopy.Shorter {
+		state = fmt.Sprintf("the state ends at transition %d", c.began)
+	}
+	reason := fmt.Sprintf("%s: %s, but %s had accepted %d transitions in %d batches at %s",
+		olderCopy, state, m.Node, m.Sequence, m.Batch, time.UnixMilli(m.TimeMs).UTC().Format(time.RFC3339Nano))
+	h := halting(bothScopes, cursor.HaltOlderCopy, reason)
+	h.MarkMs = m.TimeMs
+	return h
+}
 
 // unlessBehind returns a step that does nothing while the state is known to be an older copy. A batch that such a state
 // sealed would be the newest in the archive, and a restore would follow it.
 func (c *continuity) unlessBehind(step func(context.Context) (bool, error)) func(context.Context) (bool, error) {
 	return func(ctx context.Context) (bool, error) {
-		if c.behind.Load() {
+		if oldercopy.Stage(c.stage.Load()) == oldercopy.Behind {
 			return false, nil
 		}
 		return step(ctx)
@@ -273,7 +254,7 @@ func (c *continuity) unlessBehind(step func(context.Context) (bool, error)) func
 // reconciliation does not wait: it follows L1, and needs the batches that it adopts in the archive.
 func (c *continuity) onceConfirmed(step func(context.Context) (bool, error)) func(context.Context) (bool, error) {
 	return func(ctx context.Context) (bool, error) {
-		if c.confirmed.Load() {
+		if c.confirmed() {
 			return step(ctx)
 		}
 		if _, active := c.parts.Machine.Cursor().Reconciling(); active {

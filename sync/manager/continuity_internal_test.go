@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/manager/internal/oldercopy"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
@@ -28,7 +29,7 @@ func (l *loneLeader) accept(atMs int64) recovery.Mark {
 func restarted(t *testing.T, m *Manager, found traces) *Manager {
 	t.Helper()
 	m = managerOf(t, m.config, m.parts)
-	m.continuity.confirmed.Store(false)
+	m.continuity.enter(oldercopy.Unchecked)
 	m.continuity.first.Do(func() { m.continuity.found.Store(&found) })
 	return m
 }
@@ -51,7 +52,7 @@ func TestAnOlderCopyThatPassedTheMarkIsFound(t *testing.T) {
 	if _, err := publish.Step(t.Context()); err == nil || l.m.Status().Heads.Published > 0 {
 		t.Errorf("published before the marks were read: %v", err)
 	}
-	if !m.continuity.awaitsSeal(own[0]) {
+	if !m.continuity.gather(&traces{mark: own[0]}).AwaitsSeal() {
 		t.Fatal("the open batch was not cut")
 	}
 	l.apply(command.TypeSeal, command.Seal{Number: 2, ProgramVersion: 1}.Append(nil))
@@ -68,7 +69,7 @@ func TestAnOlderCopyThatPassedTheMarkIsFound(t *testing.T) {
 		}
 		for _, mark := range own {
 			next := restarted(t, m, traces{mark: mark})
-			if next.continuity.begin(t.Context()); !next.continuity.confirmed.Load() {
+			if next.continuity.begin(t.Context()); !next.continuity.confirmed() {
 				t.Errorf("%s batch: its own mark %+v is refused", stage, mark)
 			}
 		}
@@ -76,7 +77,8 @@ func TestAnOlderCopyThatPassedTheMarkIsFound(t *testing.T) {
 			l.apply(command.TypeSeal, command.Seal{Number: 3, ProgramVersion: 1}.Append(nil))
 		}
 	}
-	if !m.continuity.markAhead(recovery.Mark{Sequence: 3, Batch: 3, Index: index, TimeMs: 90_000}, 5) {
+	other := recovery.Mark{Sequence: 3, Batch: 3, Index: index, TimeMs: 90_000}
+	if m.continuity.gather(&traces{mark: other}).MarkSign() == oldercopy.None {
 		t.Error("a mark with other batches passes")
 	}
 }

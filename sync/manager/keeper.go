@@ -133,7 +133,7 @@ func (k *Keeper) duties() []duty.Loop {
 // markStep writes how far this history has come, signed by the submitter, once the earlier marks agree with the state.
 // After the first mark of a term it removes those that are no longer needed.
 func (k *Keeper) markStep(ctx context.Context) (bool, error) {
-	if err := k.continuity.step(ctx); err != nil || !k.continuity.confirmed.Load() {
+	if err := k.continuity.step(ctx); err != nil || !k.continuity.confirmed() {
 		return false, err // a new mark would hide that the state is behind
 	}
 	s, last := k.parts.Machine.Status(), k.marked.Load()

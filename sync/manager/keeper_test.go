@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/manager/internal/oldercopy"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
@@ -123,7 +124,8 @@ func TestARollbackExplainsAMarkThatIsAhead(t *testing.T) {
 	for mark, ahead := range map[recovery.Mark]bool{
 		{Sequence: 2, Index: 49}: false, {Sequence: 2, Index: 51}: true, {Sequence: 1, Index: 51}: false,
 	} {
-		if m.continuity.markAhead(mark, 1) != ahead {
+		f := m.continuity.gather(&traces{mark: mark})
+		if f.Began = 1; (f.MarkSign() != oldercopy.None) != ahead {
 			t.Errorf("%+v: ahead: %t", mark, !ahead)
 		}
 	}
