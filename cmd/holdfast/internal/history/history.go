@@ -27,6 +27,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payout"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payplan"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/poll"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
@@ -265,7 +266,7 @@ func WithVerifiedState(
 				a.Learn(ctx, c)
 				err = fn(ctx, c, r)
 			}
-			if errors.Is(err, payout.ErrOtherState) {
+			if errors.Is(err, payplan.ErrOtherState) {
 				return exitcode.Inconsistentf("%w; name a watcher of this contract with --endpoints, or none with --endpoints=",
 					err)
 			}

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/history"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payout"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payplan"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/poll"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
@@ -112,9 +112,8 @@ func ClaimAll(ctx context.Context, p *Payer) error {
 				continue
 			}
 			claim, failed := c.ProveWithdrawal(ctx, w.GetIndex(), w.GetBatch())
-			if failed == nil && claim.Withdrawal.Address != p.Owner {
-				failed = fmt.Errorf("%w: it is for %s",
-					payout.ErrOtherState, output.AddressText(claim.Withdrawal.Address))
+			if failed == nil {
+				failed = payplan.CheckOwner("the withdrawal", claim.Withdrawal.Address, p.Owner)
 			}
 			if failed != nil {
 				unproved = errors.Join(unproved, fmt.Errorf("withdrawal %d: %w", w.GetIndex(), failed))

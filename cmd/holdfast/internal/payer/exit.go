@@ -1,10 +1,8 @@
 package payer
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/spf13/pflag"
 
@@ -13,8 +11,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payout"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payplan"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -39,15 +37,14 @@ func (p *Payer) CheckExits(frozen bool) error {
 
 // BalanceFilter selects balances. A zero field selects all.
 type BalanceFilter struct {
-	account uint64
-	asset   uint32
-	named   arg.Reference // --asset, until resolve has read it
+	payplan.Filter
+	named arg.Reference // --asset, until resolve has read it
 }
 
 // Add adds --asset and --account.
 func (f *BalanceFilter) Add(flags *pflag.FlagSet) {
 	flags.Var(&f.named, "asset", "only this asset, by id or symbol; without a replica only ETH is known")
-	flags.Uint64Var(&f.account, "account", 0, "only this account, if the address has several")
+	flags.Uint64Var(&f.Account, "account", 0, "only this account, if the address has several")
 }
 
 // resolve reads --asset. The operator may be gone, so it does not wait for a replica that does not answer at once.
@@ -66,25 +63,23 @@ func (f *BalanceFilter) resolve(ctx context.Context, p *Payer) (err error) {
 				"give the asset's id, which `holdfast exit status` shows", symbol)}
 		}
 	}
-	if f.asset, err = p.app.AssetID(ctx, f.named); err != nil {
+	if f.Asset, err = p.app.AssetID(ctx, f.named); err != nil {
 		return err
 	}
-	return onchain.CheckAsset(ctx, p.app, p.Wallet, f.asset)
+	return onchain.CheckAsset(ctx, p.app, p.Wallet, f.Asset)
 }
 
 // keep returns the selected balances that the contract can pay.
 func (f *BalanceFilter) keep(p *Payer, all []payout.Balance) []payout.Balance {
-	return slices.DeleteFunc(all, func(b payout.Balance) bool {
-		if cmp.Or(f.account, b.Account) != b.Account || cmp.Or(f.asset, b.Asset) != b.Asset {
-			return true
-		}
-		_, listed := p.Listing(b.Asset)
-		if !listed {
-			p.app.Progress("account %d has asset %d, which the contract does not list and cannot pay",
-				b.Account, b.Asset)
-		}
-		return !listed
-	})
+	var listed []uint32
+	for _, l := range p.Listings {
+		listed = append(listed, l.Asset)
+	}
+	payable, unlisted := f.Select(all, listed)
+	for _, b := range unlisted {
+		p.app.Progress("account %d has asset %d, which the contract does not list and cannot pay", b.Account, b.Asset)
+	}
+	return payable
 }
 
 // FindRequests returns an exit request for each selected balance that has none yet.
@@ -92,13 +87,13 @@ func FindRequests(ctx context.Context, p *Payer, only BalanceFilter) (payments [
 	if err = only.resolve(ctx, p); err != nil {
 		return nil, err
 	}
-	if _, listed := p.Listing(only.asset); only.asset != 0 && !listed {
+	if _, listed := p.Listing(only.Asset); only.Asset != 0 && !listed {
 		return nil,
 			exitcode.NotFoundf("the contract does not list asset %d: `holdfast contract inspect` shows its assets",
-				only.asset)
+				only.Asset)
 	}
-	wanted := []payout.Balance{{Account: only.account, Asset: only.asset}}
-	if only.account == 0 || only.asset == 0 {
+	wanted := []payout.Balance{{Account: only.Account, Asset: only.Asset}}
+	if only.Account == 0 || only.Asset == 0 {
 		if wanted, err = requestableBalances(ctx, p); err != nil {
 			return nil, err
 		}
@@ -107,22 +102,16 @@ func FindRequests(ctx context.Context, p *Payer, only BalanceFilter) (payments [
 	if err != nil {
 		return nil, err
 	}
-	own := slices.DeleteFunc(queue, func(e cursor.Deposit) bool { return e.Address != p.Owner })
-	if wanted = only.keep(p, wanted); len(wanted) == 0 && len(own) > 0 && only == (BalanceFilter{}) {
-		// A deposit that was never credited has no account. A request without effect still starts a deadline.
-		wanted = []payout.Balance{{Account: state.FeeAccount, Asset: own[0].Asset}}
-	}
-	if len(wanted) == 0 {
+	send, queued := only.Requests(only.keep(p, wanted), queue, p.Owner)
+	if len(send)+len(queued) == 0 {
 		return nil, exitcode.NotFoundf("%s has no such balance, so nothing was requested", output.AddressText(p.Owner))
 	}
-	for _, b := range wanted {
+	for _, e := range queued {
+		p.app.Progress("account %d, asset %d: requested already; the deadline is %s",
+			e.Account, e.Asset, DeadlineText(p.Reading, e.DeadlineMs))
+	}
+	for _, b := range send {
 		what := fmt.Sprintf("account %d, asset %d", b.Account, b.Asset)
-		same := func(e cursor.Deposit) bool { return e.IsExit() && e.Account == b.Account && e.Asset == b.Asset }
-		if i := slices.IndexFunc(own, same); i >= 0 {
-			p.app.Progress("%s: requested already; the deadline is %s",
-				what, DeadlineText(p.Reading, own[i].DeadlineMs))
-			continue
-		}
 		payments = append(payments, Payment{
 			Account: &b.Account, Asset: b.Asset, order: p.Contract.RequestExitOrder(b.Account, b.Asset), what: what,
 		})
@@ -145,12 +134,7 @@ func requestableBalances(ctx context.Context, p *Payer) (all []payout.Balance, e
 		all = append(all, verified...)
 		return failed
 	})
-	all = slices.DeleteFunc(all, func(b payout.Balance) bool { return b.Account == state.FeeAccount })
-	order := func(x, y payout.Balance) int {
-		return cmp.Or(cmp.Compare(x.Account, y.Account), cmp.Compare(x.Asset, y.Asset))
-	}
-	slices.SortFunc(all, order)
-	return slices.CompactFunc(all, func(x, y payout.Balance) bool { return order(x, y) == 0 }), err
+	return payplan.Requestable(all), err
 }
 
 // FindFreeze returns the transaction that freezes the contract, or an error if no exit request is late.
@@ -159,7 +143,7 @@ func FindFreeze(ctx context.Context, p *Payer) ([]Payment, error) {
 	if err != nil {
 		return nil, err
 	}
-	first, found := earliestDeadline(queue)
+	first, found := payplan.FirstDue(queue)
 	if !found {
 		return nil, exitcode.NotFoundf("no exit request is pending, so the contract cannot be frozen: " +
 			"`holdfast exit request` makes one")
@@ -172,16 +156,6 @@ func FindFreeze(ctx context.Context, p *Payer) ([]Payment, error) {
 		Index: &first.Index, Batch: p.State.LastVerified, order: p.Contract.FreezeOrder(first.Index),
 		what: fmt.Sprintf("at batch %d, because request %d is late", p.State.LastVerified, first.Index),
 	}}, nil
-}
-
-// earliestDeadline returns the exit request of a queue that is late first.
-func earliestDeadline(queue []cursor.Deposit) (first cursor.Deposit, found bool) {
-	for _, e := range queue {
-		if e.IsExit() && (!found || e.DeadlineMs < first.DeadlineMs) {
-			first, found = e, true
-		}
-	}
-	return first, found
 }
 
 // FindExits returns a payment for each selected balance of the frozen state that is still unpaid.

@@ -24,6 +24,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payout"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payplan"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -104,14 +105,12 @@ func (p *Payer) isToken(address [20]byte) bool {
 
 // recipient returns the address to which money of an owner is paid.
 func (p *Payer) recipient(owner [20]byte) ([20]byte, error) {
-	if p.flags.to == "" || p.to == owner {
-		return owner, nil
-	}
-	if p.Signer.Address() != owner {
+	to, allowed := payplan.Recipient(owner, p.Signer.Address(), p.to)
+	if !allowed {
 		return owner, fmt.Errorf("only %s can have its money paid to another address, and %s signs",
 			output.AddressText(owner), output.AddressText(p.Signer.Address()))
 	}
-	return p.to, nil
+	return to, nil
 }
 
 // withState is history.WithVerifiedState for the payer, whose reading it renews.

@@ -14,12 +14,12 @@ package payout
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payplan"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
@@ -28,9 +28,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
-
-// ErrOtherState says that the server's state is not the one that the contract has verified.
-var ErrOtherState = errors.New("the server's state is not the one that L1 has verified")
 
 // Reading is the contract at one block.
 type Reading struct {
@@ -76,7 +73,8 @@ func (r *Reading) CheckServer(ctx context.Context, c *client.Client) error {
 	resp, err := client.Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.GetBatch,
 		&pb.GetBatchRequest{Number: n, Read: newest()})
 	if hash := resp.GetBatch().GetHeaderHash(); err == nil && !bytes.Equal(hash, seen.HeaderHash[:]) {
-		return fmt.Errorf("%w: its batch %d has the hash %x, L1 has %x", ErrOtherState, n, hash, seen.HeaderHash)
+		return fmt.Errorf("%w: its batch %d has the hash %x, L1 has %x",
+			payplan.ErrOtherState, n, hash, seen.HeaderHash)
 	}
 	return nil
 }
@@ -113,12 +111,11 @@ func (r *Reading) Queue(ctx context.Context) ([]cursor.Deposit, error) {
 }
 
 // Late reports whether an entry of the queue is an exit request past its deadline.
-func (r *Reading) Late(e cursor.Deposit) bool { return e.IsExit() && r.Block.TimeMs > e.DeadlineMs }
+func (r *Reading) Late(e cursor.Deposit) bool { return payplan.Late(e, r.Block.TimeMs) }
 
 // Deposits returns the deposits of an address in the queue that were not refunded.
 func (r *Reading) Deposits(ctx context.Context, queue []cursor.Deposit, address [20]byte) ([]cursor.Deposit, error) {
-	own := slices.DeleteFunc(slices.Clone(queue),
-		func(e cursor.Deposit) bool { return e.IsExit() || e.Address != address })
+	own := payplan.Deposits(queue, address)
 	if !r.Frozen {
 		return own, nil
 	}
@@ -165,7 +162,7 @@ func (r *Reading) Withdrawals(ctx context.Context, c *client.Client, address [20
 			return nil, fmt.Errorf("list the withdrawals: %w", err)
 		}
 		for _, w := range resp.GetWithdrawals() {
-			if first = w.GetIndex() + 1; !r.Frozen || r.Claimable(w) {
+			if first = w.GetIndex() + 1; r.standing(w) != payplan.Void {
 				all = append(all, w)
 			}
 		}
@@ -177,7 +174,11 @@ func (r *Reading) Withdrawals(ctx context.Context, c *client.Client, address [20
 }
 
 // Claimable reports whether a withdrawal's batch is verified. A server forgets only the numbers of finalized batches.
-func (r *Reading) Claimable(w *pb.Withdrawal) bool { return w.GetBatch() <= r.State.LastVerified }
+func (r *Reading) Claimable(w *pb.Withdrawal) bool { return r.standing(w) == payplan.Claimable }
+
+func (r *Reading) standing(w *pb.Withdrawal) payplan.Standing {
+	return payplan.StandingOf(w.GetBatch(), r.State.LastVerified, r.Frozen)
+}
 
 // Accounts returns the ids of an address's accounts in the server's newest state.
 func Accounts(ctx context.Context, c *client.Client, address [20]byte) (ids []uint64, _ error) {
@@ -198,12 +199,8 @@ func Accounts(ctx context.Context, c *client.Client, address [20]byte) (ids []ui
 // newest reads the server's newest state. It needs no leader, because the cluster may have lost its majority.
 func newest() *pb.ReadOptions { return &pb.ReadOptions{Consistency: pb.Consistency_CONSISTENCY_LOCAL} }
 
-// Balance is an account's money in one asset, with the part that its orders lock, in listed units.
-type Balance struct {
-	Account uint64
-	Asset   uint32
-	Amount  uint64
-}
+// Balance is an account's money in one asset.
+type Balance = payplan.Balance
 
 // NewestBalances returns the balances of some accounts in the server's newest state.
 func NewestBalances(ctx context.Context, c *client.Client, accounts []uint64) ([]Balance, error) {
@@ -220,15 +217,16 @@ func balances(
 		if err != nil {
 			return nil, fmt.Errorf("list the balances of account %d: %w", id, err)
 		}
-		if at := resp.GetPosition(); root != nil && !bytes.Equal(at.GetRoot(), root) {
-			return nil, fmt.Errorf("%w: its batch %d has root %x, L1 has %x",
-				ErrOtherState, at.GetBatch(), at.GetRoot(), root)
-		}
+		stated := payplan.Statement{Batch: resp.GetPosition().GetBatch(), Root: resp.GetPosition().GetRoot()}
 		for _, b := range resp.GetBalances() {
-			if amount := b.GetAvailable() + b.GetLocked(); amount > 0 {
-				all = append(all, Balance{Account: id, Asset: b.GetAsset(), Amount: amount})
-			}
+			stated.Balances = append(stated.Balances,
+				Balance{Account: id, Asset: b.GetAsset(), Amount: b.GetAvailable() + b.GetLocked()})
 		}
+		held, err := stated.Under(root)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, held...)
 	}
 	return all, nil
 }
@@ -274,8 +272,7 @@ func (r *Reading) verifiedRoot(ctx context.Context) ([32]byte, error) {
 	return r.contract.PostRoot(ctx, seen)
 }
 
-// Exit proves that a balance under the frozen root is the owner's. A server could list the account of whoever pays the
-// gas instead. Its proofs would be valid, and the contract would let that signer pay their own money to the owner.
+// Exit proves that a balance under the frozen root is the owner's.
 func (r *Reading) Exit(ctx context.Context, c *client.Client, b Balance, owner [20]byte) (layer1.Exit, error) {
 	e, err := layer1.NewExit(r.Terms, b.Account, b.Asset, func(key []byte) (tree.Proof, error) {
 		req := &pb.ProveRequest{
@@ -288,9 +285,8 @@ func (r *Reading) Exit(ctx context.Context, c *client.Client, b Balance, owner [
 		}
 		return tree.UnmarshalProof(resp.GetProof().GetEncoding())
 	})
-	if err == nil && e.Holder != owner {
-		err = fmt.Errorf("%w: it lists account %d for 0x%x, but that belongs to 0x%x",
-			ErrOtherState, b.Account, owner, e.Holder)
+	if err != nil {
+		return e, err
 	}
-	return e, err
+	return e, payplan.CheckOwner(fmt.Sprintf("account %d", b.Account), e.Holder, owner)
 }

@@ -8,7 +8,6 @@
 package sweep
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -22,6 +21,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payplan"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
 	"github.com/holdfast-rollup/holdfast/fsm/book"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -35,10 +35,8 @@ type sweep struct {
 	app    *app.App
 	wallet *onchain.Wallet
 
-	supply  map[uint32]uint64    // of each listed asset, in the book
-	orders  map[uint64]int       // how many an account has in the book
-	holders []uint64             // the fee account and the book's accounts
-	steps   []command.Transition // that empty the cluster
+	plan  *payplan.Sweep
+	steps []command.Transition // that empty the cluster
 }
 
 // sweptDocument describes one asset after a sweep, in listed units.
@@ -75,7 +73,7 @@ func Run(ctx context.Context, a *app.App, x *onchain.Wallet, path string) error 
 	}
 	docs := []sweptDocument{}
 	for _, l := range listings {
-		docs = append(docs, sweptDocument{l.Asset, s.supply[l.Asset], l.Held})
+		docs = append(docs, sweptDocument{l.Asset, s.plan.Supply[l.Asset], l.Held})
 	}
 	return s.app.Print(map[string]any{"assets": docs}, func(w io.Writer) {
 		for _, d := range docs {
@@ -86,7 +84,7 @@ func Run(ctx context.Context, a *app.App, x *onchain.Wallet, path string) error 
 	})
 }
 
-// check refuses a contract that can still get deposits, and above all the new cluster, which has the book's balances too.
+// check begins the plan, unless the contract or the cluster must not be swept.
 func (s *sweep) check(ctx context.Context, path string) error {
 	_, imported, err := bookfile.Read(s.app.Printer, path)
 	if err != nil {
@@ -99,105 +97,80 @@ func (s *sweep) check(ctx context.Context, path string) error {
 		return err
 	}
 	root, err := x.Contract.GenesisRoot(ctx, x.Now.Block)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case root == imported.Root:
-		return exitcode.Usagef("this contract began with the book: name the old contract and the old cluster")
-	case !bytes.Equal(status.GetPosition().GetLineage(), x.Now.State.Lineage[:]):
-		return exitcode.Usagef("the cluster at --endpoints is not the one that anchors on this contract")
-	case x.Now.State.InboxConsumed != x.Now.State.InboxLength:
-		return exitcode.Usagef(
-			"the contract has queued deposits that are in no book: let the cluster credit them, and export again")
 	}
 	listings, err := x.Contract.Listings(ctx, x.Now.Block)
 	if err != nil {
 		return err
 	}
-	s.supply = map[uint32]uint64{}
+	facts := payplan.SweepFacts{
+		BookRoot: imported.Root, GenesisRoot: root, To: x.Signer.Address(),
+		ClusterLineage: status.GetPosition().GetLineage(), ContractLineage: x.Now.State.Lineage[:],
+		Queued:     x.Now.State.InboxLength - x.Now.State.InboxConsumed,
+		BookSupply: map[uint32]uint64{}, TakesDeposits: map[uint32]bool{},
+	}
 	for _, l := range listings {
-		if l.Open {
-			return exitcode.Usagef(
-				"asset %d still takes deposits: run `holdfast contract deposits close --asset %[1]d`", l.Asset)
-		}
-		s.supply[l.Asset] = 0
+		facts.TakesDeposits[l.Asset] = l.Open
 	}
 	for _, asset := range imported.Assets {
-		if _, listed := s.supply[asset.ID]; listed {
-			s.supply[asset.ID] = asset.Supply
-		}
+		facts.BookSupply[asset.ID] = asset.Supply
+	}
+	if s.plan, err = payplan.NewSweep(facts); err != nil {
+		return exitcode.Usagef("%v", err)
 	}
 	return nil
 }
 
-// readAccounts finds the book's accounts. It also plans to make each market cancel-only, because a halted one refuses cancels.
+// readAccounts gives the plan the book's records.
 func (s *sweep) readAccounts(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer f.Close() //nolint:errcheck // read only
-	s.holders, s.orders = []uint64{state.FeeAccount}, map[uint64]int{}
 	for r := book.NewReader(f); ; {
 		record, err := r.Next()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
-		switch t := record.Transition; {
-		case err != nil:
+		if err != nil {
 			return err
-		case t.Kind == command.CreateMarket:
-			s.steps = append(s.steps, command.Transition{
-				Kind: command.UpdateMarket, Market: t.Market, MakerFee: t.MakerFee, TakerFee: t.TakerFee, Status: command.CancelOnly,
-			})
-		case t.Kind == command.ImportAccount:
-			s.holders = append(s.holders, t.Account)
-		case t.Kind == command.ImportOrder:
-			s.orders[t.Account]++
 		}
+		s.plan.Add(record.Transition)
 	}
 }
 
-// planWithdrawals plans to withdraw what the accounts have now. With what earlier runs withdrew, that must be the book's supply.
-// Otherwise somebody withdrew after the export, and the new contract would pay that balance again.
+// planWithdrawals completes the plan with the present balances and the withdrawals so far.
 func (s *sweep) planWithdrawals(ctx context.Context) error {
-	to, found := s.wallet.Signer.Address(), map[uint32]uint64{}
-	for _, account := range s.holders {
-		for n := s.orders[account]; n > 0; n -= state.MaxTouched {
-			s.steps = append(s.steps, command.Transition{Kind: command.CancelAll, Account: account})
-		}
+	var balances []payplan.Balance
+	for _, account := range s.plan.Holders {
 		req := &pb.ListBalancesRequest{Account: account}
 		resp, err := remote.Ask(ctx, s.app.Cluster, pb.NewStateServiceClient, pb.StateServiceClient.ListBalances, req)
 		if err != nil {
 			return fmt.Errorf("account %d: %w", account, err)
 		}
 		for _, b := range resp.GetBalances() {
-			if _, listed := s.supply[b.GetAsset()]; !listed {
-				continue
-			}
-			t := command.Transition{
-				Kind: command.Withdraw, Account: account, Asset: b.GetAsset(), Amount: b.GetAvailable() + b.GetLocked(), Address: to,
-			}
-			if account == state.FeeAccount {
-				t.Status = command.FromFees
-			}
-			s.steps = append(s.steps, t)
-			found[t.Asset] += t.Amount
+			balances = append(balances,
+				payplan.Balance{Account: account, Asset: b.GetAsset(), Amount: b.GetAvailable() + b.GetLocked()})
 		}
 	}
+	withdrawn := map[payplan.Payee]uint64{}
 	err := s.eachWithdrawal(ctx, func(w *pb.Withdrawal) error {
-		if bytes.Equal(w.GetAddress(), to[:]) {
-			found[w.GetAsset()] += w.GetAmount()
-		}
+		payee := payplan.Payee{Asset: w.GetAsset()}
+		copy(payee.Address[:], w.GetAddress())
+		withdrawn[payee] += w.GetAmount()
 		return nil
 	})
-	for asset, want := range s.supply {
-		if err == nil && found[asset] != want {
-			named := s.app.Shown(ctx).Asset(asset)
-			err = exitcode.Inconsistentf("nothing was swept: the book has %s, but the balances and the signer's withdrawals "+
-				"come to %s; export the book again, or sign with an account that never withdrew",
-				named.Describe(want), named.Format(found[asset]))
-		}
+	if err != nil {
+		return err
+	}
+	s.steps, err = s.plan.Plan(balances, withdrawn)
+	if wrong, is := errors.AsType[*payplan.SupplyError](err); is {
+		named := s.app.Shown(ctx).Asset(wrong.Asset)
+		return exitcode.Inconsistentf("nothing was swept: the book has %s, but the balances and the signer's "+
+			"withdrawals come to %s; export the book again, or sign with an account that never withdrew",
+			named.Describe(wrong.Book), named.Format(wrong.Found))
 	}
 	return err
 }
@@ -223,12 +196,12 @@ func (s *sweep) empty(ctx context.Context, c *client.Client) error {
 	return cmp.Or(err, session.Close(ctx))
 }
 
-// payer.ClaimAll has every unpaid withdrawal paid to its address. One that the contract refuses stays claimable, and
+// claimAll has every unpaid withdrawal paid to its address. One that the contract refuses stays claimable, and
 // stops no other.
 func (s *sweep) claimAll(ctx context.Context) error {
 	x, refused := s.wallet, 0
 	err := s.eachWithdrawal(ctx, func(w *pb.Withdrawal) error {
-		if _, listed := s.supply[w.GetAsset()]; !listed {
+		if _, listed := s.plan.Supply[w.GetAsset()]; !listed {
 			return nil
 		}
 		paid, err := x.Contract.IsClaimed(ctx, w.GetIndex(), layer1.Latest)
