@@ -83,6 +83,7 @@ type Node struct {
 
 	audit   atomic.Pointer[Audit] // this replica's latest audit of the leader's record of L1
 	execute atomic.Pointer[ExecuteFunc]
+	probe   atomic.Pointer[ProbeFunc]
 
 	closeOnce sync.Once
 	closeErr  error

@@ -7,3 +7,6 @@ func (m *Manager) Leads() bool { return m.leading.Load() != nil }
 
 // AwaitMarks sets how long the first look waits for the archive. Call it before the manager runs.
 func (m *Manager) AwaitMarks(patience time.Duration) { m.continuity.patience = patience }
+
+// ProbeEvery sets the pace at which a leader in trouble probes. Call it before the manager runs.
+func (m *Manager) ProbeEvery(interval time.Duration) { m.probeInterval = interval }

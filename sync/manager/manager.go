@@ -103,7 +103,9 @@ type Parts struct {
 	// Memory returns the bytes of memory that the smallest member has, or 0 if that is unknown. The default limit of
 	// records follows it. If it is nil, that limit stays as it is.
 	Memory func() uint64
-	Logger *slog.Logger
+	// HandOver is cluster.Node.HandOverDuties. If it is nil, a leader that cannot do its duties keeps leading.
+	HandOver func(ctx context.Context, l1Block uint64) error
+	Logger   *slog.Logger
 	// Failpoint is called between any two steps of every duty; nil in production.
 	Failpoint Failpoint
 }
@@ -126,6 +128,8 @@ type Manager struct {
 	reconciler *reconciler
 	continuity *continuity
 	late       sync.Map // see dispatcher
+
+	probeInterval time.Duration // see watchAbility
 }
 
 // New returns a Manager. It contacts no other system yet.
@@ -133,7 +137,7 @@ func New(config Config, parts Parts) (*Manager, error) {
 	r := &replica{config: config, parts: parts, log: parts.Logger}
 	m := &Manager{
 		replica: r, Checker: &Checker{replica: r, reported: make(chan struct{}, 1)}, Keeper: newKeeper(r),
-		runner: duty.NewRunner(r.log),
+		runner: duty.NewRunner(r.log), probeInterval: defaultProbeInterval,
 		sealer: &sealer{replica: r}, publisher: &publisher{r}, reconciler: &reconciler{replica: r, mailbox: make(mailbox)},
 	}
 	m.continuity = newContinuity(r)
@@ -172,6 +176,9 @@ func (m *Manager) Duties(ctx context.Context, term uint64) error {
 		group.Go(func() { m.runner.Run(ctx, d) })
 	}
 	group.Go(func() { m.runner.Watch(ctx, m.parts.Cluster.Yield) })
+	if m.parts.HandOver != nil && !m.config.SealOnly {
+		group.Go(func() { m.watchAbility(ctx) })
+	}
 	group.Wait()
 	return nil
 }
@@ -261,7 +268,7 @@ func (m *Manager) Watch(ctx context.Context) {
 }
 
 // DutyStatus is the state of one duty: its Name, its Steps that made progress, its Failures in a row, the Err of its last
-// step, and the time at which the Step in flight began (zero if there is none).
+// step, when a step last Failed, and the time at which the Step in flight began (zero if there is none).
 type DutyStatus = duty.Status
 
 // Status returns the state of each duty on this replica, sorted by name. After leadership it returns their last state.

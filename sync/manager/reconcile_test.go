@@ -32,7 +32,11 @@ import (
 // newReconcilingRig is a rig whose leader acts by the default strategy.
 func newReconcilingRig(t *testing.T, proofs bool) *rig {
 	t.Helper()
-	return startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: proofs})
+	r := &rig{t: t, strategy: consistency.L1Wins, proofs: proofs}
+	if proofs { // the other rigs store halts as earlier releases do
+		r.minVersion = cursor.TypedHalts
+	}
+	return startRig(r)
 }
 
 // submitAndCommit submits and waits until all of it is on L1 at depth.

@@ -146,6 +146,10 @@ type rig struct {
 	replicas   []*replica
 	// wrapExecutor, if not nil, makes the rig's executor out of the real one.
 	wrapExecutor func(manager.Executor) manager.Executor
+	// ownParts, if not nil, gives each replica a submitter and an archive of its own, and lets leaders hand over.
+	ownParts   func(id string) (layer1.Signer, *da.Set)
+	searches   atomic.Int64 // for a successor
+	minVersion uint32       // of the genesis, on contract 1
 
 	session  uint64
 	sequence uint64
@@ -281,6 +285,7 @@ func (r *rig) startReplicas() {
 		Genesis: command.Genesis{ChainID: r.chain.ChainID(), Contract: r.contract, DepositDepth: r.depth},
 		Attach:  r.attach, OnFatal: r.fatal, Configure: r.tune,
 	}
+	o.Genesis.MinVersion = r.minVersion
 	if r.exitDeadline > 0 {
 		o.Genesis.ProgramVersion, o.Genesis.MinVersion = 2, fsm.Version
 	}
@@ -307,6 +312,15 @@ func (r *rig) attach(on *inprocess.Replica) (detach func(), err error) {
 	if r.clientOf != nil {
 		client = r.clientOf(x.id)
 	}
+	submitter, providers := layer1.Signer(r.submitter), r.da
+	var handOver func(context.Context, uint64) error
+	if r.ownParts != nil {
+		submitter, providers = r.ownParts(x.id)
+		handOver = func(ctx context.Context, l1Block uint64) error {
+			defer r.searches.Add(1)
+			return on.Node.HandOverDuties(ctx, l1Block)
+		}
+	}
 	var snapshots manager.Snapshots
 	if r.marks {
 		snapshots = x.node
@@ -318,7 +332,7 @@ func (r *rig) attach(on *inprocess.Replica) (detach func(), err error) {
 		Interval: cmp.Or(r.interval, time.Duration(slower)*100*time.Millisecond), CensusInterval: time.Duration(slower*slower) * 20 * time.Millisecond, ExecutionPatience: r.silence,
 		Proofs: r.proofsConfig(x), Strategy: r.strategy, Submitters: allowed,
 		L1: &manager.L1Config{
-			Client: client, Contract: r.contract, Submitter: r.submitter, Prover: r.signer(proverKey),
+			Client: client, Contract: r.contract, Submitter: submitter, Prover: r.signer(proverKey),
 			PollInterval: time.Duration(slower) * poll, Depth: cmp.Or(r.anchorDepth, 1), BatchesPerAnchor: 4, Sidecars: r.prover,
 			CommitWait: r.commitWait,
 			Wait:       cost.Limits{Batches: 64, AgeMs: 60_000, Patience: 250},
@@ -326,13 +340,15 @@ func (r *rig) attach(on *inprocess.Replica) (detach func(), err error) {
 	}, manager.Parts{
 		Machine: x.machine, Cluster: deafNode{x.node, &r.unheard}, Executor: cmp.Or(r.executors[x.id], r.executor),
 		Evidence: evidence.NewStore(filepath.Join(x.dir, "evidence"), evidence.Limits{}),
-		DA:       r.da, Logger: on.Logger, Failpoint: r.failpoint, Snapshots: snapshots,
+		DA:       providers, Logger: on.Logger, Failpoint: r.failpoint, Snapshots: snapshots, HandOver: handOver,
 	})
 	if err != nil {
 		return nil, err
 	}
 	x.manager.AwaitMarks(patience)
+	x.manager.ProbeEvery(2 * poll)
 	x.node.RunDuties(x.manager.Duties, patience)
+	x.node.ServeProbes(x.manager.Probe)
 	x.node.ServeExecutions(x.manager.Executions.Execute)
 	ctx, stop := context.WithCancel(context.Background())
 	var watching sync.WaitGroup

@@ -239,8 +239,7 @@ func (w *Watch) bestSuccessor() (best string) {
 			continue
 		}
 		withSpace++
-		slow := time.Duration(s.GetSlowestWriteUs())*time.Microsecond >= w.cfg.SlowLimit/2
-		if !slow && !s.GetInstalling() && s.GetLastIndex() >= longest {
+		if w.CouldLead(id) && s.GetLastIndex() >= longest {
 			best, longest = id, s.GetLastIndex()
 		}
 	}
@@ -248,6 +247,13 @@ func (w *Watch) bestSuccessor() (best string) {
 		return ""
 	}
 	return best
+}
+
+// CouldLead reports whether another replica has free space, a disk that is not slow, and no snapshot to install.
+func (w *Watch) CouldLead(id string) bool {
+	s, ok := w.cfg.Peers.Recent(id)
+	slow := time.Duration(s.GetSlowestWriteUs())*time.Microsecond >= w.cfg.SlowLimit/2
+	return ok && s.GetDiskRefuses() == "" && !slow && !s.GetInstalling()
 }
 
 // Yield transfers leadership to the best successor, and logs why.

@@ -57,6 +57,8 @@ func callerOf(req any) (node string, ok bool) {
 		return m.GetStatus().GetNode(), true
 	case *peerv1.ExecuteRequest:
 		return m.GetNode(), true
+	case *peerv1.ProbeRequest:
+		return m.GetNode(), true
 	default:
 		return "", false
 	}

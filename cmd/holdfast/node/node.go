@@ -201,12 +201,14 @@ func startManager(o Options, l *layers, metrics *metrics, machine *fsm.Machine, 
 		Machine: machine, Cluster: raft, Executor: l.executor, DA: l.da, Snapshots: raft, Logger: log,
 		Evidence: evidence.NewStore(o.Config.EvidenceDir(), evidence.Limits{}), Failpoint: o.Failpoint,
 		Attempts: filepath.Join(o.Config.Node.DataDir, "executions.json"), Memory: raft.Memory,
+		HandOver: raft.HandOverDuties,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("make manager: %w", err)
 	}
 	raft.GuardIntake(mgr.IntakeRefusal)
 	raft.RunDuties(mgr.Duties, dutyLimit)
+	raft.ServeProbes(mgr.Probe)
 	raft.ServeExecutions(mgr.Executions.Execute)
 	return mgr, nil
 }

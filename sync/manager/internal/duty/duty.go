@@ -28,6 +28,7 @@ type Status struct {
 	Failures uint64    // in a row
 	Err      error     // of the last step; nil if it succeeded
 	Step     time.Time // when the step in flight began; zero if there is none
+	Failed   time.Time // when a step last failed; zero if none has
 }
 
 // Loop is one duty.
@@ -129,7 +130,7 @@ func (r *Runner) failed(ctx context.Context, name string, err error) {
 	r.update(name, func(s *Status) {
 		before = s.Err
 		s.Failures++
-		s.Err = err
+		s.Err, s.Failed = err, time.Now()
 	})
 	if before == nil || withoutIDs(before) != withoutIDs(err) {
 		r.log.WarnContext(ctx, "duty step failed, will be retried", slog.String("duty", name), slog.Any("error", err))

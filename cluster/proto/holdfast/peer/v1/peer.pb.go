@@ -1882,6 +1882,98 @@ func (x *ExecuteResponse) GetExecution() *Execution {
 	return nil
 }
 
+// ProbeRequest comes from a leader that cannot do its duties.
+type ProbeRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The caller's id.
+	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	// The L1 block that the replica's endpoints must have reached.
+	L1Block       uint64 `protobuf:"varint,2,opt,name=l1_block,json=l1Block,proto3" json:"l1_block,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProbeRequest) Reset() {
+	*x = ProbeRequest{}
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProbeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProbeRequest) ProtoMessage() {}
+
+func (x *ProbeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProbeRequest.ProtoReflect.Descriptor instead.
+func (*ProbeRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *ProbeRequest) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *ProbeRequest) GetL1Block() uint64 {
+	if x != nil {
+		return x.L1Block
+	}
+	return 0
+}
+
+// ProbeResponse says that the replica could do them. One that could not answers with an error.
+type ProbeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProbeResponse) Reset() {
+	*x = ProbeResponse{}
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProbeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProbeResponse) ProtoMessage() {}
+
+func (x *ProbeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProbeResponse.ProtoReflect.Descriptor instead.
+func (*ProbeResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{25}
+}
+
 var File_holdfast_peer_v1_peer_proto protoreflect.FileDescriptor
 
 const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
@@ -2035,7 +2127,11 @@ const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
 	"\fjournal_hash\x18\x06 \x01(\fR\vjournalHash\x12\x16\n" +
 	"\x06detail\x18\a \x01(\tR\x06detail\"L\n" +
 	"\x0fExecuteResponse\x129\n" +
-	"\texecution\x18\x01 \x01(\v2\x1b.holdfast.peer.v1.ExecutionR\texecution2\x94\x04\n" +
+	"\texecution\x18\x01 \x01(\v2\x1b.holdfast.peer.v1.ExecutionR\texecution\"=\n" +
+	"\fProbeRequest\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x19\n" +
+	"\bl1_block\x18\x02 \x01(\x04R\al1Block\"\x0f\n" +
+	"\rProbeResponse2\xde\x04\n" +
 	"\vPeerService\x12Z\n" +
 	"\vConfirmTerm\x12$.holdfast.peer.v1.ConfirmTermRequest\x1a%.holdfast.peer.v1.ConfirmTermResponse\x12T\n" +
 	"\tReadIndex\x12\".holdfast.peer.v1.ReadIndexRequest\x1a#.holdfast.peer.v1.ReadIndexResponse\x12W\n" +
@@ -2044,7 +2140,8 @@ const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"LeaderGone\x12#.holdfast.peer.v1.LeaderGoneRequest\x1a$.holdfast.peer.v1.LeaderGoneResponse\x12Q\n" +
 	"\bExchange\x12!.holdfast.peer.v1.ExchangeRequest\x1a\".holdfast.peer.v1.ExchangeResponse\x12N\n" +
-	"\aExecute\x12 .holdfast.peer.v1.ExecuteRequest\x1a!.holdfast.peer.v1.ExecuteResponseBKZIgithub.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1;peerv1b\x06proto3"
+	"\aExecute\x12 .holdfast.peer.v1.ExecuteRequest\x1a!.holdfast.peer.v1.ExecuteResponse\x12H\n" +
+	"\x05Probe\x12\x1e.holdfast.peer.v1.ProbeRequest\x1a\x1f.holdfast.peer.v1.ProbeResponseBKZIgithub.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1;peerv1b\x06proto3"
 
 var (
 	file_holdfast_peer_v1_peer_proto_rawDescOnce sync.Once
@@ -2058,7 +2155,7 @@ func file_holdfast_peer_v1_peer_proto_rawDescGZIP() []byte {
 	return file_holdfast_peer_v1_peer_proto_rawDescData
 }
 
-var file_holdfast_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_holdfast_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_holdfast_peer_v1_peer_proto_goTypes = []any{
 	(*ConfirmTermRequest)(nil),  // 0: holdfast.peer.v1.ConfirmTermRequest
 	(*ConfirmTermResponse)(nil), // 1: holdfast.peer.v1.ConfirmTermResponse
@@ -2084,7 +2181,9 @@ var file_holdfast_peer_v1_peer_proto_goTypes = []any{
 	(*ExecuteRequest)(nil),      // 21: holdfast.peer.v1.ExecuteRequest
 	(*Execution)(nil),           // 22: holdfast.peer.v1.Execution
 	(*ExecuteResponse)(nil),     // 23: holdfast.peer.v1.ExecuteResponse
-	nil,                         // 24: holdfast.peer.v1.Memory.OthersEntry
+	(*ProbeRequest)(nil),        // 24: holdfast.peer.v1.ProbeRequest
+	(*ProbeResponse)(nil),       // 25: holdfast.peer.v1.ProbeResponse
+	nil,                         // 26: holdfast.peer.v1.Memory.OthersEntry
 }
 var file_holdfast_peer_v1_peer_proto_depIdxs = []int32{
 	4,  // 0: holdfast.peer.v1.ReportRootRequest.root:type_name -> holdfast.peer.v1.Root
@@ -2100,7 +2199,7 @@ var file_holdfast_peer_v1_peer_proto_depIdxs = []int32{
 	14, // 10: holdfast.peer.v1.Biography.latest:type_name -> holdfast.peer.v1.Run
 	14, // 11: holdfast.peer.v1.Promise.run:type_name -> holdfast.peer.v1.Run
 	15, // 12: holdfast.peer.v1.Memory.biography:type_name -> holdfast.peer.v1.Biography
-	24, // 13: holdfast.peer.v1.Memory.others:type_name -> holdfast.peer.v1.Memory.OthersEntry
+	26, // 13: holdfast.peer.v1.Memory.others:type_name -> holdfast.peer.v1.Memory.OthersEntry
 	13, // 14: holdfast.peer.v1.Memory.history:type_name -> holdfast.peer.v1.Span
 	11, // 15: holdfast.peer.v1.Memory.floor:type_name -> holdfast.peer.v1.Floor
 	9,  // 16: holdfast.peer.v1.ExchangeRequest.status:type_name -> holdfast.peer.v1.NodeStatus
@@ -2115,14 +2214,16 @@ var file_holdfast_peer_v1_peer_proto_depIdxs = []int32{
 	7,  // 25: holdfast.peer.v1.PeerService.LeaderGone:input_type -> holdfast.peer.v1.LeaderGoneRequest
 	19, // 26: holdfast.peer.v1.PeerService.Exchange:input_type -> holdfast.peer.v1.ExchangeRequest
 	21, // 27: holdfast.peer.v1.PeerService.Execute:input_type -> holdfast.peer.v1.ExecuteRequest
-	1,  // 28: holdfast.peer.v1.PeerService.ConfirmTerm:output_type -> holdfast.peer.v1.ConfirmTermResponse
-	3,  // 29: holdfast.peer.v1.PeerService.ReadIndex:output_type -> holdfast.peer.v1.ReadIndexResponse
-	6,  // 30: holdfast.peer.v1.PeerService.ReportRoot:output_type -> holdfast.peer.v1.ReportRootResponse
-	8,  // 31: holdfast.peer.v1.PeerService.LeaderGone:output_type -> holdfast.peer.v1.LeaderGoneResponse
-	20, // 32: holdfast.peer.v1.PeerService.Exchange:output_type -> holdfast.peer.v1.ExchangeResponse
-	23, // 33: holdfast.peer.v1.PeerService.Execute:output_type -> holdfast.peer.v1.ExecuteResponse
-	28, // [28:34] is the sub-list for method output_type
-	22, // [22:28] is the sub-list for method input_type
+	24, // 28: holdfast.peer.v1.PeerService.Probe:input_type -> holdfast.peer.v1.ProbeRequest
+	1,  // 29: holdfast.peer.v1.PeerService.ConfirmTerm:output_type -> holdfast.peer.v1.ConfirmTermResponse
+	3,  // 30: holdfast.peer.v1.PeerService.ReadIndex:output_type -> holdfast.peer.v1.ReadIndexResponse
+	6,  // 31: holdfast.peer.v1.PeerService.ReportRoot:output_type -> holdfast.peer.v1.ReportRootResponse
+	8,  // 32: holdfast.peer.v1.PeerService.LeaderGone:output_type -> holdfast.peer.v1.LeaderGoneResponse
+	20, // 33: holdfast.peer.v1.PeerService.Exchange:output_type -> holdfast.peer.v1.ExchangeResponse
+	23, // 34: holdfast.peer.v1.PeerService.Execute:output_type -> holdfast.peer.v1.ExecuteResponse
+	25, // 35: holdfast.peer.v1.PeerService.Probe:output_type -> holdfast.peer.v1.ProbeResponse
+	29, // [29:36] is the sub-list for method output_type
+	22, // [22:29] is the sub-list for method input_type
 	22, // [22:22] is the sub-list for extension type_name
 	22, // [22:22] is the sub-list for extension extendee
 	0,  // [0:22] is the sub-list for field type_name
@@ -2139,7 +2240,7 @@ func file_holdfast_peer_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_peer_v1_peer_proto_rawDesc), len(file_holdfast_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   25,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -29,6 +29,7 @@ const (
 	PeerService_LeaderGone_FullMethodName  = "/holdfast.peer.v1.PeerService/LeaderGone"
 	PeerService_Exchange_FullMethodName    = "/holdfast.peer.v1.PeerService/Exchange"
 	PeerService_Execute_FullMethodName     = "/holdfast.peer.v1.PeerService/Execute"
+	PeerService_Probe_FullMethodName       = "/holdfast.peer.v1.PeerService/Probe"
 )
 
 // PeerServiceClient is the client API for PeerService service.
@@ -53,6 +54,8 @@ type PeerServiceClient interface {
 	// Execute has the callee execute one sealed batch in the zkVM layer. It returns the result, even one that differs from
 	// the sealed batch. An error means that there is no result.
 	Execute(ctx context.Context, in *ExecuteRequest, opts ...grpc.CallOption) (*ExecuteResponse, error)
+	// Probe asks a replica whether it could do the duties of a leader.
+	Probe(ctx context.Context, in *ProbeRequest, opts ...grpc.CallOption) (*ProbeResponse, error)
 }
 
 type peerServiceClient struct {
@@ -123,6 +126,16 @@ func (c *peerServiceClient) Execute(ctx context.Context, in *ExecuteRequest, opt
 	return out, nil
 }
 
+func (c *peerServiceClient) Probe(ctx context.Context, in *ProbeRequest, opts ...grpc.CallOption) (*ProbeResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ProbeResponse)
+	err := c.cc.Invoke(ctx, PeerService_Probe_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // PeerServiceServer is the server API for PeerService service.
 // All implementations must embed UnimplementedPeerServiceServer
 // for forward compatibility.
@@ -145,6 +158,8 @@ type PeerServiceServer interface {
 	// Execute has the callee execute one sealed batch in the zkVM layer. It returns the result, even one that differs from
 	// the sealed batch. An error means that there is no result.
 	Execute(context.Context, *ExecuteRequest) (*ExecuteResponse, error)
+	// Probe asks a replica whether it could do the duties of a leader.
+	Probe(context.Context, *ProbeRequest) (*ProbeResponse, error)
 	mustEmbedUnimplementedPeerServiceServer()
 }
 
@@ -172,6 +187,9 @@ func (UnimplementedPeerServiceServer) Exchange(context.Context, *ExchangeRequest
 }
 func (UnimplementedPeerServiceServer) Execute(context.Context, *ExecuteRequest) (*ExecuteResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Execute not implemented")
+}
+func (UnimplementedPeerServiceServer) Probe(context.Context, *ProbeRequest) (*ProbeResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Probe not implemented")
 }
 func (UnimplementedPeerServiceServer) mustEmbedUnimplementedPeerServiceServer() {}
 func (UnimplementedPeerServiceServer) testEmbeddedByValue()                     {}
@@ -302,6 +320,24 @@ func _PeerService_Execute_Handler(srv interface{}, ctx context.Context, dec func
 	return interceptor(ctx, in, info, handler)
 }
 
+func _PeerService_Probe_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ProbeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServiceServer).Probe(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: PeerService_Probe_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServiceServer).Probe(ctx, req.(*ProbeRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // PeerService_ServiceDesc is the grpc.ServiceDesc for PeerService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -332,6 +368,10 @@ var PeerService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Execute",
 			Handler:    _PeerService_Execute_Handler,
+		},
+		{
+			MethodName: "Probe",
+			Handler:    _PeerService_Probe_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
