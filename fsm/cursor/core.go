@@ -99,7 +99,13 @@ func (e Attested) apply(c *Cursor, at Context) error {
 	c.keepStatement(Attestation{Core: e.Core, Batch: e.Batch, Equal: difference == "", TimeMs: at.TimeMs})
 	if difference != "" && e.Core == c.CountingCore() {
 		c.core.differs = max(c.core.differs, e.Batch)
-		if _, disputed := c.Dispute(); !disputed {
+		_, disputed := c.Dispute()
+		if disputed && at.MinVersion >= TypedHalts && c.removedSince(c.asHalt(LocalCore)) {
+			// The remedy of the old dispute is by now a plain resume, which would accept this batch unseen.
+			c.removeHalts(func(h HaltRecord) bool { return h.Kind == HaltCoreDispute })
+			disputed = false
+		}
+		if !disputed {
 			c.setVerdict(Verdict{
 				Pair: LocalCore, Batch: e.Batch, Finding: Divergent, Cause: CauseContradiction, Detail: difference,
 			}, at)

@@ -38,7 +38,8 @@ func (c *Cursor) Divergences() []HaltRecord {
 	for _, v := range c.verdicts {
 		h := c.asHalt(v.Pair)
 		listed := slices.ContainsFunc(all, func(other HaltRecord) bool { return other.Kind == h.Kind })
-		if v.Finding == Divergent && h.Kind != HaltOther && v.Pair != LocalL1 && !listed && !c.removedSince(h) {
+		lasts := v.Pair == LocalCore || !c.removedSince(h) // a dispute outlasts its batch until the resume
+		if v.Finding == Divergent && h.Kind != HaltOther && v.Pair != LocalL1 && !listed && lasts {
 			h.Scope = c.HaltedFor(h.Kind)
 			all = append(all, h)
 		}

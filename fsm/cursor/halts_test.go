@@ -115,8 +115,12 @@ func TestRemedyOfADisputeFollowsTheState(t *testing.T) {
 		}
 		w.seal(3) // other batches under the same numbers
 		w.wantRemedy(cursor.HaltCoreDispute, "cluster resume --scope anchoring")
-		if left := w.c.Divergences(); len(left) > 0 {
-			t.Errorf("still disputed: %+v", left)
+		if left := w.c.Divergences(); len(left) != 1 || w.c.Disputes(left[0]) {
+			t.Errorf("divergences after the rollback: %+v", left)
+		}
+		if w.at.MinVersion >= cursor.TypedHalts {
+			w.dispute()
+			w.wantRemedy(cursor.HaltCoreDispute, "recover reconcile --batch 2, cluster resume --scope anchoring")
 		}
 	})
 }

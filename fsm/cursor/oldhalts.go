@@ -106,7 +106,8 @@ func numberAfter(text, words string) uint64 {
 	return n
 }
 
-// parseUTC returns the Unix milliseconds of a time like 2026-01-02T15:04:05.12Z, or 0. This package must not import time.
+// parseUTC returns the Unix milliseconds of a time like 2026-01-02T15:04:05.12Z, or 0.
+// This package must not import time.
 func parseUTC(text string) int64 {
 	whole, fraction, _ := strings.Cut(strings.TrimSuffix(text, "Z"), ".")
 	parts := strings.FieldsFunc(whole, func(r rune) bool { return strings.ContainsRune("-T:", r) })
@@ -231,7 +232,8 @@ func (v Verdict) Exit() string {
 	case v.Pair == LocalL1 && v.Finding == Reverted:
 		return "`holdfast reconcile --re-anchor --reason WHY`, or `holdfast reconcile --to BATCH --reason WHY`"
 	case v.Pair == LocalL1:
-		return "`holdfast reconcile --dry-run` says what can be done: `holdfast reconcile`, `holdfast reconcile --accept-foreign --reason WHY`, or a revert by the contract's guardian"
+		return "`holdfast reconcile --dry-run` says what can be done: `holdfast reconcile`, " +
+			"`holdfast reconcile --accept-foreign --reason WHY`, or a revert by the contract's guardian"
 	case v.Pair == LocalCore:
 		return "find the cause with `holdfast core diff`; if the order flow was wrong, roll it back with " +
 			"`holdfast reconcile --to BATCH --reason WHY`; then `holdfast resume --scope anchoring --reason WHY`"

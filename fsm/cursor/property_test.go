@@ -402,7 +402,9 @@ func events() []cursor.Event {
 			Scope: cursor.ScopeIntake, Kind: cursor.HaltL1Differs, Reason: "r", TimeMs: 5,
 			HaltDetails: cursor.HaltDetails{Batch: 3, Obstacle: cursor.ObstacleRefused, Verified: true, MarkMs: 4},
 		},
-		cursor.Resuming{Scope: cursor.ScopeAnchoring, Kinds: []cursor.HaltKind{cursor.HaltOperator}, Reason: "r", TimeMs: 5},
+		cursor.Resuming{
+			Scope: cursor.ScopeAnchoring, Kinds: []cursor.HaltKind{cursor.HaltOperator}, Reason: "r", TimeMs: 5,
+		},
 	}
 }
 

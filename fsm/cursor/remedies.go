@@ -83,8 +83,8 @@ func revertFrom(n uint64) string {
 
 func rollBackTo(n uint64) string { return fmt.Sprintf("%s --batch %d", reconcile, n) + withReason }
 
-// removal returns the remedy that removes the halt's batch, and the unanchored ones above the trusted one. There is none
-// if L1 has verified the batch.
+// removal returns the remedy that removes the halt's batch, and the unanchored ones above the trusted one. There is
+// none if L1 has verified the batch.
 func (f remedyFacts) removal(trusted uint64) []Remedy {
 	if f.Batch <= f.c.heads.Proven {
 		return nil

@@ -39,8 +39,7 @@ func haltText(h *cursor.HaltRecord) string {
 	return scopeName(h.Scope) + " halted: " + h.Reason + "; exit: " + h.Exit
 }
 
-// operatorReason begins the reason of every halt that an operator asked for. A reconciliation ends only its own halts, never
-// these.
+// operatorReason begins the reason of every halt that an operator asked for. Old halts are recognized by it.
 const operatorReason = "operator: "
 
 // maxHaltReason is the most bytes that an operator may give as a reason.

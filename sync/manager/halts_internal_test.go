@@ -1,10 +1,12 @@
 package manager
 
 import (
+	"errors"
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
 // overCredited has consumed a deposit that its cursor lacks.
@@ -38,5 +40,19 @@ func TestPlanProgress(t *testing.T) {
 		if got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
+	}
+}
+
+// The transitions that a remedy removes may not be sealed yet.
+func TestRollbackToTheNewestBatchRemovesTheOpenOne(t *testing.T) {
+	l, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"}, fsm.Version)
+	l.seal(1)
+	sealed := l.m.Status().Heads.Applied
+	l.accept(1000)
+	plan := cursor.Plan{Action: cursor.ActionRollBack, To: 1, Who: "test", Reason: "test"}
+	err := errors.Join(m.record(t.Context(), cursor.Planned{Plan: plan}),
+		m.reconciler.advanceRollback(t.Context(), l.m.Cursor(), plan, stepTakenBack))
+	if applied := l.m.Status().Heads.Applied; err != nil || applied != sealed {
+		t.Errorf("%d transitions are left, %d were sealed: %v", applied, sealed, err)
 	}
 }

@@ -44,7 +44,8 @@ func TestLeaderHandsOverToAReplicaThatCanWork(t *testing.T) {
 		cause func(*host) (repair func())
 	}{
 		{"L1", func(h *host) func() {
-			return h.endpoint.With(quirk.Instead(func(quirk.Request) *quirk.Answer { return quirk.Error(-32000, "down") }))
+			down := func(quirk.Request) *quirk.Answer { return quirk.Error(-32000, "down") }
+			return h.endpoint.With(quirk.Instead(down))
 		}},
 		{"the signer", func(h *host) func() {
 			h.signer.down.Store(true)

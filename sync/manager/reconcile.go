@@ -173,7 +173,8 @@ func (r *reconciler) advanceRollback(ctx context.Context, cur *cursor.Cursor, pl
 		}
 		return r.stepped(ctx, plan, stepTakenBack)
 	case plan.Action == cursor.ActionRollBack && step != stepRolledBack:
-		if cur.Heads().Sealed > plan.To { // else an earlier leader did it, and died
+		s := r.parts.Machine.Status()
+		if s.Batch > plan.To || s.Cut.Number != 0 || s.Open.Transitions > 0 { // else an earlier leader did it, and died
 			if err := r.rollBack(ctx, plan); err != nil {
 				return err
 			}

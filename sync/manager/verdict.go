@@ -20,7 +20,7 @@ type verdicts struct {
 	*Checker
 	ofTerm uint64              // term of the leadership that the fields below are of
 	halts  []cursor.HaltRecord // at the last step
-	fresh  uint64              // the first check that certainly began in this leadership, and after the end of the last halt
+	fresh  uint64              // the first check that certainly began in this leadership, and after the last halt ended
 	since  map[cursor.Pair]findingSince
 }
 

@@ -173,8 +173,10 @@ func (in *Input) adopt(heads cursor.Heads) Decision {
 	}
 	if foreign >= 0 {
 		if h := above[foreign]; !in.vouched(h) {
-			return d.blocked(fmt.Sprintf("%s; nobody vouches for %d, header %x, which %x submitted (verified on L1: %t, by a verifier of proofs: %t, submitter allow-listed: %t)",
-				where, h.Number, h.HeaderHash, h.Submitter, h.Verified, in.L1.Verifies, slices.Contains(in.Allowed, h.Submitter)),
+			return d.blocked(fmt.Sprintf("%s; nobody vouches for %d, header %x, which %x submitted "+
+				"(verified on L1: %t, by a verifier of proofs: %t, submitter allow-listed: %t)",
+				where, h.Number, h.HeaderHash, h.Submitter, h.Verified, in.L1.Verifies,
+				slices.Contains(in.Allowed, h.Submitter)),
 				in.obstacle(cursor.ObstacleUnvouched, h.Number))
 		}
 	}
@@ -270,7 +272,7 @@ func (in *Input) keptDisputes(to uint64) []cursor.HaltRecord {
 
 // rollbackSteps says what a rollback keeps and what it removes.
 func (in *Input) rollbackSteps(to uint64) []string {
-	removes := "no later batch is sealed yet"
+	removes := "remove what is open, which goes to the Reverted stream"
 	if sealed := in.Cursor.Heads().Sealed; sealed > to {
 		removes = "remove " + batches(to+1, sealed) + " and what is open, which go to the Reverted stream"
 	}

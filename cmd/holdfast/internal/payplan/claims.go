@@ -45,7 +45,8 @@ func CheckOwner(what string, holder, owner [20]byte) error {
 	return nil
 }
 
-// Recipient returns the address that gets an owner's money, and whether the signer may choose it. to is zero by default.
+// Recipient returns the address that gets an owner's money, and whether the signer may choose it.
+// A zero to stands for the owner.
 func Recipient(owner, signer, to [20]byte) (_ [20]byte, allowed bool) {
 	if to == [20]byte{} || to == owner {
 		return owner, true

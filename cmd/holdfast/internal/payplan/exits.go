@@ -97,5 +97,6 @@ func Late(e cursor.Deposit, blockMs int64) bool { return e.IsExit() && blockMs >
 
 // Deposits returns an owner's deposits in a queue.
 func Deposits(queue []cursor.Deposit, owner [20]byte) []cursor.Deposit {
-	return slices.DeleteFunc(slices.Clone(queue), func(e cursor.Deposit) bool { return e.IsExit() || e.Address != owner })
+	return slices.DeleteFunc(slices.Clone(queue),
+		func(e cursor.Deposit) bool { return e.IsExit() || e.Address != owner })
 }

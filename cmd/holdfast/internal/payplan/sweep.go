@@ -94,8 +94,8 @@ type Payee struct {
 	Asset   uint32
 }
 
-// Plan returns the transitions that withdraw the holders' present balances. With what earlier runs have withdrawn, those
-// must be the book's supply; otherwise the error is a [*SupplyError].
+// Plan returns the transitions that withdraw the holders' present balances. With what earlier runs have withdrawn,
+// those must be the book's supply; otherwise the error is a [*SupplyError].
 func (s *Sweep) Plan(balances []Balance, withdrawn map[Payee]uint64) ([]command.Transition, error) {
 	steps, found := slices.Clone(s.markets), map[uint32]uint64{}
 	for _, account := range s.Holders {

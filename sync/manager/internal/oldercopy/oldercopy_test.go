@@ -17,20 +17,20 @@ func TestMarkSign(t *testing.T) {
 		edit func(*Facts)
 		want Sign
 	}{
-		"level":                   {func(*Facts) {}, None},
-		"no mark":                 {func(f *Facts) { f.Mark.Sequence = 0 }, None},
-		"shorter when it began":   {func(f *Facts) { f.Began = 9 }, Shorter},
-		"rolled back since":       {func(f *Facts) { f.Began, f.RollbackIndex = 9, 51 }, None},
-		"rolled back before":      {func(f *Facts) { f.Began, f.RollbackIndex = 9, 50 }, Shorter},
-		"open, late":              {func(f *Facts) { f.Open, f.OpenFirstMs = 1, 6001 }, AcceptedLater},
-		"open, within the slack":  {func(f *Facts) { f.Open, f.OpenFirstMs = 1, 6000 }, None},
-		"later ones are open":     {func(f *Facts) { f.Applied, f.Index, f.Open, f.OpenFirstMs = 11, 51, 1, 9000 }, None},
-		"sealed, late":            {func(f *Facts) { f.Holder = &Batch{FirstMs: 159_999} }, AcceptedLater},
-		"sealed by a wrong clock": {func(f *Facts) { f.Holder = &Batch{FirstMs: 160_000} }, None},
-		"more in as long a log":   {func(f *Facts) { f.Applied = 11 }, AcceptedEarlier},
-		"next sealed after":       {func(f *Facts) { f.Next = &Batch{Number: 3, Index: 51} }, None},
-		"next sealed before":      {func(f *Facts) { f.Next = &Batch{Number: 3, Index: 50} }, AcceptedEarlier},
-		"next in a counted batch": {func(f *Facts) { f.Next = &Batch{Number: 2, Index: 51} }, AcceptedEarlier},
+		"level":                 {func(*Facts) {}, None},
+		"no mark":               {func(f *Facts) { f.Mark.Sequence = 0 }, None},
+		"shorter when it began": {func(f *Facts) { f.Began = 9 }, Shorter},
+		"rolled back since":     {func(f *Facts) { f.Began, f.RollbackIndex = 9, 51 }, None},
+		"rolled back before":    {func(f *Facts) { f.Began, f.RollbackIndex = 9, 50 }, Shorter},
+		"open, late":            {func(f *Facts) { f.Open, f.OpenFirstMs = 1, 6001 }, AcceptedLater},
+		"open, in the slack":    {func(f *Facts) { f.Open, f.OpenFirstMs = 1, 6000 }, None},
+		"later ones are open":   {func(f *Facts) { f.Applied, f.Index, f.Open, f.OpenFirstMs = 11, 51, 1, 9000 }, None},
+		"sealed, late":          {func(f *Facts) { f.Holder = &Batch{FirstMs: 159_999} }, AcceptedLater},
+		"by a wrong clock":      {func(f *Facts) { f.Holder = &Batch{FirstMs: 160_000} }, None},
+		"more in as long a log": {func(f *Facts) { f.Applied = 11 }, AcceptedEarlier},
+		"next sealed after":     {func(f *Facts) { f.Next = &Batch{Number: 3, Index: 51} }, None},
+		"next sealed before":    {func(f *Facts) { f.Next = &Batch{Number: 3, Index: 50} }, AcceptedEarlier},
+		"next in its batches":   {func(f *Facts) { f.Next = &Batch{Number: 2, Index: 51} }, AcceptedEarlier},
 	} {
 		if got := level(c.edit).MarkSign(); got != c.want {
 			t.Errorf("%s: sign %d, want %d", name, got, c.want)

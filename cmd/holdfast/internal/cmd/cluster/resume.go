@@ -22,7 +22,7 @@ func newResume(a *app.App) *cobra.Command {
 		Use: "resume", Short: "End a halt once its cause is removed", Args: cli.NoArgs,
 		Long: "Resume lets the cluster continue after a halt. `holdfast status` shows what is halted and why.\n" +
 			"The cause must be removed first: if it is still there, the cluster halts again.\n\n" +
-			"A scope can be halted for several causes. Resume ends all of them and lists them, unless --cause names one.",
+			"A scope can be halted for several causes. Resume ends and lists them all, unless --cause names one.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			which, err := parseScopes(scope)
 			if err != nil {
