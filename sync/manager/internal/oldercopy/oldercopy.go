@@ -3,7 +3,7 @@
 //	d := oldercopy.Decide(facts)
 //	if d.Halt != oldercopy.None { ... } // first halt, then enter d.Stage
 //
-// Its functions are pure. The manager gathers the facts, and acts (continuity.go).
+// Its functions are pure. The manager gathers the facts, and acts (sync/manager/continuity.go).
 package oldercopy
 
 const (
