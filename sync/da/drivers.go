@@ -90,19 +90,25 @@ func openBucket(ctx context.Context, u *url.URL) (*connection, error) {
 	return &connection{bucket: blob.PrefixedBucket(bucket, prefix)}, nil
 }
 
+// staysAtTopLevel reports whether the bucket's top level holds an archive, and the prefix none. A refused list says
+// nothing about either, so the next call asks again.
 func staysAtTopLevel(ctx context.Context, bucket *blob.Bucket, prefix string) (bool, error) {
 	below, err := holdsArchive(ctx, bucket, prefix)
-	if gcerrors.Code(err) == gcerrors.PermissionDenied {
-		return true, nil // without the right to list, an archive of an earlier release cannot be ruled out
-	}
 	if below || err != nil {
 		return false, err
 	}
-	top, err := holdsArchive(ctx, bucket, "")
-	if gcerrors.Code(err) == gcerrors.PermissionDenied {
-		return false, nil // the credentials are limited to the prefix
+	// Credentials that are limited to the prefix are refused at the top level every time, and never below it. A refusal
+	// that passes, or that has spread to the prefix, is a policy that changes.
+	for range 3 {
+		top, err := holdsArchive(ctx, bucket, "")
+		if gcerrors.Code(err) != gcerrors.PermissionDenied {
+			return top, err
+		}
+		if _, err = holdsArchive(ctx, bucket, prefix); err != nil {
+			return false, err
+		}
 	}
-	return top, err
+	return false, nil
 }
 
 // holdsArchive reports whether the first names directly below a prefix include a batch or checkpoints.

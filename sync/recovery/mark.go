@@ -142,8 +142,8 @@ func ReadMarks(ctx context.Context, archive *da.Archive, lineage [16]byte, by Au
 			err = fmt.Errorf("%w of the submitter: %x signed it", ErrMark, who)
 		}
 		if err != nil {
-			if ctx.Err() != nil || errors.Is(err, da.ErrUnreachable) {
-				return cmp.Or(ctx.Err(), err)
+			if !errors.Is(err, ErrMark) && !errors.Is(err, layer1.ErrStatement) && !errors.Is(err, da.ErrTooLarge) {
+				return cmp.Or(ctx.Err(), err) // the mark was not read, so it may say anything
 			}
 			out.Refused[e.Name] = err.Error()
 			return nil

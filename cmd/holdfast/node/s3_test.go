@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"golang.org/x/sync/errgroup"
@@ -41,6 +42,32 @@ func TestOnlyAMissingKeyIsAbsent(t *testing.T) {
 		_, err := archive.Get(t.Context(), "x", 1)
 		if err == nil || errors.Is(err, da.ErrAbsent) != (code == "NoSuchKey") {
 			t.Errorf("%s: %v", code, err)
+		}
+	}
+}
+
+// A refused list does not move an archive, whether that is below the path or, from 0.2.0, at the top level.
+func TestARefusedListIsNoLocation(t *testing.T) {
+	for _, prefix := range []string{"prod/", ""} {
+		var refused atomic.Bool
+		objects := &bucket{objects: map[string][]byte{prefix + "x": {1}}}
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			switch q := r.URL.Query(); {
+			case !q.Has("list-type"):
+				objects.ServeHTTP(w, r)
+			case q.Get("prefix") != prefix:
+				_, _ = fmt.Fprint(w, "<ListBucketResult></ListBucketResult>")
+			case !refused.Swap(true):
+				writeS3Error(w, http.StatusForbidden, "AccessDenied")
+			default:
+				_, _ = fmt.Fprintf(w, "<ListBucketResult><CommonPrefixes><Prefix>%scheckpoints/</Prefix>"+
+					"</CommonPrefixes></ListBucketResult>", prefix)
+			}
+		}))
+		t.Cleanup(server.Close)
+		archive := openTestArchive(t, "s3://bucket/prod?region=none&anonymous=true&endpoint="+server.URL)
+		if _, err := archive.Get(t.Context(), "x", 1); err != nil || !refused.Load() {
+			t.Errorf("an archive below %q: %v", prefix, err)
 		}
 	}
 }
