@@ -386,27 +386,40 @@ func (a *applier) applyEpoch(c command.Epoch, result *Result) error {
 // minimum cannot continue (invariant 13).
 func (a *applier) applyActivate(c command.Activate, result *Result) error {
 	r := a.r
-	before := slices.DeleteFunc(slices.Clone(r.activations), func(old command.Activate) bool { return old.AtBatch >= c.AtBatch })
-	first := r.openNumber() // the first batch that the activation may name
-	if len(r.open.transitions) > 0 {
-		first++
-	}
+	first := r.firstEmptyBatch()
 	if !r.hasGenesis() || c.MinVersion < r.minVersion || c.AtBatch < first || c.ProgramVersion < r.programVersion(c.AtBatch-1) {
 		result.Err = fmt.Errorf("minimum %d, program %d at batch %d: %w", c.MinVersion, c.ProgramVersion, c.AtBatch, ErrActivation)
 		return nil
 	}
 	r.clamp(c.TimeMs)
-	if r.minVersion < Cores && c.MinVersion >= Cores {
-		r.sealed = r.sealed.withoutOlderChecksums()
-	}
-	r.minVersion = c.MinVersion
-	if r.minVersion >= SessionOwners {
-		r.sessions.Own(MaxReceipts)
-	}
-	r.activations = append(before, c)
+	r.raiseMinVersion(c.MinVersion)
+	r.activations = append(r.activationsBefore(c.AtBatch), c)
 	r.cursor.Activation(c.AtBatch, fmt.Sprintf("minimum version %d, program version %d", c.MinVersion, c.ProgramVersion), r.at())
 	if c.MinVersion > Version {
 		return fmt.Errorf("minimum %d, this binary %d: %w", c.MinVersion, Version, ErrMinVersion)
 	}
 	return nil
+}
+
+// firstEmptyBatch returns the first batch that an activation may name.
+func (r *replica) firstEmptyBatch() uint64 {
+	if len(r.open.transitions) > 0 {
+		return r.openNumber() + 1
+	}
+	return r.openNumber()
+}
+
+// activationsBefore returns a copy of the activations for the batches below n.
+func (r *replica) activationsBefore(n uint64) []command.Activate {
+	return slices.DeleteFunc(slices.Clone(r.activations), func(a command.Activate) bool { return a.AtBatch >= n })
+}
+
+func (r *replica) raiseMinVersion(to uint32) {
+	if r.minVersion < Cores && to >= Cores {
+		r.sealed = r.sealed.withoutOlderChecksums()
+	}
+	r.minVersion = max(r.minVersion, to)
+	if r.minVersion >= SessionOwners {
+		r.sessions.Own(MaxReceipts)
+	}
 }

@@ -42,6 +42,7 @@ type Standing struct {
 	// Halt, if not empty, is the reason for which intake and anchoring begin
 	// halted. Exit tells operators how to end the halt.
 	Halt, Exit string
+	Inherits   Inheritance
 }
 
 // Commit is the evidence for one batch on L1.
@@ -90,6 +91,7 @@ func (r *replica) renew(s Standing) error {
 	if err != nil {
 		return err
 	}
+	r.inherit(s.Inherits)
 	inbox := r.store.Inbox()
 	err = r.cursor.Renew(cursor.Standing{
 		Lineage: s.Lineage, Batches: records, Applied: r.store.Counters().Sequence,
@@ -101,9 +103,7 @@ func (r *replica) renew(s Standing) error {
 	if err != nil {
 		return err
 	}
-	if s.Halt != "" {
-		r.cursor.Halt(cursor.ScopeIntake|cursor.ScopeAnchoring, s.Halt, s.Exit, r.at())
-	}
+	r.beginHalted(s)
 	if r.minVersion < Cores { // the new cluster's, which may be lower than that of a checkpoint
 		r.lease = Lease{}
 	}
@@ -115,9 +115,27 @@ func (r *replica) renew(s Standing) error {
 	} else {
 		r.sessions = session.NewFrom(r.sessionLimits(), s.FirstSession)
 		r.open.origins = nil
+		if in := s.Inherits; in.Keys != nil {
+			r.restoreOrigins(r.sessions.Inherit(in.Keys, in.Shared, r.index, r.clockMs))
+		}
 	}
 	r.retain()
 	return nil
+}
+
+// beginHalted adds the recovery's own halts.
+func (r *replica) beginHalted(s Standing) {
+	const both = cursor.ScopeIntake | cursor.ScopeAnchoring
+	switch {
+	case s.Halt == "":
+	case r.minVersion < cursor.TypedHalts && r.cursor.Halted(both): // an inherited halt must not hide this one
+		r.cursor.BeginHalted(cursor.Halting{Scope: both, Kind: cursor.HaltOther, Reason: s.Halt}, r.at())
+	default:
+		r.cursor.Halt(both, s.Halt, s.Exit, r.at())
+	}
+	for _, h := range s.Inherits.Halts {
+		r.cursor.BeginHalted(h, r.at())
+	}
 }
 
 // checkStanding checks that the newest batch on L1 belongs to this history.

@@ -24,6 +24,9 @@ type Replayer struct {
 	err   error
 
 	keepFrom uint64 // the batches from here on are kept; 0 keeps only the recent ones
+
+	remains Remains        // of the snapshot that the replay began at
+	hours   []replayedHour // oldest first
 }
 
 // NewReplayer begins at the empty state. Headers may be of any lineage, because a recovery continues under another one.
@@ -35,16 +38,18 @@ func NewReplayer(config Config) *Replayer {
 }
 
 // ReplayFrom begins at the newest sealed batch of a snapshot (from Raft or from a checkpoint), which it checks as Restore
-// does. It leaves out the open batch and the batches that rollbacks removed, because the cursor that counts rollbacks is
-// not kept.
+// does. It leaves out the open batch and the batches that rollbacks removed.
 func ReplayFrom(config Config, snapshot io.Reader) (*Replayer, error) {
 	config = config.withDefaults()
 	r, err := load(&config, snapshot)
 	if err != nil {
 		return nil, fmt.Errorf("replay: %w", err)
 	}
+	p := &Replayer{r: r, remains: r.remains()}
 	r.open, r.cuts, r.adopting, r.reverted = openBatch{}, nil, nil, nil
-	p := &Replayer{r: r}
+	for _, b := range r.sealed {
+		p.noteHour(b)
+	}
 	if err = r.reload(); err != nil {
 		return nil, fmt.Errorf("replay: %w", err)
 	}
@@ -104,6 +109,7 @@ func (p *Replayer) Add(header batch.Header, content []byte) (*SealedBatch, error
 	}
 	p.stale = p.stale || header.PayloadKind == batch.PayloadDiff
 	b := p.r.finishSealing()
+	p.noteHour(b)
 	p.forget()
 	return b, nil
 }
@@ -163,6 +169,9 @@ func (p *Replayer) Newest() (number uint64, root [32]byte) {
 // Genesis returns the genesis of the snapshot that the replay began at. Otherwise it has only limits.
 func (p *Replayer) Genesis() command.Genesis { return p.r.genesis }
 
+// Remains returns the remains of the snapshot that the replay began at; zero if there was none.
+func (p *Replayer) Remains() Remains { return p.remains }
+
 // Sequence returns the number of the newest batch's last transition. Before the first batch it is that of an imported
 // book, or 0.
 func (p *Replayer) Sequence() uint64 { return p.r.base.counters.Sequence }
@@ -183,7 +192,7 @@ type Handover struct {
 var errHandover = errors.New("fsm: the handover does not fit the replayed state")
 
 // WriteSnapshot writes the state in the snapshot format that Restore reads. No session survives, because L1 has no
-// receipts.
+// receipts. Decisions and keys come from the handover's [Inheritance].
 func (p *Replayer) WriteSnapshot(w io.Writer, h Handover) error {
 	if p.err != nil {
 		return p.err
@@ -197,6 +206,7 @@ func (p *Replayer) WriteSnapshot(w io.Writer, h Handover) error {
 		return fmt.Errorf("index %d, first session %d, lineages %x and %x: %w",
 			h.Index, h.Standing.FirstSession, h.Genesis.Lineage, h.Standing.Lineage, errHandover)
 	}
+	h.Genesis = h.Standing.Inherits.genesis(h.Genesis)
 	out := *p.r
 	out.genesis, out.activations, out.index = h.Genesis, nil, h.Index
 	out.minVersion = h.Genesis.MinVersion
@@ -214,6 +224,9 @@ func (p *Replayer) WriteSnapshot(w io.Writer, h Handover) error {
 	}
 	if err := out.renew(h.Standing); err != nil {
 		return fmt.Errorf("hand over: %w", err)
+	}
+	if err := out.countOutflows(h.Standing.Inherits.Decisions, p.hours); err != nil {
+		return err
 	}
 	c, err := out.capture()
 	if err != nil {

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
 // ErrWithdrawalsRoot says that the withdrawals do not have the root in the
@@ -40,6 +42,30 @@ func WithdrawalsWith(
 		}
 	}
 	return nil, cmp.Or(err, fmt.Errorf("batch %d with withdrawal %d: %w", header.Number, index, ErrWithdrawalsRoot))
+}
+
+// WithdrawalsAmong is [Withdrawals] for a caller that knows no index. It looks for the payload's withdrawals among a
+// state's, from the index first up to, but not including, end. It returns none if they are not there.
+func WithdrawalsAmong(
+	header *batch.Header, payload []byte, of state.Ascender, first, end uint64,
+) (found []batch.Withdrawal, _ error) {
+	all, err := unnumberedWithdrawals(header, payload)
+	if len(all) == 0 {
+		return nil, err
+	}
+	var window []batch.Withdrawal // the last records, as many as the payload has
+	err = state.AscendWithdrawals(of, first, func(w state.Withdrawal) bool {
+		window = append(window, batch.Withdrawal{Index: w.Index, Asset: w.Asset, Address: w.Address, Amount: w.Amount})
+		window = window[max(0, len(window)-len(all)):]
+		alike := slices.EqualFunc(window, all, func(a, b batch.Withdrawal) bool {
+			return a.Amount == b.Amount && a.Asset == b.Asset && a.Address == b.Address
+		})
+		if alike && batch.WithdrawalsRoot(window) == header.WithdrawalsRoot {
+			found = window
+		}
+		return found == nil && w.Index+1 < end
+	})
+	return found, err
 }
 
 func unnumberedWithdrawals(header *batch.Header, payload []byte) (all []batch.Withdrawal, _ error) {

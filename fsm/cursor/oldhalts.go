@@ -198,6 +198,9 @@ func (c *Cursor) addOldHalt(scope command.Scope, reason, exit string, at Context
 // alsoMark joins the reasons of halts that share a record.
 const alsoMark = "; also "
 
+// NamesOthers reports whether further halts share this record, so that ending it would end them too.
+func (h HaltRecord) NamesOthers() bool { return strings.Contains(h.Reason, alsoMark) }
+
 // nameInOldHalt adds a reason to that of a scope's one halt.
 func (c *Cursor) nameInOldHalt(scope command.Scope, reason string) {
 	for i, h := range c.halts {
