@@ -2,13 +2,17 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"encoding/hex"
 	"fmt"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
 
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 // One function calls any method with one answer, whether the call goes to some replica, to a given one or to the leader.
@@ -21,9 +25,13 @@ type Method[S, Q, A any] = func(service S, ctx context.Context, req *Q, opts ...
 //	client.Ask(ctx, c, pb.NewAuditServiceClient, pb.AuditServiceClient.Audit, &pb.AuditRequest{})
 //
 // It repeats SubmitOnce for at most two minutes after a try that may have taken effect, because the cluster may forget
-// the key, and not at all without a key. The error then matches ErrUnknownOutcome.
+// the key, and not at all without a key. Nor does a cluster that was recovered meanwhile execute the repetition. The
+// error then matches ErrUnknownOutcome.
 func Ask[S, Q, A any](ctx context.Context, c *Client, service func(grpc.ClientConnInterface) S, method Method[S, Q, A], req *Q) (*A, error) {
 	if once, ok := any(req).(*pb.SubmitOnceRequest); ok {
+		if once.GetKey() != "" && len(once.GetLineage()) == 0 {
+			method = withinLineage(c, once, method)
+		}
 		method = whileKeyKept(once.GetKey(), method)
 	}
 	return ask(ctx, c.Read, service, method, req)
@@ -47,6 +55,32 @@ func whileKeyKept[S, Q, A any](key string, method Method[S, Q, A]) Method[S, Q, 
 			}
 			used = now
 		}
+		return resp, err
+	}
+}
+
+// withinLineage returns a method that names the lineage in each try, because a recovery may keep a transition and lose
+// its key. The client learns the lineage from a refusal, and follows it only while no try may have taken effect.
+func withinLineage[S, Q, A any](c *Client, once *pb.SubmitOnceRequest, method Method[S, Q, A]) Method[S, Q, A] {
+	once = proto.CloneOf(once)
+	once.Lineage = *cmp.Or(c.lineage.Load(), new(make([]byte, 16)))
+	named, _ := any(once).(*Q)
+	sent := false
+	return func(service S, ctx context.Context, _ *Q, opts ...grpc.CallOption) (*A, error) {
+		resp, err := method(service, ctx, named, opts...)
+		if d := wire.ErrorDetails(err); d.Reason == wire.ReasonLineageChanged {
+			if sent && [16]byte(once.GetLineage()) != [16]byte{} { // no lineage executes a request for zeros
+				return nil, fmt.Errorf("%w: %s", ErrUnknownOutcome, tryError{err}.Error())
+			}
+			lineage, malformed := hex.DecodeString(d.Metadata[wire.MetaLineage])
+			if malformed != nil || len(lineage) != len(once.GetLineage()) {
+				return nil, err
+			}
+			c.lineage.Store(&lineage)
+			once.Lineage, sent = lineage, false
+			resp, err = method(service, ctx, named, opts...)
+		}
+		sent = sent || err != nil && perhapsApplied(err)
 		return resp, err
 	}
 }

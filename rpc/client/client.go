@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -80,6 +81,8 @@ type Client struct {
 	cfg   Config
 	log   *slog.Logger
 	codec grpc.CallOption // for messages that are encoded already
+
+	lineage atomic.Pointer[[]byte] // the cluster's, as SubmitOnce last learned it
 
 	mu     sync.Mutex // guards the fields below; never held during a call
 	conns  map[string]*grpc.ClientConn

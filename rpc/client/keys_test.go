@@ -2,17 +2,20 @@ package client_test
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 func TestAKeyIsResentForTwoMinutes(t *testing.T) {
@@ -94,6 +97,39 @@ func TestATransitionWithoutAKeyIsNotResent(t *testing.T) {
 		_, err = client.Ask(t.Context(), c, pb.NewSequencerServiceClient, flaky, &pb.SubmitOnceRequest{})
 		if !errors.Is(err, client.ErrUnknownOutcome) || tries != len(failures) {
 			t.Errorf("%d tries: %v", tries, err)
+		}
+	})
+}
+
+// The first transition is executed, and its answer is lost with the cluster.
+func TestAKeyIsNotResentToARecoveredCluster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, err := client.New(client.Config{Endpoints: []string{"127.0.0.1:1"}}) // never dialed
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = c.Close() }()
+		lineage, executed := [16]byte{1}, ""
+		replica := func(
+			_ pb.SequencerServiceClient, _ context.Context, req *pb.SubmitOnceRequest, _ ...grpc.CallOption,
+		) (*pb.SubmitOnceResponse, error) {
+			if named := req.GetLineage(); len(named) > 0 && [16]byte(named) != lineage {
+				refusal, _ := status.New(codes.FailedPrecondition, "").WithDetails(&errdetails.ErrorInfo{
+					Domain: wire.Domain, Reason: string(wire.ReasonLineageChanged),
+					Metadata: map[string]string{wire.MetaLineage: hex.EncodeToString(lineage[:])},
+				})
+				return nil, refusal.Err()
+			}
+			if executed += req.GetKey(); executed == "a" {
+				lineage[0]++
+				return nil, status.Error(codes.Unavailable, "the connection broke")
+			}
+			return &pb.SubmitOnceResponse{}, nil
+		}
+		_, lost := client.Ask(t.Context(), c, pb.NewSequencerServiceClient, replica, &pb.SubmitOnceRequest{Key: "a"})
+		_, err = client.Ask(t.Context(), c, pb.NewSequencerServiceClient, replica, &pb.SubmitOnceRequest{Key: "b"})
+		if !errors.Is(lost, client.ErrUnknownOutcome) || err != nil || executed != "ab" {
+			t.Errorf("executed %q: %v, then %v", executed, lost, err)
 		}
 	})
 }

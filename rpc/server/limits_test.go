@@ -649,8 +649,10 @@ full table refuses new keys instead of forgetting one early. Without TLS all cal
 
 So a key lasts a day at 32,768 keys a day, 55 minutes at 10 a second, and 5 minutes from 110 a second on. One identity can
 sustain 2,600 keys a second, or 1,300 with a fill or a reduction each. An order without a key takes no capacity.
-Keys survive failovers, restarts, rollbacks and ` + "`" + `holdfast recover quorum` + "`" + `. They end with the sessions in a recovery from L1
-or from a backup.
+Keys survive failovers, restarts, rollbacks and ` + "`" + `holdfast recover quorum` + "`" + `. A recovery from L1 or from a backup
+keeps those of the newest checkpoint. For the others, set the request's lineage to that of any earlier answer's position:
+a recovered cluster then refuses it with LINEAGE_CHANGED. The three clients do so for their own retries, and report an
+unknown outcome.
 
 A key that is sent after it was forgotten executes again. The Go, TypeScript and Python clients resend one for at most two
 minutes, and then report an unknown outcome, so keep ` + "`" + `sessions.expiry` + "`" + ` well above that. A SubmitOnce that waits for a head

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"encoding/hex"
 	"fmt"
 	"time"
 
@@ -40,7 +41,7 @@ func (q *sequencerService) SubmitOnce(
 		return nil, err
 	}
 	if q.cfg.Cluster.IsLeader() {
-		resp, err = q.onceOnLeader(ctx, req.GetKey(), one)
+		resp, err = q.onceOnLeader(ctx, req.GetKey(), req.GetLineage(), one)
 	} else {
 		resp, err = forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce, req)
 	}
@@ -54,12 +55,15 @@ func (q *sequencerService) SubmitOnce(
 
 // onceOnLeader submits the one transition of a checked request.
 func (q *sequencerService) onceOnLeader(
-	ctx context.Context, key string, one wire.Request,
+	ctx context.Context, key string, lineage []byte, one wire.Request,
 ) (*pb.SubmitOnceResponse, error) {
 	s, status := &one.Submissions[0], q.cfg.Machine.Status()
 	t := s.Transition
 	if err := cmp.Or(q.cfg.authorizeKind(callerOf(ctx), t.Kind), checkActive(&status, t.Kind)); err != nil {
 		return nil, err // before it takes a session
+	}
+	if err := checkFirstLineage(lineage, status.Lineage); err != nil {
+		return nil, err
 	}
 	var reference uint64
 	if status.MinVersion < fsm.KeyedEntries {
@@ -94,6 +98,26 @@ func (q *sequencerService) onceOnLeader(
 	}
 	resp.Advice = q.advise(ctx, t, resp.GetReceipt())
 	return resp, nil
+}
+
+// checkFirstLineage refuses a request that was first sent to another lineage. Its transition may be part of the
+// recovered history although its key was lost.
+func checkFirstLineage(named []byte, own [16]byte) error {
+	switch {
+	case len(named) == 0:
+		return nil
+	case len(named) != len(own):
+		return &wire.FieldError{Field: "lineage", Problem: "must have 16 bytes, or be empty"}
+	case own == [16]byte{}:
+		return fail(wire.ReasonNotApplied, "the leader has not applied its genesis yet")
+	case [16]byte(named) == own:
+		return nil
+	}
+	return &failure{
+		reason: wire.ReasonLineageChanged, meta: map[string]string{wire.MetaLineage: hex.EncodeToString(own[:])},
+		message: fmt.Sprintf("the request is for lineage %x, and the cluster has %x; "+
+			"if it was sent before, look at the account to see whether it was executed", named, own),
+	}
 }
 
 // keyCheckGap is the time between two checks of a waiting call's key.

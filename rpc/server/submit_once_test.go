@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"encoding/hex"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -139,4 +140,22 @@ func TestTransitionsWithAKeyTakeHalfOfTheSessions(t *testing.T) {
 	propose(command.TypeSeal, command.Seal{Number: 1, TimeMs: c.ms, ProgramVersion: 1}.Append(nil))
 	expect(executed, "f", "g", "h")
 	expect(full, "i")
+}
+
+func TestAnotherLineageRefusesASingleTransition(t *testing.T) {
+	d := newSoloSequencer(t)
+	before := d.cfg.Machine.Position()
+	req := &pb.SubmitOnceRequest{
+		Key: "k", Lineage: make([]byte, 16),
+		Transition: &pb.Transition{Kind: &pb.Transition_EndImport{EndImport: &pb.EndImport{}}},
+	}
+	_, err := d.SubmitOnce(t.Context(), req)
+	refusal := wire.ErrorDetails(statusError(err))
+	if refusal.Reason != wire.ReasonLineageChanged || d.cfg.Machine.Position() != before {
+		t.Fatalf("for another lineage: %v", err)
+	}
+	req.Lineage, _ = hex.DecodeString(refusal.Metadata[wire.MetaLineage])
+	if _, err = d.SubmitOnce(t.Context(), req); err != nil || len(req.GetLineage()) != 16 {
+		t.Errorf("for lineage %x: %v", req.GetLineage(), err)
+	}
 }

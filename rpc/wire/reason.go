@@ -84,6 +84,8 @@ const (
 	MetaBatch = "batch"
 	// MetaEnd says how a lease ended: "stale", "expired", "gone", "released", "refused", "revoked" or "unknown".
 	MetaEnd = "end"
+	// MetaLineage is the cluster's lineage in hex.
+	MetaLineage = "lineage"
 	// MetaOldestMark is the oldest StreamMark from which the refused Follow would work, in JSON.
 	MetaOldestMark = "oldest_mark"
 	// MetaOldestSequence is the accepted sequence that follows that mark, in decimal.

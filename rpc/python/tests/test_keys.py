@@ -6,6 +6,8 @@ from typing import Any, TypeAlias
 
 import grpc
 import pytest
+from google.rpc.error_details_pb2 import ErrorInfo
+from google.rpc.status_pb2 import Status
 
 from holdfast import Client, UnknownOutcome, pb
 from rig import bid
@@ -19,8 +21,16 @@ class Replica:
     def __init__(self) -> None:
         self.now, self.keys = time.time(), list[str]()
         self.answers: list[pb.FinalityResponse] = []  # about the submission
+        self.recovers = False  # after the first transition
 
     async def submit_once(self, request: bytes, context: grpc.aio.ServicerContext[Any, Any]) -> bytes:
+        lineage = bytes([2 if self.recovers and self.keys else 1] * 16)
+        if pb.SubmitOnceRequest.FromString(request).lineage not in (b"", lineage):
+            info = ErrorInfo(domain="holdfast", reason="LINEAGE_CHANGED", metadata={"lineage": lineage.hex()})
+            status = Status()
+            status.details.add().Pack(info)
+            details = (("grpc-status-details-bin", status.SerializeToString()),)
+            await context.abort(grpc.StatusCode.FAILED_PRECONDITION, "another lineage", details)
         self.now += 90
         self.keys.append(pb.SubmitOnceRequest.FromString(request).key)
         if len(self.keys) < 5:
@@ -63,6 +73,14 @@ async def test_a_key_is_resent_for_two_minutes(
         await client.submit_once(bid())
     assert replica.keys == [unknown.value.key] * 2
     assert replica.keys[0] in str(unknown.value)
+
+
+async def test_a_key_is_not_resent_to_a_recovered_cluster(client: Client, replica: Replica) -> None:
+    replica.recovers = True
+    with pytest.raises(UnknownOutcome):
+        await client.submit_once(bid(), "a")
+    await client.submit_once(bid(), "b")
+    assert replica.keys.count("a") == 1
 
 
 def answer(outcome: Outcome, lineage: bytes, index: int = 5, **numbers: Any) -> pb.FinalityResponse:

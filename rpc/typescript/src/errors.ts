@@ -43,28 +43,38 @@ export class SessionLost extends Error {
 
 export const messageOf = (error: unknown) => error instanceof Error ? error.message : String(error)
 
-/** The first field of an error's detail. That is all that is needed of google.rpc's messages. */
-function detail(error: unknown, type: string): Uint8Array | undefined {
-  if (!(error instanceof ConnectError)) return undefined
-  for (const found of error.details) {
-    if ('desc' in found || found.type !== type) continue
-    for (const reader = new BinaryReader(found.value); reader.pos < reader.len;) {
-      const [field, wireType] = reader.tag()
-      if (field === 1 && wireType === WireType.LengthDelimited) return reader.bytes()
-      reader.skip(wireType, field)
-    }
+/** The values of a message's field that has bytes, a text or a message. */
+function fields(message: Uint8Array, number: number): Uint8Array[] {
+  const values = []
+  for (const reader = new BinaryReader(message); reader.pos < reader.len;) {
+    const [field, wireType] = reader.tag()
+    if (field === number && wireType === WireType.LengthDelimited) values.push(reader.bytes())
+    else reader.skip(wireType, field)
   }
-  return undefined
+  return values
+}
+
+/** The values of one field of an error's detail. That is all that is needed of google.rpc's messages. */
+function detail(error: unknown, type: string, number: number): Uint8Array[] {
+  if (!(error instanceof ConnectError)) return []
+  return error.details.flatMap(found => 'desc' in found || found.type !== type ? [] : fields(found.value, number))
+}
+
+/** The lineage that a replica names when it refuses a request for another one. */
+export function lineageOf(error: unknown): Uint8Array | undefined {
+  const text = (entry: Uint8Array, number: number) => new TextDecoder().decode(fields(entry, number)[0])
+  const entry = detail(error, 'google.rpc.ErrorInfo', 3).find(metadata => text(metadata, 1) === 'lineage')
+  return entry && Uint8Array.from(text(entry, 2).match(/../g) ?? [], digits => parseInt(digits, 16))
 }
 
 /** The reason that a replica gave for an error, such as `NOT_FOUND`; empty if the error is not a replica's answer. */
 export function reasonOf(error: unknown): string {
-  return new TextDecoder().decode(detail(error, 'google.rpc.ErrorInfo'))
+  return new TextDecoder().decode(detail(error, 'google.rpc.ErrorInfo', 1)[0])
 }
 
 /** How long the replica asks the caller to wait; 0 if it does not say. */
 export function retryAfterMs(error: ConnectError): number {
-  const { seconds, nanos } = fromBinary(DurationSchema, detail(error, 'google.rpc.RetryInfo') ?? new Uint8Array())
+  const { seconds, nanos } = fromBinary(DurationSchema, detail(error, 'google.rpc.RetryInfo', 1)[0] ?? new Uint8Array())
   return 1000 * Number(seconds) + nanos / 1e6
 }
 

@@ -4,7 +4,7 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
 import type { Transport } from '@connectrpc/connect'
 import { Code, ConnectError } from '@connectrpc/connect'
 import type { Cluster } from './cluster.js'
-import { messageOf, perhapsApplied, reasonOf, UnknownOutcome } from './errors.js'
+import { lineageOf, messageOf, perhapsApplied, reasonOf, UnknownOutcome } from './errors.js'
 import type { SubmitOnceRequest } from './gen/index.js'
 import { SequencerService } from './gen/index.js'
 import { submitThenWait } from './once.js'
@@ -48,6 +48,28 @@ export function failover(cluster: Cluster): Transport {
   }
 }
 
+/** Each cluster's lineage, as SubmitOnce last learned it. */
+const lineages = new WeakMap<Cluster, Uint8Array>()
+
+/**
+ * Names the lineage in each try of a request with a key, because a recovery may keep a transition and lose its key. The
+ * client learns the lineage from a refusal, and follows it only while no try may have taken effect.
+ */
+function withinLineage(cluster: Cluster, request: SubmitOnceRequest) {
+  if (request.key === '' || request.lineage.length > 0) return undefined
+  request.lineage = lineages.get(cluster) ?? new Uint8Array(16)
+  return async <T>(send: () => Promise<T>, sentBefore: boolean) => {
+    try {
+      return await send()
+    } catch (error) {
+      const lineage = lineageOf(error)
+      if (!lineage || (sentBefore && request.lineage.some(Boolean))) throw error // none executes a request for zeros
+      lineages.set(cluster, request.lineage = lineage)
+      return await send()
+    }
+  }
+}
+
 function repeating(cluster: Cluster): Transport {
   return {
     async unary(method, signal, timeoutMs, header, input, values) {
@@ -57,6 +79,7 @@ function repeating(cluster: Cluster): Transport {
       // A call that is sent only once may take all of the time.
       const tryTimeoutMs = repeatable ? cluster.tryTimeoutMs + waitMs : totalMs
       const tries = { perhapsApplied: false, sentAt: 0 }
+      const pinned = method.name === 'SubmitOnce' && withinLineage(cluster, request as unknown as SubmitOnceRequest)
       try {
         return await cluster.call(async (replica, options) => {
           // The wall clock also runs while the machine sleeps.
@@ -65,7 +88,8 @@ function repeating(cluster: Cluster): Transport {
             throw unknown(method, 'no replica has answered for two minutes, and the cluster may forget the key')
           }
           try {
-            return await replica.unary(method, options.signal, options.timeoutMs, header, request, values)
+            const send = () => replica.unary(method, options.signal, options.timeoutMs, header, request, values)
+            return await (pinned ? pinned(send, tries.perhapsApplied) : send())
           } catch (error) {
             tries.perhapsApplied ||= !isRead(method) && perhapsApplied(ConnectError.from(error))
             throw tries.perhapsApplied && !repeatable ? unknown(method, error) : error

@@ -1,4 +1,5 @@
 // SubmitOnce against a replica that fails at a time of the test's choice.
+import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire'
 import type { ServiceImpl } from '@connectrpc/connect'
 import { Code, ConnectError, createRouterTransport } from '@connectrpc/connect'
 import { expect, test } from '@playwright/test'
@@ -58,4 +59,24 @@ for (const [lineage, outcome] of [[1, FinalityOutcome.REACHED], [2, FinalityOutc
 test('a wait that fails returns the receipt', async () => {
   const { receipt, finality } = await sequencer(() => executed).submitOnce(order)
   expect([receipt?.acceptedSequence, finality?.outcome]).toEqual([7n, FinalityOutcome.PENDING])
+})
+
+function otherLineage(own: string) {
+  const error = new ConnectError('another lineage', Code.FailedPrecondition), bytes = WireType.LengthDelimited
+  const value = new BinaryWriter().tag(1, bytes).string('LINEAGE_CHANGED')
+    .tag(3, bytes).fork().tag(1, bytes).string('lineage').tag(2, bytes).string(own).join().finish()
+  error.details = [{ type: 'google.rpc.ErrorInfo', value }]
+  return error
+}
+
+test('a key is not resent to a recovered cluster', async () => {
+  let keys = ''
+  const replica = sequencer(({ key, lineage }) => {
+    const own = keys === '' ? 1 : 2
+    if (lineage.some(byte => byte !== own)) throw otherLineage(`0${own}`.repeat(16))
+    return (keys += key) === 'a' ? restartAfter(0) : executed
+  })
+  await expect(replica.submitOnce({ key: 'a' })).rejects.toThrow(UnknownOutcome)
+  await replica.submitOnce({ key: 'b' })
+  expect(keys).toBe('ab')
 })

@@ -1051,7 +1051,10 @@ type SubmitOnceRequest struct {
 	// The server replies when the transition reaches this head, when a rollback removes it, or after wait_ms.
 	WaitFor Head `protobuf:"varint,3,opt,name=wait_for,json=waitFor,proto3,enum=holdfast.v1.Head" json:"wait_for,omitempty"`
 	// Longest wait for the head. 0 waits until shortly before the call's deadline; the call must then have one.
-	WaitMs        int64 `protobuf:"varint,4,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
+	WaitMs int64 `protobuf:"varint,4,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
+	// The lineage that the request was first sent to, 16 bytes; empty for any. A recovery may lose keys, so another lineage
+	// refuses the request with LINEAGE_CHANGED, and names itself in the error's metadata "lineage", in hex.
+	Lineage       []byte `protobuf:"bytes,5,opt,name=lineage,proto3" json:"lineage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1112,6 +1115,13 @@ func (x *SubmitOnceRequest) GetWaitMs() int64 {
 		return x.WaitMs
 	}
 	return 0
+}
+
+func (x *SubmitOnceRequest) GetLineage() []byte {
+	if x != nil {
+		return x.Lineage
+	}
+	return nil
 }
 
 // SubmitOnceResponse is its receipt. The first four fields are those of SubmitOneResponse.
@@ -2569,14 +2579,15 @@ const file_holdfast_v1_sequencer_proto_rawDesc = "" +
 	"\x13SubmitSharedRequest\x123\n" +
 	"\x05calls\x18\x01 \x03(\v2\x1d.holdfast.v1.SubmitOneRequestR\x05calls\"P\n" +
 	"\x14SubmitSharedResponse\x128\n" +
-	"\aanswers\x18\x01 \x03(\v2\x1e.holdfast.v1.SubmitOneResponseR\aanswers\"\xa5\x01\n" +
+	"\aanswers\x18\x01 \x03(\v2\x1e.holdfast.v1.SubmitOneResponseR\aanswers\"\xbf\x01\n" +
 	"\x11SubmitOnceRequest\x127\n" +
 	"\n" +
 	"transition\x18\x01 \x01(\v2\x17.holdfast.v1.TransitionR\n" +
 	"transition\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12,\n" +
 	"\bwait_for\x18\x03 \x01(\x0e2\x11.holdfast.v1.HeadR\awaitFor\x12\x17\n" +
-	"\await_ms\x18\x04 \x01(\x03R\x06waitMs\"\xda\x01\n" +
+	"\await_ms\x18\x04 \x01(\x03R\x06waitMs\x12\x18\n" +
+	"\alineage\x18\x05 \x01(\fR\alineage\"\xda\x01\n" +
 	"\x12SubmitOnceResponse\x12.\n" +
 	"\areceipt\x18\x01 \x01(\v2\x14.holdfast.v1.ReceiptR\areceipt\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12\x16\n" +

@@ -10,11 +10,11 @@ from pathlib import Path
 from typing import Self, TypeVar
 
 from grpc import StatusCode
-from grpc.aio import Channel, UnaryStreamCall
+from grpc.aio import AioRpcError, Channel, UnaryStreamCall
 
 from . import v1 as pb
 from .book import Book
-from .cluster import Cluster
+from .cluster import PERHAPS_APPLIED, Cluster
 from .errors import CallError, SessionLost, StaleState, UnknownOutcome
 from .pipeline import check_settled
 from .session import Session, SessionState
@@ -61,6 +61,7 @@ class Client:
         if not (timeout > 0 and 0 < try_timeout < math.inf):
             raise ValueError("timeout and try_timeout must be positive, and try_timeout finite")
         self._cluster = Cluster(addresses, None if credentials is None else Path(credentials), timeout, try_timeout)
+        self._lineage = bytes(16)  # as submit_once last learned it; no cluster executes a request for zeros
 
     async def __aenter__(self) -> Self:
         return self
@@ -115,12 +116,30 @@ class Client:
         """Submits a transition without a session. Under one key it runs once; the default is a random key.
 
         The cluster may forget a key after five minutes. So whatever the timeout, resending ends after two.
-        An UnknownOutcome has the key in `key`.
+        It also ends if the cluster was recovered meanwhile. An UnknownOutcome has the key in `key`.
         """
-        request = pb.SubmitOnceRequest(transition=transition, key=key or str(uuid.uuid4()))
+        request = pb.SubmitOnceRequest(transition=transition, key=key or str(uuid.uuid4()), lineage=self._lineage)
+        sent = False  # an attempt may have taken effect
+
+        async def send(channel: Channel) -> pb.Receipt:
+            nonlocal sent
+            while True:
+                earlier, sent = sent, any(request.lineage)
+                try:
+                    return (await pb.SequencerServiceStub(channel).SubmitOnce(request)).receipt
+                except AioRpcError as failure:
+                    error = CallError.from_grpc(failure)
+                    if error.reason and error.reason not in PERHAPS_APPLIED:
+                        sent = earlier
+                    if error.reason != "LINEAGE_CHANGED":
+                        raise
+                    self._lineage = bytes.fromhex(error.metadata["lineage"])
+                    if earlier:  # a recovery may keep a transition and lose its key
+                        raise UnknownOutcome(f"the outcome is unknown: {error}") from error
+                    request.lineage = self._lineage
 
         async def attempt(channel: Channel) -> pb.Receipt:
-            receipt = (await pb.SequencerServiceStub(channel).SubmitOnce(request)).receipt
+            receipt = await send(channel)
             if receipt.status == pb.RECEIPT_STATUS_CONFLICT:
                 raise CallError(StatusCode.ALREADY_EXISTS, f"the key {key!r} has another transition", "KEY_REUSED")
             check_settled(receipt)
