@@ -15,7 +15,7 @@ import (
 func New(a *app.App) *cobra.Command {
 	return cli.Group("config", "Check and compare configurations; change settings at run time",
 		newConfigCheck(a), newConfigPrint(a), newConfigDiff(a), newConfigList(a), newConfigSet(a), newConfigUnset(a), newConfigLogLevel(a),
-		newConfigContext(a))
+		newConfigExport(a), newConfigApply(a), newConfigContext(a))
 }
 
 func newConfigCheck(a *app.App) *cobra.Command {

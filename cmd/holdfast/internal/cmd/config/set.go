@@ -37,15 +37,19 @@ func newConfigList(a *app.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.Print(output.Document(resp), func(w io.Writer) {
-				output.Row(w, "KEY", "VALUE", "SOURCE")
-				for _, s := range resp.GetSettings() {
-					key, value := showSetting(cmd.Context(), a, s)
-					output.Row(w, key, value, s.GetSource())
-				}
-			})
+			return printSettings(cmd.Context(), a, resp)
 		},
 	}
+}
+
+func printSettings(ctx context.Context, a *app.App, list *pb.ListSettingsResponse) error {
+	return a.Print(output.Document(list), func(w io.Writer) {
+		output.Row(w, "KEY", "VALUE", "SOURCE")
+		for _, s := range list.GetSettings() {
+			key, value := showSetting(ctx, a, s)
+			output.Row(w, key, value, s.GetSource())
+		}
+	})
 }
 
 func newConfigSet(a *app.App) *cobra.Command {
