@@ -169,6 +169,16 @@ func layerIncidents() []incident {
 			return func() { must(w.t, os.Remove(dir)) }
 		},
 	}, {
+		name: "last backup is old", fires: []string{"HoldfastBackupOld"},
+		cause: func(w *watched) func() {
+			backUp := "backup --config " + filepath.Join(w.home, "node1", "holdfast.yaml") + " --out " + w.t.TempDir()
+			w.operate(backUp)
+			notes, err := filepath.Glob(filepath.Join(w.home, "archive", "backups", "*"))
+			must(w.t, err)
+			must(w.t, os.WriteFile(notes[0], []byte(`{"made_ms": 1}`), 0o600))
+			return func() { w.operate(backUp) }
+		},
+	}, {
 		name: "alt-DA server loses batches", fires: []string{"HoldfastSingleCopy"},
 		options: options{env: []string{"HOLDFAST_DA_PRIMARY=altda", "HOLDFAST_DA_CENSUS_INTERVAL=300ms"}},
 		prepare: func(w *watched) {

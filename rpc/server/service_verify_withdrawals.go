@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
@@ -29,6 +30,14 @@ type Archive interface {
 	// Archived returns the batch with a header hash, checked against that hash.
 	Archived(ctx context.Context, headerHash [32]byte) (batch.Header, []byte, error)
 }
+
+// batchFinder is an Archive that also finds the batch of a withdrawal: *recovery.Claims.
+type batchFinder interface {
+	BatchOf(ctx context.Context, of state.Ascender, index uint64) (uint64, error)
+}
+
+// listSearchTimeout bounds how long a list looks in the archive for the batches of its withdrawals.
+const listSearchTimeout = time.Second
 
 func (v *verifyService) ListWithdrawals(
 	ctx context.Context, req *pb.ListWithdrawalsRequest,
@@ -57,10 +66,15 @@ func (v *verifyService) ListWithdrawals(
 	if err != nil {
 		return nil, err
 	}
+	search, cancel := context.WithTimeout(ctx, listSearchTimeout)
+	defer cancel()
 	for _, w := range resp.GetWithdrawals() {
 		var atMost uint64
 		if w.Batch, atMost = v.batchOfWithdrawal(w.GetIndex()); atMost > 0 {
 			w.Head = v.headOf(atMost)
+		}
+		if w.GetBatch() == 0 && search.Err() == nil {
+			w.Batch, _ = v.searchArchive(search, w.GetIndex()) // a proof reports why it is unknown
 		}
 	}
 	if req.GetAskL1() {
@@ -87,6 +101,20 @@ func (v *verifyService) batchOfWithdrawal(index uint64) (n, atMost uint64) {
 		}
 	}
 	return 0, 0
+}
+
+// searchArchive finds the batch of a withdrawal that this replica has not seen sealed.
+func (v *verifyService) searchArchive(ctx context.Context, index uint64) (n uint64, _ error) {
+	finder, ok := v.cfg.Archive.(batchFinder)
+	if !ok {
+		return 0, errors.New("this replica cannot search an archive: ask another replica, or name its batch (--batch)")
+	}
+	view, err := v.cfg.Machine.View(v.cfg.Machine.Position().Batch)
+	if err != nil {
+		return 0, err
+	}
+	defer view.Close()
+	return finder.BatchOf(ctx, view, index)
 }
 
 func withdrawalNotFound(index uint64) error {
@@ -129,8 +157,11 @@ func (v *verifyService) withdrawalsOf(ctx context.Context, index, n uint64) (bat
 			return batch.Header{}, nil, withdrawalNotFound(index)
 		}
 		if n == 0 {
-			return batch.Header{}, nil, fail(wire.ReasonVersionReleased,
-				"withdrawal %d is in a batch before %d, and this replica was not there when it was sealed: ask another replica, or name its batch (--batch), as its receipt says", index, atMost+1)
+			var err error
+			if n, err = v.searchArchive(ctx, index); err != nil {
+				return batch.Header{}, nil, cmp.Or(ctx.Err(), fail(wire.ReasonVersionReleased,
+					"withdrawal %d is in a batch before %d, which cannot be found: %v", index, atMost+1, err))
+			}
 		}
 	}
 	kept, err := v.cfg.Machine.SealedHeader(n)

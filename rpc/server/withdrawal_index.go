@@ -15,8 +15,8 @@ import (
 )
 
 // The state keeps every withdrawal for ever, but not its batch, which a claim needs. Replicas release batches soon after they
-// are final. So each replica notes in a file which withdrawals a batch holds, while it still has the batch. A replica that
-// was filled from a snapshot does not know the batches before that snapshot.
+// are final. So each replica notes in a file which withdrawals a batch holds, while it still has the batch. The file is
+// only a cache: for a batch that it lacks, as after a snapshot or a recovery, the replica searches the archive.
 
 // withdrawalsOfBatch is one record of the file: 8 bytes batch, 8 bytes first index, 4 bytes count, CRC-32 of those.
 type withdrawalsOfBatch struct {

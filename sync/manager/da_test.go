@@ -135,6 +135,30 @@ func TestCensusArchivesAgain(t *testing.T) {
 	r.eventually("nothing stands alone", func() bool { return r.leader().manager.Census.Alone() == 0 })
 }
 
+// Holes are refilled from L1 even if no replica has the batches' headers any more.
+func TestOldHolesAreRefilled(t *testing.T) {
+	t.Parallel()
+	r := newRigOn(t, da.ProviderCalldata)
+	for range command.DefaultLimits().RecentVersions + 3 {
+		r.submit(20)
+		r.awaitPublished()
+	}
+	r.awaitFinal()
+	if _, err := r.leader().machine.SealedHeader(2); !errors.Is(err, fsm.ErrVersionReleased) {
+		t.Fatalf("batch 2 is not released: %v", err)
+	}
+	lost := r.commitEvents()[:2]
+	for _, e := range lost {
+		r.check(r.da.Archive().RemoveBatches(t.Context(), da.ObjectName(e.HeaderHash)))
+	}
+	for _, e := range lost {
+		r.eventually("archived again", func() bool {
+			_, err := r.da.Archive().Load(t.Context(), e.HeaderHash)
+			return err == nil
+		})
+	}
+}
+
 // A payload that was pruned is not missing, and does not come back. The mark of another history excuses nothing.
 func TestPrunedPayloadsAreNotReported(t *testing.T) {
 	t.Parallel()

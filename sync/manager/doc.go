@@ -15,7 +15,8 @@
 //
 //   - Give [Manager.Duties] a context that ends with the leadership, and begin no other leadership before it has returned.
 //   - Give every replica the same L1 contract and the same accounts: a new leader finishes the old one's transactions.
-//   - Configure no L1 to run without one. Then only seal, publish, execute, report, checkpoint, trail, records and verdict run,
+//   - Configure no L1 to run without one. Then only seal, publish, execute, report, checkpoint, decisions, backup,
+//     trail, records and verdict run,
 //     and batches stay executed and published.
 //
 // # The duties
@@ -34,6 +35,9 @@
 //	anchor      claims the epoch, settles the intents in flight, then Intent -> send, for commits and verifications
 //	census      asks every DA provider for the newest committed batches in turn, and archives lost batches again
 //	mark        every second: how far this history has come -> the archive, signed by the submitter
+//	refill      walks the finalized batches, and archives the missing ones again from the provider that L1 names
+//	decisions   when they change: halts, settings, lease and versions, signed -> the archive
+//	backup      reads the time of the last backup from the archive
 //	checkpoint  when one is due: a snapshot -> the archive; checkpoints beyond the retention go
 //	trail       complete blocks of the audit trail -> the archive -> AuditHeld, after which the cursor may drop them
 //	records     the smallest member's memory -> RecordLimit, the default of state.max_records

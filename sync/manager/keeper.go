@@ -4,6 +4,7 @@ package manager
 // state that Raft has committed.
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -57,6 +58,7 @@ const (
 	maxCheckpointDelay      = time.Minute
 	keepSnapshot            = time.Hour // for further attempts after the archive has failed
 	checkpointCheckInterval = 2 * time.Second
+	backupCheckInterval     = 30 * time.Second
 	checkpointGrace         = time.Hour // of chunks that no manifest names: a transfer may be in flight
 )
 
@@ -67,6 +69,7 @@ type Keeper struct {
 	making     chan struct{} // has a token while a checkpoint is made, or some are pruned
 	newest     atomic.Pointer[recovery.Manifest]
 	marked     atomic.Pointer[recovery.Mark] // never nil
+	backupMs   atomic.Int64                  // time of the last backup, or else of the genesis; 0 until the archive was asked
 
 	// Of the checkpoint duty alone:
 	looked  uint64    // the term in which it last listed the archive
@@ -115,7 +118,23 @@ func (k *Keeper) CheckpointAge() (age time.Duration, due, known bool) {
 	return age, k.config.Checkpoints.Due(newest, s.Batch, nowMs), k.leading.Load() != nil
 }
 
-// duties returns the leader's duties for checkpoints and marks.
+// BackupAge returns how old the lineage's last backup is, or the lineage if it has none. Only the leader knows.
+func (k *Keeper) BackupAge() (age time.Duration, known bool) {
+	sinceMs := k.backupMs.Load()
+	age = time.Duration(max(0, k.parts.Cluster.TimeMs()-sinceMs)) * time.Millisecond
+	return age, sinceMs != 0 && k.leading.Load() != nil
+}
+
+// backupStep reads when the last backup was made. Other duties report an archive that fails.
+func (k *Keeper) backupStep(ctx context.Context) (bool, error) {
+	genesis := k.parts.Machine.Status().Genesis
+	if ms, err := recovery.LastBackup(ctx, k.parts.DA.Archive(), genesis.Lineage); err == nil {
+		k.backupMs.Store(cmp.Or(ms, genesis.TimeMs))
+	}
+	return false, nil
+}
+
+// duties returns the leader's duties for checkpoints, decisions and marks.
 func (k *Keeper) duties() []duty.Loop {
 	if k.parts.Snapshots == nil {
 		return nil
@@ -123,7 +142,13 @@ func (k *Keeper) duties() []duty.Loop {
 	ds := []duty.Loop{{
 		Name: "checkpoint", Idle: checkpointCheckInterval, MaxBackoff: maxCheckpointDelay, Long: true,
 		Step: k.continuity.onceConfirmed(k.checkpointStep),
+	}, {
+		Name: "backup", Idle: backupCheckInterval, Step: k.backupStep,
 	}}
+	if machine, ok := k.parts.Machine.(decidingMachine); ok {
+		step := k.continuity.onceConfirmed((&decisionsRecorder{replica: k.replica, machine: machine}).step)
+		ds = append(ds, duty.Loop{Name: "decisions", Idle: decisionsCheckInterval, MaxBackoff: markInterval, Step: step})
+	}
 	if k.l1 != nil {
 		ds = append(ds, duty.Loop{Name: "mark", Idle: markInterval, Step: k.markStep})
 	}
@@ -172,7 +197,7 @@ func (k *Keeper) checkpointStep(ctx context.Context) (bool, error) {
 	if !p.Due(newest, k.parts.Machine.Status().Batch, k.parts.Cluster.TimeMs()) {
 		return false, nil
 	}
-	_, _, err = k.create(ctx, k.scheduledSnapshot, nil)
+	made, _, err := k.create(ctx, k.scheduledSnapshot, nil)
 	if err == nil || errors.Is(err, recovery.ErrDamaged) {
 		k.taken = time.Time{}
 	}
@@ -185,7 +210,8 @@ func (k *Keeper) checkpointStep(ctx context.Context) (bool, error) {
 		return false, context.Cause(ctx)
 	}
 	defer func() { <-k.making }()
-	retention := recovery.Retention{Keep: p.Keep, Grace: checkpointGrace}
+	// A trial restore shares the archive with the live cluster, whose checkpoints it must leave alone.
+	retention := recovery.Retention{Keep: p.Keep, Grace: checkpointGrace, Lineage: made.Lineage}
 	now := time.UnixMilli(k.parts.Cluster.TimeMs())
 	_, err = recovery.NewCheckpoints(k.parts.DA.Archive()).Prune(ctx, retention, now, false)
 	if errors.Is(err, da.ErrInUse) {

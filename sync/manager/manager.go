@@ -230,6 +230,8 @@ func (m *Manager) duties() []duty.Loop {
 		if m.config.CensusInterval > 0 {
 			census := m.onceWarm(m.Census.censusStep)
 			ds = append(ds, duty.Loop{Name: "census", Idle: m.config.CensusInterval, Step: census})
+			refill := m.onceWarm((&refiller{replica: m.replica}).step)
+			ds = append(ds, duty.Loop{Name: "refill", Idle: m.config.CensusInterval, Step: refill})
 		}
 	}
 	return append(ds, m.Keeper.duties()...)

@@ -19,6 +19,7 @@ type Recoverable struct {
 	Checked              uint64   // how many batches follow the start; each was fetched
 	Missing              []uint64 // the first of those that no provider has
 	Alone                []uint64 // those of the newest that only one provider has
+	Unprovable           []uint64 // the first of the unclaimed withdrawals whose batches the archive lacks
 	Reconciliation       *cursor.Reconciliation
 }
 
@@ -30,7 +31,8 @@ const (
 )
 
 // RecoverStatus reads what a recovery of the newest batch on L1 would read: the newest intact checkpoint, and every
-// batch after it. Without an L1 it does so for the newest published batch.
+// batch after it. Without an L1 it does so for the newest published batch. It also looks for the batch of every
+// unclaimed withdrawal.
 func (m *Manager) RecoverStatus(ctx context.Context, progress Progress) (Recoverable, error) {
 	cur := m.parts.Machine.Cursor()
 	heads := cur.ValidHeads()
@@ -60,6 +62,10 @@ func (m *Manager) RecoverStatus(ctx context.Context, progress Progress) (Recover
 	})
 	if err == nil {
 		out.Alone, err = m.alone(ctx, heads.Committed)
+	}
+	if err == nil && m.l1 != nil {
+		out.Unprovable, err = recovery.NewClaims(m.l1.contract, m.parts.DA.Archive()).Unprovable(ctx, m.parts.Machine)
+		out.Unprovable = out.Unprovable[:min(len(out.Unprovable), maxMissing)]
 	}
 	return out, err
 }

@@ -16,7 +16,10 @@ import (
 // Check loads the state that the replay would begin at, and fetches every payload after it. It executes no batch and writes
 // nothing. If payloads are missing, it returns an error, and the report names them and the ways back that remain.
 func (p *Plan) Check(ctx context.Context) error {
-	s, _, err := p.firstIntact(ctx)
+	s, state, err := p.firstIntact(ctx)
+	if err == nil && p.Report.Way != "range" {
+		err = p.inheritAfterReplay(ctx, s, state)
+	}
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,8 @@ type Retention struct {
 	// Grace is how old a chunk that no manifest names must be before it is removed. A transfer writes its chunks before its
 	// manifest, so young ones may belong to a checkpoint in the making.
 	Grace time.Duration
+	// Lineage, in hex, limits the removal of checkpoints to those of one lineage; empty for all.
+	Lineage string
 }
 
 // Pruned states what Prune removed.
@@ -53,7 +55,8 @@ func (c *Checkpoints) Prune(ctx context.Context, r Retention, now time.Time, dry
 			unreadable = true
 			continue
 		}
-		if !l.Manifest.isBook() { // a book always stays: no payload holds it
+		// A book always stays, because no payload holds it.
+		if !l.Manifest.isBook() && (r.Lineage == "" || r.Lineage == l.Manifest.Lineage) {
 			kept[l.Manifest.Lineage]++
 		}
 		if !l.Manifest.isBook() && !pinned[l.Name] && kept[l.Manifest.Lineage] > max(r.Keep, 1) {

@@ -41,6 +41,13 @@
 //
 // A span of time is written into the work directory too, and gets its own name when it is whole and proved.
 //
+// # Decisions
+//
+// L1 proves the book, but no batch holds halts, settings, the lease or activations. Every recovery takes these from the
+// newest source that has them (decisions_sources.go), such as the record that the leader signs when they change.
+// Package decide says which halts the new lineage begins with, and fates.go has a row for each field of the replicated
+// state. To keep a new field, give it a row, and carry it in fsm.Decisions or cursor.Cursor.Decisions and Inherit.
+//
 // # Backups
 //
 // [MakeBackup] copies a checkpoint and the archive's payloads into another store (backup.go). [PlanRestore] plans the
@@ -62,6 +69,8 @@
 //	checkpoints/<lineage>-<batch, 16 hex digits>-<index, 16 hex digits>.json
 //	chunks/<first byte>/<SHA-256>
 //	audit/<lineage>/<number of the last entry, 20 digits>.jsonl
+//	backups/<lineage>
+//	decisions/<lineage>/<term, 16 hex digits>
 //	marks/<lineage>/<term, 16 hex digits>
 //	pins/<name of a checkpoint>
 //	pruned/<batch, 20 digits>-<header hash>

@@ -92,6 +92,18 @@ func (f *fetcher) header(ctx context.Context, w Wanted) (batch.Header, error) {
 	return batch.Header{}, fmt.Errorf("%w: transaction %x does not hold the header of batch %d", ErrDamaged, w.TxHash, w.Number)
 }
 
+// anyHeader reads a header from an archive, or else from L1.
+func (f *fetcher) anyHeader(ctx context.Context, w Wanted) (batch.Header, error) {
+	h, err := f.set.Archive().Header(ctx, w.HeaderHash)
+	if err != nil && f.other != nil {
+		h, err = f.other.Header(ctx, w.HeaderHash)
+	}
+	if err != nil && f.contract != nil {
+		return f.header(ctx, w)
+	}
+	return h, err
+}
+
 // prefetch is how many batches are fetched before they are needed: enough to keep a slow store busy, and few enough for the
 // memory.
 const prefetch = 8
@@ -135,4 +147,20 @@ func (f *fetcher) each(ctx context.Context, wanted []Wanted, fn func(Fetched) er
 		return failed
 	}
 	return context.Cause(outer)
+}
+
+// Refill puts a committed batch into the archive, from the provider that L1 names. from is that provider, or empty if
+// nothing was written.
+func Refill(
+	ctx context.Context, set *da.Set, contract *layer1.Contract, commit layer1.CommitEvent,
+) (_ batch.Header, from string, _ error) {
+	f := &fetcher{set: set, contract: contract, refused: func(string, error) {}}
+	got, err := f.get(ctx, wantedOf(commit))
+	if err != nil || got.Source == ownArchive {
+		return got.Header, "", err
+	}
+	if _, err = set.Archive().Publish(ctx, got.Header, got.Content); err != nil {
+		return got.Header, "", err
+	}
+	return got.Header, got.Source, nil
 }

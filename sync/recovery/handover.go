@@ -28,7 +28,7 @@ func (p *Plan) handover(ctx context.Context, newest *fsm.SealedBatch) (fsm.Hando
 	sealedMs := min(h.SealTimeMs, time.Now().AddDate(1, 0, 0).UnixMilli())
 	standing := fsm.Standing{
 		Lineage: lineage, Committed: h.Number, HeaderHash: newest.Hash, Witness: "recovery",
-		TimeMs: genesis.TimeMs, FirstSession: firstSession(max(genesis.TimeMs, sealedMs)),
+		TimeMs: genesis.TimeMs, FirstSession: firstSession(max(genesis.TimeMs, sealedMs)), Inherits: p.inherits,
 	}
 	if p.backup != nil { // the batches that L1 lacks continue under the new lineage
 		standing.Committed, standing.HeaderHash = p.history.State.LastCommitted, p.history.State.LastHash

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -55,6 +56,8 @@ type Config struct {
 	Unfinal bool
 	// Evidence is an old node's data directory, which shows exactly what is lost; empty for none.
 	Evidence string
+	// ConfirmDecisions makes the cluster begin halted if the lost one's decisions cannot be known.
+	ConfirmDecisions bool
 	// SaveEvery is how often the replay saves its state in case it is interrupted; 0 means 30 s.
 	SaveEvery time.Duration
 	// Poll is how often the recovery asks L1 while it waits for the take-over's finality; 0 means 2 s.
@@ -90,6 +93,10 @@ type Plan struct {
 	keep    uint64   // from this batch on, the state keeps every batch's version
 	lineage [16]byte // lineage that wrote the newest batch
 	warned  sync.Once
+
+	unanchored []batch.Header // the end of the chain that L1 lacks; only in a restore
+	learned    *learned
+	inherits   fsm.Inheritance
 }
 
 // newPlan returns a plan whose report has only its way and its target. Its lists are empty and not nil, as JSON shows them.

@@ -32,7 +32,14 @@ func PlanQuorum(ctx context.Context, c Config, survivor string) (*QuorumPlan, er
 		return nil, fmt.Errorf("recovery: %s: %w", survivor, err)
 	}
 	q := &QuorumPlan{Held: held, machine: machine, plan: newPlan(c, "quorum", "what "+held.Node+" holds")}
-	if err := q.describe(ctx); err != nil {
+	remains := machine.Remains()
+	if err = q.describe(ctx); err == nil {
+		err = q.plan.learn(ctx, origin{q.plan.Report.From, remains})
+	}
+	if err == nil {
+		err = q.plan.inherit(ctx, &remains)
+	}
+	if err != nil {
 		machine.Close()
 		return nil, err
 	}
@@ -124,7 +131,7 @@ func (q *QuorumPlan) newStanding(ctx context.Context) (fsm.Standing, error) {
 	lineage, err := p.work.drawLineage(p.lineage, p.history.State.Lineage)
 	now := time.Now().UnixMilli()
 	s := fsm.Standing{
-		Lineage: lineage, Witness: "recovery", TimeMs: now,
+		Lineage: lineage, Witness: "recovery", TimeMs: now, Inherits: p.inherits,
 		// The lost nodes may have opened sessions that the survivor does not know: their ids must not be given again.
 		FirstSession: firstSession(max(now, q.Held.ClockMs)),
 		KeepSessions: p.backup == nil, // a backup's sessions may lack receipts that their clients have seen

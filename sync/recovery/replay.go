@@ -13,6 +13,9 @@ import (
 // rebuild replays from the first start that is intact.
 func (p *Plan) rebuild(ctx context.Context) (*fsm.Replayer, error) {
 	s, state, err := p.firstIntact(ctx)
+	if err == nil && p.Report.Way != "range" {
+		err = p.inheritAfterReplay(ctx, s, state)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -20,12 +23,19 @@ func (p *Plan) rebuild(ctx context.Context) (*fsm.Replayer, error) {
 	return state, p.replay(ctx, state, s.batch)
 }
 
-// replay executes every batch after the given one, and saves the state at intervals.
+// replay executes every batch after the given one, archives those that came from elsewhere, and saves the state
+// at intervals.
 func (p *Plan) replay(ctx context.Context, state *fsm.Replayer, after uint64) error {
-	saved := time.Now()
+	saved, archiving := time.Now(), p.Report.Way != "range" // reading a period changes nothing
 	err := p.execute(ctx, state, after, func(got Fetched) error {
 		if source := "payloads came from " + got.Source; !slices.Contains(p.Report.Sources, source) {
 			p.Report.Sources = append(p.Report.Sources, source)
+		}
+		if archiving && got.Source != ownArchive {
+			if _, err := p.config.Set.Archive().Publish(ctx, got.Header, got.Content); err != nil {
+				archiving = false // the cluster can do without, and refills the archive once that answers
+				p.Report.refuse(fmt.Sprintf("the archive, for the payloads from batch %d on", got.Header.Number), err)
+			}
 		}
 		if time.Since(saved) < p.config.SaveEvery {
 			return nil

@@ -96,6 +96,8 @@ type Report struct {
 	Refused    []Refusal `json:"refused"`
 	Missing    []Gap     `json:"missing,omitempty"` // found by a check; then the recovery cannot be done
 	Next       []string  `json:"next"`              // what the operator does next
+
+	Decisions *DecisionsReport `json:"decisions,omitempty"` // nil until a check or a run has read them
 }
 
 func (r *Report) refuse(what string, err error) {
@@ -144,6 +146,9 @@ func (r *Report) Text(w io.Writer) error {
 	}
 	if more := len(r.Missing) - shownGaps; more > 0 {
 		line("  missing       %d more runs of batches, which -o json lists", more)
+	}
+	if r.Decisions != nil {
+		r.Decisions.text(line)
 	}
 	for _, n := range r.Next {
 		line("  next          %s", n)

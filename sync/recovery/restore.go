@@ -5,25 +5,21 @@ package recovery
 // replay goes up to L1's newest batch, and on through the archived batches that had not reached L1.
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
 
 // wayRestore is the Way of a restore's report.
 const wayRestore = "restore"
-
-// markLag is how much later than a batch's seal a mark certainly counts the batch's transitions.
-const markLag = 5 * time.Second
 
 // RestorePlan is a planned restore.
 type RestorePlan struct {
@@ -38,7 +34,7 @@ type RestorePlan struct {
 
 // PlanRestore builds the backup's state, and finds what L1 and the archive add to it. The caller closes the plan.
 func PlanRestore(ctx context.Context, c Config, b *Backup) (_ *RestorePlan, err error) {
-	r := &RestorePlan{plan: newPlan(c, wayRestore, "the backup"), backup: b, machine: fsm.New(c.Machine)}
+	r := &RestorePlan{plan: newPlan(c, wayRestore, "the backup"), backup: b}
 	defer func() {
 		if err != nil {
 			r.Close()
@@ -51,14 +47,25 @@ func PlanRestore(ctx context.Context, c Config, b *Backup) (_ *RestorePlan, err 
 	if err = r.readL1(ctx); err != nil {
 		return nil, err
 	}
-	stranded, err := r.followArchive(ctx)
+	remains := r.machine.Remains()
+	if err = r.plan.learn(ctx, origin{"the backup", remains}); err != nil {
+		return nil, fmt.Errorf("recovery: read the decisions: %w", err)
+	}
+	facts, err := r.gather(ctx, remains.Decisions)
 	if err != nil {
 		return nil, err
 	}
-	if err = r.chooseStart(ctx); err != nil {
+	restored := decide.Restore(facts)
+	r.follow(restored)
+	if restored.Replay == "" {
+		err = r.planWhole(ctx, &remains)
+	} else {
+		err = r.planReplay(ctx)
+	}
+	if err != nil {
 		return nil, err
 	}
-	r.describeLoss(stranded)
+	r.describeLoss(restored.Stranded)
 	return r, nil
 }
 
@@ -71,20 +78,14 @@ func (r *RestorePlan) Close() {
 }
 
 // load builds the backup's state, and refuses that of another contract.
-func (r *RestorePlan) load(ctx context.Context) error {
+func (r *RestorePlan) load(ctx context.Context) (err error) {
 	c := r.plan.config
 	c.Progress(Progress{Stage: StageCheckpoint})
-	content, err := NewCheckpoints(r.backup.store).Open(ctx, r.backup.Manifest)
-	if err != nil {
-		return err
-	}
-	defer content.Close() //nolint:errcheck // read only
-	if err = r.machine.Restore(content); err != nil {
+	if r.machine, err = NewCheckpoints(r.backup.store).machine(ctx, r.backup.Manifest, c.Machine); err != nil {
 		return fmt.Errorf("recovery: the backup's state: %w", err)
 	}
 	r.held = r.machine.Status()
-	if of, want := r.held.Genesis, c.Genesis; of.Contract != want.Contract ||
-		want.Contract != ([20]byte{}) && of.ChainID != want.ChainID {
+	if of, want := r.held.Genesis, c.Genesis; decide.Foreign(of, want) != "" {
 		return fmt.Errorf("%w: the backup is of contract %x on chain %d, the configuration names %x on chain %d",
 			ErrUnanchored, of.Contract, of.ChainID, want.Contract, want.ChainID)
 	}
@@ -128,14 +129,30 @@ func (r *RestorePlan) readL1(ctx context.Context) error {
 	return nil
 }
 
-// reverted reports whether a transition or a batch that existed at a time had been rolled back when the last mark was
-// written.
-func (r *RestorePlan) reverted(sequence, number uint64, atMs int64) bool {
-	return r.latest.TimeMs > atMs+markLag.Milliseconds() && (r.latest.Sequence < sequence || r.latest.Batch < number)
+// gather returns the facts that decide the restore.
+func (r *RestorePlan) gather(ctx context.Context, own *fsm.Decisions) (decide.RestoreFacts, error) {
+	p := r.plan
+	later, err := r.laterBatches(ctx)
+	f := decide.RestoreFacts{
+		Backup:        decide.Point{Sequence: r.held.Heads.Applied, Batch: r.held.Batch, TimeMs: r.held.ClockMs},
+		BackupLineage: r.held.Lineage, BackupHash: r.backup.Manifest.HeaderHash, Lineages: r.lineages,
+		Mark:      decide.Point{Sequence: r.latest.Sequence, Batch: r.latest.Batch, TimeMs: r.latest.TimeMs},
+		Rollbacks: p.learned.rollbacksAfter(own),
+		OtherBook: r.held.Batch == 0 && r.held.Root != p.chain.genesis,
+	}
+	for _, hash := range slices.SortedFunc(maps.Keys(later), compareHashes) {
+		f.Later = append(f.Later, later[hash])
+	}
+	if n := p.chain.last(); n > 0 {
+		f.EndHash = p.chain.hashOf(n)
+	}
+	return f, err
 }
 
-// laterBatches returns the headers of the intact batches above the chain's end that no rollback is known to have
-// removed. It leaves out net diffs, which the new cluster could not execute.
+func compareHashes(a, b [32]byte) int { return slices.Compare(a[:], b[:]) }
+
+// laterBatches returns the headers of the intact batches above the chain's end. It leaves out net diffs, which the new
+// cluster could not execute.
 func (r *RestorePlan) laterBatches(ctx context.Context) (map[[32]byte]batch.Header, error) {
 	p, known, later := r.plan, map[[32]byte]bool{}, map[[32]byte]batch.Header{}
 	for _, w := range p.chain.wanted {
@@ -168,11 +185,6 @@ func (r *RestorePlan) laterBatches(ctx context.Context) (map[[32]byte]batch.Head
 			later[b.Hash] = b.Header
 		}
 	}
-	maps.DeleteFunc(later, func(_ [32]byte, h batch.Header) bool {
-		beforeBackup := h.SealTimeMs < r.held.ClockMs && h.LastSequence > r.held.Heads.Applied
-		return beforeBackup || r.reverted(h.LastSequence, h.Number, h.SealTimeMs) ||
-			!slices.Contains(r.lineages, h.Lineage)
-	})
 	return later, nil
 }
 
@@ -180,78 +192,38 @@ func archived(h batch.Header) Wanted {
 	return Wanted{Number: h.Number, HeaderHash: h.Hash(), Ref: da.ArchiveRef(h)}
 }
 
-// followArchive extends the chain up to the batch that was sealed last among those that continue it. A rollback leaves
-// its batches in the archive, but their replacements are sealed later. stranded is the batch that was sealed last of
-// all, if a missing batch separates it from the chain.
-func (r *RestorePlan) followArchive(ctx context.Context) (stranded *batch.Header, err error) {
+// follow extends the chain by the restored batches, and reports the forks.
+func (r *RestorePlan) follow(restored decide.Restored) {
 	p := r.plan
-	later, err := r.laterBatches(ctx)
-	if err != nil || len(later) == 0 {
-		return nil, err
+	p.unanchored, p.Report.OldLineage = restored.Path, hexOf(p.lineage[:])
+	for _, h := range restored.Path {
+		w := archived(h)
+		p.chain.wanted, r.sequence = append(p.chain.wanted, w), h.LastSequence
+		p.Report.Batch, p.Report.HeaderHash, p.Report.Root = h.Number, hexOf(w.HeaderHash[:]), hexOf(h.PostRoot[:])
 	}
-	var end [32]byte
-	if p.chain.last() > 0 {
-		end = p.chain.hashOf(p.chain.last())
-	}
-	byAge := func(a, b batch.Header) int {
-		return cmp.Or(cmp.Compare(a.SealTimeMs, b.SealTimeMs), cmp.Compare(a.Number, b.Number))
-	}
-	byNumber := func(a, b batch.Header) int { return cmp.Compare(a.Number, b.Number) }
-	headers := slices.SortedFunc(maps.Values(later), byNumber)
-	continues, tip := map[[32]byte]bool{end: true}, batch.Header{}
-	for _, h := range headers {
-		if continues[h.ParentHash] {
-			if continues[h.Hash()] = true; byAge(h, tip) > 0 {
-				tip = h
-			}
-		}
-	}
-	if newest := slices.MaxFunc(headers, byAge); byAge(newest, tip) > 0 {
-		stranded = &newest
-	}
-	var path []Wanted
-	chosen := map[[32]byte]batch.Header{} // by parent
-	for h, ok := tip, tip.Number > 0; ok; h, ok = later[h.ParentHash] {
-		path, chosen[h.ParentHash] = append(path, archived(h)), h
-	}
-	r.reportForks(headers, chosen)
-	if slices.Reverse(path); len(path) > 0 {
-		hash := tip.Hash()
-		p.chain.wanted, r.sequence = append(p.chain.wanted, path...), tip.LastSequence
-		p.Report.Batch, p.Report.HeaderHash, p.Report.Root = tip.Number, hexOf(hash[:]), hexOf(tip.PostRoot[:])
-	}
-	return stranded, nil
-}
-
-// reportForks reports each batch that has the same parent as a chosen one, unless a leader wrote a mark after it had
-// sealed the chosen one. Without such a mark, nothing tells a rollback from replicas that ran on older copies.
-func (r *RestorePlan) reportForks(headers []batch.Header, chosen map[[32]byte]batch.Header) {
-	for _, h := range headers {
-		c, ok := chosen[h.ParentHash]
-		if !ok || c.Hash() == h.Hash() || r.latest.TimeMs > c.SealTimeMs && r.latest.Batch >= c.Number {
-			continue
-		}
-		r.plan.Report.refuse(fmt.Sprintf("batch %d, header %x, and its successors", h.Number, h.Hash()),
+	for _, f := range restored.Forks {
+		p.Report.refuse(fmt.Sprintf("batch %d, header %x, and its successors", f.Other.Number, f.Other.Hash()),
 			fmt.Errorf("the history forks: another batch %d was sealed later, and no mark confirms it. That is right "+
 				"after a rollback; if replicas sealed it on older copies of their data, move %s out of the archive "+
-				"and restore again", c.Number, da.ObjectName(c.Hash())))
+				"and restore again", f.Chosen.Number, da.ObjectName(f.Chosen.Hash())))
 	}
 }
 
-// chooseStart decides between the backup's whole state and a replay.
-func (r *RestorePlan) chooseStart(ctx context.Context) error {
-	p, m, applied := r.plan, r.backup.Manifest, r.held.Heads.Applied
+// planWhole plans to continue with the backup's whole state.
+func (r *RestorePlan) planWhole(ctx context.Context, remains *fsm.Remains) error {
+	p, m := r.plan, r.backup.Manifest
+	p.Report.Batch, p.Report.HeaderHash, p.Report.Root = m.Batch, hexOf(m.HeaderHash[:]), hexOf(m.Root[:])
+	p.Report.From, p.Report.FromBatch, r.sequence = "the backup", m.Batch, r.held.Heads.Applied
+	p.estimateLoss(ctx)
+	return p.inherit(ctx, remains)
+}
+
+// planReplay plans to rebuild the state from the nearest start.
+func (r *RestorePlan) planReplay(ctx context.Context) error {
+	p, m := r.plan, r.backup.Manifest
 	own := start{name: "the backup", batch: m.Batch, manifest: m, archive: r.backup.store}
 	unfit := p.chain.checkStart(Listed{Manifest: m})
 	empty := m.Batch == 0 && m.Root == (Digest{}) && p.chain.genesis == ([32]byte{})
-	p.Report.OldLineage = hexOf(p.lineage[:])
-	if (unfit == nil || empty) && p.Report.L1Last <= m.Batch && r.sequence <= applied &&
-		p.lineage == r.held.Lineage && !r.reverted(applied, r.held.Batch, r.held.ClockMs) {
-		p.Report.Batch, p.Report.HeaderHash, p.Report.Root = m.Batch, hexOf(m.HeaderHash[:]), hexOf(m.Root[:])
-		p.Report.From, p.Report.FromBatch, r.sequence = own.name, m.Batch, applied
-		p.estimateLoss(ctx)
-		return nil
-	}
 	r.Close()
 	switch {
 	case empty:
@@ -272,8 +244,6 @@ func (r *RestorePlan) chooseStart(ctx context.Context) error {
 		}
 	}
 	p.describe(ctx)
-	p.Report.Next = append(p.Report.Next, "once the cluster runs, repeat any `holdfast config set`, such as "+
-		"withdrawal limits: batches do not hold these values")
 	return nil
 }
 

@@ -10,7 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
@@ -87,5 +89,35 @@ func TestSharedChunksAreOnlySampled(t *testing.T) {
 	}
 	if _, moved := create(t, c, snapshot, 2); err != nil || moved.Fresh != sample || sample == moved.Chunks {
 		t.Errorf("%d of %d chunks were read, the sample has %d: %v", moved.Fresh, moved.Chunks, sample, err)
+	}
+}
+
+// A mark that the store refuses to read may say anything.
+func TestUnreadableMarkIsAnError(t *testing.T) {
+	w := &world{t: t, archive: t.TempDir()}
+	path := filepath.Join(w.archive, fmt.Sprintf("marks/%x/%016x", firstLineage, 1))
+	w.check(errors.Join(os.MkdirAll(filepath.Dir(path), 0o750), os.Symlink(path, path)))
+	_, err := recovery.ReadMarks(t.Context(), w.store(w.archive), firstLineage, recovery.Authority{}, [20]byte{})
+	if !errors.Is(err, syscall.ELOOP) {
+		t.Errorf("%v", err)
+	}
+}
+
+func TestTrialPrunesOnlyItsOwnCheckpoints(t *testing.T) {
+	t.Parallel()
+	w := newDecidingWorld(t, fsm.Version)
+	twice := func(of *world) *recovery.Manifest {
+		older := of.checkpoint()
+		of.halt(cursor.ScopeIntake)
+		of.checkpoint()
+		return older
+	}
+	twice(w)
+	trial, _ := w.recoverBy("l1", copies{})
+	first := twice(trial)
+	retention := recovery.Retention{Keep: 1, Lineage: first.Lineage}
+	pruned, err := recovery.NewCheckpoints(w.set.Archive()).Prune(t.Context(), retention, time.Now(), true)
+	if !slices.Equal(pruned.Checkpoints, []string{first.Name()}) {
+		t.Errorf("pruned %v, %v", pruned.Checkpoints, err)
 	}
 }

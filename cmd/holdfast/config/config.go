@@ -165,6 +165,9 @@ type Recovery struct {
 	// AcceptDataLoss does not wait for silent voters if a majority is empty. Transitions that only the silent voters have
 	// are lost.
 	AcceptDataLoss bool `yaml:"accept_data_loss"`
+	// ConfirmDecisions makes a recovered cluster begin halted if its halts, limits and settings may be incomplete. It
+	// applies to the commands that recover and restore too. Without it, their report only warns.
+	ConfirmDecisions bool `yaml:"confirm_decisions"`
 }
 
 // HTTP serves the console, /metrics, /healthz and /readyz, and the API for programs without gRPC (rpc/web).

@@ -5,10 +5,8 @@ import (
 	"errors"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/rpc/server"
-	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 )
@@ -36,15 +34,6 @@ func (a *anchorReader) Anchored(ctx context.Context, n uint64) (server.Anchored,
 	}
 	out.Finalized = f.Committed == anchor.Finalized && (!out.Verified || f.Verified == anchor.Finalized)
 	return out, nil
-}
-
-// archiveReader reads batches from the archive, by their header hash, for the API.
-type archiveReader struct{ archive *da.Archive }
-
-// Archived implements server.Archive.
-func (a archiveReader) Archived(ctx context.Context, headerHash [32]byte) (batch.Header, []byte, error) {
-	o, err := a.archive.Load(ctx, headerHash)
-	return o.Header, o.Payload, err
 }
 
 // anchorControl passes an operator's requests to retry or cancel an anchor to the manager.

@@ -65,12 +65,17 @@ func (b *bootstrapper) begin(ctx context.Context, of cluster.Beginning) (func(io
 		Contract: contract, Client: b.layers.l1.Client, Set: b.layers.da,
 		Directory: b.cfg.Node.DataDir, Work: filepath.Join(b.cfg.Node.DataDir, "recovery"), // the one directory that a replica can surely write to
 		Machine: fsm.Config{Hasher: fast.Hash, Parallel: fast.Parallel, Memory: new(fast.Memory).Take},
-		Genesis: Genesis(b.cfg), Logger: b.log,
+		Genesis: Genesis(b.cfg), ConfirmDecisions: b.cfg.Recovery.ConfirmDecisions, Logger: b.log,
 	}, recovery.Target{Kind: recovery.ToLatest}, "")
 	if err != nil {
 		return nil, err
 	}
-	return plan.Restore(ctx, of.Index)
+	write, err := plan.Restore(ctx, of.Index)
+	if err == nil {
+		d := plan.Report.Decisions
+		b.log.Warn("the state is recovered", "decisions_from", d.Source, "warnings", strings.Join(d.Warnings, "; "))
+	}
+	return write, err
 }
 
 // mayBeginWithoutL1 returns nil if a new history may begin while L1 does not answer, and otherwise the reason to wait.

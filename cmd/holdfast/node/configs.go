@@ -10,7 +10,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/rpc/server"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // The cluster, the manager and the API each have a configuration of their own. This file fills them from the replica's.
@@ -110,7 +112,11 @@ func (p *parts) newServer(o Options) (*server.Server, error) {
 		OperatorAdministers: cfg.TLS.AdminRole == string(server.RoleOperator),
 	}
 	sc.Prover, sc.Operations, sc.Recovery, sc.Money = p.manager.Prover, p.manager, p.manager.Keeper, p.money
-	sc.Archive, sc.History = archiveReader{l.da.Archive()}, l.da.Archive()
+	var contract *layer1.Contract
+	if l.l1 != nil {
+		contract = layer1.NewContract(l.l1.Client, l.l1.Contract)
+	}
+	sc.Archive, sc.History = recovery.NewClaims(contract, l.da.Archive()), l.da.Archive()
 	if l.anchors != nil {
 		sc.L1, sc.Anchors = l.anchors, anchorControl{p.manager.Anchorer}
 	}

@@ -169,9 +169,9 @@ func (w *watcher) ownDA() (da.Config, error) {
 
 // serve follows L1, and serves the API and HTTP, until ctx ends or a part fails.
 func (w *watcher) serve(ctx context.Context) error {
-	machine, archive, metrics := w.follower.Machine(), w.follower.Archive(), newMetrics(w.Version)
+	machine, metrics := w.follower.Machine(), newMetrics(w.Version)
 	api, err := server.New(server.Config{
-		NodeID: watcherID, Follower: w.follower, Machine: machine, L1: w.anchors, Archive: archiveReader{archive},
+		NodeID: watcherID, Follower: w.follower, Machine: machine, L1: w.anchors, Archive: w.follower.Claims(),
 		Withdrawals: filepath.Join(w.Dir, "withdrawals"), Money: w.money, TokenSymbol: w.tokenSymbol,
 		Observe: metrics, Version: w.Version, Logger: w.Logger,
 	})

@@ -640,6 +640,15 @@ groups:
             The next one is overdue, so a recovery takes longer. `holdfast status` shows why the leader's duty
             `checkpoint` fails.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastCheckpointOld.md
+      - alert: HoldfastBackupOld
+        expr: max by (job) (holdfast_backup_age_seconds) > 172800
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has had no backup for {{ $value | humanizeDuration }}"
+          description: >-
+            Losing the disks and the archive would lose more. Run `holdfast backup`, and check the job that should.
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastBackupOld.md
       - alert: HoldfastAnchorPending
         expr: min by (job, kind) (holdfast_anchor_pending_seconds) > 300
         for: 1m

@@ -597,6 +597,17 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="HoldfastCheckpointOld",alertstate="firing",job="holdfast",severity="warning"}', value: 1}
 
+  - name: no backup for two days
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_backup_age_seconds{job="holdfast",instance="n1"}', values: '172800+60x10'}
+      - {series: 'holdfast_backup_age_seconds{job="daily",instance="n1"}', values: '86400+60x10'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="HoldfastBackupOld",alertstate="firing"}
+        eval_time: 8m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastBackupOld",alertstate="firing",job="holdfast",severity="warning"}', value: 1}
+
   - name: a healthy cluster is silent
     interval: 15s
     input_series:

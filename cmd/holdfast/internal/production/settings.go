@@ -19,6 +19,7 @@ const (
 func Configure(c *config.Config) {
 	pace.Production(c, 1)
 	c.L1.Confirmations, c.L1.PollInterval = confirmations, 2*time.Second
+	c.Recovery.ConfirmDecisions = true
 	c.ZKVM.OverdueAfter = proofTime
 	c.Consistency.VerificationInterval = blockTime
 	// The proven head waits for a range to close and for its proof. Two hours of blocks match HoldfastProofsWaiting, and

@@ -2,6 +2,7 @@
 package backupcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,10 +17,12 @@ import (
 	"github.com/spf13/cobra"
 	"gocloud.dev/blob"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/offline"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/tarstore"
@@ -49,7 +52,8 @@ backup stays valid until the next is complete. The payloads that it holds alread
 read only with --repair, which copies the damaged ones again.
 
 If the archive has a damaged payload, the backup is made without it, and the command
-exits with status 5. deploy/manual/operate/backups.md has more.`,
+exits with status 5. So it does if the batch of an unclaimed withdrawal is missing.
+deploy/manual/operate/backups.md has more.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if file == "" || to == "" {
 				return exitcode.Usagef(
@@ -77,6 +81,7 @@ func runBackup(ctx context.Context, a *app.App, file, to string, repair bool) (e
 	defer func() { err = errors.Join(err, set.Close()) }()
 	var made *recovery.Backup
 	var copied recovery.Copied
+	var claims recovery.BackupClaims
 	err = writeBackupStore(ctx, to, func(store *da.Archive) error {
 		m, failed := leaderCheckpoint(ctx, a, set.Archive())
 		if failed != nil {
@@ -84,6 +89,9 @@ func runBackup(ctx context.Context, a *app.App, file, to string, repair bool) (e
 		}
 		a.Progress("checkpoint %s is made; copying it and the payloads", m.Name())
 		made, copied, failed = recovery.MakeBackup(ctx, set.Archive(), store, m, offline.MachineConfig(), repair)
+		if failed == nil {
+			claims, failed = checkClaims(ctx, a, cfg, made)
+		}
 		return failed
 	})
 	if err != nil {
@@ -92,11 +100,42 @@ func runBackup(ctx context.Context, a *app.App, file, to string, repair bool) (e
 	for _, d := range copied.Damaged {
 		a.Progress("not copied: %s: %s", d.What, d.Why)
 	}
-	if err = printBackup(a, made, &copied); err != nil || len(copied.Damaged) == 0 {
-		return err
+	if len(copied.Damaged) == 0 && claims.Unprovable == 0 {
+		if err = made.Announce(ctx, set.Archive()); err != nil {
+			a.Progress("the cluster does not learn of this backup, so HoldfastBackupOld will fire: %v", err)
+		}
+	}
+	if err = printBackup(a, made, &copied, claims); err != nil || len(copied.Damaged) == 0 {
+		return cmp.Or(err, claimsError(claims))
 	}
 	return exitcode.Inconsistentf("the backup lacks %d payloads of which the archive has no intact copy: "+
 		"see deploy/manual/runbooks/HoldfastDataMissing.md", len(copied.Damaged))
+}
+
+// checkClaims looks for the batches of a new backup's withdrawals. A backup must not fail because L1 is down, so it then
+// looks for those of the paid ones too.
+func checkClaims(ctx context.Context, a *app.App, cfg *config.Config, b *recovery.Backup) (recovery.BackupClaims, error) {
+	if cfg.Anchoring() {
+		var claims recovery.BackupClaims
+		l1, contract, err := onchain.Open(ctx, cfg)
+		if err == nil {
+			defer l1.Close()
+			claims, err = b.CheckClaims(ctx, offline.MachineConfig(), contract)
+		}
+		if err == nil {
+			return claims, nil
+		}
+		a.Progress("it is unknown which withdrawals are paid: %v", err)
+	}
+	return b.CheckClaims(ctx, offline.MachineConfig(), nil)
+}
+
+func claimsError(claims recovery.BackupClaims) error {
+	if claims.Unprovable == 0 || !claims.Unpaid {
+		return nil
+	}
+	return exitcode.Inconsistentf("the backup lacks the batches of %d unclaimed withdrawals: "+
+		"see deploy/manual/runbooks/HoldfastDataMissing.md", claims.Unprovable)
 }
 
 // leaderCheckpoint has the leader make a checkpoint. A follower's could lack transitions that were acknowledged.
@@ -134,24 +173,29 @@ func newBackupVerify(a *app.App) *cobra.Command {
 		Annotations: cli.Traits(cli.OnlyReads),
 		Long: `Verify reads a backup from a file, a directory or a bucket. It builds the state, recomputes
 every root, and compares each payload with its header. It needs no cluster, no
-configuration and no L1, and exits with status 5 if the backup is damaged.`,
+configuration and no L1, and exits with status 5 if the backup is damaged, or lacks the
+batch of a withdrawal that was unclaimed when it was made.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withBackup(cmd.Context(), args[0], func(b *recovery.Backup) error {
 				if err := b.Verify(cmd.Context(), offline.MachineConfig()); err != nil {
 					return err
 				}
-				return printBackup(a, b, nil)
+				claims, err := b.CheckClaims(cmd.Context(), offline.MachineConfig(), nil)
+				if err != nil {
+					return err
+				}
+				return cmp.Or(printBackup(a, b, nil, claims), claimsError(claims))
 			})
 		},
 	}
 }
 
 // printBackup describes a backup. copied is nil unless it was just made.
-func printBackup(a *app.App, b *recovery.Backup, copied *recovery.Copied) error {
+func printBackup(a *app.App, b *recovery.Backup, copied *recovery.Copied, claims recovery.BackupClaims) error {
 	m := b.Manifest
 	doc := map[string]any{
 		"checkpoint": m.Name(), "lineage": m.Lineage, "made_ms": m.MadeMs, "sequence": m.Sequence, "batch": m.Batch,
-		"root": m.Root, "state_bytes": m.Bytes, "payloads": b.Payloads,
+		"root": m.Root, "state_bytes": m.Bytes, "payloads": b.Payloads, "unprovable_withdrawals": claims.Unprovable,
 	}
 	payloads, verified := fmt.Sprint(b.Payloads), "verified"
 	if copied != nil {
@@ -160,6 +204,9 @@ func printBackup(a *app.App, b *recovery.Backup, copied *recovery.Copied) error 
 		if doc["unread_payloads"] = copied.Unread; copied.Unread > 0 {
 			verified = fmt.Sprintf("read back except for %d earlier payloads, which --repair reads", copied.Unread)
 		}
+	}
+	if claims.Unprovable > 0 {
+		verified = fmt.Sprintf("incomplete: it lacks the batches of %d withdrawals", claims.Unprovable)
 	}
 	return a.Print(doc, func(w io.Writer) {
 		output.Row(w, "backup", "of "+time.UnixMilli(m.MadeMs).UTC().Format(time.RFC3339)+", "+verified)

@@ -34,7 +34,7 @@ operator's role and minimum version 3, and is audited. A symbol that begins with
 1INCH, needs minimum version 4, and a space in an amount: '5 1INCH'.
 
 Symbols are in snapshots, checkpoints and backups, but not in the state root or on L1. A recovery
-from L1 has those of the checkpoint that it starts from, and a watcher has none.`,
+from L1 reads them from the archive, and a watcher has none.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := checkSymbol(args[1]); err != nil {
 				return err

@@ -73,7 +73,8 @@ func newVerifyRecoverable(a *app.App) *cobra.Command {
 		Use: "recoverable", Short: "Check whether this history could be recovered now", Args: cli.NoArgs,
 		Annotations: cli.Traits(cli.OnlyReads),
 		Long: "Recoverable has a replica read what `recover l1` would read: the newest intact checkpoint that L1 anchors, and every\n" +
-			"batch that L1 holds after it. Without an L1 it reads up to the newest published batch. It executes no batch.",
+			"batch that L1 holds after it. Without an L1 it reads up to the newest published batch. It executes no batch.\n" +
+			"It also looks in the archive for the batch of every unclaimed withdrawal.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			result, err := app.AwaitResult(cmd.Context(), a, wait, (*client.Client).RecoverStatus)
 			if err != nil {
@@ -89,6 +90,9 @@ func newVerifyRecoverable(a *app.App) *cobra.Command {
 				output.Row(w, "batches checked", result.GetChecked())
 				output.Row(w, "held by no provider", batchesText(result.GetMissing()))
 				output.Row(w, "held by one provider", batchesText(result.GetAlone()))
+				if unprovable := result.GetUnprovableWithdrawals(); len(unprovable) > 0 {
+					output.Row(w, "unprovable withdrawals", batchesText(unprovable))
+				}
 				if result.GetReconciliation() > 0 {
 					output.Row(w, "last reconciliation", result.GetReconciliation(),
 						result.GetOutcome(), result.GetDetail())
@@ -105,6 +109,9 @@ func newVerifyRecoverable(a *app.App) *cobra.Command {
 			case len(result.GetMissing()) > 0:
 				return exitcode.Inconsistentf("no provider has batches %s: %s",
 					batchesText(result.GetMissing()), remedy)
+			case len(result.GetUnprovableWithdrawals()) > 0:
+				return exitcode.Inconsistentf("the archive lacks the batches of unclaimed withdrawals: " +
+					"see deploy/manual/runbooks/HoldfastDataMissing.md")
 			}
 			return nil
 		},

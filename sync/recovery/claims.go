@@ -1,0 +1,263 @@
+package recovery
+
+// A claim needs the batch of its withdrawal. The state keeps every withdrawal, but not its batch, and neither a header
+// nor a payload has the indices of withdrawals. But a payload's withdrawals have the header's root only under the right
+// indices, which the state's records suggest. Indices rise with the batches, so a binary search among the archived
+// batches that have withdrawals finds any of them.
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/singleflight"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/fsm/tree"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+)
+
+// ErrUnprovable says that no archive has the batch of a withdrawal.
+var ErrUnprovable = errors.New("recovery: the archive lacks the batch of the withdrawal")
+
+// Claims finds the batches of withdrawals in archives. It may be used concurrently.
+type Claims struct {
+	contract *layer1.Contract
+	archives []*da.Archive
+
+	scans  singleflight.Group
+	seen   map[[32]byte]bool // of the scan in flight: the headers that were read
+	rested time.Time         // likewise: the earliest time for another
+
+	mu      sync.Mutex     // guards the fields below
+	batches []claimedBatch // by number; replaced, never written
+	spans   map[[32]byte]claimSpan
+}
+
+// claimedBatch is an archived batch that has withdrawals, of any history.
+type claimedBatch struct {
+	number uint64
+	hash   [32]byte
+}
+
+// claimSpan is the withdrawals of a batch, from first up to, but not including, end.
+type claimSpan struct{ first, end uint64 }
+
+// NewClaims returns a finder for the history that a contract holds. Without a contract, any batch counts whose
+// withdrawals the state has.
+func NewClaims(contract *layer1.Contract, archives ...*da.Archive) *Claims {
+	return &Claims{contract: contract, archives: archives, seen: map[[32]byte]bool{}, spans: map[[32]byte]claimSpan{}}
+}
+
+// Claims returns a finder in the follower's archive and in its source. A follower that began at a borrowed checkpoint has
+// not copied the batches before that.
+func (f *Follower) Claims() *Claims {
+	if f.config.Source == nil {
+		return NewClaims(f.config.Contract, f.Archive())
+	}
+	return NewClaims(f.config.Contract, f.Archive(), f.config.Source)
+}
+
+// Archived returns the batch with a header hash from the first archive that has it intact.
+func (c *Claims) Archived(ctx context.Context, headerHash [32]byte) (_ batch.Header, _ []byte, err error) {
+	for _, archive := range c.archives {
+		o, failed := archive.Load(ctx, headerHash)
+		if failed == nil {
+			return o.Header, o.Payload, nil
+		}
+		if err == nil || errors.Is(err, da.ErrAbsent) {
+			err = failed
+		}
+	}
+	return batch.Header{}, nil, err
+}
+
+// BatchOf returns the number of the batch that holds a withdrawal of a state.
+func (c *Claims) BatchOf(ctx context.Context, of state.Ascender, index uint64) (uint64, error) {
+	if n, _, err := c.search(ctx, of, index); n > 0 || err != nil {
+		return n, err
+	}
+	unread := c.scan(ctx)
+	n, _, err := c.search(ctx, of, index)
+	if n > 0 {
+		return n, nil
+	}
+	return 0, cmp.Or(err, unread, ErrUnprovable)
+}
+
+// scan reads the headers of the objects that are new. The first scan of a large archive takes longer than a call may, so
+// it outlives its caller. Anybody may ask for a withdrawal, so long scans take at most a tenth of the time.
+func (c *Claims) scan(ctx context.Context) error {
+	done := c.scans.DoChan("", func() (_ any, err error) {
+		began := time.Now()
+		if began.Before(c.rested) {
+			return nil, nil
+		}
+		for _, archive := range c.archives {
+			found, unread, failed := archivedHeaders(context.WithoutCancel(ctx), archive, c.seen)
+			if failed == nil && unread.count > 0 {
+				failed = unread.err()
+			}
+			c.add(found)
+			err = errors.Join(err, failed)
+		}
+		if took := time.Since(began); took > time.Second && err == nil {
+			c.rested = began.Add(10 * took)
+		}
+		return nil, err
+	})
+	select {
+	case result := <-done:
+		return result.Err
+	case <-ctx.Done():
+		return fmt.Errorf("the archive's headers are still being read: %w", context.Cause(ctx))
+	}
+}
+
+func (c *Claims) add(found map[[32]byte]batch.Header) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	all, none := slices.Clone(c.batches), batch.WithdrawalsRoot(nil)
+	for hash, h := range found {
+		if c.seen[hash] = true; h.WithdrawalsRoot != none && h.PayloadKind == batch.PayloadTransitions {
+			all = append(all, claimedBatch{h.Number, hash})
+		}
+	}
+	slices.SortFunc(all, func(a, b claimedBatch) int {
+		return cmp.Or(cmp.Compare(a.number, b.number), compareHashes(a.hash, b.hash))
+	})
+	c.batches = all
+}
+
+// search returns the batch of a withdrawal among those that were scanned, or 0. The answer is the same for all later
+// withdrawals below end.
+func (c *Claims) search(ctx context.Context, of state.Ascender, index uint64) (n, end uint64, _ error) {
+	c.mu.Lock()
+	left := slices.Clone(c.batches)
+	c.mu.Unlock()
+	within := claimSpan{0, ^uint64(0)}
+	for len(left) > 0 {
+		i := len(left) / 2
+		switch span, err := c.spanOf(ctx, of, left[i], within); {
+		case err != nil:
+			return 0, 0, fmt.Errorf("batch %d: %w", left[i].number, err)
+		case span == claimSpan{}:
+			left = slices.Delete(left, i, i+1)
+		case index < span.first:
+			left, within.end = left[:i], span.first
+		case index >= span.end:
+			left, within.first = left[i+1:], span.end
+		default:
+			return left[i].number, span.end, nil
+		}
+	}
+	return 0, within.end, nil
+}
+
+// spanOf returns a batch's withdrawals; zero if it is damaged, of another history, or newer than the state.
+func (c *Claims) spanOf(ctx context.Context, of state.Ascender, b claimedBatch, within claimSpan) (claimSpan, error) {
+	c.mu.Lock()
+	span, known := c.spans[b.hash]
+	c.mu.Unlock()
+	if known {
+		return span, nil
+	}
+	lasting := true
+	if c.contract != nil {
+		seen, err := c.contract.Inspect(ctx, b.number, layer1.Latest)
+		if err != nil || seen.HeaderHash != b.hash {
+			return span, err
+		}
+		lasting = b.number <= seen.State.LastVerified
+	}
+	header, payload, err := c.Archived(ctx, b.hash)
+	if errors.Is(err, da.ErrAbsent) {
+		return span, nil
+	}
+	if err != nil {
+		return span, err
+	}
+	ws, err := fsm.WithdrawalsAmong(&header, payload, of, within.first, within.end)
+	if len(ws) == 0 {
+		return span, err
+	}
+	span = claimSpan{ws[0].Index, ws[0].Index + uint64(len(ws))}
+	if lasting {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.spans[b.hash] = span
+	}
+	return span, nil
+}
+
+// SealedStates reads the sealed states of a *fsm.Machine.
+type SealedStates interface {
+	Status() fsm.Status
+	View(n uint64) (*tree.View, error)
+	SealedHeader(n uint64) (*fsm.SealedBatch, error)
+}
+
+// Unprovable returns the withdrawals of a machine that are not paid, and whose batches neither the archives nor a
+// snapshot of the machine have. Without a contract, none counts as paid.
+func (c *Claims) Unprovable(ctx context.Context, m SealedStates) (indices []uint64, _ error) {
+	n := m.Status().Batch
+	view, err := m.View(n)
+	if err != nil {
+		return nil, err
+	}
+	defer view.Close()
+	counters, err := state.ReadCounters(view)
+	if err != nil {
+		return nil, err
+	}
+	for ; n > 0; n-- {
+		b, released := m.SealedHeader(n)
+		if released != nil || b.Payload == nil {
+			break
+		}
+		counters.Withdrawals = b.FirstWithdrawal
+	}
+	unpaid, err := c.unpaid(ctx, counters.Withdrawals)
+	if len(unpaid) == 0 {
+		return nil, err
+	}
+	unread := c.scan(ctx)
+	var end uint64
+	for _, index := range unpaid {
+		if index >= end {
+			if n, end, err = c.search(ctx, view, index); err != nil {
+				return nil, err
+			}
+		}
+		if n == 0 {
+			indices = append(indices, index)
+		}
+	}
+	if len(indices) == 0 {
+		return nil, nil
+	}
+	return indices, unread
+}
+
+// unpaid returns the indices below count that L1 has not paid.
+func (c *Claims) unpaid(ctx context.Context, count uint64) ([]uint64, error) {
+	indices := make([]uint64, count)
+	for i := range count {
+		indices[i] = i
+	}
+	if c.contract == nil {
+		return indices, nil
+	}
+	paid, err := c.contract.Claimed(ctx, indices, layer1.Latest)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(indices, func(i uint64) bool { return paid[i] }), nil
+}

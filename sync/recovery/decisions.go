@@ -1,0 +1,145 @@
+package recovery
+
+// Every kind of recovery passes through inherit, which gathers the facts for decide.Begin, and turns the result into
+// the new lineage's inheritance and the report's table.
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
+)
+
+// inheritAfterReplay is inherit for a state that is replayed from a start.
+func (p *Plan) inheritAfterReplay(ctx context.Context, s start, state *fsm.Replayer) error {
+	var loaded origin
+	if s.manifest != nil { // the saved state of an interrupted run has no decisions
+		loaded = origin{s.name, state.Remains()}
+	}
+	if err := p.learn(ctx, loaded); err != nil {
+		return fmt.Errorf("recovery: read the decisions: %w", err)
+	}
+	return p.inherit(ctx, nil)
+}
+
+// inherit plans what the new lineage inherits, after learn. whole is the state that continues, or nil for a replay.
+func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains) (err error) {
+	facts := p.recovered(whole)
+	if facts.Newest > facts.Committed {
+		after, failed := p.config.Contract.Aftermath(ctx, p.history)
+		if failed != nil {
+			return fmt.Errorf("recovery: %w", failed)
+		}
+		for _, e := range after.Reverted {
+			facts.Reverted = append(facts.Reverted, decide.Batch{Number: e.Number, Hash: e.HeaderHash, Root: e.PostRoot})
+		}
+	}
+	begins := decide.Begin(facts)
+	in := fsm.Inheritance{Ended: begins.Ended, Halts: begins.Halts}
+	if !facts.Own {
+		in.Decisions = p.learned.newest.Decisions
+	}
+	if whole != nil {
+		in.Keys, in.Shared = whole.Sessions, whole.Decisions.Sequence
+	} else if in.Keys = p.learned.keys.Sessions; in.Keys != nil {
+		in.Shared = p.shared(ctx, p.learned.keys.Batches)
+	}
+	if in.Program, err = p.firstUnretired(ctx); err != nil {
+		return fmt.Errorf("recovery: %w", err)
+	}
+	p.inherits = in
+	p.Report.Decisions = outcome{
+		origin: p.learned.newest, in: in, begins: begins, whole: whole != nil, sessions: whole != nil && p.backup == nil,
+	}.report()
+	return nil
+}
+
+// recovered returns the facts that need no further reads.
+func (p *Plan) recovered(whole *fsm.Remains) decide.Recovered {
+	l, d := p.learned, p.learned.newest.Decisions
+	r := decide.Recovered{Newest: p.chain.last(), Found: d != nil && !l.unread, Confirm: p.config.ConfirmDecisions}
+	if d != nil {
+		r.Halts, r.Rollbacks = d.Cursor.Halts(), d.Cursor.Rollbacks()
+	}
+	later := p.unanchored
+	if whole != nil {
+		later, r.Newest, r.Own, r.Missed = whole.Batches, 0, d == whole.Decisions, l.rollbacksAfter(whole.Decisions)
+		r.Found = r.Found || p.backup == nil // a survivor needs no archive
+	}
+	if n := len(later); n > 0 {
+		r.Newest, r.Outdated = later[n-1].Number, whole == nil && later[n-1].LastSequence > l.covered
+	}
+	if r.Committed = r.Newest; p.config.Contract == nil {
+		return r
+	}
+	r.Committed = min(r.Newest, p.history.State.LastCommitted)
+	for _, e := range p.history.Commits[min(p.history.State.LastVerified, r.Committed):r.Committed] {
+		r.Unverified = append(r.Unverified, decide.Batch{Number: e.Number, Hash: e.HeaderHash, Root: e.PostRoot})
+	}
+	for _, h := range later {
+		b := decide.Batch{Number: h.Number, Root: h.PostRoot}
+		if b.Root != ([32]byte{}) {
+			b.Hash = h.Hash()
+		}
+		if h.Number > r.Committed {
+			r.Unverified = append(r.Unverified, b)
+		}
+	}
+	return r
+}
+
+// rollbacksAfter returns the rollbacks that came after earlier decisions.
+func (l *learned) rollbacksAfter(earlier *fsm.Decisions) []cursor.RollbackRecord {
+	if l.newest.Decisions == nil {
+		return nil
+	}
+	all := l.newest.Decisions.Cursor.Rollbacks()
+	return all[min(len(all), len(earlier.Cursor.Rollbacks())):]
+}
+
+// shared returns the newest accepted sequence up to which the recovered history is that of some batches.
+func (p *Plan) shared(ctx context.Context, batches []batch.Header) uint64 {
+	for _, h := range slices.Backward(batches) {
+		if h.Number > p.chain.last() || h.Number <= p.chain.unknown {
+			continue
+		}
+		w := p.chain.after(h.Number - 1)[0]
+		if w.HeaderHash == h.Hash() {
+			return h.LastSequence
+		}
+		recovered, _ := p.fetcher().anyHeader(ctx, w) // the replay reports a batch that cannot be read
+		if last := decide.Shared(h, recovered); last > 0 {
+			return last
+		}
+	}
+	return 0
+}
+
+// firstUnretired returns the oldest program version that the contract has a verifier for, if the owner has retired an
+// earlier one; otherwise 0. Batches of a retired version could never be verified, whatever old decisions say.
+func (p *Plan) firstUnretired(ctx context.Context) (uint32, error) {
+	if d := p.learned.newest.Decisions; p.config.Contract == nil || d != nil && d.MinVersion < fsm.Cores {
+		return 0, nil // the releases of that minimum version have only one program
+	}
+	retired := false
+	for v := uint32(1); v <= guest.ProgramVersion; v++ {
+		program, err := p.config.Contract.Program(ctx, v)
+		switch {
+		case err != nil:
+			return 0, err
+		case program.Kind == layer1.AdapterNone:
+			retired = retired || program.Adapter != [20]byte{}
+		case retired:
+			return v, nil
+		default:
+			return 0, nil
+		}
+	}
+	return 0, nil
+}

@@ -1,0 +1,250 @@
+package recovery_test
+
+import (
+	"context"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/session"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+// newDecidingWorld is a world at a minimum version, whose first batch is on L1.
+func newDecidingWorld(t *testing.T, minVersion uint32) *world {
+	t.Helper()
+	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
+	w.batch(0)
+	w.anchor(1)
+	w.must(command.TypeActivate, command.Activate{MinVersion: minVersion, ProgramVersion: 1, AtBatch: 2}.Append(nil))
+	return w
+}
+
+func (w *world) decide(events ...cursor.Event) {
+	w.t.Helper()
+	for _, e := range events {
+		w.must(command.TypeCursor, cursor.Append(nil, e))
+	}
+}
+
+func (w *world) halt(scope command.Scope) {
+	w.t.Helper()
+	w.must(command.TypeHalt, command.Halt{Scope: scope, Reason: "operator: theft", TimeMs: w.now()}.Append(nil))
+}
+
+// record writes the decisions as a leader does.
+func (w *world) record(account int) {
+	w.t.Helper()
+	w.check(recovery.WriteDecisions(w.t.Context(), w.set.Archive(), w.signer(account), 1, w.m.Decisions()))
+}
+
+// withdraw withdraws 10 units under an idempotency key.
+func (w *world) withdraw(key string) session.Receipt {
+	w.t.Helper()
+	subs := []command.Submission{{Key: session.NewKey("script", key), Transition: command.Transition{
+		Kind: command.Withdraw, Account: 1, Asset: 1, Amount: 10, Address: command.Address{9},
+	}}}
+	body := command.AppendClaims(command.AppendKeys(nil, subs), subs)
+	body = batch.EncodeEntry(body, &command.Entry{TimeMs: w.now(), Submissions: subs})
+	return w.must(command.TypeKeyedEntry, body).Receipts[0]
+}
+
+// copies are a backup and a data directory of one moment.
+type copies struct {
+	backup   *recovery.Backup
+	survivor string
+}
+
+func (w *world) copies() (c copies) {
+	w.t.Helper()
+	c.backup, _ = w.backUp(w.t.TempDir(), false)
+	c.survivor = filepath.Join(w.t.TempDir(), "data")
+	seed := w.config("").Cluster
+	seed.Lineage, seed.Index, seed.Term = w.m.Position().Lineage, w.index, 1
+	w.check(storage.Seed(c.survivor, seed, func(out io.Writer) error {
+		_, err := out.Write(w.snapshot())
+		return err
+	}))
+	return c
+}
+
+// recoverBy recovers without a take-over, so that one history serves for every way. It returns the recovered world.
+func (w *world) recoverBy(way string, from copies) (*world, *recovery.Report) {
+	w.t.Helper()
+	ctx, c := w.t.Context(), w.config(filepath.Join(w.t.TempDir(), "data"))
+	c.TakeOver, c.ConfirmDecisions, c.Genesis.MinVersion = nil, true, fsm.Version
+	var plan interface {
+		Run(context.Context) (*recovery.Report, error)
+	}
+	var err error
+	switch way {
+	case "l1":
+		plan, err = recovery.PlanL1(ctx, c, recovery.Target{Kind: recovery.ToLatest}, "")
+	case "da":
+		plan, err = recovery.PlanDA(ctx, c, w.m.Position().Root)
+	case "restore":
+		plan, err = recovery.PlanRestore(ctx, c, from.backup)
+	default:
+		plan, err = recovery.PlanQuorum(ctx, c, from.survivor)
+	}
+	w.check(err)
+	if p, ok := plan.(interface{ Close() }); ok {
+		defer p.Close()
+	}
+	report, err := plan.Run(ctx)
+	w.check(err)
+	next := *w
+	next.m = w.recovered(c.Directory)
+	next.index, next.ms = next.m.Position().Index, next.m.Status().ClockMs
+	return &next, report
+}
+
+// The decisions are newer than every checkpoint, the backup and the survivor.
+func TestDecisionsSurviveEveryRecovery(t *testing.T) {
+	t.Parallel()
+	for _, minVersion := range []uint32{fsm.Cores, fsm.Version} {
+		w := newDecidingWorld(t, minVersion)
+		old := w.copies()
+		w.decide(cursor.WithdrawalLimited{Asset: 1, Daily: 25}, cursor.Named{Listing: cursor.Listing{ID: 1}, Symbol: "ETH"},
+			cursor.Configured{Setting: cursor.SettingCoreRequired, Value: 1})
+		w.withdraw("")
+		w.batch(0)
+		w.rollBack(1)
+		w.must(command.TypeActivate, command.Activate{MinVersion: minVersion, ProgramVersion: 2, AtBatch: 2}.Append(nil))
+		terms := command.LeaseTerms{Holder: "a", Mode: command.Checked, DurationMs: 5000}
+		w.must(command.TypeLead, command.Lead{Nonce: [16]byte{1}, Owner: "a", Terms: terms, TimeMs: w.now()}.Append(nil))
+		w.halt(cursor.ScopeIntake)
+		w.record(submitter)
+		for _, way := range []string{"l1", "da", "restore", "quorum"} {
+			got, report := w.recoverBy(way, old)
+			s, c := got.m.Status(), got.m.Cursor()
+			var text strings.Builder
+			w.check(report.Text(&text))
+			for what, kept := range map[string]bool{
+				"versions":  s.MinVersion == minVersion && s.ProgramVersion == 2,
+				"lease":     s.Lease.State == fsm.LeaseEnded && s.Lease.Epoch == 1,
+				"limit":     slices.Equal(c.Outflows(s.ClockMs), []cursor.Outflow{{Asset: 1, Daily: 25, Withdrawn: 10}}),
+				"setting":   c.CoreRequired(),
+				"symbol":    c.Symbol(cursor.Listing{ID: 1}) == "ETH",
+				"rollback":  s.Batch == 1 && len(c.Rollbacks()) == 1 && c.Rollbacks()[0].Index <= s.Index,
+				"halt":      s.IntakeHalted && strings.Contains(c.Halts()[0].Reason, "theft"),
+				"anchoring": c.Halted(cursor.ScopeAnchoring) == (way == "da"),
+				"report":    strings.Contains(text.String(), "asset 1: 25 a day") && report.Decisions.Halted,
+			} {
+				if !kept {
+					t.Errorf("%s at minimum version %d: %s\n%s", way, minVersion, what, &text)
+				}
+			}
+		}
+	}
+}
+
+func TestNoRecoveryAnchorsWhatWasHeldBack(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		keepFromL1 func(w *world)
+		held       []string
+	}{
+		"nothing":    {func(*world) {}, nil},
+		"a revert":   {func(w *world) { w.anchor(2); w.revert(1) }, []string{"restore", "quorum"}},
+		"a halt":     {func(w *world) { w.halt(cursor.ScopeAnchoring) }, []string{"restore", "quorum"}},
+		"a rollback": {func(w *world) { w.rollBack(1) }, []string{"quorum"}},
+		"a dispute": {func(w *world) {
+			b, _ := w.m.Cursor().Batch(2)
+			w.decide(cursor.Configured{Setting: cursor.SettingCoreRequired, Value: 1},
+				cursor.Configured{Setting: cursor.SettingCoreName, Text: "a"},
+				cursor.Attested{Core: "a", Batch: 2, Sealed: b.HeaderHash, TimeMs: w.now()})
+		}, []string{"restore", "quorum"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newDecidingWorld(t, fsm.Cores)
+			w.withdraw("")
+			old := w.copies()
+			w.batch(5)
+			c.keepFromL1(w)
+			w.record(submitter)
+			for _, way := range []string{"l1", "restore", "quorum"} {
+				got, report := w.recoverBy(way, old)
+				want, cur := slices.Contains(c.held, way), got.m.Cursor()
+				if cur.HaltedFor(cursor.HaltHeldBack)&cursor.ScopeAnchoring != 0 != want ||
+					cur.Halted(cursor.ScopeIntake) != want || report.Decisions.HeldBack == 2 != want {
+					t.Errorf("%s: halts %+v, report %+v", way, cur.Halts(), report.Decisions)
+				}
+			}
+		})
+	}
+}
+
+// Only the submitter's record counts, and only that of a lineage that has had the contract.
+func TestWhoseDecisionsCount(t *testing.T) {
+	t.Parallel()
+	w := newDecidingWorld(t, fsm.Version)
+	expect := func(when string, daily uint64) *world {
+		t.Helper()
+		got, report := w.recoverBy("l1", copies{})
+		c, unknown := got.m.Cursor(), daily == 0
+		if append(c.Outflows(0), cursor.Outflow{})[0].Daily != daily || report.Decisions.Unknown != unknown ||
+			c.HaltedFor(cursor.HaltUnknownDecisions) != 0 != unknown {
+			t.Errorf("%s: limits %v, report %+v", when, c.Outflows(0), report.Decisions)
+		}
+		return got
+	}
+	w.decide(cursor.WithdrawalLimited{Asset: 1, Daily: 1})
+	w.record(prover)
+	expect("signed by another account", 0)
+	w.record(submitter)
+	trial := expect("signed by the submitter", 1)
+	trial.decide(cursor.WithdrawalLimited{Asset: 1, Daily: 2})
+	trial.record(submitter)
+	trial.checkpoint()
+	expect("after a trial", 1)
+	first, _ := w.m.Cursor().Batch(1)
+	for _, lineage := range [][16]byte{trial.m.Position().Lineage, {99}} { // the second never runs
+		_, err := w.contract.Send(t.Context(), w.signer(guardian), w.contract.TakeOverOrder(lineage, 1, first.HeaderHash))
+		w.check(err)
+		expect("after a take-over", 2)
+	}
+}
+
+// Invariants 6 and 8. A key is kept if and only if the recovered history has its transition.
+func TestKeysAndOutflowFollowTheRecoveredHistory(t *testing.T) {
+	t.Parallel()
+	w := newDecidingWorld(t, fsm.Version)
+	expect := func(of *world, key string, want session.Status) {
+		t.Helper()
+		if r := of.withdraw(key); r.Status != want || r.Index > of.index {
+			t.Errorf("key %s: %s at index %d, want %s", key, r.Status, r.Index, want)
+		}
+	}
+	w.decide(cursor.WithdrawalLimited{Asset: 1, Daily: 1000})
+	w.withdraw("open")
+	w.checkpoint()
+	w.withdraw("later")
+	w.batch(0)
+	w.anchor(2)
+	got, _ := w.recoverBy("l1", copies{})
+	if o := got.m.Cursor().Outflows(got.ms); len(o) != 1 || o[0].Withdrawn != 20 {
+		t.Errorf("the outflow is %v", o)
+	}
+	expect(got, "open", session.Duplicate)
+	got.rollBack(1)
+	expect(got, "open", session.Reverted)
+
+	w.withdraw("lost")
+	w.batch(0)
+	old := w.copies() // ahead of L1, so the book cannot start there
+	got, _ = w.recoverBy("l1", old)
+	expect(got, "later", session.Duplicate)
+	expect(got, "lost", session.Executed)
+	got, _ = w.recoverBy("restore", old)
+	expect(got, "lost", session.Duplicate)
+}
