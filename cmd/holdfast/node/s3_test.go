@@ -65,7 +65,13 @@ func TestARefusedListIsNoLocation(t *testing.T) {
 			}
 		}))
 		t.Cleanup(server.Close)
-		archive := openTestArchive(t, "s3://bucket/prod?region=none&anonymous=true&endpoint="+server.URL)
+		url := "s3://bucket/prod?region=none&anonymous=true&endpoint=" + server.URL
+		if prefix != "" {
+			if _, err := da.OpenArchive(t.Context(), url, da.ArchiveOptions{}); !errors.Is(err, da.ErrUnreachable) {
+				t.Fatalf("while the path is refused: %v", err)
+			}
+		}
+		archive := openTestArchive(t, url)
 		if _, err := archive.Get(t.Context(), "x", 1); err != nil || !refused.Load() {
 			t.Errorf("an archive below %q: %v", prefix, err)
 		}
