@@ -17,8 +17,8 @@ type Inheritance struct {
 	Ended     []cursor.HaltKind // those of their halts that the recovery ends
 	Halts     []cursor.Halting  // that the recovery adds
 	Program   uint32            // the lowest program version that new batches may have
-	// Keys has idempotency keys and used client ids, for a lineage that keeps no sessions. Its history is the state's up
-	// to the accepted sequence Shared.
+	// Keys has idempotency keys and used client ids, for a lineage that keeps no sessions. Its history is the state's
+	// up to the accepted sequence Shared.
 	Keys   *session.Table
 	Shared uint64
 }

@@ -17,7 +17,7 @@ func (c *Cursor) Decisions() *Cursor {
 		d.rollbacks[i].Evidence, d.rollbacks[i].RemovedHashes = nil, slices.Clone(r.RemovedHashes)
 		for k, hash := range r.RemovedHashes {
 			if b := c.record(r.To + 1 + uint64(k)); b != nil && b.HeaderHash == hash {
-				d.rollbacks[i].RemovedHashes[k] = Hash{} // it was adopted from L1 again, and no longer counts as removed
+				d.rollbacks[i].RemovedHashes[k] = Hash{} // it was adopted from L1 again
 			}
 		}
 	}

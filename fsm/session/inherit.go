@@ -7,10 +7,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// Inherit gives a table from [NewFrom] the idempotency keys and the used client ids of a lost cluster's table. It leaves
-// out those of transitions after the accepted sequence last: the recovered history lacks them, so a retry must execute
-// them. No receipt keeps a Raft index above index, because a client would wait for the new log to reach it.
-// It returns the receipts of the keys whose transitions are part of the history, without their details.
+// Inherit gives a table from [NewFrom] the idempotency keys and the used client ids of a lost cluster's table. It
+// leaves out those of transitions after the accepted sequence last: the recovered history lacks them, so a retry must
+// execute them. No receipt keeps a Raft index above index, because a client would wait for the new log to reach it. It
+// returns the receipts of the keys whose transitions are part of the history, without their details.
 func (t *Table) Inherit(from *Table, last, index uint64, nowMs int64) (accepted []Receipt) {
 	for _, g := range from.used.groups {
 		kept := usedGroup{untilMs: g.untilMs}

@@ -25,8 +25,9 @@ type decisionsRecorder struct {
 	audited uint64 // entries of the audit trail
 }
 
-// step compares the decisions with the record at once after an audit entry, which every command of an operator and every
-// halt makes. Otherwise it does so as often as a mark is written, because the outflow changes with each withdrawal.
+// step compares the decisions with the record at once after an audit entry, which every command of an operator and
+// every halt makes. Otherwise it does so as often as a mark is written, because the outflow changes with each
+// withdrawal.
 func (r *decisionsRecorder) step(ctx context.Context) (bool, error) {
 	archive, cur, interval := r.parts.DA.Archive(), r.parts.Machine.Cursor(), bucketMarkInterval
 	if archive.IsDirectory() {

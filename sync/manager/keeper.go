@@ -69,7 +69,7 @@ type Keeper struct {
 	making     chan struct{} // has a token while a checkpoint is made, or some are pruned
 	newest     atomic.Pointer[recovery.Manifest]
 	marked     atomic.Pointer[recovery.Mark] // never nil
-	backupMs   atomic.Int64                  // time of the last backup, or else of the genesis; 0 until the archive was asked
+	backupMs   atomic.Int64                  // of the last backup, or else the genesis; 0 until it is read
 
 	// Of the checkpoint duty alone:
 	looked  uint64    // the term in which it last listed the archive
@@ -147,7 +147,9 @@ func (k *Keeper) duties() []duty.Loop {
 	}}
 	if machine, ok := k.parts.Machine.(decidingMachine); ok {
 		step := k.continuity.onceConfirmed((&decisionsRecorder{replica: k.replica, machine: machine}).step)
-		ds = append(ds, duty.Loop{Name: "decisions", Idle: decisionsCheckInterval, MaxBackoff: markInterval, Step: step})
+		ds = append(ds, duty.Loop{
+			Name: "decisions", Idle: decisionsCheckInterval, MaxBackoff: markInterval, Step: step,
+		})
 	}
 	if k.l1 != nil {
 		ds = append(ds, duty.Loop{Name: "mark", Idle: markInterval, Step: k.markStep})

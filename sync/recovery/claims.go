@@ -56,8 +56,8 @@ func NewClaims(contract *layer1.Contract, archives ...*da.Archive) *Claims {
 	return &Claims{contract: contract, archives: archives, seen: map[[32]byte]bool{}, spans: map[[32]byte]claimSpan{}}
 }
 
-// Claims returns a finder in the follower's archive and in its source. A follower that began at a borrowed checkpoint has
-// not copied the batches before that.
+// Claims returns a finder in the follower's archive and in its source. A follower that began at a borrowed checkpoint
+// has not copied the batches before that.
 func (f *Follower) Claims() *Claims {
 	if f.config.Source == nil {
 		return NewClaims(f.config.Contract, f.Archive())
@@ -92,8 +92,8 @@ func (c *Claims) BatchOf(ctx context.Context, of state.Ascender, index uint64) (
 	return 0, cmp.Or(err, unread, ErrUnprovable)
 }
 
-// scan reads the headers of the objects that are new. The first scan of a large archive takes longer than a call may, so
-// it outlives its caller. Anybody may ask for a withdrawal, so long scans take at most a tenth of the time.
+// scan reads the headers of the objects that are new. The first scan of a large archive takes longer than a call may,
+// so it outlives its caller. Anybody may ask for a withdrawal, so long scans take at most a tenth of the time.
 func (c *Claims) scan(ctx context.Context) error {
 	done := c.scans.DoChan("", func() (_ any, err error) {
 		began := time.Now()

@@ -37,7 +37,8 @@ func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains) (err error) {
 			return fmt.Errorf("recovery: %w", failed)
 		}
 		for _, e := range after.Reverted {
-			facts.Reverted = append(facts.Reverted, decide.Batch{Number: e.Number, Hash: e.HeaderHash, Root: e.PostRoot})
+			facts.Reverted = append(facts.Reverted,
+				decide.Batch{Number: e.Number, Hash: e.HeaderHash, Root: e.PostRoot})
 		}
 	}
 	begins := decide.Begin(facts)
@@ -55,7 +56,8 @@ func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains) (err error) {
 	}
 	p.inherits = in
 	p.Report.Decisions = outcome{
-		origin: p.learned.newest, in: in, begins: begins, whole: whole != nil, sessions: whole != nil && p.backup == nil,
+		origin: p.learned.newest, in: in, begins: begins,
+		whole: whole != nil, sessions: whole != nil && p.backup == nil,
 	}.report()
 	return nil
 }

@@ -48,8 +48,8 @@ func WriteDecisions(
 	return archive.Put(ctx, decisionsName(g.Lineage, term), append(w.Buf, encoded...))
 }
 
-// RemoveOldDecisions removes the records of the terms before one that has a record. The last of them stays, for a reader
-// that listed the records before the new one was written.
+// RemoveOldDecisions removes the records of the terms before one that has a record. The last of them stays, for a
+// reader that listed the records before the new one was written.
 func RemoveOldDecisions(ctx context.Context, archive *da.Archive, lineage [16]byte, term uint64) error {
 	names, err := decisionsNames(ctx, archive, lineage)
 	for ; err == nil && len(names) > 1 && names[1] < decisionsName(lineage, term); names = names[1:] {

@@ -118,8 +118,8 @@ func (p *Plan) lineagesOf(ctx context.Context, loaded origin) (lineages [][16]by
 	return lineages, nil
 }
 
-// withNewestCheckpoint adds the newest intact checkpoint to the states, unless one of them is as new. It need not be one
-// that the book can start from. unread says that a newer one could not be read.
+// withNewestCheckpoint adds the newest intact checkpoint to the states, unless one of them is as new. It need not be
+// one that the book can start from. unread says that a newer one could not be read.
 func (p *Plan) withNewestCheckpoint(
 	ctx context.Context, states []origin, lineages [][16]byte,
 ) (_ []origin, unread bool) {

@@ -113,14 +113,16 @@ func TestDecisionsSurviveEveryRecovery(t *testing.T) {
 	for _, minVersion := range []uint32{fsm.Cores, fsm.Version} {
 		w := newDecidingWorld(t, minVersion)
 		old := w.copies()
-		w.decide(cursor.WithdrawalLimited{Asset: 1, Daily: 25}, cursor.Named{Listing: cursor.Listing{ID: 1}, Symbol: "ETH"},
+		w.decide(cursor.WithdrawalLimited{Asset: 1, Daily: 25},
+			cursor.Named{Listing: cursor.Listing{ID: 1}, Symbol: "ETH"},
 			cursor.Configured{Setting: cursor.SettingCoreRequired, Value: 1})
 		w.withdraw("")
 		w.batch(0)
 		w.rollBack(1)
-		w.must(command.TypeActivate, command.Activate{MinVersion: minVersion, ProgramVersion: 2, AtBatch: 2}.Append(nil))
+		w.must(command.TypeActivate,
+			command.Activate{MinVersion: minVersion, ProgramVersion: 2, AtBatch: 2}.Append(nil))
 		terms := command.LeaseTerms{Holder: "a", Mode: command.Checked, DurationMs: 5000}
-		w.must(command.TypeLead, command.Lead{Nonce: [16]byte{1}, Owner: "a", Terms: terms, TimeMs: w.now()}.Append(nil))
+		w.must(command.TypeLead, command.Lead{Nonce: [16]byte{1}, Owner: "a", Terms: terms}.Append(nil))
 		w.halt(cursor.ScopeIntake)
 		w.record(submitter)
 		for _, way := range []string{"l1", "da", "restore", "quorum"} {
@@ -131,7 +133,7 @@ func TestDecisionsSurviveEveryRecovery(t *testing.T) {
 			for what, kept := range map[string]bool{
 				"versions":  s.MinVersion == minVersion && s.ProgramVersion == 2,
 				"lease":     s.Lease.State == fsm.LeaseEnded && s.Lease.Epoch == 1,
-				"limit":     slices.Equal(c.Outflows(s.ClockMs), []cursor.Outflow{{Asset: 1, Daily: 25, Withdrawn: 10}}),
+				"limit":     slices.Equal(c.Outflows(got.ms), []cursor.Outflow{{Asset: 1, Daily: 25, Withdrawn: 10}}),
 				"setting":   c.CoreRequired(),
 				"symbol":    c.Symbol(cursor.Listing{ID: 1}) == "ETH",
 				"rollback":  s.Batch == 1 && len(c.Rollbacks()) == 1 && c.Rollbacks()[0].Index <= s.Index,
@@ -209,7 +211,8 @@ func TestWhoseDecisionsCount(t *testing.T) {
 	expect("after a trial", 1)
 	first, _ := w.m.Cursor().Batch(1)
 	for _, lineage := range [][16]byte{trial.m.Position().Lineage, {99}} { // the second never runs
-		_, err := w.contract.Send(t.Context(), w.signer(guardian), w.contract.TakeOverOrder(lineage, 1, first.HeaderHash))
+		_, err := w.contract.Send(t.Context(), w.signer(guardian),
+			w.contract.TakeOverOrder(lineage, 1, first.HeaderHash))
 		w.check(err)
 		expect("after a take-over", 2)
 	}

@@ -37,8 +37,8 @@ const (
 	fateLost    = "lost"
 )
 
-// fateRow says what every recovery does with some fields of fsm's replica and of its cursor. A test fails if a field has
-// no row. fsm.Decisions and fsm.Inheritance carry the kept ones.
+// fateRow says what every recovery does with some fields of fsm's replica and of its cursor. A test fails if a field
+// has no row. fsm.Decisions and fsm.Inheritance carry the kept ones.
 type fateRow struct {
 	name, fields, fate string
 	why                string                 // unless it is kept
@@ -57,8 +57,8 @@ var fates = []fateRow{
 	{name: "versions", fields: "minVersion activations", fate: fateKept, value: outcome.versions},
 	{name: keysPart, fate: fateKept, value: outcome.keys},
 	{
-		name: "heads, queue, contract", fields: "heads batchList observedChain depositQueue contract", fate: fateDerived,
-		why: "from L1, with its reverts, pause, freeze, roles and programs",
+		name: "heads, queue, contract", fields: "heads batchList observedChain depositQueue contract",
+		fate: fateDerived, why: "from L1, with its reverts, pause, freeze, roles and programs",
 	},
 	{
 		name: "sessions", fields: "sessions", fate: fateDropped, why: "their clients may have seen later receipts",
@@ -109,13 +109,15 @@ func (o outcome) report() *DecisionsReport {
 	}
 	if o.Decisions == nil {
 		r.Warnings = append(r.Warnings, "no source has the decisions: the cluster has no limits and a free lease, the "+
-			"configuration's settings, and this release's minimum version; `holdfast config apply FILE` sets saved values")
+			"configuration's settings, and this release's minimum version; "+
+			"`holdfast config apply FILE` sets saved values")
 	} else if r.Unknown {
 		r.Warnings = append(r.Warnings, "later halts, rollbacks and settings may be missing: "+
 			"check `holdfast config list`, and the batches that L1 lacks")
 	}
 	if r.HeldBack > 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("batch %d is part of the state, although %s", r.HeldBack, o.begins.Hold))
+		r.Warnings = append(r.Warnings,
+			fmt.Sprintf("batch %d is part of the state, although %s", r.HeldBack, o.begins.Hold))
 	}
 	if r.Halted {
 		r.Warnings = append(r.Warnings, "the cluster begins halted; `holdfast status` then prints the remedies")

@@ -11,8 +11,8 @@ func (w writer) recovery(s *source, leads bool) {
 	w.flag("da_archive_only", "Whether the archive is the only DA provider, and is not declared replicated.",
 		s.archiveOnly)
 	if age, known := s.manager.Keeper.BackupAge(); known {
-		w.gauge("backup_age_seconds", "Age of the last complete `holdfast backup`, or of the history if its lineage has "+
-			"none; only on the leader.", age.Seconds())
+		w.gauge("backup_age_seconds", "Age of the last complete `holdfast backup`, or of the history if "+
+			"its lineage has none; only on the leader.", age.Seconds())
 	}
 	if age, due, known := s.manager.Keeper.CheckpointAge(); known {
 		w.gauge("checkpoint_age_seconds", "Age of the newest checkpoint, or of the lineage if it has none; "+

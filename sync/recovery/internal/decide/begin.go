@@ -145,8 +145,8 @@ func (r Recovered) hold(x Batch) Hold {
 		return HoldRolledBack
 	}
 	for _, gone := range r.Reverted {
-		// Roots are compared, because an earlier recovery gives a batch another header. A batch without a root may be the
-		// beginning of the reverted one. After a rollback of that one, the batch of its number is a replacement.
+		// Roots are compared, because an earlier recovery gives a batch another header. A batch without a root may be
+		// the beginning of the reverted one. After a rollback of that one, the batch of its number is a replacement.
 		same := gone.Number == x.Number && (x.Root == gone.Root || x.Root == [32]byte{})
 		if same && !removed(r.Rollbacks, gone.Hash) {
 			return HoldReverted

@@ -34,7 +34,8 @@ func TestShared(t *testing.T) {
 		return batch.Header{FirstSequence: first, LastSequence: last, FirstTimeMs: ms, PostRoot: [32]byte{root}}
 	}
 	for source, want := range map[batch.Header]uint64{
-		of(5, 9, 1, 1): 9, of(5, 9, 1, 2): 0, of(5, 7, 1, 0): 7, of(5, 12, 1, 0): 9, of(5, 7, 2, 0): 0, of(4, 7, 1, 0): 0,
+		of(5, 9, 1, 1): 9, of(5, 9, 1, 2): 0, of(5, 7, 1, 0): 7, of(5, 12, 1, 0): 9,
+		of(5, 7, 2, 0): 0, of(4, 7, 1, 0): 0,
 	} {
 		if got := Shared(source, of(5, 9, 1, 1)); got != want {
 			t.Errorf("%+v: %d, want %d", source, got, want)

@@ -112,9 +112,11 @@ func runBackup(ctx context.Context, a *app.App, file, to string, repair bool) (e
 		"see deploy/manual/runbooks/HoldfastDataMissing.md", len(copied.Damaged))
 }
 
-// checkClaims looks for the batches of a new backup's withdrawals. A backup must not fail because L1 is down, so it then
-// looks for those of the paid ones too.
-func checkClaims(ctx context.Context, a *app.App, cfg *config.Config, b *recovery.Backup) (recovery.BackupClaims, error) {
+// checkClaims looks for the batches of a new backup's withdrawals. A backup must not fail because L1 is down, so it
+// then looks for those of the paid ones too.
+func checkClaims(
+	ctx context.Context, a *app.App, cfg *config.Config, b *recovery.Backup,
+) (recovery.BackupClaims, error) {
 	if cfg.Anchoring() {
 		var claims recovery.BackupClaims
 		l1, contract, err := onchain.Open(ctx, cfg)

@@ -23,7 +23,8 @@ func newConfigExport(a *app.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "export", Short: "Print the values that config set gave, for config apply", Args: cli.NoArgs,
 		Annotations: cli.Traits(cli.OnlyReads),
-		Long: "Export prints the replicated settings and withdrawal limits as a JSON object. It names assets by id and\n" +
+		Long: "Export prints the replicated settings and withdrawal limits as a JSON object. " +
+			"It names assets by id and\n" +
 			"amounts in base units, so the result also applies to a cluster that has lost its symbols.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			resp, err := remote.Ask(cmd.Context(), a.Cluster, pb.NewAdminServiceClient,
@@ -48,7 +49,8 @@ func newConfigExport(a *app.App) *cobra.Command {
 func newConfigApply(a *app.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "apply FILE", Short: "Set the values that config export printed", Args: cli.ExactArgs("FILE"),
-		Long: "Apply sets each key of the file, and leaves the other keys as they are. If the cluster refuses a value,\n" +
+		Long: "Apply sets each key of the file, and leaves the other keys as they are. " +
+			"If the cluster refuses a value,\n" +
 			"it still sets the others, and then fails. It is safe to repeat.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			values, err := readExported(args[0])

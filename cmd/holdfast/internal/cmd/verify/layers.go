@@ -73,7 +73,8 @@ func newVerifyRecoverable(a *app.App) *cobra.Command {
 		Use: "recoverable", Short: "Check whether this history could be recovered now", Args: cli.NoArgs,
 		Annotations: cli.Traits(cli.OnlyReads),
 		Long: "Recoverable has a replica read what `recover l1` would read: the newest intact checkpoint that L1 anchors, and every\n" +
-			"batch that L1 holds after it. Without an L1 it reads up to the newest published batch. It executes no batch.\n" +
+			"batch that L1 holds after it. Without an L1 it reads up to the newest published batch. " +
+			"It executes no batch.\n" +
 			"It also looks in the archive for the batch of every unclaimed withdrawal.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			result, err := app.AwaitResult(cmd.Context(), a, wait, (*client.Client).RecoverStatus)
