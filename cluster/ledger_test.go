@@ -133,14 +133,16 @@ func (l *ledger) apply(log *raft.Log) *fsm.Result {
 			l.onSeal(l.Seals[len(l.Seals)-1])
 		}
 	case command.TypeCursor:
-		l.Actions++
+		if !cursor.IsHalting(body) {
+			l.Actions++
+		} else if halt, err := cursor.DecodeEvent(body); err == nil {
+			halted := cursor.New()
+			_ = halted.Apply(halt, cursor.Context{})
+			l.cursor.Store(halted)
+			l.Halts++
+		}
 	case command.TypeHalt:
 		l.Halts++
-		if h, err := command.DecodeHalt(body); err == nil {
-			halted := cursor.New()
-			halted.Halt(h.Scope, h.Reason, h.Exit, cursor.Context{})
-			l.cursor.Store(halted)
-		}
 	case command.TypeQuarantine:
 		l.Quarantines++
 	default:
