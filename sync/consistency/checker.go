@@ -43,6 +43,9 @@ type Config struct {
 	Local Local
 	L1    L1
 	DA    DA
+	// View, if set, returns L1 as of one block, the newest one after the followed block. The comparison with the contract
+	// then reads that alone.
+	View func(ctx context.Context, followed cursor.BlockRef) (L1, error)
 	// Headers gives the headers of batches that this replica does not keep any more; nil: old batches are not sampled.
 	Headers Headers
 	// Pruned gives the batch up to which payloads may have been removed on purpose; nil: none were.

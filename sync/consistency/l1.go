@@ -39,13 +39,20 @@ type L1 interface {
 	Commit(ctx context.Context, batch uint64) (Committed, error)
 }
 
-// errMoved says that the data read from L1 are of another chain than the cursor's. The follower has yet to follow a
+// ErrMoved says that the data read from L1 are of another chain than the cursor's. The follower has yet to follow a
 // reorganization, or one came during the reading.
-var errMoved = errors.New("the chain has moved, the follower has yet to follow")
+var ErrMoved = errors.New("the chain has moved, the follower has yet to follow")
 
 // checkL1 compares local headers with the contract's.
 func (c *Checker) checkL1(ctx context.Context, cur *cursor.Cursor) cursor.Verdict {
-	held, block, err := c.config.L1.LastCommitted(ctx)
+	l1 := c.config.L1
+	if c.config.View != nil {
+		var err error
+		if l1, err = c.config.View(ctx, cur.Follow().Latest); err != nil {
+			return unknown(cursor.LocalL1, 0, causeOf(err), err)
+		}
+	}
+	held, block, err := l1.LastCommitted(ctx)
 	if err != nil {
 		return unknown(cursor.LocalL1, 0, cursor.CauseUnreachable, err)
 	}
@@ -53,7 +60,7 @@ func (c *Checker) checkL1(ctx context.Context, cur *cursor.Cursor) cursor.Verdic
 	if contract := cur.Contract(); contract.Frozen { // later batches can never be verified, whoever committed them
 		last = min(last, contract.Verified)
 	}
-	if verdict, contradicted := c.checkFinality(ctx, cur, last, block); contradicted {
+	if verdict, contradicted := checkFinality(ctx, l1, cur, last, block); contradicted {
 		return verdict
 	}
 	if last > cur.Heads().Sealed {
@@ -67,7 +74,7 @@ func (c *Checker) checkL1(ctx context.Context, cur *cursor.Cursor) cursor.Verdic
 		return unknown(cursor.LocalL1, 0, cursor.CauseMoving,
 			fmt.Errorf("the L1 endpoint is at block %d, the cursor has followed it to %d", block, followed))
 	}
-	first, anchored, err := c.firstDifference(ctx, cur, min(last, cur.Heads().Sealed))
+	first, anchored, err := firstDifference(ctx, l1, cur, min(last, cur.Heads().Sealed))
 	if err != nil {
 		return unknown(cursor.LocalL1, 0, causeOf(err), err)
 	}
@@ -76,7 +83,7 @@ func (c *Checker) checkL1(ctx context.Context, cur *cursor.Cursor) cursor.Verdic
 		verdict = differing(cur, first, anchored)
 	}
 	if verdict.Finding.Stops() {
-		if err = c.sameChain(ctx, cur); err == nil {
+		if err = checkFollowed(ctx, l1, cur); err == nil && c.config.View == nil {
 			err = c.sameContract(ctx, held, first, anchored)
 		}
 		if err != nil {
@@ -86,37 +93,36 @@ func (c *Checker) checkL1(ctx context.Context, cur *cursor.Cursor) cursor.Verdic
 	return verdict
 }
 
-// sameContract returns an error unless the contract still shows what a finding rests on: its newest batch, and its
-// record of the first batch that differs, if there is one. The client may have changed its endpoint before sameChain.
-// Then the finding could be of a new branch, while an endpoint that is stuck on the old one confirmed the follow point.
+// sameContract is for callers whose L1 has no views, so that each call may read another branch. It returns an error
+// unless the contract still shows what a finding rests on.
 func (c *Checker) sameContract(ctx context.Context, held, first uint64, anchored Anchored) error {
 	if first != 0 {
 		again, err := c.config.L1.Anchored(ctx, first)
 		if err == nil && again != anchored {
-			return fmt.Errorf("batch %d changed while it was read: %w", first, errMoved)
+			return fmt.Errorf("batch %d changed while it was read: %w", first, ErrMoved)
 		}
 		return err
 	}
 	again, _, err := c.config.L1.LastCommitted(ctx)
 	if err == nil && again != held {
-		return fmt.Errorf("L1 held batch %d, and then batch %d: %w", held, again, errMoved)
+		return fmt.Errorf("L1 held batch %d, and then batch %d: %w", held, again, ErrMoved)
 	}
 	return err
 }
 
 // checkFinality looks for a reorg below the finalized block, which the follower never follows. The follower halts
 // anchoring when it finds one, so a cluster that anchors needs no further call.
-func (c *Checker) checkFinality(ctx context.Context, cur *cursor.Cursor, last, block uint64) (cursor.Verdict, bool) {
+func checkFinality(ctx context.Context, l1 L1, cur *cursor.Cursor, last, block uint64) (cursor.Verdict, bool) {
 	final := cur.Follow().Finalized
 	if !cur.Halted(cursor.ScopeAnchoring) || final == (cursor.BlockRef{}) || block < final.Number {
 		return cursor.Verdict{}, false
 	}
-	hash, err := c.config.L1.BlockHash(ctx, final.Number)
+	hash, err := l1.BlockHash(ctx, final.Number)
 	if err != nil || hash == final.Hash { // an endpoint may have pruned the block
 		return cursor.Verdict{}, false
 	}
 	common := min(last, cur.Heads().Sealed)
-	first, _, _ := c.firstDifference(ctx, cur, common) // the finding stands even if the contract cannot be read now
+	first, _, _ := firstDifference(ctx, l1, cur, common) // the finding stands even if the contract cannot be read now
 	return cursor.Verdict{
 		Pair: cursor.LocalL1, Batch: cmp.Or(first, common+1), Finding: cursor.Divergent, Cause: cursor.CauseContradiction,
 		Detail: fmt.Sprintf("L1 contradicts what it had finalized: block %d is %x, was finalized as %x",
@@ -126,25 +132,25 @@ func (c *Checker) checkFinality(ctx context.Context, cur *cursor.Cursor, last, b
 
 // causeOf tells a chain that moves from one that does not answer.
 func causeOf(err error) cursor.Cause {
-	if errors.Is(err, errMoved) {
+	if errors.Is(err, ErrMoved) {
 		return cursor.CauseMoving
 	}
 	return cursor.CauseUnreachable
 }
 
-// sameChain returns an error if the follow point is not canonical any more. Then nothing that was read of the contract
+// checkFollowed returns an error if l1 does not continue the follow point. Then nothing that was read of the contract
 // counts against the cursor.
-func (c *Checker) sameChain(ctx context.Context, cur *cursor.Cursor) error {
+func checkFollowed(ctx context.Context, l1 L1, cur *cursor.Cursor) error {
 	followed := cur.Follow().Latest
 	if followed == (cursor.BlockRef{}) {
 		return nil
 	}
-	hash, err := c.config.L1.BlockHash(ctx, followed.Number)
+	hash, err := l1.BlockHash(ctx, followed.Number)
 	if err != nil {
 		return err
 	}
 	if hash != followed.Hash {
-		return fmt.Errorf("block %d is %x, was followed as %x: %w", followed.Number, hash, followed.Hash, errMoved)
+		return fmt.Errorf("block %d is %x, was followed as %x: %w", followed.Number, hash, followed.Hash, ErrMoved)
 	}
 	return nil
 }
@@ -193,19 +199,19 @@ func (c *Checker) compareHeads(cur *cursor.Cursor, last, block uint64) cursor.Ve
 
 // firstDifference returns the first batch up to newest whose header hash or root in the contract is not the local one,
 // with the contract's record of it; 0 if there is none. Batches that the cursor no longer records are final.
-func (c *Checker) firstDifference(ctx context.Context, cur *cursor.Cursor, newest uint64) (uint64, Anchored, error) {
+func firstDifference(ctx context.Context, l1 L1, cur *cursor.Cursor, newest uint64) (uint64, Anchored, error) {
 	var found Anchored // of the lowest batch that is known to differ
 	first, err := First(max(cur.Heads().Finalized, 1), newest, func(n uint64) (bool, error) {
 		record, ok := cur.Batch(n)
 		if !ok {
 			return true, nil
 		}
-		anchored, err := c.config.L1.Anchored(ctx, n)
+		anchored, err := l1.Anchored(ctx, n)
 		if err != nil {
 			return false, err
 		}
 		if anchored == (Anchored{}) {
-			return false, fmt.Errorf("batch %d is gone while it was read: %w", n, errMoved)
+			return false, fmt.Errorf("batch %d is gone while it was read: %w", n, ErrMoved)
 		}
 		if anchored.HeaderHash == record.HeaderHash && anchored.Root == record.Root {
 			return true, nil

@@ -12,19 +12,11 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// chainWasReset returns an [*AnotherChainError] if the chain began anew. Along one chain the time rises with the block number,
-// so a head that is lower and yet later than a followed block belongs to another chain. The result is nil if the endpoint may
-// only lag.
-func (f *Follower) chainWasReset(ctx context.Context, cur *cursor.Cursor, head Block) error {
-	followed := cur.Follow().Latest
-	later := func(b Block) bool { return b.Number < followed.Number && b.TimeMs > followed.TimeMs }
-	if !later(head) {
-		return nil
-	}
-	for _, v := range f.client.router.voteOn(ctx, Latest) {
-		if v.err == nil && !later(v.block) {
-			return nil // this endpoint serves the followed chain, or lags on it
-		}
+// shorterChain judges a head below all that the follower can go back to. Along one chain the time rises with the block
+// number, so a head that is lower and yet later than the followed block belongs to a chain that began anew.
+func shorterChain(followed cursor.BlockRef, head Block) error {
+	if head.Number >= followed.Number || head.TimeMs <= followed.TimeMs {
+		return fmt.Errorf("%w: it is at block %d of %d", ErrBehind, head.Number, followed.Number)
 	}
 	return &AnotherChainError{Head: head.Number, Followed: followed.Number, What: "its newest block is later all the same: it was reset"}
 }
@@ -41,7 +33,7 @@ func (f *Follower) asAnotherChain(ctx context.Context, head Block, err error) er
 	if !contradicted || cur.Heads().Committed == 0 && cur.Inbox().To == 0 {
 		return err
 	}
-	if _, gone := f.contract.Inspect(ctx, 0, Latest); !errors.Is(gone, ErrNoContract) {
+	if _, gone := f.contract.Inspect(ctx, 0, head.View()); !errors.Is(gone, ErrNoContract) {
 		return err
 	}
 	return &AnotherChainError{Head: head.Number, Followed: followed, What: fmt.Sprintf("has no contract at %x", f.cfg.Contract), Err: err}

@@ -42,7 +42,7 @@ type Listing struct {
 
 // Listings reads every listed asset at a block, in the order of the listing.
 func (c *Contract) Listings(ctx context.Context, at Block) ([]Listing, error) {
-	rows, err := readAt(ctx, c, at, c.binding.PackListings(), c.binding.UnpackListings)
+	rows, err := read(ctx, c, at.View(), c.binding.PackListings(), c.binding.UnpackListings)
 	if err != nil {
 		return nil, fmt.Errorf("read the listed assets: %w", err)
 	}

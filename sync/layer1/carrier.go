@@ -1,17 +1,20 @@
 package layer1
 
 // A carrier is the transaction on the canonical chain that committed a batch. It is found by the contract's state and the commit's
-// event. Its block is read again by number, to see that it is canonical.
+// event.
 
 import (
+	"cmp"
 	"context"
-	"errors"
+	"crypto/sha256"
 	"fmt"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
@@ -45,11 +48,11 @@ func (c *Contract) CarrierOf(ctx context.Context, event CommitEvent) (da.Carrier
 
 // transactionOf reads the transaction of a commit, and the canonical block that holds it.
 func (c *Contract) transactionOf(ctx context.Context, event CommitEvent) (minedTx, Block, error) {
-	tx, err := c.client.transaction(ctx, event.TxHash)
+	tx, err := c.client.transaction(ctx, event.TxHash, event.Block)
 	if err != nil {
 		return minedTx{}, Block{}, err
 	}
-	block, err := c.client.canonical(ctx, event.Block, tx.block)
+	block, err := c.client.Block(ctx, ViewOf(cursor.BlockRef{Number: event.Block, Hash: tx.block}))
 	if err != nil {
 		return minedTx{}, Block{}, fmt.Errorf("transaction %x: %w", event.TxHash, err)
 	}
@@ -64,7 +67,38 @@ type minedTx struct {
 	blobs [][32]byte // versioned hashes
 }
 
-func (c *Client) transaction(ctx context.Context, hash [32]byte) (minedTx, error) {
+// transaction reads a mined transaction. Nodes drop old transactions from their index, so it also looks into the block
+// of a number, unless that is 0.
+func (c *Client) transaction(ctx context.Context, hash [32]byte, block uint64) (minedTx, error) {
+	tx, err := agreed(ctx, c.router, question[minedTx]{
+		method: "eth_getTransactionByHash", at: AtNumber(block),
+		key: func(tx minedTx) string {
+			return fmt.Sprintf("%x %x %x %x", sha256.Sum256(tx.input), tx.block, tx.from, tx.blobs)
+		},
+		ask: func(ctx context.Context, e *endpoint) (minedTx, error) {
+			ask := c.router.oneEndpoint(ctx, e)
+			tx, err := readTransaction(hash, ask, "eth_getTransactionByHash", common.Hash(hash))
+			if !refusal(err) || block == 0 {
+				return tx, err
+			}
+			var in struct {
+				Hash         common.Hash   `json:"hash"`
+				Transactions []common.Hash `json:"transactions"`
+			}
+			unread := ask(&in, "eth_getBlockByNumber", AtNumber(block), false)
+			if i := slices.Index(in.Transactions, hash); i >= 0 {
+				return readTransaction(hash, ask, "eth_getTransactionByBlockHashAndIndex", in.Hash, hexutil.Uint(i))
+			}
+			return tx, cmp.Or(unread, err)
+		},
+	})
+	if pruned(err) {
+		err = fmt.Errorf("%w: %s", err, historyAdvice)
+	}
+	return tx, err
+}
+
+func readTransaction(hash [32]byte, ask requester, method string, args ...any) (minedTx, error) {
 	var raw *struct {
 		Hash      common.Hash    `json:"hash"`
 		From      common.Address `json:"from"`
@@ -72,7 +106,7 @@ func (c *Client) transaction(ctx context.Context, hash [32]byte) (minedTx, error
 		Input     *hexutil.Bytes `json:"input"`
 		Blobs     []common.Hash  `json:"blobVersionedHashes"`
 	}
-	if err := c.router.call(ctx, &raw, "eth_getTransactionByHash", common.Hash(hash)); err != nil {
+	if err := ask(&raw, method, args...); err != nil {
 		return minedTx{}, fmt.Errorf("read transaction %x: %w", hash, err)
 	}
 	switch {
@@ -81,7 +115,7 @@ func (c *Client) transaction(ctx context.Context, hash [32]byte) (minedTx, error
 	case raw.Input == nil || raw.Hash != hash:
 		return minedTx{}, fmt.Errorf("read transaction %x: %w", hash, errMalformedAnswer)
 	case len(raw.Blobs) > da.MaxBlobs:
-		return minedTx{}, errors.Join(fmt.Errorf("read transaction %x: %d blobs", hash, len(raw.Blobs)), errMalformedAnswer)
+		return minedTx{}, fmt.Errorf("read transaction %x: the answer has %d blobs, more than any commit", hash, len(raw.Blobs))
 	}
 	tx := minedTx{block: *raw.BlockHash, from: raw.From, input: *raw.Input}
 	for _, h := range raw.Blobs {

@@ -17,6 +17,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/types"
 
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
 
@@ -81,7 +82,7 @@ func (c *Contract) changeOf(ctx context.Context, e *abi.Event, log *types.Log) (
 	if err := e.Inputs.UnpackIntoMap(values, log.Data); err != nil {
 		return Change{}, fmt.Errorf("%s: %w", e.Name, err)
 	}
-	block, err := c.client.canonical(ctx, log.BlockNumber, log.BlockHash)
+	block, err := c.client.Block(ctx, ViewOf(cursor.BlockRef{Number: log.BlockNumber, Hash: log.BlockHash}))
 	if err != nil {
 		return Change{}, err
 	}

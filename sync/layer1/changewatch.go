@@ -90,7 +90,7 @@ func (w *ChangeWatch) readNew(ctx context.Context) error {
 	}
 	again := uint64(changeOverlap)
 	if head.ParentHash != w.head.Hash {
-		if _, err = c.client.canonical(ctx, w.head.Number, w.head.Hash); errors.Is(err, errReorged) {
+		if _, err = c.client.blockOf(ctx, head.Ref(), w.head.Number, w.head.Hash); errors.Is(err, ErrReorged) {
 			again = MaxReorg
 		} else if err != nil {
 			return err

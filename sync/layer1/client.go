@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/ethereum/go-ethereum/common/lru"
 	"github.com/ethereum/go-ethereum/rpc"
 )
 
@@ -22,7 +23,7 @@ type ClientConfig struct {
 	Endpoints []string
 	// ChainID that every endpoint must state.
 	ChainID uint64
-	// Quorum is how many endpoints must state the same hash before a block
+	// Quorum is how many endpoints must state the same before a block, a log or a state
 	// counts; with 0 or 1 the answer of one endpoint is enough.
 	Quorum int
 	// Timeout of one request to one endpoint; 0 means 5 s.
@@ -63,7 +64,15 @@ func webURL(raw string) (u *url.URL, ok bool) {
 }
 
 // Client talks to the L1 over JSON-RPC with failover between endpoints. It may be used concurrently.
-type Client struct{ router *router }
+type Client struct {
+	router *router
+	close  context.CancelFunc
+	heads  heads
+	blocks *lru.Cache[[32]byte, Block] // by hash
+	states *lru.Cache[stateKey, stateAnswer]
+	// rewinds has, by the hash of a former head, the number of the first older head that was seen after it.
+	rewinds *lru.Cache[[32]byte, uint64]
+}
 
 // NewClient makes a client without sending a request. If the L1 is down, the
 // first request reports it.
@@ -72,7 +81,8 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 		return nil, fmt.Errorf("L1 client configuration: %w", err)
 	}
 	r := &router{
-		chainID: cfg.ChainID, quorum: cfg.Quorum, timeout: cmp.Or(cfg.Timeout, defaultRequestTimeout), log: orDiscard(cfg.Logger),
+		chainID: cfg.ChainID, quorum: max(cfg.Quorum, 1), timeout: cmp.Or(cfg.Timeout, defaultRequestTimeout),
+		log: orDiscard(cfg.Logger),
 	}
 	for _, raw := range cfg.Endpoints {
 		u, _ := webURL(raw) // Validate has accepted it
@@ -91,13 +101,20 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 		}
 		r.endpoints = append(r.endpoints, e)
 	}
-	return &Client{router: r}, nil
+	c := &Client{
+		router: r, blocks: lru.NewCache[[32]byte, Block](cached), states: lru.NewCache[stateKey, stateAnswer](cached),
+		rewinds: lru.NewCache[[32]byte, uint64](cached),
+	}
+	r.ranking = r.endpoints
+	r.open, c.close = context.WithCancel(context.Background())
+	return c, nil
 }
 
 func orDiscard(log *slog.Logger) *slog.Logger { return cmp.Or(log, slog.New(slog.DiscardHandler)) }
 
 // Close releases the connections.
 func (c *Client) Close() {
+	c.close()
 	for _, e := range c.router.endpoints {
 		e.rpc.Close()
 	}
@@ -109,22 +126,22 @@ func (c *Client) ChainID() uint64 { return c.router.chainID }
 // CheckChain asks every endpoint for its chain id. It returns nil if at least
 // one states the expected one and none states another.
 func (c *Client) CheckChain(ctx context.Context) error {
-	failed := &TransportError{Method: "eth_chainId"}
-	for _, e := range c.router.endpoints {
-		askCtx, cancel := context.WithTimeout(ctx, c.router.timeout)
-		err := c.router.identify(askCtx, e)
-		cancel()
-		if is[*WrongChainError](err) {
-			return err
-		}
-		if err != nil {
-			failed.Causes = append(failed.Causes, err)
+	b := newBallot(c.router, func(ctx context.Context, e *endpoint) (struct{}, error) {
+		ctx, cancel := context.WithTimeout(ctx, c.router.timeout)
+		defer cancel()
+		return struct{}{}, c.router.identify(ctx, e)
+	})
+	b.askAll(ctx, nil)
+	for _, v := range b.votes {
+		if is[*WrongChainError](v.err) {
+			return v.err
 		}
 	}
-	if len(failed.Causes) == len(c.router.endpoints) {
-		return failed
+	if b.heard > 0 {
+		return nil
 	}
-	return nil
+	_, err := (&question[struct{}]{method: "eth_chainId"}).failure(ctx, b, 1, false)
+	return err
 }
 
 // Tag names the block at which a request reads the chain.

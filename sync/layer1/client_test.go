@@ -79,7 +79,7 @@ func TestWrongChain(t *testing.T) {
 func TestFailover(t *testing.T) {
 	t.Parallel()
 	a, b := startChain(t, embedded.Config{}), startChain(t, embedded.Config{})
-	if _, err := b.Mine(2); err != nil {
+	if _, err := b.Mine(1); err != nil {
 		t.Fatal(err)
 	}
 	c := newClient(t, 1337, a.URL(), b.URL())
@@ -96,9 +96,9 @@ func TestFailover(t *testing.T) {
 			c.SetTimeoutForTest(10 * impatience)
 		}
 		a.SetFault(fault)
-		height(2)
+		height(1)
 		a.SetFault(embedded.FaultNone)
-		height(2) // stays
+		height(1) // stays
 		b.SetFault(fault)
 		height(0)
 		b.SetFault(embedded.FaultNone)
@@ -130,6 +130,9 @@ func TestDefiniteAnswers(t *testing.T) {
 	if _, err := c.Call(t.Context(), [20]byte{}, nil, layer1.Latest); !errors.As(err, &answer) || string(answer.Data) != "\x01\x02\x03\x04" {
 		t.Errorf("call: %v", err)
 	}
+	if calls.Load() != 2 { // the chain id, and the send, which goes to every endpoint
+		t.Errorf("%d requests to the other endpoint: a definite answer failed over", calls.Load())
+	}
 	if _, err := c.Receipt(t.Context(), [32]byte{}); !errors.Is(err, layer1.ErrNotFound) {
 		t.Errorf("receipt: %v", err)
 	}
@@ -138,9 +141,6 @@ func TestDefiniteAnswers(t *testing.T) {
 	}
 	if _, err := c.Block(t.Context(), layer1.Latest); errors.Is(err, layer1.ErrNoFinality) || !errors.As(err, &answer) {
 		t.Errorf("latest: %v", err)
-	}
-	if calls.Load() != 3 { // the send goes to every endpoint, and a receipt that one lacks is looked for at the others
-		t.Errorf("%d requests to the other endpoint: a definite answer failed over", calls.Load())
 	}
 	throttled, _ := node(t, map[string]string{"eth_chainId": id, "eth_getTransactionCount": `"error":{"code":-32005,"message":"limit exceeded"}`})
 	good, _ := node(t, map[string]string{"eth_chainId": id, "eth_getTransactionCount": `"result":"0x7"`})

@@ -64,16 +64,13 @@ func (c *Contract) VerificationOf(ctx context.Context, seen Inspection) (VerifyE
 	if !seen.Verified() {
 		return VerifyEvent{}, fmt.Errorf("verification of batch %d: L1 is at %d", seen.Number, seen.State.LastVerified)
 	}
-	terms, err := c.Terms(ctx, AtNumber(seen.Block.Number))
+	terms, err := c.Terms(ctx, seen.Block.View())
 	if err != nil {
 		return VerifyEvent{}, err
 	}
 	topics := ofBatch(seen.Number)
 	if terms.Version >= ContractVersion2 { // no topic names a batch in the middle of a range
-		topics = []any{[]common.Hash{
-			crypto.Keccak256Hash([]byte("BatchVerified(uint64,bytes32,bytes32)")),
-			crypto.Keccak256Hash([]byte("RangeVerified(uint64,uint64,bytes32,bytes32)")),
-		}}
+		topics = verifyTopics()
 	}
 	m := markReader{of: func(state contract.InspectOutput) mark {
 		return mark{number: min(state.State.LastVerified, seen.Number)}
@@ -89,7 +86,7 @@ func (c *Contract) VerificationOf(ctx context.Context, seen Inspection) (VerifyE
 	if err != nil {
 		return VerifyEvent{}, err
 	}
-	block, err := c.client.canonical(ctx, log.BlockNumber, log.BlockHash)
+	block, err := c.client.blockOf(ctx, seen.Block.Ref(), log.BlockNumber, log.BlockHash)
 	if err != nil {
 		return VerifyEvent{}, err
 	}
@@ -105,4 +102,38 @@ func (c *Contract) verifies(log *types.Log, seen Inspection) (bool, error) {
 		return err == nil && e.HeaderHash == seen.HeaderHash, err
 	}
 	return false, nil
+}
+
+// verifyTopics selects the events of verifications.
+func verifyTopics() []any {
+	return []any{[]common.Hash{
+		crypto.Keccak256Hash([]byte("BatchVerified(uint64,bytes32,bytes32)")),
+		crypto.Keccak256Hash([]byte("RangeVerified(uint64,uint64,bytes32,bytes32)")),
+	}}
+}
+
+// VerifiedAt returns the last batch that was verified at an ancestor of an inspected block. Ordinary nodes lack the
+// state of the finalized block while finality stalls. The newest verification up to that block then gives the answer,
+// which a missing log can only make too low.
+func (c *Contract) VerifiedAt(ctx context.Context, old Block, seen Inspection) (verified uint64, _ error) {
+	created, err := c.createdBlock(ctx, seen.Block)
+	if err != nil || old.Number < created || seen.State.LastVerified == 0 {
+		return 0, err
+	}
+	then, err := c.Inspect(ctx, 0, old.View())
+	if !refusal(err) && !is[*QuorumError](err) {
+		return min(then.State.LastVerified, seen.State.LastVerified), err
+	}
+	q := query{from: created, to: old.Number, newestFirst: true, topics: verifyTopics()}
+	err = c.scan(ctx, q, func(logs []types.Log) (bool, error) {
+		for i := range logs {
+			if many, other := binding2().UnpackRangeVerifiedEvent(&logs[i]); other == nil {
+				verified = many.Last
+			} else if one, other := c.binding.UnpackBatchVerifiedEvent(&logs[i]); other == nil {
+				verified = one.Number
+			}
+		}
+		return verified > 0, nil
+	})
+	return min(verified, seen.State.LastVerified), err
 }

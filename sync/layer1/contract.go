@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
@@ -60,13 +61,22 @@ func NewContract(client *Client, address [20]byte) *Contract {
 // Address of the contract.
 func (c *Contract) Address() [20]byte { return c.address }
 
+// Client returns the client by which the contract is read.
+func (c *Contract) Client() *Client { return c.client }
+
 // Inspect reads the contract's state and batch n at a block.
 func (c *Contract) Inspect(ctx context.Context, n uint64, at Tag) (Inspection, error) {
 	block, err := c.client.Block(ctx, at)
 	if err != nil {
 		return Inspection{}, fmt.Errorf("inspect contract: %w", err)
 	}
-	r, err := readAt(ctx, c, block, c.binding.PackInspect(n), c.binding.UnpackInspect)
+	// Most callers want the newest batch, and so share one cached answer.
+	r, err := read(ctx, c, block.View(), c.binding.PackInspect(0), c.binding.UnpackInspect)
+	if n != 0 && n == r.State.LastCommitted {
+		r.HeaderHash = r.State.LastHash
+	} else if n != 0 && err == nil {
+		r, err = read(ctx, c, block.View(), c.binding.PackInspect(n), c.binding.UnpackInspect)
+	}
 	if err != nil {
 		return Inspection{}, fmt.Errorf("inspect contract: %w", err)
 	}
@@ -83,35 +93,29 @@ func (c *Contract) Inspect(ctx context.Context, n uint64, at Tag) (Inspection, e
 	}, nil
 }
 
+// InspectHead reads the contract's state at the block that [Client.Head] chooses.
+func (c *Contract) InspectHead(ctx context.Context, after cursor.BlockRef) (Inspection, error) {
+	head, err := c.client.Head(ctx, after)
+	if err != nil {
+		return Inspection{}, fmt.Errorf("inspect contract: %w", err)
+	}
+	return c.Inspect(ctx, 0, head.View())
+}
+
 // read asks the contract once.
 func read[T any](ctx context.Context, c *Contract, at Tag, data []byte, unpack func([]byte) (T, error)) (r T, err error) {
-	out, err := c.client.Call(ctx, c.address, data, at)
+	out, err := c.client.execute(ctx, callArgs{To: new(common.Address(c.address)), Data: data, needsCode: true}, at)
 	if refused, ok := errors.AsType[*AnswerError](err); ok && refused.Code == codeReverted && len(refused.Data) == 0 {
 		return r, fmt.Errorf("contract %x: %w: %w", c.address, ErrNoContract, err) // another contract, which does not know the call
 	}
 	if err != nil {
-		return r, c.decodeRevert(err)
-	}
-	if len(out) == 0 {
-		return r, fmt.Errorf("contract %x: %w", c.address, ErrNoContract)
+		return r, c.decodeRevert(fmt.Errorf("contract %x: %w", c.address, err))
 	}
 	if r, err = unpack(out); err != nil {
 		return r, fmt.Errorf("contract %x: %w: %w", c.address, ErrNoContract, err)
 	}
 	return r, nil
 }
-
-// readAt asks the contract at a block. The request names the block by number, so readAt checks afterwards that the block is still
-// canonical.
-func readAt[T any](ctx context.Context, c *Contract, block Block, data []byte, unpack func([]byte) (T, error)) (r T, err error) {
-	if r, err = read(ctx, c, AtNumber(block.Number), data, unpack); err != nil {
-		return r, err
-	}
-	_, err = c.client.canonical(ctx, block.Number, block.Hash)
-	return r, err
-}
-
-var errReorged = errors.New("L1: the chain was reorganized while it was read")
 
 // decodeRevert decodes the custom error of the contract, or of a verifier behind it, if err carries one.
 func (c *Contract) decodeRevert(err error) error {

@@ -31,9 +31,11 @@ type endpoint struct {
 	name    string // host alone: paths and user info may be secrets
 	secrets []string
 	rpc     *rpc.Client
-	span    span        // how many blocks one query of logs covers
-	suspect atomic.Bool // the client has switched away because of its answers
-	known   atomic.Bool // it has stated the expected chain id since its last transport failure
+	span    span         // how many blocks one query of logs covers
+	suspect atomic.Bool  // the client has switched away because of its answers
+	known   atomic.Bool  // it has stated the expected chain id since its last transport failure
+	byHash  atomic.Bool  // it has answered a request that names its block by hash
+	latency atomic.Int64 // nanoseconds that its last request took
 
 	mu      sync.Mutex // guards retryAt
 	retryAt time.Time  // the endpoint wants no requests before this time

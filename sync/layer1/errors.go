@@ -18,6 +18,10 @@ var (
 	ErrNoFinality = errors.New("L1: no such finality yet")
 	// ErrNoContract: there is no Holdfast contract at the address.
 	ErrNoContract = errors.New("L1: no Holdfast contract at the address")
+	// ErrReorged: the block of a view is no longer on the endpoints' chain. A new view may succeed.
+	ErrReorged = errors.New("L1: the chain was reorganized while it was read")
+	// ErrBehind: the endpoints show a head that is older than one that was seen, or on a branch that most of them lack.
+	ErrBehind = errors.New("the L1 endpoint is behind")
 	// ErrSharedAccount: the submitter and the prover would be the same account.
 	ErrSharedAccount = errors.New("submitter and prover share an account: each kind of anchor needs its own nonces")
 	// ErrDeepReorg: no block of the observed ring is canonical, and no finalized

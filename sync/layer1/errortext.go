@@ -22,6 +22,8 @@ const (
 	codeLimitExceeded = -32005 // also used for ranges and results that are too large
 	codeUnavailable   = -32002
 	codeInternal      = -32603
+	codeInvalidParams = -32602
+	codePruned        = 4444 // history that a node does not keep (EIP-4444)
 	codeNoMethod      = -32601
 	codeReverted      = 3 // of geth, and of nodes that copy its codes
 )
@@ -69,11 +71,29 @@ func (e *AnswerError) unhealthy() bool {
 		(e.Code == codeUnavailable || e.Code == codeInternal || e.Status >= http.StatusInternalServerError)
 }
 
+// lacksBlock says whether the node lacks the block of a request, or its state.
+func (e *AnswerError) lacksBlock() bool {
+	return !e.reverted() && (e.Code == codePruned ||
+		containsAny(e.Message, "notfound", "unknownblock", "outofrange", "missingtrie", "historical", "pruned"))
+}
+
+// malformedRequest says whether the node could not parse the parameters of a request.
+func (e *AnswerError) malformedRequest() bool {
+	return !e.reverted() && !e.lacksBlock() &&
+		(e.Code == codeInvalidParams || containsAny(e.Message, "invalidparam", "invalidargument", "invalidtype"))
+}
+
+// pruned says whether err means that no node keeps a block below the head: some answer null, others an error.
+func pruned(err error) bool {
+	answer, ok := errors.AsType[*AnswerError](err)
+	return errors.Is(err, ErrNotFound) || ok && answer.lacksBlock()
+}
+
 // failedInEVM reports whether a node executed a call and the called code failed: it reverted, ran out of gas, or hit an
 // invalid instruction. Any other error is the node's own, and says nothing about the code.
 func failedInEVM(err error) bool {
 	a, ok := errors.AsType[*AnswerError](err)
-	return ok && !is[*QuorumError](err) && (a.reverted() || containsAny(a.Message,
+	return ok && (a.reverted() || containsAny(a.Message,
 		"outofgas", "invalidopcode", "invalidinstruction", "invalidjump", "stackunderflow", "evmerror"))
 }
 

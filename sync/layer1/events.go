@@ -79,15 +79,16 @@ func searchBackwards[E any](
 	found := false
 	m.batch = seen.Number
 	q := query{from: created, to: seen.Block.Number, newestFirst: true, topics: topics}
-	err = c.search(ctx, q, m, func(logs []types.Log) (bool, error) {
-		var merr error
-		event, found, merr = match(logs)
-		return found, merr
+	err = c.client.explained(func() error {
+		failed := c.search(ctx, q, m, func(logs []types.Log) (_ bool, malformed error) {
+			event, found, malformed = match(logs)
+			return found, malformed
+		})
+		if failed == nil && !found {
+			return fmt.Errorf("batch %d, header %x: %w", seen.Number, seen.HeaderHash, ErrNoEvent)
+		}
+		return failed
 	})
-	if err == nil && !found {
-		c.client.router.rotate() // the endpoint's logs lack an event that its state implies
-		err = fmt.Errorf("batch %d, header %x: %w", seen.Number, seen.HeaderHash, ErrNoEvent)
-	}
 	if err != nil {
 		return event, fmt.Errorf("%s: %w", what, err)
 	}
@@ -104,13 +105,13 @@ func (c *Contract) PostRoot(ctx context.Context, seen Inspection) ([32]byte, err
 }
 
 func (c *Contract) createdBlock(ctx context.Context, at Block) (uint64, error) {
-	created, err := read(ctx, c, AtNumber(at.Number), c.binding.PackCreatedBlock(), c.binding.UnpackCreatedBlock)
+	created, err := read(ctx, c, at.View(), c.binding.PackCreatedBlock(), c.binding.UnpackCreatedBlock)
 	return min(created, at.Number), err
 }
 
 // GenesisRoot returns the pre-root of batch 1: zero for the empty state, else the root of the book that the history began with.
 func (c *Contract) GenesisRoot(ctx context.Context, at Block) ([32]byte, error) {
-	root, err := read(ctx, c, AtNumber(at.Number), c.binding.PackGenesisRoot(), c.binding.UnpackGenesisRoot)
+	root, err := read(ctx, c, at.View(), c.binding.PackGenesisRoot(), c.binding.UnpackGenesisRoot)
 	if err != nil {
 		return root, fmt.Errorf("genesis root: %w", err)
 	}

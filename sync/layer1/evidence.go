@@ -31,7 +31,7 @@ func (f *Follower) trackAnchors(ctx context.Context) error {
 			continue
 		}
 		errs = append(errs, fmt.Errorf("anchor of batches %d to %d at nonce %d: %w", a.First, a.Last, a.Nonce, err))
-		if is[*TransportError](err) || errors.Is(err, errReorged) || ctx.Err() != nil {
+		if is[*TransportError](err) || errors.Is(err, ErrReorged) || ctx.Err() != nil {
 			break
 		}
 	}
@@ -95,25 +95,23 @@ func (f *Follower) find(a cursor.Anchor) (cursor.Anchor, bool) {
 
 // checkBuried checks whether a block below the ring that holds an anchor or a deposit is still canonical. Nothing else shows a
 // reorganization of such old blocks, which a long outage can hide. If the block is not canonical, checkBuried takes back
-// everything above the finalized block, and returns errReorged.
-func (f *Follower) checkBuried(ctx context.Context, block cursor.BlockRef) error {
+// everything above the finalized block, and returns ErrReorged.
+func (f *Follower) checkBuried(ctx context.Context, block cursor.BlockRef, head Block) error {
 	cur := f.cursors()
 	final := cur.Follow().Finalized
 	if _, ringed := cur.Block(block.Number); ringed || block.Number <= final.Number {
 		return nil
 	}
-	b, err := f.client.Block(ctx, AtNumber(block.Number))
+	gone, err := f.client.replaced(ctx, block, false)
 	switch {
-	case pruned(err), answered(err):
+	case refusal(err):
 		return nil // no endpoint has the block, and the rest of the poll must not wait for it
-	case err != nil:
+	case !gone:
 		return err
-	case b.Hash == block.Hash:
-		return nil
 	case final == (cursor.BlockRef{}):
 		return fmt.Errorf("block %d, which something recorded stands in, is not canonical: %w", block.Number, ErrDeepReorg)
 	}
-	return errors.Join(errReorged, f.recordReorg(ctx, final, b))
+	return errors.Join(ErrReorged, f.recordReorg(ctx, final, head))
 }
 
 // findReceipt finds out which transaction used a pending anchor's nonce, by the receipts
@@ -154,7 +152,7 @@ func (f *Follower) canonicalRef(
 	if number > latest.Number {
 		return cursor.BlockRef{}, false, nil
 	}
-	b, err := f.client.Block(ctx, AtNumber(number))
+	b, err := f.client.Ancestor(ctx, latest, number)
 	if err != nil {
 		return cursor.BlockRef{}, false, err
 	}
@@ -166,7 +164,7 @@ func (f *Follower) recordIncluded(
 ) error {
 	if !attempt.Cancel && !attempt.Stale {
 		agrees, err := f.contractHolds(ctx, a, block)
-		if err != nil && (answered(err) || errors.Is(err, ErrNoContract)) { // the node does not keep the state of that block
+		if refusal(err) || is[*QuorumError](err) { // too few nodes keep the state of that block
 			agrees, err = f.contractHolds(ctx, a, latest)
 		}
 		if err == nil && !agrees && a.Kind == cursor.Commit { // the guardian may have reverted it: for reconciliation
@@ -198,7 +196,7 @@ func (f *Follower) contractHolds(ctx context.Context, a cursor.Anchor, at cursor
 	if a.First == 0 {
 		return false, nil
 	}
-	seen, err := f.contract.Inspect(ctx, a.Last, AtNumber(at.Number))
+	seen, err := f.contract.Inspect(ctx, a.Last, ViewOf(at))
 	if err != nil {
 		return false, err
 	}
@@ -275,7 +273,7 @@ func (f *Follower) usedWithoutReceipt(ctx context.Context, a cursor.Anchor, late
 		f.rotated = true
 		return nil
 	}
-	block, err := f.client.Block(ctx, AtNumber(deep))
+	block, err := f.client.Ancestor(ctx, latest, deep)
 	if err != nil {
 		return err
 	}
@@ -307,7 +305,7 @@ func (f *Follower) recheckLost(ctx context.Context, a cursor.Anchor, latest curs
 	if !ok || now.Status != cursor.StatusFailed || a.Stale || latest.Number < f.cfg.Depth || f.anchoredElsewhere(a) {
 		return nil
 	}
-	block, err := f.client.Block(ctx, AtNumber(latest.Number-f.cfg.Depth))
+	block, err := f.client.Ancestor(ctx, latest, latest.Number-f.cfg.Depth)
 	if err != nil {
 		return err
 	}

@@ -4,10 +4,8 @@ package layer1
 // evidence. The follow point and its ring are in the cursor, so any replica can go
 // on from there. The follower itself keeps nothing that a new leader needs.
 //
-// The chain is polled by number. A new block must name the one before as its
-// parent. If the follow point is not canonical, it goes back to the newest
-// canonical block of the ring. An endpoint whose head lies behind the follow
-// point on the same chain lags: that is no reorganization.
+// Each poll reads one view, of the head that the client has chosen. If that head does not continue the follow point,
+// the follow point goes back to the newest block of the ring that it continues.
 
 import (
 	"cmp"
@@ -106,11 +104,10 @@ type Follower struct {
 	log      *slog.Logger
 
 	// Poll alone uses these.
-	termsRead  cursor.BlockRef // block at which the cursor has the contract's terms
-	version1   bool            // the contract has no terms
-	inboxRead  cursor.BlockRef // block up to which the cursor has the whole L1 queue
-	unreadable uint64          // lowest batch whose commit this poll could not read back; 0 for none
-	rotated    bool            // this poll left an endpoint because of its nonces
+	finalityRead uint64 // number of the head at which the finality tags were last read
+	version1     bool   // the contract has no terms
+	unreadable   uint64 // lowest batch whose commit this poll could not read back; 0 for none
+	rotated      bool   // this poll left an endpoint because of its nonces
 
 	mu      sync.Mutex // guards the fields below
 	status  FollowerStatus
@@ -146,45 +143,30 @@ func (f *Follower) Status() FollowerStatus {
 // again: an L1 that cannot be read, or that serves a wrong chain, may come back. A retry
 // cannot fix a reorganization below finality or beyond the ring.
 func (f *Follower) Poll(ctx context.Context) error {
-	head, err := f.client.Block(ctx, Latest)
+	head, err := f.client.Head(ctx, f.cursors().Follow().Latest)
 	f.watchProgress(head, err)
-	if err != nil {
-		if split, ok := errors.AsType[*QuorumError](err); ok && split.Split {
-			f.alarm(split)
-		}
-		return f.asAnotherChain(ctx, head, err)
+	if err == nil {
+		err = f.follow(ctx, head)
 	}
-	if err := f.follow(ctx, head); err != nil {
-		err = f.asAnotherChain(ctx, head, err)
-		if wait, ok := errors.AsType[*waitError](err); ok {
-			f.log.Debug("L1 poll ends early", "reason", wait.reason)
-			if wait.lags {
-				f.client.router.rotate()
-			}
-			return nil
-		}
-		if errors.Is(err, ErrFinalityReorg) || errors.Is(err, ErrDeepReorg) {
+	if errors.Is(err, ErrBehind) || errors.Is(err, ErrReorged) { // if it lasts, the watchdog raises an alarm
+		f.log.Debug("L1 poll ends early", "reason", err)
+		return nil
+	}
+	if err = f.asAnotherChain(ctx, head, err); err != nil {
+		votes, ok := errors.AsType[*QuorumError](err)
+		if ok && votes.Split || errors.Is(err, ErrFinalityReorg) || errors.Is(err, ErrDeepReorg) {
 			f.alarm(err)
 		}
 		return err
 	}
 	// One block is enough: if the newest one below the ring that holds an anchor or a deposit is canonical, so are all below it.
-	if err := f.checkBuried(ctx, f.cursors().Buried()); err != nil {
+	if err = f.checkBuried(ctx, f.cursors().Buried(), head); err != nil {
 		return err
 	}
-	return f.asAnotherChain(ctx, head, errors.Join(f.recordContract(ctx), f.recordDeposits(ctx), f.trackAnchors(ctx)))
+	return f.asAnotherChain(ctx, head, errors.Join(f.recordContract(ctx), f.recordDeposits(ctx, head), f.trackAnchors(ctx)))
 }
 
-// waitError ends a poll early without a failure: the next poll goes on.
-type waitError struct {
-	reason string
-	lags   bool // the endpoint is behind: another one may not be
-}
-
-func (e *waitError) Error() string { return e.reason }
-
-// watchProgress is the watchdog on progress. While the head stands still, it alarms once per limit, and turns to the next
-// endpoint each time.
+// watchProgress is the watchdog on progress. While the head stands still, it alarms once per limit.
 func (f *Follower) watchProgress(head Block, err error) {
 	now := f.cfg.Now()
 	f.mu.Lock()
@@ -205,7 +187,6 @@ func (f *Follower) watchProgress(head Block, err error) {
 	f.mu.Unlock()
 	if alarm {
 		f.alarm(&StalledError{Block: block, For: still})
-		f.client.router.rotate()
 	}
 }
 
@@ -219,9 +200,6 @@ func (f *Follower) alarm(err error) {
 // follow brings the follow point to head.
 func (f *Follower) follow(ctx context.Context, head Block) error {
 	cur := f.cursors()
-	if err := f.checkFinalized(ctx, cur, head); err != nil {
-		return err
-	}
 	ancestor, err := f.ancestor(ctx, cur, head)
 	if err != nil {
 		return err
@@ -241,16 +219,9 @@ func (f *Follower) follow(ctx context.Context, head Block) error {
 		}
 		cur = f.cursors()
 	}
-	safe, err := f.finalityBlock(ctx, Safe, cur.Follow().Safe, head)
+	safe, finalized, err := f.finality(ctx, cur, head)
 	if err != nil {
 		return err
-	}
-	finalized, err := f.finalityBlock(ctx, Finalized, cur.Follow().Finalized, head)
-	if err != nil {
-		return err
-	}
-	if finalized.Number > safe.Number {
-		safe = finalized
 	}
 	ev := cursor.L1Observed{Latest: head.Ref(), Safe: safe, Finalized: finalized, Ring: ring}
 	was := cur.Follow()
@@ -281,25 +252,23 @@ func (f *Follower) checkFinalized(ctx context.Context, cur *cursor.Cursor, head 
 		return nil
 	}
 	if head.Number < final.Number {
-		if another := f.chainWasReset(ctx, cur, head); another != nil {
-			return another
-		}
-		return &waitError{fmt.Sprintf("the endpoint's head %d lies below the finalized block %d", head.Number, final.Number), true}
+		return shorterChain(cur.Follow().Latest, head)
 	}
-	b, err := f.client.Block(ctx, AtNumber(final.Number))
+	gone, err := f.client.replaced(ctx, final, false)
 	if pruned(err) {
 		return f.sameHistory(ctx, cur, head)
 	}
-	if err != nil {
+	if !gone {
 		return err
 	}
-	switch {
-	case b.Hash == final.Hash:
-		return nil
-	case f.finalityContradicted(ctx, final):
-		return fmt.Errorf("block %d is %x, was finalized as %x: %w", final.Number, b.Hash, final.Hash, ErrFinalityReorg)
+	if _, err = insist(ctx, f.client.router, f.client.router.blockAt(ViewOf(final))); !errors.Is(err, ErrReorged) {
+		return cmp.Or(err, ErrBehind) // other endpoints still have the block, and are preferred from now on
 	}
-	return cmp.Or[error](f.chainWasReset(ctx, cur, head), errAbandoned)
+	// A branch that has finalized nothing in that place may be an abandoned one. Without tags, all blocks count as final.
+	if theirs, err := f.client.Block(ctx, Finalized); !errors.Is(err, ErrNoFinality) && theirs.Number < final.Number {
+		return cmp.Or(err, shorterChain(cur.Follow().Latest, head))
+	}
+	return fmt.Errorf("block %d was finalized as %x, and is another one now: %w", final.Number, final.Hash, ErrFinalityReorg)
 }
 
 // sameHistory replaces the comparison of the finalized block's hash where no
@@ -310,7 +279,7 @@ func (f *Follower) sameHistory(ctx context.Context, cur *cursor.Cursor, head Blo
 	if !ok {
 		return nil // no batch is final yet
 	}
-	seen, err := f.contract.Inspect(ctx, n, AtNumber(head.Number))
+	seen, err := f.contract.Inspect(ctx, n, head.View())
 	if err != nil {
 		return err
 	}
@@ -320,61 +289,51 @@ func (f *Follower) sameHistory(ctx context.Context, cur *cursor.Cursor, head Blo
 	return nil
 }
 
-// ancestor returns the newest observed block that is still canonical. If the ring
-// has none, or no endpoint has blocks that old, it returns the finalized block, which
-// checkFinalized has checked. The follower then finds the anchors above it again by
-// their receipts.
+// ancestor returns the newest observed block that head continues. If the ring has none, or no endpoint has blocks that
+// old, it returns the finalized block. The follower then finds the anchors above it again by their receipts.
 func (f *Follower) ancestor(ctx context.Context, cur *cursor.Cursor, head Block) (cursor.BlockRef, error) {
-	ring, final := cur.Ring(), cur.Follow().Finalized
-	if len(ring) == 0 {
-		return cur.Follow().Latest, nil
+	tip, final := cur.Follow().Latest, cur.Follow().Finalized
+	if head.Hash == tip.Hash || head.ParentHash == tip.Hash {
+		return tip, nil
 	}
-	oldest, newest := ring[0], ring[len(ring)-1]
-	if head.Number < newest.Number {
-		seen, ok := cur.Block(head.Number)
-		if !ok && head.Number < oldest.Number && final == (cursor.BlockRef{}) {
-			if another := f.chainWasReset(ctx, cur, head); another != nil {
-				return cursor.BlockRef{}, another
-			}
-		}
-		if ok && seen.Hash == head.Hash || !ok && head.Number < oldest.Number {
-			return cursor.BlockRef{}, &waitError{fmt.Sprintf("the endpoint's head %d lies behind the follow point %d", head.Number, newest.Number), true}
-		}
-		if f.served(ctx, newest) {
-			return cursor.BlockRef{}, errAbandoned
-		}
+	ring := cur.Ring()
+	if err := f.checkFinalized(ctx, cur, head); err != nil || len(ring) == 0 {
+		return tip, err
 	}
-	if final != (cursor.BlockRef{}) && final.Number < oldest.Number {
+	if head.Number < ring[0].Number && final == (cursor.BlockRef{}) {
+		return tip, shorterChain(tip, head)
+	}
+	if final != (cursor.BlockRef{}) && final.Number < ring[0].Number {
 		ring = slices.Concat([]cursor.BlockRef{final}, ring)
 	}
-	missing := false
+	missing, near := false, head.Number <= tip.Number+maxNewBlocks
+	if !near { // the client has not compared the two branches
+		if gone, err := f.client.replaced(ctx, tip, false); !gone && !pruned(err) {
+			return tip, err
+		}
+	}
 	for _, r := range slices.Backward(ring) {
 		if r.Number > head.Number {
 			continue
 		}
-		hash := head.Hash
-		if r.Number < head.Number {
-			b, err := f.client.Block(ctx, AtNumber(r.Number))
-			if pruned(err) {
-				missing = true
-				continue
-			}
-			if err != nil {
-				return cursor.BlockRef{}, err
-			}
-			hash = b.Hash
-		}
-		if missing {
-			return cursor.BlockRef{}, &waitError{fmt.Sprintf("the endpoint has block %d and not the ones above: it lags", r.Number), true}
-		}
-		if hash == r.Hash {
+		b, err := f.client.Ancestor(ctx, head.Ref(), r.Number)
+		switch {
+		case pruned(err) && !near:
+			missing = true
+		case err != nil:
+			return tip, err
+		case missing || r.Hash == head.Hash:
+			return tip, fmt.Errorf("%w: it has block %d and not the ones above", ErrBehind, r.Number)
+		case b.Hash == r.Hash:
 			return r, nil
+		case r.Number <= final.Number:
+			return tip, fmt.Errorf("%w: its head is on a branch without the finalized block", ErrBehind)
 		}
 	}
 	if final != (cursor.BlockRef{}) {
 		return final, nil
 	}
-	return cursor.BlockRef{}, fmt.Errorf("none of blocks %d to %d is canonical: %w", oldest.Number, newest.Number, ErrDeepReorg)
+	return tip, fmt.Errorf("none of blocks %d to %d is canonical: %w", ring[0].Number, tip.Number, ErrDeepReorg)
 }
 
 // ancestorAcrossGap returns the ancestor when no parent hash links the new blocks to the followed ones. Then only one backend's
@@ -386,11 +345,11 @@ func (f *Follower) ancestorAcrossGap(ctx context.Context, cur *cursor.Cursor, he
 	if follow.Latest == (cursor.BlockRef{}) || in.To == 0 && proven == 0 {
 		return follow.Latest, nil
 	}
-	held, err := f.contract.InboxAt(ctx, in.To, AtNumber(head.Number))
+	held, err := f.contract.InboxAt(ctx, in.To, head.View())
 	if err != nil {
 		return cursor.BlockRef{}, err
 	}
-	seen, err := f.contract.Inspect(ctx, 0, AtNumber(head.Number))
+	seen, err := f.contract.Inspect(ctx, 0, head.View())
 	switch {
 	case err != nil:
 		return cursor.BlockRef{}, err
@@ -402,43 +361,54 @@ func (f *Follower) ancestorAcrossGap(ctx context.Context, cur *cursor.Cursor, he
 	return follow.Finalized, nil
 }
 
-// codePruned is the answer for history that a node does not keep (EIP-4444).
-const codePruned = 4444
-
-// pruned says whether err means that a node does not keep a block below the head:
-// some nodes answer null, others an error.
-func pruned(err error) bool {
-	var answer *AnswerError
-	return errors.Is(err, ErrNotFound) || errors.As(err, &answer) && answer.Code == codePruned
-}
-
 // maxNewBlocks is how many blocks one poll reads; a larger gap restarts the ring.
 const maxNewBlocks = 64
 
 // newBlocks reads the blocks above ancestor up to head, linked by parent hashes.
 func (f *Follower) newBlocks(ctx context.Context, ancestor cursor.BlockRef, head Block) ([]cursor.BlockRef, error) {
 	if head.Number == 0 {
-		return nil, &waitError{reason: "the chain has no block but its genesis"}
+		return nil, fmt.Errorf("%w: the chain has no block but its genesis", ErrBehind)
 	}
 	// Without an ancestor the first block is 1: the genesis block has no transactions.
 	from := max(ancestor.Number, head.Number-min(head.Number, maxNewBlocks)) + 1
 	var refs []cursor.BlockRef
-	parent := ancestor
-	for n := from; n <= head.Number; n++ {
-		b := head
-		if n < head.Number {
-			var err error
-			if b, err = f.client.Block(ctx, AtNumber(n)); err != nil {
-				return nil, err
-			}
+	for n, child := head.Number, head.Ref(); n >= from; n-- {
+		b, err := f.client.Ancestor(ctx, child, n)
+		if err != nil {
+			return nil, err
 		}
-		if parent.Number+1 == n && parent != (cursor.BlockRef{}) && b.ParentHash != parent.Hash {
-			return nil, &waitError{reason: fmt.Sprintf("block %d does not follow block %d: the chain moves while it is read", n, parent.Number)}
+		if n == ancestor.Number+1 && ancestor != (cursor.BlockRef{}) && b.ParentHash != ancestor.Hash {
+			return nil, fmt.Errorf("block %d does not follow block %d: %w", n, ancestor.Number, ErrReorged)
 		}
-		parent = b.Ref()
-		refs = append(refs, parent)
+		child = b.Ref()
+		refs = append(refs, child)
 	}
+	slices.Reverse(refs)
 	return refs, nil
+}
+
+// finalityEvery is after how many blocks the finality tags of a chain with slots are read again. On Ethereum they move
+// once in 32.
+const finalityEvery = 4
+
+// finality returns the safe and the finalized block of head's branch.
+func (f *Follower) finality(
+	ctx context.Context, cur *cursor.Cursor, head Block,
+) (safe, final cursor.BlockRef, err error) {
+	safe, final = cur.Follow().Safe, cur.Follow().Finalized
+	if f.client.slot(head) > 0 && head.Number-f.finalityRead < finalityEvery {
+		return safe, final, nil
+	}
+	if safe, err = f.finalityBlock(ctx, Safe, safe, head); err == nil {
+		final, err = f.finalityBlock(ctx, Finalized, final, head)
+	}
+	if final.Number > safe.Number {
+		safe = final
+	}
+	if err == nil {
+		f.finalityRead = head.Number
+	}
+	return safe, final, err
 }
 
 // finalityBlock reads the block of a finality tag. It returns the former one if the tag moved back, and head if the tag has
@@ -449,19 +419,12 @@ func (f *Follower) finalityBlock(ctx context.Context, tag Tag, was cursor.BlockR
 	case errors.Is(err, ErrNoFinality):
 		return was, nil
 	case err != nil:
-		return cursor.BlockRef{}, err
-	case min(b.Number, head.Number) < was.Number:
+	case min(b.Number, head.Number) <= was.Number && was != (cursor.BlockRef{}):
 		return was, nil
 	case b.Number > head.Number:
-		if b, err = f.client.Block(ctx, AtNumber(head.Number)); err != nil {
-			return cursor.BlockRef{}, err
-		}
+		b, err = f.client.blockOf(ctx, b.Ref(), head.Number, head.Hash)
+	default:
+		b, err = f.client.blockOf(ctx, head.Ref(), b.Number, b.Hash)
 	}
-	switch {
-	case b.Number == was.Number && b.Hash != was.Hash && was != (cursor.BlockRef{}):
-		return cursor.BlockRef{}, &waitError{reason: fmt.Sprintf("%s block %d has another hash: the chain moves while it is read", tag, b.Number)}
-	case b.Number == head.Number && b.Hash != head.Hash:
-		return cursor.BlockRef{}, &waitError{reason: fmt.Sprintf("%s block %d is not the head that was read", tag, b.Number)}
-	}
-	return b.Ref(), nil
+	return b.Ref(), err
 }

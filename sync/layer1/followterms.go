@@ -47,28 +47,25 @@ func (c *Contract) CheckNotFrozen(ctx context.Context) error {
 func (f *Follower) recordContract(ctx context.Context) error {
 	cur := f.cursors()
 	head := cur.Follow().Latest
-	if f.version1 || f.termsRead == head {
+	if f.version1 {
 		return nil
 	}
-	now, err := f.contract.Record(ctx, AtNumber(head.Number))
+	now, err := f.contract.Record(ctx, ViewOf(head))
 	switch {
 	case errors.Is(err, ErrNoContract): // recordDeposits decides whether that is a fault
 		return nil
 	case err != nil:
 		return err
 	case now == cur.Contract():
-		f.version1, f.termsRead = now.Version == 0, head
+		f.version1 = now.Version == 0
 		return nil
 	case now.Version == 0:
 		return fmt.Errorf("the endpoint does not answer for the terms of contract version %d", cur.Contract().Version)
 	}
-	if err = f.checkCanonical(ctx, head); err != nil {
-		return err
-	}
 	if err = f.record(ctx, now); err != nil {
 		return fmt.Errorf("record the contract's terms: %w", err)
 	}
-	if f.termsRead = head; now.Frozen {
+	if now.Frozen {
 		f.alarm(cursor.ErrFrozen)
 	}
 	return nil

@@ -44,7 +44,7 @@ func (c *Client) Fork(ctx context.Context, at Tag) (cost.Fork, error) {
 	var header struct {
 		Slot *hexutil.Uint64 `json:"slotNumber"`
 	}
-	if err := c.router.call(ctx, &header, "eth_getBlockByNumber", string(at), false); err != nil {
+	if err := c.router.call(ctx, &header, "eth_getBlockByNumber", at.plain(), false); err != nil {
 		return cost.Osaka, fmt.Errorf("L1 fork: %w", err)
 	}
 	if header.Slot != nil {

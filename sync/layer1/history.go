@@ -45,12 +45,16 @@ func (c *Contract) History(ctx context.Context, at Tag) (History, error) {
 		return History{}, err
 	}
 	q := query{from: created, to: seen.Block.Number}
-	w := historyScan{contract: c, commits: h.Commits}
-	err = w.read(ctx, q, seen.State.LastHash)
-	if errors.Is(err, ErrNoEvent) && w.skipped { // a hint may be wrong
-		w = historyScan{contract: c.Hinted(nil), commits: h.Commits}
-		err = w.read(ctx, q, seen.State.LastHash)
-	}
+	err = c.client.explained(func() error {
+		clear(h.Commits)
+		w := historyScan{contract: c, commits: h.Commits}
+		failed := w.read(ctx, q, seen.State.LastHash)
+		if errors.Is(failed, ErrNoEvent) && w.skipped { // a hint may be wrong
+			w = historyScan{contract: c.Hinted(nil), commits: h.Commits}
+			failed = w.read(ctx, q, seen.State.LastHash)
+		}
+		return failed
+	})
 	if err != nil {
 		return History{}, err
 	}
@@ -69,7 +73,7 @@ func (c *Contract) CommitsAfter(ctx context.Context, seen Inspection, n, recent 
 		return nil, nil
 	}
 	commits := make([]CommitEvent, seen.State.LastCommitted-n)
-	missing := len(commits)
+	missing := 0
 	visit := func(logs []types.Log) (bool, error) {
 		events, err := c.commitsIn(logs)
 		for _, e := range slices.Backward(events) {
@@ -81,19 +85,23 @@ func (c *Contract) CommitsAfter(ctx context.Context, seen Inspection, n, recent 
 		return missing == 0, err
 	}
 	created, err := c.createdBlock(ctx, seen.Block)
+	if err != nil {
+		return nil, err
+	}
 	recent = min(max(recent, created, 1), seen.Block.Number+1)
-	for _, q := range []query{{from: recent, to: seen.Block.Number}, {from: created, to: recent - 1}} {
-		if q.newestFirst = true; err == nil && missing > 0 {
-			err = c.search(ctx, q, markReader{of: lastCommit}, visit)
+	err = c.client.explained(func() (failed error) {
+		clear(commits)
+		missing = len(commits)
+		for _, q := range []query{{from: recent, to: seen.Block.Number}, {from: created, to: recent - 1}} {
+			if q.newestFirst = true; failed == nil && missing > 0 {
+				failed = c.search(ctx, q, markReader{of: lastCommit}, visit)
+			}
 		}
-	}
-	if err == nil {
-		_, err = c.client.canonical(ctx, seen.Block.Number, seen.Block.Hash)
-	}
-	if err == nil && (missing > 0 || commits[len(commits)-1].HeaderHash != seen.State.LastHash) {
-		c.client.router.rotate() // the endpoint's logs lack an event that its state implies
-		err = ErrNoEvent
-	}
+		if failed == nil && (missing > 0 || commits[len(commits)-1].HeaderHash != seen.State.LastHash) {
+			return ErrNoEvent
+		}
+		return failed
+	})
 	if err != nil {
 		return nil, fmt.Errorf("read the commits of batches %d to %d: %w", n+1, seen.State.LastCommitted, err)
 	}
@@ -145,13 +153,18 @@ func (w *historyScan) read(ctx context.Context, q query, last [32]byte) error {
 // The contract checks only some fields of a header, so a submitter may commit bytes that do not decode as one. Headers leaves
 // those out and returns the others.
 func (c *Contract) Headers(ctx context.Context, txHash [32]byte) ([]batch.Header, error) {
-	tx, err := c.client.transaction(ctx, txHash)
+	return c.HeadersOf(ctx, CommitEvent{TxHash: txHash})
+}
+
+// HeadersOf is Headers for a commit whose block is known, so that the endpoints need no index of transactions.
+func (c *Contract) HeadersOf(ctx context.Context, commit CommitEvent) ([]batch.Header, error) {
+	tx, err := c.client.transaction(ctx, commit.TxHash, commit.Block)
 	if err != nil {
 		return nil, err
 	}
 	headers, err := headersIn(tx)
 	if err != nil {
-		return nil, fmt.Errorf("transaction %x: %w", txHash, err)
+		return nil, fmt.Errorf("transaction %x: %w", commit.TxHash, err)
 	}
 	return headers, nil
 }

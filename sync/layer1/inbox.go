@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/accounts/abi/bind/v2"
 	"github.com/ethereum/go-ethereum/common"
@@ -49,23 +50,13 @@ type Inbox struct {
 // InboxAt reads the length of the queue at a block, and the rolling hash after
 // length deposits, or after all if it has fewer.
 func (c *Contract) InboxAt(ctx context.Context, length uint64, at Tag) (Inbox, error) {
-	out, err := c.client.Call(ctx, c.address, c.binding.PackInboxLength(), at)
+	seen, err := c.Inspect(ctx, 0, at)
+	in := Inbox{Length: seen.State.InboxLength}
+	if n := min(length, in.Length); n > 0 {
+		in.Hash, err = read(ctx, c, seen.Block.View(), c.binding.PackInboxHashes(n), c.binding.UnpackInboxHashes)
+	}
 	if err != nil {
-		return Inbox{}, fmt.Errorf("read the L1 queue's length: %w", err)
-	}
-	if len(out) == 0 {
-		return Inbox{}, fmt.Errorf("read the L1 queue's length: %w", ErrNoContract)
-	}
-	n, err := c.binding.UnpackInboxLength(out)
-	if err != nil {
-		return Inbox{}, fmt.Errorf("read the L1 queue's length: %w: %w", ErrNoContract, err)
-	}
-	in := Inbox{Length: n}
-	if out, err = c.client.Call(ctx, c.address, c.binding.PackInboxHashes(min(length, n)), at); err != nil {
-		return Inbox{}, fmt.Errorf("read the L1 queue's hash: %w", err)
-	}
-	if in.Hash, err = c.binding.UnpackInboxHashes(out); err != nil {
-		return Inbox{}, fmt.Errorf("read the L1 queue's hash: %w: %w", ErrNoContract, err)
+		return Inbox{}, fmt.Errorf("read the L1 queue: %w", err)
 	}
 	return in, nil
 }
@@ -73,13 +64,9 @@ func (c *Contract) InboxAt(ctx context.Context, length uint64, at Tag) (Inbox, e
 // AssetOf returns the asset id under which the contract lists a token; 0 if it does
 // not list the token. A listing never changes.
 func (c *Contract) AssetOf(ctx context.Context, token [20]byte, at Tag) (uint32, error) {
-	out, err := c.client.Call(ctx, c.address, c.binding.PackAssetOf(token), at)
+	asset, err := read(ctx, c, at, c.binding.PackAssetOf(token), c.binding.UnpackAssetOf)
 	if err != nil {
 		return 0, fmt.Errorf("read the asset of token %x: %w", token, err)
-	}
-	asset, err := c.binding.UnpackAssetOf(out)
-	if err != nil {
-		return 0, fmt.Errorf("read the asset of token %x: %w: %w", token, ErrNoContract, err)
 	}
 	return asset, nil
 }
@@ -87,8 +74,16 @@ func (c *Contract) AssetOf(ctx context.Context, token [20]byte, at Tag) (uint32,
 // Deposits returns the queue's entries from first up to, but not including, end, with its exit requests. Their
 // events must lie in blocks floor to head. The result lacks the deposits' assets and the blocks'
 // times. Deposits searches backwards, because callers want the newest entries. The error
-// is ErrInboxLogs if some are missing.
-func (c *Contract) Deposits(ctx context.Context, first, end, floor, head uint64) ([]cursor.Deposit, error) {
+// is ErrInboxLogs if some are missing. Unlike [Contract.Entries], it does not compare them with the queue's hash.
+func (c *Contract) Deposits(ctx context.Context, first, end, floor, head uint64) (all []cursor.Deposit, err error) {
+	err = c.client.explained(func() (failed error) {
+		all, failed = c.depositLogs(ctx, first, end, floor, head)
+		return failed
+	})
+	return all, err
+}
+
+func (c *Contract) depositLogs(ctx context.Context, first, end, floor, head uint64) ([]cursor.Deposit, error) {
 	found := make([]cursor.Deposit, end-first)
 	missing := end - first
 	m := markReader{of: func(state contract.InspectOutput) mark {
@@ -109,7 +104,6 @@ func (c *Contract) Deposits(ctx context.Context, first, end, floor, head uint64)
 		return nil, fmt.Errorf("read deposits of blocks %d to %d: %w", floor, head, err)
 	}
 	if missing > 0 {
-		c.client.router.rotate()
 		return nil, fmt.Errorf("deposits %d to %d in blocks %d to %d, %d missing: %w", first, end-1, floor, head, missing, ErrInboxLogs)
 	}
 	return found, nil
@@ -168,36 +162,27 @@ func (c *Contract) entryOf(log *types.Log) (cursor.Deposit, error) {
 }
 
 // recordDeposits records the deposits that the contract has queued up to the follow point.
-func (f *Follower) recordDeposits(ctx context.Context) error {
+func (f *Follower) recordDeposits(ctx context.Context, head Block) error {
 	cur := f.cursors()
-	head, in := cur.Follow().Latest, cur.Inbox()
-	if f.inboxRead == head {
-		return nil
-	}
-	held, err := f.contract.InboxAt(ctx, in.To, AtNumber(head.Number))
+	in := cur.Inbox()
+	held, err := f.contract.InboxAt(ctx, in.To, head.View())
 	if errors.Is(err, ErrNoContract) && in.To == 0 && cur.Heads().Committed == 0 {
 		return nil // not deployed yet at this block
 	}
 	if err != nil {
 		return err
 	}
-	if err = f.checkCanonical(ctx, head); err != nil {
-		return err
-	}
 	if held.Length < in.To || held.Hash != in.ToHash {
+		f.client.Forget()                                                                                // so that the next poll asks again
 		if last, waits := cur.Deposit(in.To - 1); waits && head.Number < last.Block.Number+f.cfg.Depth { // perhaps another branch's backend
-			return fmt.Errorf("deposit %d at L1 block %d: %w", last.Index, head.Number, errReorged)
+			return fmt.Errorf("deposit %d at L1 block %d: %w", last.Index, head.Number, ErrReorged)
 		}
 		return &InboxForkError{Length: min(held.Length, in.To), Recorded: in.ToHash, Held: held.Hash}
-	}
-	if held.Length == in.To {
-		f.inboxRead = head
-		return nil
 	}
 	room := cursor.MaxInbox - (in.To - in.From)
 	end := min(held.Length, in.To+min(maxInboxRead, room))
 	if end == in.To {
-		return nil // the cursor has room again when further batches are final
+		return nil // nothing is new, or the cursor is full until further batches are final
 	}
 	deposits, err := f.newDeposits(ctx, cur, in.To, end, head)
 	if err != nil {
@@ -216,61 +201,42 @@ func (f *Follower) recordDeposits(ctx context.Context) error {
 	return nil
 }
 
-// newDeposits reads entries of the queue with their assets and blocks.
-func (f *Follower) newDeposits(ctx context.Context, cur *cursor.Cursor, first, end uint64, head cursor.BlockRef) ([]cursor.Deposit, error) {
-	floor, err := f.inboxFloor(ctx, cur, first, head)
+// newDeposits reads entries of the queue with their blocks. The rolling hash does not cover an entry's block, which
+// decides when it is credited. So the queue must have the entry at that block too, if the endpoints keep its state.
+func (f *Follower) newDeposits(
+	ctx context.Context, cur *cursor.Cursor, first, end uint64, head Block,
+) ([]cursor.Deposit, error) {
+	last, _ := cur.Deposit(first - 1)
+	deposits, err := f.contract.Entries(ctx, first, end, last.Block.Number, head)
 	if err != nil {
 		return nil, err
 	}
-	deposits, err := f.contract.Deposits(ctx, first, end, floor, head.Number)
-	if err != nil {
-		return nil, err
-	}
-	blocks := map[uint64]cursor.BlockRef{head.Number: head}
-	assets := map[command.Address]uint32{}
-	for i := range deposits {
+	var block Block
+	for i := range slices.Backward(deposits) { // the newest entry of a block vouches for the others
 		d := &deposits[i]
-		block, known := blocks[d.Block.Number]
-		if !known {
-			if block, known = cur.Block(d.Block.Number); !known {
-				b, failed := f.client.Block(ctx, AtNumber(d.Block.Number))
-				if failed != nil {
-					return nil, failed
-				}
-				block = b.Ref()
+		if d.Block.Hash != block.Hash || d.Block.Number != block.Number || i == len(deposits)-1 {
+			if block, err = f.client.blockOf(ctx, head.Ref(), d.Block.Number, d.Block.Hash); err == nil {
+				err = f.checkQueuedAt(ctx, d.Index, block)
 			}
-			blocks[d.Block.Number] = block
 		}
-		if block.Hash != d.Block.Hash {
-			return nil, fmt.Errorf("deposit %d: block %d: %w", d.Index, block.Number, errReorged)
+		if errors.Is(err, ErrReorged) || errors.Is(err, ErrInboxLogs) {
+			f.client.router.rotate()
 		}
-		if d.Block = block; d.IsExit() {
-			continue
+		if err != nil {
+			return nil, fmt.Errorf("deposit %d: %w", d.Index, err)
 		}
-		asset, known := assets[d.Token]
-		if !known {
-			if asset, err = f.contract.AssetOf(ctx, d.Token, AtNumber(head.Number)); err != nil {
-				return nil, err
-			}
-			assets[d.Token] = asset
-		}
-		d.Asset = asset
+		d.Block = block.Ref()
 	}
-	return deposits, f.checkCanonical(ctx, head)
+	return deposits, nil
 }
 
-// inboxFloor returns a block at or below that of the queue's next entry.
-func (f *Follower) inboxFloor(ctx context.Context, cur *cursor.Cursor, next uint64, head cursor.BlockRef) (uint64, error) {
-	if next > 0 {
-		if last, ok := cur.Deposit(next - 1); ok {
-			return last.Block.Number, nil
-		}
+func (f *Follower) checkQueuedAt(ctx context.Context, index uint64, block Block) error {
+	then, err := f.contract.Inspect(ctx, 0, block.View())
+	if answered(err) || is[*QuorumError](err) { // too few endpoints keep that state
+		return nil
 	}
-	return f.contract.createdBlock(ctx, Block{Number: head.Number})
-}
-
-// checkCanonical checks that the observed block is still canonical, so that reads by its number were reads of that block.
-func (f *Follower) checkCanonical(ctx context.Context, block cursor.BlockRef) error {
-	_, err := f.client.canonical(ctx, block.Number, block.Hash)
+	if errors.Is(err, ErrNoContract) || err == nil && then.State.InboxLength <= index {
+		return fmt.Errorf("it was not queued at block %d: %w", block.Number, ErrInboxLogs)
+	}
 	return err
 }

@@ -210,12 +210,13 @@ func TestQueueOfAnotherBranch(t *testing.T) {
 	r.proxy.With(quirk.Edited("eth_call", func(_ quirk.Request, result []byte) []byte {
 		return word.ReplaceAll(result, []byte(`"0x`+strings.Repeat("0", 64)+`"`))
 	}))
+	r.client.Forget()
 	var fork *layer1.InboxForkError
 	if err := r.follower.Poll(t.Context()); err == nil || errors.As(err, &fork) {
 		t.Errorf("poll: %v", err)
 	}
 	r.mine(depth)
-	if err := r.follower.Poll(t.Context()); !errors.As(err, &fork) || fork.Length != 0 {
+	if err := r.follower.Poll(t.Context()); !errors.As(err, &fork) || fork.Held != [32]byte{} {
 		t.Errorf("poll at depth: %v", err)
 	}
 	r.proxy.Mend()

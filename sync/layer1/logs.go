@@ -5,8 +5,11 @@ package layer1
 // does not end it in time, and grows while answers come quickly.
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"sync"
@@ -70,26 +73,31 @@ func (s *span) refuse(width uint64) {
 	s.next, s.refused, s.good = max(1, width/2, s.fits), width, 0
 }
 
-// someLogs asks the endpoints in turn for the first blocks of a query, as many as an endpoint answers for at once. It returns
-// the logs and the number of these blocks.
-func (r *router) someLogs(ctx context.Context, address common.Address, q query) ([]types.Log, uint64, error) {
-	failed := &TransportError{Method: "eth_getLogs"}
-	first := int(r.preferred.Load())
-	for i := range r.endpoints {
-		index := (first + i) % len(r.endpoints)
-		logs, width, err := r.logsOf(ctx, r.endpoints[index], address, q)
-		if err == nil {
-			if index != first {
-				r.prefer(index)
-			}
-			return logs, width, nil
-		}
-		failed.Causes = append(failed.Causes, err)
-		if ctx.Err() != nil || answered(err) {
-			break // the endpoint refuses even a single block: scan turns to the next one
-		}
+// logsAt asks for the first blocks of a query, as many as an endpoint answers for at once. Under a quorum all endpoints
+// must answer for the same blocks, whatever their own limits.
+func (r *router) logsAt(address common.Address, q query) *question[page] {
+	if r.quorum > 1 {
+		q, _ = q.cut(r.logSpan())
 	}
-	return nil, 0, failed
+	ask := func(ctx context.Context, e *endpoint) (p page, _ error) {
+		for rest := q; !rest.empty() && (p.blocks == 0 || r.quorum > 1); _, rest = q.cut(p.blocks) {
+			logs, width, err := r.logsOf(ctx, e, address, rest)
+			if err != nil {
+				return page{}, err
+			}
+			p.logs, p.blocks = append(p.logs, logs...), p.blocks+width
+		}
+		slices.SortStableFunc(p.logs, func(a, b types.Log) int { return cmp.Compare(a.BlockNumber, b.BlockNumber) })
+		return p, nil
+	}
+	return &question[page]{method: "eth_getLogs", at: AtNumber(q.to), ask: ask, key: func(p page) string {
+		var sum [32]byte
+		for i := range p.logs {
+			l := &p.logs[i]
+			sum = sha256.Sum256(fmt.Appendf(sum[:], "%d %x %x %x %x", l.BlockNumber, l.BlockHash, l.TxHash, l.Topics, l.Data))
+		}
+		return fmt.Sprintf("%d logs %x", len(p.logs), sum)
+	}}
 }
 
 // logsOf asks one endpoint for logs, and halves the number of blocks for as long as the query is too much for it.
@@ -107,10 +115,13 @@ func (r *router) logsOf(ctx context.Context, e *endpoint, address common.Address
 		}
 		var logs []types.Log
 		began := time.Now()
-		err := r.askOrWait(ctx, e, &logs, "eth_getLogs", filter)
+		err := r.oneEndpoint(ctx, e)(&logs, "eth_getLogs", filter)
 		if err == nil {
 			e.span.answered(width, time.Since(began) < r.timeout/4)
-			return slices.DeleteFunc(logs, func(l types.Log) bool { return l.Removed || l.Address != address }), width, nil
+			return slices.DeleteFunc(logs, func(l types.Log) bool {
+				outside := l.BlockNumber < uint64(filter.FromBlock) || l.BlockNumber > uint64(filter.ToBlock)
+				return l.Removed || l.Address != address || len(l.Topics) == 0 || outside
+			}), width, nil
 		}
 		if ctx.Err() != nil || width == 1 || !r.queryTooLarge(ctx, e, err) {
 			return nil, 0, err
@@ -136,5 +147,11 @@ func (r *router) queryTooLarge(ctx context.Context, e *endpoint, err error) bool
 	return r.identify(ctx, e) == nil
 }
 
-// logSpan is how many blocks the next query of logs to the preferred endpoint would cover.
-func (r *router) logSpan() uint64 { return r.endpoints[r.preferred.Load()].span.width() }
+// logSpan is how many blocks the next query of logs to the preferred endpoints would cover.
+func (r *router) logSpan() uint64 {
+	width := uint64(widestSpan)
+	for _, e := range r.ranked()[:r.quorum] {
+		width = min(width, e.span.width())
+	}
+	return width
+}

@@ -1,9 +1,8 @@
 package layer1
 
-// With a quorum, a block, a receipt or the contract's state counts only if that many
-// endpoints state the same. Every fact about the chain that the cursor records comes
-// from these three. So one endpoint that lies, or follows a fork of its own, cannot
-// add a false fact. It can only delay a true one.
+// A block, a receipt, a transaction, logs and the contract's state count only if a quorum of endpoints states the same.
+// So an endpoint that lies, or follows a fork of its own, cannot add a false fact. An answer such as null, "pruned" or
+// "too many requests" is no vote: the next endpoint is asked.
 
 import (
 	"context"
@@ -11,7 +10,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
+	"time"
 )
 
 // QuorumError means that too few endpoints agree on a block, a receipt, or the contract's state at a block.
@@ -35,158 +34,195 @@ func (e *QuorumError) Error() string {
 // Unwrap returns the errors of the endpoints that did not answer.
 func (e *QuorumError) Unwrap() []error { return e.Causes }
 
-// retryVote repeats a vote that failed for an endpoint's rate limit. A vote that has its quorum waits for no rate limit.
-func retryVote[T any](ctx context.Context, r *router, take func() (T, error)) (value T, err error) {
-	err = r.withBackoff(ctx, func() (failed error) {
-		value, failed = take()
-		return failed
+// vote is one endpoint's answer.
+type vote[T any] struct {
+	from  *endpoint
+	value T
+	err   error
+}
+
+// refusal reports whether an endpoint has answered, but with no value.
+func refusal(err error) bool {
+	return answered(err) || errors.Is(err, ErrNotFound) || errors.Is(err, ErrNoFinality) ||
+		errors.Is(err, ErrNoContract) || errors.Is(err, ErrReorged)
+}
+
+// ballot is one request to several endpoints. One goroutine uses it.
+type ballot[T any] struct {
+	router  *router
+	ask     func(context.Context, *endpoint) (T, error)
+	unasked []*endpoint // in order of preference
+	pending []*endpoint
+	votes   []vote[T]
+	arrived chan vote[T]
+	heard   int // votes with a value or a refusal
+}
+
+func newBallot[T any](r *router, ask func(context.Context, *endpoint) (T, error)) *ballot[T] {
+	return &ballot[T]{router: r, ask: ask, unasked: r.ranked(), arrived: make(chan vote[T], len(r.endpoints))}
+}
+
+// send asks the next n endpoints. A request outlives its ballot, because only its end shows whether the endpoint is
+// silent or has recovered.
+func (b *ballot[T]) send(ctx context.Context, n int) {
+	for ; n > 0 && len(b.unasked) > 0 && ctx.Err() == nil; n-- {
+		e := b.unasked[0]
+		b.unasked, b.pending = b.unasked[1:], append(b.pending, e)
+		go func() {
+			own, cancel := context.WithCancel(context.WithoutCancel(ctx))
+			defer cancel()
+			defer context.AfterFunc(b.router.open, cancel)()
+			value, err := b.ask(own, e)
+			b.arrived <- vote[T]{e, value, err}
+		}()
+	}
+}
+
+// receive waits for one vote, and returns false if the timer or ctx ends first.
+func (b *ballot[T]) receive(ctx context.Context, timer <-chan time.Time) bool {
+	select {
+	case v := <-b.arrived:
+		b.pending = slices.DeleteFunc(b.pending, func(e *endpoint) bool { return e == v.from })
+		if b.votes = append(b.votes, v); v.err == nil || refusal(v.err) {
+			b.heard++
+		}
+		return true
+	case <-timer:
+	case <-ctx.Done():
+	}
+	return false
+}
+
+// awaits reports whether a request is pending at an endpoint whose last one took less than a limit.
+func (b *ballot[T]) awaits(limit time.Duration) bool {
+	return slices.ContainsFunc(b.pending, func(e *endpoint) bool { return time.Duration(e.latency.Load()) < limit })
+}
+
+// open reports whether a further vote is worth waiting for. Once enough endpoints were heard, that of a silent one is
+// not.
+func (b *ballot[T]) open(ctx context.Context, need int) bool {
+	return ctx.Err() == nil &&
+		(len(b.unasked) > 0 || b.awaits(b.router.timeout) || len(b.pending) > 0 && b.heard < need)
+}
+
+// askAll asks every endpoint at once. When the votes are enough, the other endpoints get only a short grace, and none
+// if they were late the last time. enough may be nil.
+func (b *ballot[T]) askAll(ctx context.Context, enough func() bool) {
+	r := b.router
+	b.send(ctx, len(b.unasked))
+	for b.open(ctx, r.quorum) && (enough == nil || !enough()) {
+		b.receive(ctx, nil)
+	}
+	for grace := time.After(r.grace()); b.awaits(r.grace()); {
+		if !b.receive(ctx, grace) {
+			break
+		}
+	}
+	for _, e := range b.pending {
+		e.latency.Store(max(e.latency.Load(), int64(r.grace())))
+	}
+}
+
+// question is a request whose answer some endpoints must agree on.
+type question[T any] struct {
+	method string
+	at     Tag
+	ask    func(context.Context, *endpoint) (T, error)
+	// key tells values apart. If it is nil, the answer is only a hint, and that of one endpoint is enough.
+	key func(T) string
+	// definite reports whether an error is an answer like a value, as the revert of a call is. It may be nil.
+	definite func(error) bool
+	// polled says that the caller asks until the value exists, so that ErrNotFound needs no quorum.
+	polled bool
+}
+
+// stated returns what a vote states; false if it states nothing.
+func (q *question[T]) stated(v vote[T]) (string, bool) {
+	if answer, ok := errors.AsType[*AnswerError](v.err); ok && q.definite != nil && q.definite(v.err) {
+		return fmt.Sprintf("failure %x", answer.Data), true
+	}
+	if v.err != nil || q.key == nil {
+		return "", v.err == nil
+	}
+	return q.key(v.value), true
+}
+
+// agreed returns the answer that a quorum gives. It waits for a rate limit only if there is no quorum without that
+// endpoint.
+func agreed[T any](ctx context.Context, r *router, q question[T]) (value T, err error) {
+	_ = r.withBackoff(ctx, func() (again error) { // err has the outcome
+		value, again, err = q.put(ctx, r)
+		return again
 	})
 	return value, err
 }
 
-// vote is one endpoint's answer about a block.
-type vote struct {
-	block Block
-	err   error
-}
-
-// voteOn asks every endpoint for a block at once.
-func (r *router) voteOn(ctx context.Context, at Tag) []vote {
-	votes := make([]vote, len(r.endpoints))
-	var wg sync.WaitGroup
-	for i, e := range r.endpoints {
-		wg.Go(func() {
-			votes[i].block, votes[i].err = readBlock(at, r.oneEndpoint(ctx, e))
-		})
+// put asks as few endpoints as can make a quorum, and a further one for each that fails, differs or is late. Without a
+// quorum, unheard has the errors of the endpoints that may answer later.
+func (q *question[T]) put(ctx context.Context, r *router) (value T, unheard, err error) {
+	need := r.quorum
+	if q.key == nil {
+		need = 1
 	}
-	wg.Wait()
-	return votes
-}
-
-// agreedBlock reads a block that a quorum states. For a tag, it is the highest
-// block that a quorum has reached.
-func (r *router) agreedBlock(ctx context.Context, at Tag) (Block, error) {
-	votes := r.voteOn(ctx, at)
-	number, err := r.quorumHeight(at, votes)
-	if err != nil {
-		return Block{}, err
-	}
-	if at == Latest || at == Safe || at == Finalized {
-		exact := r.voteOn(ctx, AtNumber(number))
-		for i := range votes {
-			if votes[i].err == nil && votes[i].block.Number == number {
-				exact[i] = votes[i] // a repeated request could see another branch
-			}
+	b, voters, most := newBallot(r, q.ask), map[string][]*endpoint{}, 0
+	for b.send(ctx, need); b.open(ctx, need); b.send(ctx, need-most-len(b.pending)) {
+		var late <-chan time.Time
+		if len(b.unasked) > 0 && (need > 1 || !b.unasked[0].suspect.Load()) {
+			late = time.After(r.grace())
 		}
-		votes = exact
-	}
-	return r.majority(at, votes)
-}
-
-// quorumHeight returns the highest block number that a quorum has reached.
-func (r *router) quorumHeight(at Tag, votes []vote) (uint64, error) {
-	var numbers []uint64
-	var limited []error
-	undecided := 0
-	for _, v := range votes {
-		switch {
-		case v.err == nil:
-			numbers = append(numbers, v.block.Number)
-		case errors.Is(v.err, ErrNoFinality):
-			undecided++
-		case pauseAfter(v.err, firstPause) > 0:
-			limited = append(limited, v.err)
-		}
-	}
-	slices.Sort(numbers)
-	switch n := len(numbers); {
-	case n >= r.quorum:
-		return numbers[n-r.quorum], nil
-	case n+undecided >= r.quorum && undecided > 0:
-		if n+len(limited) < r.quorum { // their votes would change nothing
-			limited = nil
-		}
-		return 0, fmt.Errorf("read block %s: %w", at, errors.Join(append(limited, ErrNoFinality)...))
-	}
-	return 0, r.noQuorum(at, votes)
-}
-
-// majority returns the block whose hash a quorum states. Later requests go to an
-// endpoint of that quorum first.
-func (r *router) majority(at Tag, votes []vote) (Block, error) {
-	count := map[[32]byte]int{}
-	for _, v := range votes {
-		if v.err == nil {
-			count[v.block.Hash]++
-		}
-	}
-	agrees := func(v vote) bool { return v.err == nil && count[v.block.Hash] >= r.quorum }
-	if p := r.preferred.Load(); agrees(votes[p]) {
-		return votes[p].block, nil
-	}
-	if i := slices.IndexFunc(votes, agrees); i >= 0 {
-		r.prefer(i)
-		return votes[i].block, nil
-	}
-	return Block{}, r.noQuorum(at, votes)
-}
-
-func (r *router) noQuorum(at Tag, votes []vote) error {
-	e := &QuorumError{At: at, Need: r.quorum}
-	seen := map[uint64][32]byte{}
-	for i, v := range votes {
-		if v.err != nil {
-			e.Causes = append(e.Causes, v.err)
-			e.Stated = append(e.Stated, fmt.Sprintf("%s: %v", r.endpoints[i].name, v.err))
+		if !b.receive(ctx, late) {
+			b.send(ctx, 1)
 			continue
 		}
-		if hash, ok := seen[v.block.Number]; ok && hash != v.block.Hash {
-			e.Split = true
-		}
-		seen[v.block.Number] = v.block.Hash
-		e.Stated = append(e.Stated, fmt.Sprintf("%s: %d %x", r.endpoints[i].name, v.block.Number, v.block.Hash))
-	}
-	return e
-}
-
-// agreed asks every endpoint and returns the value that a quorum states; key tells values apart. If too few endpoints have the
-// value and they agree on it, the answer is that it does not exist yet: ErrNotFound, or the refusal that a quorum gave.
-func agreed[T any](ctx context.Context, r *router, at Tag, ask func(*endpoint) (T, error), key func(T) string) (T, error) {
-	return retryVote(ctx, r, func() (T, error) { return agreedOnce(r, at, ask, key) })
-}
-
-func agreedOnce[T any](r *router, at Tag, ask func(*endpoint) (T, error), key func(T) string) (T, error) {
-	values, errs := make([]T, len(r.endpoints)), make([]error, len(r.endpoints))
-	var wg sync.WaitGroup
-	for i, e := range r.endpoints {
-		wg.Go(func() { values[i], errs[i] = ask(e) })
-	}
-	wg.Wait()
-	var none T
-	var absent error
-	refused := 0
-	split := &QuorumError{At: at, Need: r.quorum}
-	count := map[string]int{}
-	for i, err := range errs {
-		name := r.endpoints[i].name
-		if err != nil {
-			split.Causes = append(split.Causes, err)
-			split.Stated = append(split.Stated, fmt.Sprintf("%s: %v", name, err))
-			if errors.Is(err, ErrNotFound) || answered(err) {
-				refused++
-				absent = err
+		v := b.votes[len(b.votes)-1]
+		if key, ok := q.stated(v); ok {
+			voters[key] = append(voters[key], v.from)
+			if most = max(most, len(voters[key])); most == need {
+				r.demote(func(e *endpoint) bool {
+					return !slices.Contains(voters[key], e) && !slices.Contains(b.unasked, e)
+				})
+				return v.value, nil, v.err
 			}
-			continue
 		}
-		k := key(values[i])
-		if count[k]++; count[k] >= r.quorum {
-			return values[i], nil
+	}
+	unheard, err = q.failure(ctx, b, need, len(voters) > 1)
+	return value, unheard, err
+}
+
+// failure says why a ballot has no quorum. The error wraps a refusal only if a quorum has refused in the same way,
+// because callers draw conclusions from it.
+func (q *question[T]) failure(ctx context.Context, b *ballot[T], need int, split bool) (unheard, err error) {
+	if ctx.Err() != nil {
+		return ctx.Err(), &TransportError{Method: q.method, Causes: []error{ctx.Err()}}
+	}
+	none := &QuorumError{At: q.at, Need: need, Split: split}
+	refused := map[bool][]error{} // by whether they deny the contract
+	for _, e := range b.router.endpoints {
+		v := vote[T]{err: fmt.Errorf("endpoint %s is silent", e.name)}
+		if i := slices.IndexFunc(b.votes, func(v vote[T]) bool { return v.from == e }); i >= 0 {
+			v = b.votes[i]
 		}
-		split.Stated = append(split.Stated, fmt.Sprintf("%s: %.80s", name, k))
+		text, ok := q.stated(v)
+		switch denies := errors.Is(v.err, ErrNoContract); {
+		case ok:
+			text = fmt.Sprintf("%.80s", text)
+		case q.polled && !split && errors.Is(v.err, ErrNotFound):
+			return nil, v.err
+		case refusal(v.err):
+			text, refused[denies] = v.err.Error(), append(refused[denies], v.err)
+		default:
+			text, none.Causes = v.err.Error(), append(none.Causes, v.err)
+		}
+		none.Stated = append(none.Stated, e.name+": "+text)
 	}
-	split.Split = len(count) > 1
-	if !split.Split && absent != nil && (errors.Is(absent, ErrNotFound) || refused >= r.quorum) {
-		return none, absent
+	switch err = none; {
+	case split:
+	case len(refused[true]) >= need:
+		err = refused[true][0]
+	case len(refused[false]) >= need:
+		err = refused[false][0]
+	case need == 1:
+		err = &TransportError{Method: q.method, Causes: none.Causes}
 	}
-	return none, split
+	return errors.Join(none.Causes...), err
 }

@@ -255,7 +255,7 @@ func TestPollsWithoutFinality(t *testing.T) {
 			r.onChain()
 			// A poll also survives an endpoint that refuses old blocks. Anvil is left out, because its first block is final.
 			if unreadable == nil && r.chain.Kind() != counterpart.Anvil {
-				prune(r.proxy, r.rep.cursors().Ring()[0].Number, quirk.Error(-32000, "header not found"))
+				r.prune(r.proxy, r.rep.cursors().Ring()[0].Number, quirk.Error(-32000, "header not found"))
 				r.rep.seal(t, 1)
 				r.mustCommit(batches+1, batches+1)
 				r.settle("committed", committed(batches+1))
@@ -272,7 +272,7 @@ func TestBackendsOnTwoBranches(t *testing.T) {
 	r.mine(5)
 	r.poll()
 	forked := r.chain.Head().Number - 1
-	r.mine(1)
+	r.mine(2)
 	before := r.rep.index
 	r.proxy.With(quirk.Edited("eth_getBlockByNumber", func(q quirk.Request, block []byte) []byte {
 		n, err := hexutil.DecodeUint64(q.Param(0))

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"math/big"
 	"slices"
-	"strings"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
@@ -31,36 +30,7 @@ func (b Block) Ref() cursor.BlockRef {
 	return cursor.BlockRef{Number: b.Number, Hash: b.Hash, TimeMs: b.TimeMs}
 }
 
-// Block reads one block. The tags safe and finalized give ErrNoFinality on a
-// chain that has no such block yet: some nodes answer null then, others an error.
-//
-// With a quorum, Block returns a block that a quorum of endpoints agrees on, or a
-// [*QuorumError].
-func (c *Client) Block(ctx context.Context, at Tag) (Block, error) {
-	if c.router.quorum > 1 {
-		return retryVote(ctx, c.router, func() (Block, error) { return c.router.agreedBlock(ctx, at) })
-	}
-	b, err := readBlock(at, c.router.anyEndpoint(ctx))
-	if pruned(err) && at != Latest && len(c.router.endpoints) > 1 { // another endpoint may still have the block
-		for _, v := range c.router.voteOn(ctx, at) {
-			if v.err == nil {
-				return v.block, nil
-			}
-		}
-	}
-	return b, err
-}
-
-// canonical reads the block of a number again. The error is errReorged if it no longer has this hash.
-func (c *Client) canonical(ctx context.Context, number uint64, hash [32]byte) (Block, error) {
-	b, err := c.Block(ctx, AtNumber(number))
-	if err == nil && b.Hash != hash {
-		return Block{}, fmt.Errorf("block %d: %w", number, errReorged)
-	}
-	return b, err
-}
-
-// readBlock asks for a block by means of ask.
+// readBlock asks for a block by means of ask. For a view, the error is ErrReorged if the endpoint has another block.
 func readBlock(at Tag, ask requester) (Block, error) {
 	var raw *struct {
 		Number     *hexutil.Uint64 `json:"number"`
@@ -69,7 +39,7 @@ func readBlock(at Tag, ask requester) (Block, error) {
 		Timestamp  *hexutil.Uint64 `json:"timestamp"`
 		BaseFee    *hexutil.Big    `json:"baseFeePerGas"`
 	}
-	err := ask(&raw, "eth_getBlockByNumber", string(at), false)
+	err := ask(&raw, "eth_getBlockByNumber", at.plain(), false)
 	marked := at == Safe || at == Finalized
 	switch {
 	case err != nil && marked && answered(err):
@@ -90,6 +60,12 @@ func readBlock(at Tag, ask requester) (Block, error) {
 	if raw.BaseFee != nil {
 		b.BaseFee = raw.BaseFee.ToInt()
 	}
+	if n, failed := hexutil.DecodeUint64(at.plain()); failed == nil && n != b.Number {
+		return Block{}, fmt.Errorf("read block %s: the answer is block %d: %w", at, b.Number, ErrNotFound)
+	}
+	if ref, view := at.viewed(); view && ref.Hash != b.Hash {
+		return Block{}, fmt.Errorf("block %d: %w", b.Number, ErrReorged)
+	}
 	return b, nil
 }
 
@@ -108,40 +84,49 @@ type Receipt struct {
 // Receipt reads a transaction's receipt. The error is ErrNotFound if no endpoint has the receipt, or, with a quorum, if too few
 // have it.
 func (c *Client) Receipt(ctx context.Context, tx [32]byte) (Receipt, error) {
-	if c.router.quorum > 1 {
-		return agreed(ctx, c.router, Latest, func(e *endpoint) (Receipt, error) {
-			return readReceipt(tx, c.router.oneEndpoint(ctx, e))
-		}, func(r Receipt) string { return fmt.Sprintf("%x in block %d %x, %t", tx, r.Block, r.Hash, r.Success) })
-	}
-	r, err := readReceipt(tx, c.router.anyEndpoint(ctx))
-	if !errors.Is(err, ErrNotFound) || len(c.router.endpoints) == 1 {
-		return r, err
-	}
-	for _, e := range c.router.endpoints {
-		other, oerr := readReceipt(tx, c.router.oneEndpoint(ctx, e))
-		if oerr == nil {
-			return other, nil
-		}
-	}
-	return r, err
+	r, err := c.paidReceipt(ctx, tx)
+	return r.Receipt, err
 }
 
-func readReceipt(tx [32]byte, ask requester) (Receipt, error) {
+// paidReceipt is a receipt with the fees of its transaction.
+type paidReceipt struct {
+	Receipt
+	from [20]byte
+	wei  *big.Int
+}
+
+func (c *Client) paidReceipt(ctx context.Context, tx [32]byte) (paidReceipt, error) {
+	return agreed(ctx, c.router, question[paidReceipt]{
+		method: "eth_getTransactionReceipt", at: Latest, polled: true,
+		ask: func(ctx context.Context, e *endpoint) (paidReceipt, error) {
+			return readReceipt(tx, c.router.oneEndpoint(ctx, e))
+		},
+		key: func(r paidReceipt) string {
+			return fmt.Sprintf("%t in block %d %x, %s wei of %x, %x", r.Success, r.Block, r.Hash, r.wei, r.from, r.Contract)
+		},
+	})
+}
+
+func readReceipt(tx [32]byte, ask requester) (paidReceipt, error) {
 	var raw *struct {
 		Status      *hexutil.Uint64 `json:"status"`
 		BlockNumber *hexutil.Uint64 `json:"blockNumber"`
 		BlockHash   *common.Hash    `json:"blockHash"`
 		GasUsed     hexutil.Uint64  `json:"gasUsed"`
 		Contract    *common.Address `json:"contractAddress"`
+		From        common.Address  `json:"from"`
+		GasPrice    *hexutil.Big    `json:"effectiveGasPrice"`
+		BlobGas     *hexutil.Big    `json:"blobGasUsed"`
+		BlobPrice   *hexutil.Big    `json:"blobGasPrice"`
 	}
 	if err := ask(&raw, "eth_getTransactionReceipt", common.Hash(tx)); err != nil {
-		return Receipt{}, fmt.Errorf("read receipt %x: %w", tx, err)
+		return paidReceipt{}, fmt.Errorf("read receipt %x: %w", tx, err)
 	}
 	if raw == nil || raw.BlockNumber == nil || raw.BlockHash == nil {
-		return Receipt{}, fmt.Errorf("read receipt %x: %w", tx, ErrNotFound)
+		return paidReceipt{}, fmt.Errorf("read receipt %x: %w", tx, ErrNotFound)
 	}
 	if raw.Status == nil {
-		return Receipt{}, fmt.Errorf("read receipt %x: %w", tx, errMalformedAnswer)
+		return paidReceipt{}, fmt.Errorf("read receipt %x: %w", tx, errMalformedAnswer)
 	}
 	r := Receipt{
 		TxHash: tx, Success: *raw.Status == 1, Block: uint64(*raw.BlockNumber), Hash: *raw.BlockHash,
@@ -150,17 +135,28 @@ func readReceipt(tx [32]byte, ask requester) (Receipt, error) {
 	if raw.Contract != nil {
 		r.Contract = *raw.Contract
 	}
-	return r, nil
+	wei := new(big.Int)
+	if raw.GasPrice != nil {
+		wei.Mul(raw.GasPrice.ToInt(), new(big.Int).SetUint64(r.GasUsed))
+	}
+	if raw.BlobGas != nil && raw.BlobPrice != nil {
+		wei.Add(wei, new(big.Int).Mul(raw.BlobGas.ToInt(), raw.BlobPrice.ToInt()))
+	}
+	return paidReceipt{r, raw.From, wei}, nil
 }
 
 // Nonce is the account's next nonce as of a block.
 func (c *Client) Nonce(ctx context.Context, account [20]byte, at Tag) (uint64, error) {
+	if _, view := at.viewed(); view {
+		n, err := stated[hexutil.Uint64](ctx, c, "eth_getTransactionCount", common.Address(account), at)
+		return uint64(n), err
+	}
 	return readNonce(account, at, c.router.anyEndpoint(ctx))
 }
 
 func readNonce(account [20]byte, at Tag, ask requester) (uint64, error) {
 	var n hexutil.Uint64
-	if err := ask(&n, "eth_getTransactionCount", common.Address(account), string(at)); err != nil {
+	if err := ask(&n, "eth_getTransactionCount", common.Address(account), at.plain()); err != nil {
 		return 0, fmt.Errorf("read nonce of %x: %w", account, err)
 	}
 	return uint64(n), nil
@@ -206,9 +202,11 @@ type callArgs struct {
 	Gas hexutil.Uint64 `json:"gas,omitempty"`
 	// BlobHashes are the results of the BLOBHASH opcode in the call.
 	BlobHashes []common.Hash `json:"blobVersionedHashes,omitempty"`
+
+	needsCode bool // an empty result is ErrNoContract
 }
 
-// Call executes a call at a block without a transaction. With a quorum, the result at a numbered block is one that a quorum of
+// Call executes a call at a block without a transaction. With a quorum, the result is one that a quorum of
 // endpoints states, or the error is a [*QuorumError].
 func (c *Client) Call(ctx context.Context, to [20]byte, data []byte, at Tag) ([]byte, error) {
 	address := common.Address(to)
@@ -223,22 +221,10 @@ func (c *Client) execute(ctx context.Context, args callArgs, at Tag) ([]byte, er
 	return stated[hexutil.Bytes](ctx, c, "eth_call", args, at)
 }
 
-// stated reads the state at a block. At a numbered block, a quorum of endpoints must give the same answer.
-func stated[T any](ctx context.Context, c *Client, method string, subject any, at Tag) (value T, err error) {
-	if c.router.quorum <= 1 || !strings.HasPrefix(string(at), "0x") {
-		err = c.router.call(ctx, &value, method, subject, string(at))
-		return value, err
-	}
-	return agreed(ctx, c.router, at, func(e *endpoint) (own T, failed error) {
-		failed = c.router.oneEndpoint(ctx, e)(&own, method, subject, string(at))
-		return own, failed
-	}, func(v T) string { return fmt.Sprint(&v) })
-}
-
 // callWith tries a transaction at a block, and returns its error.
 func (c *Client) callWith(ctx context.Context, args callArgs, at Tag) error {
 	var out hexutil.Bytes
-	if err := c.router.call(ctx, &out, "eth_call", args, string(at)); err != nil {
+	if err := c.router.call(ctx, &out, "eth_call", args, at.plain()); err != nil {
 		return fmt.Errorf("call %x: %w", *args.To, err)
 	}
 	return nil
@@ -303,18 +289,28 @@ func (c *Client) BlobBaseFee(ctx context.Context) (*big.Int, error) {
 // state for an account. So a caller can detect a use of a nonce that a single
 // endpoint invents or hides.
 func (c *Client) NonceRange(ctx context.Context, account [20]byte, at Tag) (least, most uint64, err error) {
-	failed := &TransportError{Method: "eth_getTransactionCount"}
 	var stated []uint64
-	for _, e := range c.router.endpoints {
-		n, err := readNonce(account, at, c.router.oneEndpoint(ctx, e))
-		if err != nil {
-			failed.Causes = append(failed.Causes, err)
-			continue
+	err = c.router.withBackoff(ctx, func() error {
+		b := newBallot(c.router, func(ctx context.Context, e *endpoint) (uint64, error) {
+			return readNonce(account, at, c.router.oneEndpoint(ctx, e))
+		})
+		b.askAll(ctx, nil)
+		failed := &TransportError{Method: "eth_getTransactionCount"}
+		stated = nil
+		for _, v := range b.votes {
+			if v.err != nil {
+				failed.Causes = append(failed.Causes, v.err)
+			} else {
+				stated = append(stated, v.value)
+			}
 		}
-		stated = append(stated, n)
-	}
-	if len(stated) == 0 {
-		return 0, 0, fmt.Errorf("read nonce of %x: %w", account, failed)
+		if len(stated) < c.router.quorum {
+			return errors.Join(failed, ctx.Err())
+		}
+		return nil
+	})
+	if err != nil {
+		return 0, 0, fmt.Errorf("read nonce of %x: %w", account, err)
 	}
 	return slices.Min(stated), slices.Max(stated), nil
 }

@@ -56,7 +56,7 @@ func (r *Reserve) Payable() uint64 {
 // Reserves reads every listed asset and its token at a block, in the order of the listing, and whether the contract is
 // frozen.
 func (c *Contract) Reserves(ctx context.Context, at Block) (reserves []Reserve, frozen bool, err error) {
-	tag := AtNumber(at.Number)
+	tag := at.View()
 	terms, err := c.Terms(ctx, tag)
 	if err != nil {
 		return nil, false, err
@@ -78,10 +78,7 @@ func (c *Contract) Reserves(ctx context.Context, at Block) (reserves []Reserve, 
 			return failed
 		})
 	}
-	if err = tokens.Wait(); err == nil {
-		_, err = c.client.canonical(ctx, at.Number, at.Hash)
-	}
-	if err != nil {
+	if err = tokens.Wait(); err != nil {
 		return nil, false, fmt.Errorf("read the contract's balances: %w", err)
 	}
 	return reserves, terms.Frozen, nil

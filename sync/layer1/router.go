@@ -11,7 +11,9 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"reflect"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -22,29 +24,59 @@ import (
 // is twice as long.
 const firstPause = 250 * time.Millisecond
 
-// router chooses the endpoints that get a request: the preferred one with failover, one alone, or all of them for a quorum or a
-// send. The Client makes the requests and decodes the answers. A router may be used concurrently.
+// maxTurns is how often a request waits for a rate limit that the client's other requests use up.
+const maxTurns = 120
+
+// router chooses the endpoints that get a request. The Client makes the requests and decodes the answers. A router may
+// be used concurrently.
 type router struct {
 	chainID   uint64
-	quorum    int
+	quorum    int // at least 1
 	timeout   time.Duration
 	log       *slog.Logger
 	endpoints []*endpoint
-	preferred atomic.Int64 // index of the endpoint that answered last
+	open      context.Context // ends when the client is closed
+	served    atomic.Uint64   // counts the requests that were answered
+
+	mu      sync.Mutex  // guards ranking
+	ranking []*endpoint // in order of preference; replaced, never changed
 }
 
-// call asks the endpoints in turn until one answers. If all of them refuse the request for their rate limits, call repeats it
-// after a pause, as long as the pauses together stay within the time of one request.
+// grace is how long an endpoint may take before the others are used without it.
+func (r *router) grace() time.Duration { return r.timeout / 10 }
+
+// call returns the first answer of any endpoint, for requests that no decision rests on. An endpoint that reports
+// trouble of its own counts as silent while another one may answer.
 func (r *router) call(ctx context.Context, result any, method string, args ...any) error {
-	return r.withBackoff(ctx, func() error { return r.failover(ctx, result, method, args...) })
+	raw, err := agreed(ctx, r, question[json.RawMessage]{
+		method: method,
+		ask: func(ctx context.Context, e *endpoint) (raw json.RawMessage, err error) {
+			if err = r.oneEndpoint(ctx, e)(&raw, method, args...); err == nil { // a malformed answer is no answer
+				err = e.classify(method, json.Unmarshal(raw, reflect.New(reflect.TypeOf(result).Elem()).Interface()))
+			}
+			return raw, err
+		},
+		definite: func(err error) bool {
+			answer, ok := errors.AsType[*AnswerError](err)
+			return ok && !answer.unhealthy() && !answer.lacksBlock()
+		},
+	})
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(raw, result)
 }
 
-// withBackoff repeats a request that the endpoints refuse only for their rate limits. It repeats a request once after HTTP
-// status 503, because a gateway may lack its node for a moment.
+// withBackoff repeats a request that the endpoints refuse only for their rate limits, as long as the pauses together
+// stay within the time of one request. Pauses in which other requests were answered do not count. It repeats a request
+// once after HTTP status 503, because a gateway may lack its node for a moment.
 func (r *router) withBackoff(ctx context.Context, request func() error) error {
-	next, unavailable := firstPause, false
+	next, unavailable, turns := firstPause, false, 0
 	for waited := time.Duration(0); ; next *= 2 {
 		err := request()
+		if err == nil {
+			r.served.Add(1)
+		}
 		pause := pauseAfter(err, next)
 		if status, ok := errors.AsType[httpError](err); ok && status == http.StatusServiceUnavailable && pause == 0 && !unavailable {
 			pause, unavailable = firstPause, true
@@ -52,10 +84,14 @@ func (r *router) withBackoff(ctx context.Context, request func() error) error {
 		if waited += pause; pause == 0 || waited > min(r.timeout, defaultRequestTimeout) {
 			return err
 		}
+		before := r.served.Load()
 		select {
 		case <-ctx.Done():
 			return err
 		case <-time.After(pause):
+		}
+		if turns++; turns < maxTurns && r.served.Load() != before {
+			waited, next = 0, firstPause/2
 		}
 	}
 }
@@ -73,51 +109,16 @@ func pauseAfter(err error, next time.Duration) time.Duration {
 	return 0
 }
 
-// failover asks each endpoint once at most, and returns the first answer. An endpoint that reports trouble of its own counts as
-// silent while another one may answer. If no endpoint answers, failover returns the first such report that is no rate limit, or
-// else a [*TransportError].
-func (r *router) failover(ctx context.Context, result any, method string, args ...any) error {
-	failed := &TransportError{Method: method}
-	var broken error
-	first := int(r.preferred.Load())
-	for i := range r.endpoints {
-		index := (first + i) % len(r.endpoints)
-		err := r.askOrWait(ctx, r.endpoints[index], result, method, args...)
-		var answer *AnswerError
-		if err == nil || errors.As(err, &answer) && !answer.unhealthy() {
-			if index != first {
-				r.prefer(index)
-			}
-			return err
-		}
-		if broken == nil && answer != nil && !answer.rateLimited() {
-			broken = err
-		}
-		failed.Causes = append(failed.Causes, err)
-		if ctx.Err() != nil {
-			break
-		}
-	}
-	if broken != nil {
-		return broken
-	}
-	return failed
-}
-
-// askOrWait asks one endpoint. If the next one in turn is suspect, it waits out a rate limit. Otherwise each refusal would bring
-// back the suspect one, and a search longer than the limit allows at once would never end.
-func (r *router) askOrWait(ctx context.Context, e *endpoint, result any, method string, args ...any) error {
-	ask := func() error { return r.ask(ctx, e, result, method, args...) }
-	if next := r.endpoints[(slices.Index(r.endpoints, e)+1)%len(r.endpoints)]; next.suspect.Load() {
-		return r.withBackoff(ctx, ask)
-	}
-	return ask()
-}
-
 // ask sends one request to one endpoint.
 func (r *router) ask(ctx context.Context, e *endpoint, result any, method string, args ...any) error {
+	began := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
+	defer func() {
+		if !errors.Is(ctx.Err(), context.Canceled) && method != "eth_getLogs" { // a wide query is slow anywhere
+			e.latency.Store(int64(time.Since(began)))
+		}
+	}()
 	if err := e.checkRetryAfter(); err != nil {
 		return &notSentError{err}
 	}
@@ -142,14 +143,15 @@ func (r *router) anyEndpoint(ctx context.Context) requester {
 	return func(result any, method string, args ...any) error { return r.call(ctx, result, method, args...) }
 }
 
-// oneEndpoint returns a function that asks one endpoint. It waits for that endpoint's rate limit only if there is no other
-// endpoint, so that the answers of the others are not held up.
+// oneEndpoint returns a function that asks one endpoint. If the next one in turn is suspect, it waits out a rate limit.
+// Otherwise each refusal would bring back the suspect one, and a search longer than the limit allows would never end.
 func (r *router) oneEndpoint(ctx context.Context, e *endpoint) requester {
 	return func(result any, method string, args ...any) error {
-		if len(r.endpoints) > 1 {
-			return r.ask(ctx, e, result, method, args...)
+		ask := func() error { return r.ask(ctx, e, result, method, args...) }
+		if all := r.ranked(); r.quorum == 1 && all[(slices.Index(all, e)+1)%len(all)].suspect.Load() {
+			return r.withBackoff(ctx, ask)
 		}
-		return r.withBackoff(ctx, func() error { return r.ask(ctx, e, result, method, args...) })
+		return ask()
 	}
 }
 
@@ -175,20 +177,32 @@ func (r *router) identify(ctx context.Context, e *endpoint) error {
 	return nil
 }
 
-// prefer makes an endpoint the first one to be asked.
-func (r *router) prefer(index int) {
-	r.endpoints[index].suspect.Store(false)
-	if int(r.preferred.Swap(int64(index))) != index {
-		r.log.Warn("L1 endpoint changed", "endpoint", r.endpoints[index].name)
+// ranked returns the endpoints in order of preference.
+func (r *router) ranked() []*endpoint {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.ranking
+}
+
+// demote moves some endpoints behind all others.
+func (r *router) demote(worse func(*endpoint) bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	was, groups := r.ranking[0], map[bool][]*endpoint{}
+	for _, e := range r.ranking {
+		groups[worse(e)] = append(groups[worse(e)], e)
+	}
+	if r.ranking = slices.Concat(groups[false], groups[true]); r.ranking[0] != was {
+		r.ranking[0].suspect.Store(false)
+		r.log.Warn("L1 endpoint changed", "endpoint", r.ranking[0].name)
 	}
 }
 
-// rotate prefers the next endpoint, because the present one lags, stands still, or contradicts itself.
+// rotate prefers the next endpoint, because the present one contradicts itself.
 func (r *router) rotate() {
-	if n := len(r.endpoints); n > 1 {
-		present := int(r.preferred.Load())
-		r.endpoints[present].suspect.Store(true)
-		r.prefer((present + 1) % n)
+	if all := r.ranked(); len(all) > 1 {
+		all[0].suspect.Store(true)
+		r.demote(func(e *endpoint) bool { return e == all[0] })
 	}
 }
 

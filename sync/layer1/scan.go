@@ -55,9 +55,6 @@ func (c *Contract) scan(ctx context.Context, q query, visit visitor) error {
 		began := time.Now()
 		pages := c.round(ctx, q, lanes)
 		if err := pages[0].err; err != nil && lanes == 1 {
-			if answered(err) {
-				c.client.router.rotate() // the endpoint refuses even a single block
-			}
 			return err
 		}
 		next := min(lanes+1, maxLanes, widestSpan/c.client.router.logSpan())
@@ -82,13 +79,10 @@ func (c *Contract) scan(ctx context.Context, q query, visit visitor) error {
 // round reads the first blocks of a query in so many lanes at once. Its pages have no gap up to the first one with an error.
 // Only a single lane waits for a rate limit: several give way at once, because anchoring needs the endpoint too.
 func (c *Contract) round(ctx context.Context, q query, lanes uint64) []page {
-	ask := func(q query) (p page) {
-		p.logs, p.blocks, p.err = c.client.router.someLogs(ctx, c.address, q)
-		return p
-	}
+	r := c.client.router
 	if lanes == 1 {
-		var p page
-		p.err = c.client.router.withBackoff(ctx, func() error { p = ask(q); return p.err })
+		p, err := agreed(ctx, r, *r.logsAt(c.address, q))
+		p.err = err
 		return []page{p}
 	}
 	read := make([][]page, lanes)
@@ -99,7 +93,8 @@ func (c *Contract) round(ctx context.Context, q query, lanes uint64) []page {
 		own, q = q.cut(width)
 		all.Go(func() {
 			for !own.empty() {
-				p := ask(own)
+				p, _, err := r.logsAt(c.address, own).put(ctx, r)
+				p.err = err
 				if read[i] = append(read[i], p); p.err != nil {
 					return
 				}

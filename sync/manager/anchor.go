@@ -258,7 +258,7 @@ func (a *Anchorer) checkCanAnchor(ctx context.Context, kind cursor.Kind) error {
 
 // checkLineage reads the contract, and checks that it belongs to this lineage.
 func (a *Anchorer) checkLineage(ctx context.Context) (layer1.Inspection, error) {
-	seen, err := a.l1.contract.Inspect(ctx, 0, layer1.Latest)
+	seen, err := a.l1.contract.InspectHead(ctx, a.parts.Machine.Cursor().Follow().Latest)
 	if err != nil {
 		return seen, fmt.Errorf("read the lineage of the contract: %w", err)
 	}

@@ -38,7 +38,7 @@ func (c *Checker) watch(ctx context.Context) {
 	var auditor *consistency.Auditor
 	var audited time.Time
 	if c.l1 != nil {
-		auditor = consistency.NewAuditor(c.parts.Machine, c.l1)
+		auditor = consistency.NewAuditor(c.parts.Machine, new(*c.l1)) // each audit moves the view of this copy
 	}
 	pprof.Do(ctx, pprof.Labels(duty.ProfileLabel, "verify"), func(ctx context.Context) {
 		consistency.Watch(ctx, consistency.New(c.comparisons()), c.config.Interval, events, func(report consistency.Report) {
@@ -77,7 +77,7 @@ func (c *Checker) comparisons() consistency.Config {
 		},
 	}
 	if c.l1 != nil {
-		config.L1, config.Pruned = c.l1, c.pruned
+		config.L1, config.View, config.Pruned = c.l1, c.l1.view, c.pruned
 	}
 	return config
 }

@@ -3,8 +3,8 @@ package manager
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
-	"sync/atomic"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -17,27 +17,34 @@ import (
 type l1Reader struct {
 	config   L1Config
 	contract *layer1.Contract
-	highest  atomic.Uint64 // newest block that any endpoint showed; an endpoint that shows an older one is behind
+	head     layer1.Block // of the view that it reads; zero if each call reads the newest block
 }
 
-// newest reads the contract at the newest block.
-func (x *l1Reader) newest(ctx context.Context) (layer1.Inspection, error) {
-	seen, err := x.contract.Inspect(ctx, 0, layer1.Latest)
-	for old := x.highest.Load(); seen.Block.Number > old && !x.highest.CompareAndSwap(old, seen.Block.Number); {
-		old = x.highest.Load()
+// view returns a reader of one block, the head after a followed block.
+func (x *l1Reader) view(ctx context.Context, followed cursor.BlockRef) (consistency.L1, error) {
+	head, err := x.config.Client.Head(ctx, followed)
+	if errors.Is(err, layer1.ErrBehind) {
+		err = fmt.Errorf("%w: %w", consistency.ErrMoved, err)
 	}
-	return seen, err
+	return &l1Reader{config: x.config, contract: x.contract, head: head}, err
+}
+
+func (x *l1Reader) at() layer1.Tag {
+	if x.head.Hash == ([32]byte{}) {
+		return layer1.Latest
+	}
+	return x.head.View()
 }
 
 // LastCommitted implements consistency.L1.
 func (x *l1Reader) LastCommitted(ctx context.Context) (number, block uint64, err error) {
-	seen, err := x.newest(ctx)
+	seen, err := x.contract.Inspect(ctx, 0, x.at())
 	return seen.State.LastCommitted, seen.Block.Number, err
 }
 
 // Anchored implements consistency.L1.
 func (x *l1Reader) Anchored(ctx context.Context, number uint64) (consistency.Anchored, error) {
-	seen, err := x.contract.Inspect(ctx, number, layer1.Latest)
+	seen, err := x.contract.Inspect(ctx, number, x.at())
 	if err != nil || !seen.Committed() {
 		return consistency.Anchored{}, err
 	}
@@ -45,9 +52,9 @@ func (x *l1Reader) Anchored(ctx context.Context, number uint64) (consistency.Anc
 	return consistency.Anchored{HeaderHash: seen.HeaderHash, Root: root}, err
 }
 
-// BlockHash implements consistency.L1.
+// BlockHash implements consistency.L1, for a reader of one view.
 func (x *l1Reader) BlockHash(ctx context.Context, number uint64) (cursor.Hash, error) {
-	b, err := x.config.Client.Block(ctx, layer1.AtNumber(number))
+	b, err := x.config.Client.Ancestor(ctx, x.head.Ref(), number)
 	return b.Hash, err
 }
 
@@ -63,7 +70,7 @@ func (x *l1Reader) Commits(ctx context.Context, block uint64) ([]consistency.Com
 
 // Commit implements consistency.L1.
 func (x *l1Reader) Commit(ctx context.Context, number uint64) (consistency.Committed, error) {
-	seen, err := x.contract.Inspect(ctx, number, layer1.Latest)
+	seen, err := x.contract.Inspect(ctx, number, x.at())
 	if err != nil {
 		return consistency.Committed{}, err
 	}
@@ -71,14 +78,16 @@ func (x *l1Reader) Commit(ctx context.Context, number uint64) (consistency.Commi
 	return consistency.Committed{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref}, err
 }
 
-// Tip implements consistency.View. An endpoint without finality tags has finalized nothing.
+// Tip implements consistency.View, and moves the reader's view to the tip. An endpoint without finality tags has
+// finalized nothing.
 func (x *l1Reader) Tip(ctx context.Context) (latest, finalized cursor.BlockRef, err error) {
 	l, err := x.config.Client.Block(ctx, layer1.Latest)
 	if err != nil {
 		return latest, finalized, err
 	}
+	x.head = l
 	f, err := x.config.Client.Block(ctx, layer1.Finalized)
-	if _, refused := errors.AsType[*layer1.AnswerError](err); refused {
+	if errors.Is(err, layer1.ErrNoFinality) {
 		return l.Ref(), finalized, nil
 	}
 	return l.Ref(), f.Ref(), err
@@ -87,14 +96,22 @@ func (x *l1Reader) Tip(ctx context.Context) (latest, finalized cursor.BlockRef, 
 // contradictsFinality reports whether L1 has another block in the place of the one that the cursor holds as finalized.
 func (x *l1Reader) contradictsFinality(ctx context.Context, cur *cursor.Cursor) bool {
 	final := cur.Follow().Finalized
-	hash, err := x.BlockHash(ctx, final.Number)
-	return err == nil && final != cursor.BlockRef{} && hash != final.Hash
+	view, err := x.view(ctx, cur.Follow().Latest)
+	if err != nil || final == (cursor.BlockRef{}) {
+		return false
+	}
+	hash, err := view.BlockHash(ctx, final.Number)
+	return err == nil && hash != final.Hash
 }
 
 // deep returns the newest followed block that is at depth.
 func (x *l1Reader) deep(cur *cursor.Cursor) layer1.Tag {
 	latest := cur.Follow().Latest.Number
-	return layer1.AtNumber(latest - min(x.config.Depth, latest))
+	number := latest - min(x.config.Depth, latest)
+	if block, ok := cur.Block(number); ok {
+		return layer1.ViewOf(block)
+	}
+	return layer1.AtNumber(number)
 }
 
 // committedAs returns the reference that L1 holds for a batch. Usually it is in one of these events. If no endpoint had the

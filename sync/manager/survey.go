@@ -4,6 +4,7 @@ package manager
 // contract holds of it. Before this history is rolled back for a batch, the batch was executed on a scratch state.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -97,18 +98,12 @@ func (s *survey) readL1(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, 
 	if cur.Follow().Latest == (cursor.BlockRef{}) {
 		return reconcile.L1{}, errNotFollowed
 	}
-	deep, err := s.l1.contract.Inspect(ctx, 0, s.l1.deep(cur))
+	deep, newest, err := s.inspect(ctx, cur)
+	if errors.Is(err, layer1.ErrBehind) || errors.Is(err, layer1.ErrReorged) {
+		err = fmt.Errorf("%w: %w", errNotFollowed, err)
+	}
 	if err != nil {
 		return reconcile.L1{}, err
-	}
-	// Before the read: a block that the checker sees meanwhile does not show that the endpoint is behind.
-	highest := max(s.l1.highest.Load(), cur.Follow().Latest.Number)
-	newest, err := s.l1.newest(ctx)
-	if err != nil {
-		return reconcile.L1{}, err
-	}
-	if seen, ok := cur.Block(deep.Block.Number); ok && seen.Hash != deep.Block.Hash || newest.Block.Number < highest {
-		return reconcile.L1{}, fmt.Errorf("blocks %d and %d: %w", deep.Block.Number, newest.Block.Number, errNotFollowed)
 	}
 	own := s.parts.Machine.Status().Lineage
 	for _, seen := range []layer1.Inspection{deep, newest} {
@@ -123,7 +118,7 @@ func (s *survey) readL1(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, 
 	if next, serr := s.parts.Machine.SealedHeader(view.Last + 1); serr == nil {
 		view.Passed = next.Header.Lineage != own
 	}
-	at := layer1.AtNumber(deep.Block.Number)
+	at := deep.Block.View()
 	first, err := s.firstMissing(ctx, cur, view.Last, at)
 	if err != nil || first == 0 {
 		return view, err
@@ -143,6 +138,21 @@ func (s *survey) readL1(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, 
 		view.Above = append(view.Above, held)
 	}
 	return view, nil
+}
+
+// inspect reads the contract at the head, and at its ancestor that is followed to depth.
+func (s *survey) inspect(ctx context.Context, cur *cursor.Cursor) (deep, newest layer1.Inspection, err error) {
+	followed := cur.Follow().Latest
+	if newest, err = s.l1.contract.InspectHead(ctx, followed); err != nil || newest.Block.Number < followed.Number {
+		return deep, newest, cmp.Or(err, layer1.ErrBehind)
+	}
+	number := followed.Number - min(s.l1.config.Depth, followed.Number)
+	block, err := s.l1.config.Client.Ancestor(ctx, newest.Block.Ref(), number)
+	if seen, ok := cur.Block(number); err != nil || ok && seen.Hash != block.Hash {
+		return deep, newest, cmp.Or(err, layer1.ErrReorged)
+	}
+	deep, err = s.l1.contract.Inspect(ctx, 0, block.View())
+	return deep, newest, err
 }
 
 // firstMissing returns the first batch that the contract holds and this history does not; 0 if there is none.

@@ -21,10 +21,11 @@ type Wanted struct {
 	HeaderHash [32]byte
 	Ref        cursor.Ref // L1's; zero without an L1
 	TxHash     [32]byte   // of its commit; zero without an L1
+	Block      uint64     // of its commit; 0 if it is unknown
 }
 
 func wantedOf(e layer1.CommitEvent) Wanted {
-	return Wanted{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref, TxHash: e.TxHash}
+	return Wanted{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref, TxHash: e.TxHash, Block: e.Block}
 }
 
 // ownArchive is the source of a batch that came from the archive of the fetcher's set.
@@ -80,7 +81,7 @@ func (f *fetcher) get(ctx context.Context, w Wanted) (Fetched, error) {
 
 // header reads a header from its commit transaction.
 func (f *fetcher) header(ctx context.Context, w Wanted) (batch.Header, error) {
-	headers, err := f.contract.Headers(ctx, w.TxHash)
+	headers, err := f.contract.HeadersOf(ctx, layer1.CommitEvent{TxHash: w.TxHash, Block: w.Block})
 	if err != nil {
 		return batch.Header{}, fmt.Errorf("header of batch %d: %w", w.Number, err)
 	}

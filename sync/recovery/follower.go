@@ -48,17 +48,16 @@ type Follower struct {
 	current atomic.Bool
 	readMs  atomic.Int64
 
-	seen      layer1.Inspection // the newest reading of the contract
-	terms     layer1.Terms
-	l1        cursor.Mirrored
-	loaded    bool             // the mirror has a state of this contract's history
-	scanned   uint64           // block up to which pending was read
-	pending   []*pendingBatch  // the batches that L1 holds after the mirror's newest
-	queue     []cursor.Deposit // the entries of the L1 queue that no verified batch has consumed
-	queueRead [32]byte         // hash of the block at which queue was read
-	unusable  map[string]bool  // checkpoints of the source that were tried
-	saved     [32]byte         // header hash of the newest checkpoint's batch
-	nextSave  time.Time
+	seen     layer1.Inspection // the newest reading of the contract
+	terms    layer1.Terms
+	l1       cursor.Mirrored
+	loaded   bool             // the mirror has a state of this contract's history
+	scanned  uint64           // block up to which pending was read
+	pending  []*pendingBatch  // the batches that L1 holds after the mirror's newest
+	queue    []cursor.Deposit // the entries of the L1 queue that no verified batch has consumed
+	unusable map[string]bool  // checkpoints of the source that were tried
+	saved    [32]byte         // header hash of the newest checkpoint's batch
+	nextSave time.Time
 }
 
 // OpenFollower opens the follower's archive. It sends no request. The caller closes the follower.
@@ -185,20 +184,19 @@ func (f *Follower) read(ctx context.Context) error {
 
 // inspect reads the contract at the latest and the finalized block.
 func (f *Follower) inspect(ctx context.Context) error {
-	seen, err := f.config.Contract.Inspect(ctx, 0, layer1.Latest)
-	switch {
-	case err != nil:
-		return err
-	case seen.Block.Hash == f.seen.Block.Hash:
-		return nil
-	case seen.Block.Number < f.seen.Block.Number: // following it back would undo batches that L1 still holds
-		return fmt.Errorf("the L1 endpoint is behind block %d, which was read before", f.seen.Block.Number)
-	}
-	safe, err := f.config.Client.Block(ctx, layer1.Safe)
-	if err != nil && !errors.Is(err, layer1.ErrNoFinality) {
+	seen, err := f.config.Contract.InspectHead(ctx, f.seen.Block.Ref())
+	if err != nil || seen.Block.Hash == f.seen.Block.Hash {
 		return err
 	}
-	final, err := inspectFinalized(ctx, f.config.Contract)
+	safe, err := finalityBlock(ctx, f.config.Client, layer1.Safe)
+	if err != nil {
+		return err
+	}
+	final, err := finalityBlock(ctx, f.config.Client, layer1.Finalized)
+	verified := f.l1.Finalized
+	if err == nil && (final.Ref() != f.l1.Follow.Finalized || final.Number > f.seen.Block.Number) {
+		verified, err = f.config.Contract.VerifiedAt(ctx, final, seen)
+	}
 	if err != nil {
 		return err
 	}
@@ -209,8 +207,8 @@ func (f *Follower) inspect(ctx context.Context) error {
 	f.seen, f.l1 = seen, cursor.Mirrored{
 		ChainID: f.config.Client.ChainID(), Address: f.config.Contract.Address(), Contract: record,
 		Lineage: seen.State.Lineage, Verified: seen.State.LastVerified,
-		Finalized: min(final.State.LastVerified, seen.State.LastVerified),
-		Follow:    cursor.Follow{Latest: seen.Block.Ref(), Safe: safe.Ref(), Finalized: final.Block.Ref()},
+		Finalized: min(verified, seen.State.LastVerified),
+		Follow:    cursor.Follow{Latest: seen.Block.Ref(), Safe: safe.Ref(), Finalized: final.Ref()},
 	}
 	return nil
 }
@@ -221,7 +219,7 @@ func (f *Follower) readTerms(ctx context.Context, seen *layer1.Inspection) (reco
 	if f.terms.Version == layer1.ContractVersion1 {
 		return record, nil
 	}
-	at, verified := layer1.AtNumber(seen.Block.Number), seen.State.LastVerified
+	at, verified := seen.Block.View(), seen.State.LastVerified
 	terms, err := f.config.Contract.Terms(ctx, at)
 	if err != nil {
 		return record, err
@@ -239,19 +237,12 @@ func (f *Follower) readTerms(ctx context.Context, seen *layer1.Inspection) (reco
 
 // heldHash returns the header hash that the contract has for batch n at the block that was read; zero if it has none.
 func (f *Follower) heldHash(ctx context.Context, n uint64) ([32]byte, error) {
-	if last := f.seen.State.LastCommitted; n > last {
+	if n > f.seen.State.LastCommitted {
 		return [32]byte{}, nil
-	} else if n == last {
-		return f.seen.State.LastHash, nil
 	}
-	held, err := f.config.Contract.Inspect(ctx, n, layer1.AtNumber(f.seen.Block.Number))
-	if err == nil && held.Block.Hash != f.seen.Block.Hash {
-		err = errReorg
-	}
+	held, err := f.config.Contract.Inspect(ctx, n, f.seen.Block.View())
 	return held.HeaderHash, err
 }
-
-var errReorg = errors.New("L1 was reorganized while it was read")
 
 // replaced reports whether L1 no longer holds the batch that the follower has under a number.
 func (f *Follower) replaced(ctx context.Context, n uint64) (bool, error) {

@@ -162,11 +162,11 @@ func (f *Follower) confirm(ctx context.Context, b *pendingBatch) error {
 		return err
 	}
 	if now.HeaderHash != b.HeaderHash {
-		return errReorg
+		return layer1.ErrReorged
 	}
 	commit, err := f.config.Contract.CommitOf(ctx, now)
 	if err == nil && (commit.TxHash != b.TxHash || commit.Block != b.Block) { // the same batch came to L1 again
-		b.CommitEvent, err = commit, errReorg
+		b.CommitEvent, err = commit, layer1.ErrReorged
 	}
 	return err
 }

@@ -58,7 +58,7 @@ func (f *Follower) load(ctx context.Context) error {
 func (f *Follower) begin(ctx context.Context, state *fsm.Replayer, from string) {
 	f.mirror.Load(state, f.l1)
 	f.loaded, f.pending, f.saved = true, nil, f.newestHash()
-	f.queue, f.queueRead = nil, [32]byte{}
+	f.queue = nil
 	f.log.InfoContext(ctx, "the watcher loaded a state", "from", from, "batch", f.newest())
 }
 

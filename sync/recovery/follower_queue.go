@@ -12,7 +12,7 @@ import (
 // request raises its alert. The queue's rolling hash shows whether the entries that were read before are still L1's.
 func (f *Follower) readQueue(ctx context.Context) error {
 	first, end, head := f.terms.InboxVerified, f.seen.State.InboxLength, f.seen.Block
-	if f.terms.Version == layer1.ContractVersion1 || f.queueRead == head.Hash {
+	if f.terms.Version == layer1.ContractVersion1 {
 		return nil
 	}
 	if f.terms.Frozen { // no deadline matters any more
@@ -22,7 +22,7 @@ func (f *Follower) readQueue(ctx context.Context) error {
 	floor := uint64(0)
 	if len(queue) > 0 {
 		last := queue[len(queue)-1]
-		held, err := f.config.Contract.InboxAt(ctx, last.Index+1, layer1.AtNumber(head.Number))
+		held, err := f.config.Contract.InboxAt(ctx, last.Index+1, head.View())
 		if err != nil {
 			return err
 		}
@@ -31,19 +31,16 @@ func (f *Follower) readQueue(ctx context.Context) error {
 			queue, floor = nil, 0
 		}
 	}
-	if next := first + uint64(len(queue)); next < end {
-		entries, err := f.config.Contract.Deposits(ctx, next, end, floor, head.Number)
-		if err != nil {
-			return err
-		}
-		for _, e := range entries {
-			// An alert needs the time that a request has had. This saves reading its block, and leaves out only the
-			// seconds that the entries ahead of it added to its deadline.
-			e.Block.TimeMs = e.DeadlineMs - f.terms.ExitDeadline.Milliseconds()
-			queue = append(queue, e)
-		}
+	entries, err := f.config.Contract.Entries(ctx, first+uint64(len(queue)), end, floor, head)
+	if err != nil {
+		return err
 	}
-	f.queueRead = head.Hash
+	for _, e := range entries {
+		// An alert needs the time that a request has had. This saves reading its block, and leaves out only the
+		// seconds that the entries ahead of it added to its deadline.
+		e.Block.TimeMs = e.DeadlineMs - f.terms.ExitDeadline.Milliseconds()
+		queue = append(queue, e)
+	}
 	if slices.Equal(queue, f.queue) {
 		return nil
 	}

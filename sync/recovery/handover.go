@@ -71,7 +71,7 @@ func (p *Plan) readStanding(ctx context.Context, s *fsm.Standing) error {
 	if now.HeaderHash != s.HeaderHash {
 		return fmt.Errorf("%w: L1 now holds header %x of batch %d", ErrUnanchored, now.HeaderHash, s.Committed)
 	}
-	_, verified, err := finalizedCount(ctx, c)
+	_, verified, err := finalized(ctx, c, now)
 	if err != nil {
 		return fmt.Errorf("recovery: read finality: %w", err)
 	}

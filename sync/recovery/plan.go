@@ -181,24 +181,30 @@ func (p *Plan) readAnchors(ctx context.Context) (committed uint64, err error) {
 	p.history, p.chain.genesis = h, h.GenesisRoot
 	r.L1Block, r.L1Last, r.Verified = h.Block.Number, h.State.LastCommitted, h.State.LastVerified
 	r.L1HeaderHash = hexOf(h.State.LastHash[:])
-	if committed, r.Finalized, err = finalizedCount(ctx, p.config.Contract); err != nil {
+	final, verified, err := finalized(ctx, p.config.Contract, layer1.Inspection{Block: h.Block, State: h.State})
+	if err != nil {
 		return 0, fmt.Errorf("recovery: read finality: %w", err)
+	}
+	r.Finalized = verified
+	for committed < r.L1Last && h.Commits[committed].Block <= final.Number {
+		committed++
 	}
 	return committed, nil
 }
 
-// finalizedCount returns how many batches are committed, and how many are verified, at the finalized block. Both are 0 if the
-// chain has no finalized block yet, or that block has no contract.
-func finalizedCount(ctx context.Context, c *layer1.Contract) (committed, verified uint64, err error) {
-	seen, err := inspectFinalized(ctx, c)
-	return seen.State.LastCommitted, seen.State.LastVerified, err
+// finalized returns the finalized block, and the last batch that was verified at it.
+func finalized(ctx context.Context, c *layer1.Contract, now layer1.Inspection) (b layer1.Block, n uint64, err error) {
+	if b, err = finalityBlock(ctx, c.Client(), layer1.Finalized); err == nil {
+		n, err = c.VerifiedAt(ctx, b, now)
+	}
+	return b, n, err
 }
 
-// inspectFinalized reads the contract at the finalized block. The result is zero if there is no such block or contract.
-func inspectFinalized(ctx context.Context, c *layer1.Contract) (layer1.Inspection, error) {
-	seen, err := c.Inspect(ctx, 0, layer1.Finalized)
-	if errors.Is(err, layer1.ErrNoFinality) || errors.Is(err, layer1.ErrNoContract) {
-		return layer1.Inspection{}, nil
+// finalityBlock reads the safe or the finalized block. The result is zero if the chain has none yet.
+func finalityBlock(ctx context.Context, c *layer1.Client, at layer1.Tag) (layer1.Block, error) {
+	b, err := c.Block(ctx, at)
+	if errors.Is(err, layer1.ErrNoFinality) {
+		err = nil
 	}
-	return seen, err
+	return b, err
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -24,7 +25,8 @@ func (m *Monitor) compare(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	if m.queue.before == nil {
-		if err = m.count(ctx, l1, b); err != nil {
+		if err = m.queue.count(ctx, m.contract, m.config.Rollup, l1, b.withdrawals); err != nil {
+			m.l1 = nil // the endpoint may have pruned the block's state
 			return nil, err
 		}
 	}
@@ -57,11 +59,13 @@ func (m *Monitor) compare(ctx context.Context) (*Report, error) {
 
 // followL1 returns the reading of the block to compare at, and brings the copy of the queue to it.
 func (m *Monitor) followL1(ctx context.Context) (*reading, error) {
-	at := layer1.Latest
+	var block layer1.Block
+	var err error
 	if m.config.At != nil {
-		at = m.config.At()
+		block, err = m.config.Client.Block(ctx, m.config.At())
+	} else {
+		block, err = m.config.Client.Head(ctx, cursor.BlockRef{})
 	}
-	block, err := m.config.Client.Block(ctx, at)
 	if err != nil {
 		return nil, err
 	}
@@ -71,10 +75,6 @@ func (m *Monitor) followL1(ctx context.Context) (*reading, error) {
 	if m.l1 != nil && m.l1.seen.Block.Hash == block.Hash {
 		_, err = verifiedInbox(m.config.Rollup, m.l1.seen)
 		return m.l1, err
-	}
-	// Backends of one endpoint are often a block apart. Following them back and forth would repeat the count.
-	if last := m.report.Load().Block; block.Number < last && last-block.Number <= layer1.MaxReorg {
-		return nil, fmt.Errorf("the L1 endpoint is at block %d, and was at %d before", block.Number, last)
 	}
 	m.l1 = nil
 	l1, err := m.readL1(ctx, block)
@@ -102,22 +102,6 @@ func (m *Monitor) readNewest(l1 *reading) (b *books, err error) {
 	}
 	m.books = b
 	return b, m.queue.check(b.inbox)
-}
-
-// count counts the claims. Every later poll builds on the result, so it is kept only if the block is still canonical.
-func (m *Monitor) count(ctx context.Context, l1 *reading, b *books) error {
-	if err := m.queue.count(ctx, m.contract, m.config.Rollup, l1, b.withdrawals); err != nil {
-		m.l1 = nil // the endpoint may have pruned the block's state
-		return err
-	}
-	again, err := m.config.Client.Block(ctx, layer1.AtNumber(l1.seen.Block.Number))
-	if err == nil && again.Hash != l1.seen.Block.Hash {
-		err = errMoved
-	}
-	if err != nil {
-		m.queue.before = nil
-	}
-	return err
 }
 
 // imported returns for each asset the balances that no deposit of it brought in. Trades, deposits and withdrawals do

@@ -113,6 +113,7 @@ func (m *Monitor) Recount(ctx context.Context) *Report {
 
 func (m *Monitor) recount(ctx context.Context) (*Report, error) {
 	m.l1, m.queue.before, m.books = nil, nil, nil
+	m.config.Client.Forget()
 	return m.compare(ctx)
 }
 

@@ -45,18 +45,6 @@ func (q *queue) advance(ctx context.Context, c *layer1.Contract, l1 *reading) er
 	if err != nil {
 		return err
 	}
-	assets := map[[20]byte]uint32{}
-	for i := range l1.reserves {
-		assets[l1.reserves[i].Address] = l1.reserves[i].Asset
-	}
-	for i := range added {
-		if added[i].IsExit() {
-			continue // its amount is 0
-		}
-		if added[i].Asset = assets[added[i].Token]; added[i].Asset == 0 {
-			return fmt.Errorf("deposit %d is of a token that the endpoint's listings lack", added[i].Index)
-		}
-	}
 	head := l1.seen.Block.Number
 	q.entries, q.floor = append(q.entries, added...), head-min(head, layer1.MaxReorg)
 	return q.trim(l1.consumed)
@@ -112,7 +100,7 @@ func (q *queue) count(ctx context.Context, c *layer1.Contract, r Rollup, l1 *rea
 		for i := range ws {
 			indices[i] = ws[i].Index
 		}
-		paid, err := c.Claimed(ctx, indices, layer1.AtNumber(l1.seen.Block.Number))
+		paid, err := c.Claimed(ctx, indices, l1.seen.Block.View())
 		if err != nil {
 			return err
 		}

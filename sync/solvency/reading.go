@@ -18,20 +18,15 @@ type reading struct {
 	reserves []layer1.Reserve
 }
 
-var errMoved = errors.New("L1 was reorganized while it was read")
-
 // readL1 reads the contract at a block, and checks that the rollup has the batch that it had verified.
 func (m *Monitor) readL1(ctx context.Context, block layer1.Block) (*reading, error) {
-	at := layer1.AtNumber(block.Number)
-	seen, err := m.contract.Inspect(ctx, m.report.Load().Verified, at)
-	if err == nil && seen.Number != seen.State.LastVerified {
+	at := block.View()
+	seen, err := m.contract.Inspect(ctx, 0, at)
+	if err == nil {
 		seen, err = m.contract.Inspect(ctx, seen.State.LastVerified, at)
 	}
 	if err != nil {
 		return nil, err
-	}
-	if seen.Block.Hash != block.Hash {
-		return nil, errMoved
 	}
 	l1 := &reading{seen: seen}
 	if l1.consumed, err = verifiedInbox(m.config.Rollup, seen); err != nil {

@@ -149,8 +149,8 @@ func (w *watcher) open(ctx context.Context) error {
 
 // followed returns the newest L1 block that the follower has read. A later one may have batches that the state lacks.
 func (w *watcher) followed() layer1.Tag {
-	if n := w.follower.Machine().Cursor().Follow().Latest.Number; n > 0 {
-		return layer1.AtNumber(n)
+	if b := w.follower.Machine().Cursor().Follow().Latest; b.Number > 0 {
+		return layer1.ViewOf(b)
 	}
 	return layer1.Latest
 }

@@ -25,6 +25,7 @@ var plainMethods = []string{ //nolint:gochecknoglobals // a constant
 	"eth_getTransactionReceipt", "eth_getTransactionCount", "eth_getBalance", "eth_getCode", "eth_getStorageAt", "eth_getLogs",
 	"eth_call", "eth_estimateGas", "eth_gasPrice", "eth_maxPriorityFeePerGas", "eth_feeHistory", "eth_blobBaseFee",
 	"eth_getProof", "eth_sendRawTransaction", "net_version", "web3_clientVersion",
+	"eth_getTransactionByBlockHashAndIndex",
 }
 
 // Request is a call of a method.

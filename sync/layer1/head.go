@@ -1,0 +1,260 @@
+package layer1
+
+// The client alone chooses the head that decisions read. It leaves endpoints that trail, never goes back in block time,
+// and leaves a branch only when the endpoints have left it.
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+)
+
+const (
+	// replacedLead is by how many answers "replaced" must outnumber "canonical". If one of three backends is on another
+	// branch, it gets that lead once in 130,000 tries.
+	replacedLead = 16
+	// shallowRewind is by how many blocks a development chain may get shorter without showing that it still grows.
+	shallowRewind = 4
+	// A chain has slots if its last steadyBlocks blocks came at one interval, from minSlot to maxSlot.
+	steadyBlocks     = 3
+	minSlot, maxSlot = 4 * time.Second, 13 * time.Second
+	// OldHead is the age from which a head suggests that its endpoint is stuck.
+	OldHead = 2 * time.Minute
+)
+
+// heads is what the client remembers of the heads that it chose. The zero value is ready.
+type heads struct {
+	mu      sync.Mutex // guards the fields below
+	newest  Block
+	asked   time.Time // when the endpoints last showed newest
+	due     time.Time // no further block is expected before; zero on a chain without slots
+	doubted time.Time // when an old head last made the client wait for all endpoints
+}
+
+// older reports whether a block was made before another one. A reorganization never leads to an older head.
+func older(a, b cursor.BlockRef) bool {
+	return cmp.Or(cmp.Compare(a.TimeMs, b.TimeMs), cmp.Compare(a.Number, b.Number)) < 0
+}
+
+// Head returns the block whose view a decision reads. after is the block of the caller's last decision, or zero. The
+// head continues that block and the client's last head, or the chain has really replaced them. Otherwise the error is
+// [ErrBehind]. Unlike Block, Head sends no request while the chain's next slot is not due.
+func (c *Client) Head(ctx context.Context, after cursor.BlockRef) (head Block, err error) {
+	h := &c.heads
+	h.mu.Lock()
+	last, resting := h.newest, !h.due.IsZero() && (time.Now().Before(h.due) || time.Since(h.asked) < time.Second)
+	h.mu.Unlock()
+	floor := last.Ref()
+	if older(floor, after) {
+		floor = after
+	} else if resting && c.checkSuccessor(ctx, last, after) == nil {
+		return last, nil
+	}
+	for range backendTries {
+		if head, err = c.tagged(ctx, Latest, floor); err != nil {
+			return Block{}, err
+		}
+		c.blocks.Add(head.Hash, head)
+		if err = c.checkSuccessor(ctx, head, after); err == nil && last.Ref() != after {
+			err = c.checkSuccessor(ctx, head, last.Ref())
+		}
+		if !errors.Is(err, ErrBehind) {
+			break
+		}
+	}
+	if err != nil {
+		return Block{}, err
+	}
+	h.note(last, head, c.slot(head))
+	return head, nil
+}
+
+// note records a head that was chosen as the successor of last.
+func (h *heads) note(last, head Block, slot time.Duration) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	switch early := h.due.Add(-time.Second); {
+	case head.Hash == h.newest.Hash:
+	case last.Hash != h.newest.Hash && older(head.Ref(), h.newest.Ref()):
+		return // a concurrent call has found a newer one
+	case slot == 0:
+		h.due = time.Time{}
+	case early.After(h.asked) && early.Before(time.Now()): // it was there at the first look, so look earlier next time
+		h.due = early.Add(slot)
+	default: // it appeared after the last look
+		h.due = h.asked.Add(slot)
+	}
+	h.newest, h.asked = head, time.Now()
+}
+
+// slot returns the interval at which the blocks up to b came; 0 if it is unknown or not steady.
+func (c *Client) slot(b Block) time.Duration {
+	var gaps []time.Duration
+	for range steadyBlocks {
+		parent, ok := c.blocks.Peek(b.ParentHash)
+		if !ok {
+			return 0
+		}
+		gaps, b = append(gaps, time.Duration(b.TimeMs-parent.TimeMs)*time.Millisecond), parent
+	}
+	if least, most := slices.Min(gaps), slices.Max(gaps); least >= minSlot && most <= min(least+time.Second, maxSlot) {
+		return least
+	}
+	return 0
+}
+
+// checkSuccessor returns ErrBehind unless head may follow a block that was a head before.
+func (c *Client) checkSuccessor(ctx context.Context, head Block, was cursor.BlockRef) error {
+	if was == (cursor.BlockRef{}) || head.Hash == was.Hash {
+		return nil
+	}
+	behind := fmt.Errorf("%w: its block %d %.4x does not continue block %d %.4x, which was read before",
+		ErrBehind, head.Number, head.Hash, was.Number, was.Hash)
+	if older(head.Ref(), was) && !c.mayBeRewound(head, was) {
+		return behind
+	}
+	if head.Number > was.Number+maxNewBlocks {
+		return nil // too far for parent hashes
+	}
+	if b, err := c.Ancestor(ctx, head.Ref(), was.Number); err == nil && b.Hash == was.Hash {
+		return nil
+	} else if err != nil && !refusal(err) {
+		return err
+	}
+	gone, err := c.replaced(ctx, was, head.Number < was.Number)
+	if !gone && (err == nil || refusal(err)) {
+		return behind
+	}
+	return err
+}
+
+// mayBeRewound reports whether an older head may be the chain's real one. Only a development chain goes back in time,
+// unless the former head's time was false. An endpoint that is stuck on an orphan looks the same at first, but its
+// chain never grows.
+func (c *Client) mayBeRewound(head Block, was cursor.BlockRef) bool {
+	if !IsDevelopmentChain(c.ChainID()) {
+		return time.Until(time.UnixMilli(was.TimeMs)) > OldHead
+	}
+	hash := was.Hash
+	for n := was.Number; n > head.Number && hash != ([32]byte{}); n-- {
+		b, _ := c.blocks.Peek(hash)
+		hash = b.ParentHash
+	}
+	unheard := slices.ContainsFunc(c.router.endpoints, func(e *endpoint) bool { return !e.known.Load() })
+	if hash == head.Hash || unheard && c.router.quorum == 1 {
+		return false // the endpoint only lags, or a silent one may still have the newer block
+	}
+	first, refused := c.rewinds.Get(was.Hash)
+	if !refused {
+		c.rewinds.Add(was.Hash, head.Number)
+	}
+	return head.Number+shallowRewind >= was.Number || refused && head.Number > first
+}
+
+// replaced reports whether the chain has another block in the place of one, or, if it has become shorter, none. One
+// answer does not show that, because a URL may be a load balancer with a backend on another branch.
+func (c *Client) replaced(ctx context.Context, block cursor.BlockRef, shorter bool) (bool, error) {
+	lead := 0
+	for asked := 0; lead >= 0 && lead < replacedLead && asked < 4*replacedLead; asked++ {
+		b, err := c.Block(ctx, AtNumber(block.Number))
+		switch {
+		case err != nil && (!shorter || !pruned(err)):
+			return false, err
+		case b.Hash == block.Hash:
+			lead--
+		default:
+			lead++
+		}
+	}
+	return lead == replacedLead, nil
+}
+
+// tagged asks every endpoint for the block of a moving tag, and returns the newest one that a quorum has reached.
+// Blocks older than floor count only if too few endpoints have a newer one.
+func (c *Client) tagged(ctx context.Context, at Tag, floor cursor.BlockRef) (block Block, err error) {
+	r := c.router
+	q := r.blockAt(at)
+	if at != Latest && r.quorum == 1 { // finality is the word of the endpoint that is trusted about the head
+		return agreed(ctx, r, q)
+	}
+	var votes []vote[Block]
+	_ = r.withBackoff(ctx, func() (unheard error) { // err has the outcome
+		b := newBallot(r, q.ask)
+		b.askAll(ctx, func() bool { return len(since(b.votes, floor)) >= r.quorum })
+		if votes = since(b.votes, floor); at == Latest && len(votes) > 0 && c.heads.doubts(votes[0].value) {
+			b.askAll(ctx, nil)
+		}
+		if votes = since(b.votes, floor); len(votes) < r.quorum {
+			votes = since(b.votes, cursor.BlockRef{})
+		}
+		if err = nil; len(votes) < r.quorum {
+			if unheard, err = q.failure(ctx, b, r.quorum, false); at != Latest && b.heard >= r.quorum {
+				err = fmt.Errorf("read block %s: %w", at, ErrNoFinality)
+			}
+		}
+		return unheard
+	})
+	if err != nil {
+		return Block{}, err
+	}
+	return r.choose(ctx, at, votes)
+}
+
+// since returns the votes for blocks that are not older than floor, the highest first.
+func since(votes []vote[Block], floor cursor.BlockRef) []vote[Block] {
+	votes = slices.DeleteFunc(slices.Clone(votes), func(v vote[Block]) bool {
+		return v.err != nil || older(v.value.Ref(), floor)
+	})
+	slices.SortStableFunc(votes, func(a, b vote[Block]) int { return cmp.Compare(b.value.Number, a.value.Number) })
+	return votes
+}
+
+// doubts reports whether a head is so old that even slow endpoints are worth waiting for. It does so only now and then,
+// because the whole chain may stand still.
+func (h *heads) doubts(head Block) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if time.Since(time.UnixMilli(head.TimeMs)) < OldHead || time.Since(h.doubted) < OldHead {
+		return false
+	}
+	h.doubted = time.Now()
+	return true
+}
+
+// choose returns the highest block that a quorum of votes has reached, and leaves the endpoints that trail it. Honest
+// endpoints are often one block apart, so that is no reason to leave one.
+func (r *router) choose(ctx context.Context, at Tag, votes []vote[Block]) (block Block, err error) {
+	voteOf := func(e *endpoint) int { return slices.IndexFunc(votes, func(v vote[Block]) bool { return v.from == e }) }
+	trails := func(e *endpoint) bool {
+		return voteOf(e) < 0 || votes[voteOf(e)].value.Number+1 < votes[r.quorum-1].value.Number
+	}
+	if at == Latest {
+		r.demote(trails)
+	}
+	if r.quorum == 1 {
+		return votes[voteOf(slices.DeleteFunc(slices.Clone(r.ranked()), trails)[0])].value, nil
+	}
+	for _, reached := range votes[r.quorum-1:] { // a liar's height may leave the others without a quorum at theirs
+		q := r.blockAt(AtNumber(reached.value.Number))
+		ask := q.ask
+		q.ask = func(ctx context.Context, e *endpoint) (Block, error) {
+			switch i := voteOf(e); {
+			case i >= 0 && votes[i].value.Number == reached.value.Number:
+				return votes[i].value, nil
+			case at != Latest && (i < 0 || votes[i].value.Number < reached.value.Number):
+				return Block{}, ErrNoFinality // its block of that number may still change
+			}
+			return ask(ctx, e)
+		}
+		if block, err = agreed(ctx, r, q); err == nil {
+			break
+		}
+	}
+	return block, err
+}
