@@ -25,7 +25,8 @@
 //	                   HOLDFAST_MAX_PROOF_BYTES  longest proof that is taken
 //	standard output    the proof's bytes, selector first, and nothing else
 //	standard error     for people; it is passed on
-//	exit status        0 with a proof; any other without one is a failure, which the leader counts
+//	exit status        0 with a proof; 75 if the prover is unavailable, whatever the job is; any other without a
+//	                   proof is a failure, which the leader counts
 //	SIGTERM            the job is lost or has timed out, or the worker ends; SIGKILL follows after 10 s
 //
 // A well-formed proof on standard output is submitted even if the program prints more, fails afterwards, or has not

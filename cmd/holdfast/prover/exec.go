@@ -27,6 +27,8 @@ type Exec struct {
 const (
 	// killDelay is how long a program has to exit: after its proof until SIGTERM, and after that until SIGKILL.
 	killDelay = 10 * time.Second
+	// exitUnavailable is the exit status for [ErrUnavailable]: EX_TEMPFAIL of sysexits.h.
+	exitUnavailable = 75
 	// maxOutput is how much of standard output is searched for a proof.
 	maxOutput = 64 << 20
 	// searchWindow is longer than a proof of any system.
@@ -54,7 +56,7 @@ func (e Exec) prove(ctx context.Context, job Job, delay time.Duration) ([]byte, 
 	c.Stdin, c.Stdout, c.Stderr, c.WaitDelay = job.input(), out, e.Stderr, delay
 	t, err := startTree(c)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", e.Command[0], err)
+		return nil, fmt.Errorf("%s: %w: %w", e.Command[0], ErrUnavailable, err)
 	}
 	select {
 	case <-t.exited:
@@ -67,12 +69,15 @@ func (e Exec) prove(ctx context.Context, job Job, delay time.Duration) ([]byte, 
 	if err = t.kill(); errors.Is(err, exec.ErrWaitDelay) {
 		err = nil // the program succeeded, and a process that it left behind had its output open
 	}
+	exit, exited := errors.AsType[*exec.ExitError](err)
 	switch {
 	case out.proof != nil:
 		e.warn(err, out.size-len(out.proof))
 		return out.proof, nil
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
+	case exited && exit.ExitCode() == exitUnavailable:
+		return nil, fmt.Errorf("%s: %w: %w", e.Command[0], ErrUnavailable, err)
 	case out.size > out.limit:
 		return nil, fmt.Errorf("%s: %w", e.Command[0], errors.Join(
 			fmt.Errorf("more than %d bytes on standard output, which is only for the proof", out.limit), err))

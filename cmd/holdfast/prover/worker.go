@@ -258,6 +258,10 @@ func (w *worker) failed(ctx context.Context, j *pb.ProofJob, lease *pb.ProofLeas
 	return nil
 }
 
+// ErrUnavailable says that a prover cannot work now, whatever the job is. The worker gives the job back and pauses. The
+// leader counts no failure, and so splits no range.
+var ErrUnavailable = errors.New("the prover is unavailable")
+
 // unfit reports whether a prover can prove no job of this cluster.
 func unfit(err error) bool { return errors.Is(err, ErrWrongSystem) || errors.Is(err, ErrWrongProgram) }
 
@@ -296,7 +300,7 @@ func (w *worker) prove(ctx context.Context, j *pb.ProofJob) (proof []byte, err e
 	case err == nil:
 		w.kept = finishedProof{j, proof}
 		return proof, nil
-	case ctx.Err() != nil || unfit(err):
+	case ctx.Err() != nil || unfit(err) || errors.Is(err, ErrUnavailable) && limited.Err() == nil:
 		return nil, err
 	default:
 		return nil, &failure{cmp.Or(context.Cause(limited), err)}

@@ -470,3 +470,34 @@ func TestDevelopmentProverExecutes(t *testing.T) {
 		t.Errorf("an input that the guest refuses was proved: %x", p)
 	}
 }
+
+// counting counts the failures that a worker reports.
+type counting struct {
+	*cluster
+	failures int
+}
+
+func (c *counting) FailLease(ctx context.Context, l *pb.ProofLease, reason string) error {
+	c.failures++
+	return c.cluster.FailLease(ctx, l, reason)
+}
+
+// The leader halves a range after two failures, so an outage must not be reported as one.
+func TestAnOutageIsNoFailure(t *testing.T) {
+	for want, programs := range [][]prover.Exec{{shell("exit 75"), {Command: []string{"/missing"}}}, {shell("exit 1")}} {
+		for _, program := range programs {
+			_, outcome := program.Prove(t.Context(), prover.Job{})
+			synctest.Test(t, func(t *testing.T) {
+				c := &counting{cluster: newCluster(t, 1)}
+				once := script(func(context.Context, prover.Job) (_ []byte, err error) {
+					err, outcome = outcome, nil
+					return []byte("good 1"), err
+				})
+				_, err := prover.Run(t.Context(), c, prover.Config{Name: "w", Jobs: 1, Prover: once})
+				if err != nil || c.failures != want {
+					t.Errorf("%v: %d failures, %v", program.Command, c.failures, err)
+				}
+			})
+		}
+	}
+}
