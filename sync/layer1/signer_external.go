@@ -263,25 +263,29 @@ func (s *ClefSigner) Address() [20]byte { return s.account }
 
 // clefArgs is the transaction as clef takes it.
 type clefArgs struct {
-	From       common.Address  `json:"from"`
-	To         *common.Address `json:"to"`
-	Gas        hexutil.Uint64  `json:"gas"`
-	Fee        *hexutil.Big    `json:"maxFeePerGas"`
-	Tip        *hexutil.Big    `json:"maxPriorityFeePerGas"`
-	Value      *hexutil.Big    `json:"value"`
-	Nonce      hexutil.Uint64  `json:"nonce"`
-	Input      hexutil.Bytes   `json:"input"`
-	ChainID    *hexutil.Big    `json:"chainId"`
-	BlobFee    *hexutil.Big    `json:"maxFeePerBlobGas,omitempty"`
-	BlobHashes []common.Hash   `json:"blobVersionedHashes,omitempty"`
+	From       string         `json:"from"`
+	To         *string        `json:"to"` // with its checksum, or clef warns and refuses
+	Gas        hexutil.Uint64 `json:"gas"`
+	Fee        *hexutil.Big   `json:"maxFeePerGas"`
+	Tip        *hexutil.Big   `json:"maxPriorityFeePerGas"`
+	Value      *hexutil.Big   `json:"value"`
+	Nonce      hexutil.Uint64 `json:"nonce"`
+	Input      hexutil.Bytes  `json:"input"`
+	ChainID    *hexutil.Big   `json:"chainId"`
+	BlobFee    *hexutil.Big   `json:"maxFeePerBlobGas,omitempty"`
+	BlobHashes []common.Hash  `json:"blobVersionedHashes,omitempty"`
 }
 
 // Sign asks clef to sign. Its rules, or its operator, may refuse.
 func (s *ClefSigner) Sign(ctx context.Context, tx *types.Transaction, chainID uint64) (*types.Transaction, error) {
 	args := clefArgs{
-		From: s.account, To: tx.To(), Gas: hexutil.Uint64(tx.Gas()), Fee: (*hexutil.Big)(tx.GasFeeCap()), Tip: (*hexutil.Big)(tx.GasTipCap()),
+		From: common.Address(s.account).Hex(),
+		Gas:  hexutil.Uint64(tx.Gas()), Fee: (*hexutil.Big)(tx.GasFeeCap()), Tip: (*hexutil.Big)(tx.GasTipCap()),
 		Value: (*hexutil.Big)(tx.Value()), Nonce: hexutil.Uint64(tx.Nonce()), Input: tx.Data(),
 		ChainID: (*hexutil.Big)(new(big.Int).SetUint64(chainID)),
+	}
+	if tx.To() != nil {
+		args.To = new(tx.To().Hex())
 	}
 	if tx.Type() == types.BlobTxType {
 		args.BlobFee, args.BlobHashes = (*hexutil.Big)(tx.BlobGasFeeCap()), tx.BlobHashes()

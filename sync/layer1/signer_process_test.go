@@ -102,7 +102,7 @@ func clefSign(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	tx, err := req.Params[0].ToTransaction()
-	if err != nil {
+	if to := req.Params[0].To; err != nil || to != nil && !to.ValidChecksum() {
 		answer(`"error":{"code":-32000,"message":"bad transaction"}`)
 		return
 	}
