@@ -50,6 +50,12 @@ func solvencyIncidents() []incident {
 			return func() { w.operate(list) }
 		},
 	}, {
+		name: "contract is paused", fires: []string{"HoldfastContractPaused"},
+		cause: func(w *watched) func() {
+			w.operate("contract pause" + byOwner)
+			return func() { w.operate("contract unpause" + byOwner) }
+		},
+	}, {
 		name: "owner names another guardian", fires: []string{"HoldfastContractChanged"},
 		cause: func(w *watched) func() {
 			w.operate("contract roles --guardian " + w.key("stranger", strangerKey) + byOwner)

@@ -247,6 +247,7 @@ func (v *verifyService) Consistency(ctx context.Context, _ *pb.ConsistencyReques
 		report, solvent := solvencyProto(m.Solvency.Report())
 		resp.Solvency, resp.Consistent = report, resp.GetConsistent() && solvent
 		resp.ContractChanges = changesProto(m.Unreviewed(v.cfg.Machine.Cursor()))
+		resp.ContractChanges.PausedSinceMs = int64(m.Changes.PausedSince()) * 1000
 	}
 	return resp, nil
 }

@@ -20,6 +20,8 @@ type Money struct {
 	Contract *layer1.Contract
 	Solvency *solvency.Monitor
 	Changes  *layer1.ChangeWatch
+	// Reviewed is the block up to which changes count as reviewed without the setting, which a watcher lacks.
+	Reviewed uint64
 }
 
 // solvencyProto converts a report, and says whether it leaves the layers consistent.
@@ -47,7 +49,7 @@ func solvencyProto(r *solvency.Report) (_ *pb.Solvency, consistent bool) {
 // Unreviewed returns the recent changes of roles and programs that no operator has marked as reviewed.
 func (m *Money) Unreviewed(c *cursor.Cursor) ([]layer1.Change, error) {
 	reviewed, _ := c.Setting(cursor.SettingReviewedBlock, 0)
-	return m.Changes.Recent(reviewed)
+	return m.Changes.Recent(max(reviewed, m.Reviewed))
 }
 
 // checkReviewed refuses to mark a block as reviewed that this replica has not seen, because that would hide the changes

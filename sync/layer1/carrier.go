@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -22,15 +23,11 @@ import (
 // da.ErrAbsent if the contract does not hold this header at the latest block, and ErrNoEvent if the endpoint has pruned the
 // commit's event.
 func (c *Contract) Carrier(ctx context.Context, header batch.Header) (da.Carrier, error) {
-	seen, err := c.Inspect(ctx, header.Number, Latest)
-	if err != nil {
-		return da.Carrier{}, err
-	}
-	if !seen.Committed() || seen.HeaderHash != header.Hash() {
+	sealed := func(context.Context, uint64, [32]byte) (int64, bool) { return header.SealTimeMs, true }
+	event, err := c.Hinted(sealed).CommitOfBatch(ctx, header.Number)
+	if errors.Is(err, errUncommitted) || err == nil && event.HeaderHash != header.Hash() {
 		return da.Carrier{}, fmt.Errorf("%w: batch %d is not committed with header %x", da.ErrAbsent, header.Number, header.Hash())
 	}
-	sealed := func(context.Context, uint64, [32]byte) (int64, bool) { return header.SealTimeMs, true }
-	event, err := c.Hinted(sealed).CommitOf(ctx, seen)
 	if err != nil {
 		return da.Carrier{}, err
 	}

@@ -1,8 +1,8 @@
 package layer1
 
 // Whoever holds a role, or chooses a verifier, can take or freeze money, so every change of one must be seen. The
-// changes are read from the contract's events and not from its state: a thief could restore a role between two polls,
-// and the state has no list of program versions.
+// events name each change, even of a role that a thief has restored between two polls. An endpoint may leave events
+// out, so the state is compared too (controls.go).
 
 import (
 	"context"
@@ -29,9 +29,9 @@ var changeEvents = []string{
 // Change is one change of the contract's roles, ownership, programs or verifiers.
 type Change struct {
 	Block  uint64
-	TimeMs int64 // of the block
-	TxHash [32]byte
-	Text   string // the event's name and arguments
+	TimeMs int64    // of the block
+	TxHash [32]byte // zero for a change that only the state shows; Block is then where it was noticed
+	Text   string   // the event's name and arguments
 	// EffectiveMs is when it takes effect: TimeMs, or later for a scheduled program or verifier.
 	EffectiveMs int64
 }

@@ -1,15 +1,22 @@
 package layer1
 
-// A change is recent for a day, and a scheduled program until it is active, by L1's own clock. So the list is a
-// function of the chain alone: every replica and watcher has the same one, and finds it again after a restart, without
-// a file.
+// A new watch looks back for a day, and for a scheduled program until it is active, by L1's own clock. A watch with a
+// file then keeps every change, and continues after a restart where it had stopped, so that no downtime hides one.
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
+	"io/fs"
+	"os"
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"github.com/holdfast-rollup/holdfast/cluster/durable"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 const (
@@ -28,25 +35,43 @@ const (
 type ChangeWatch struct {
 	contract *Contract
 	result   atomic.Pointer[changeList]
+	path     string // of the file; empty for none
 
-	changes  []Change // in the chain's order
-	head     Block    // the newest block that was read; zero before the first poll
-	oldest   uint64   // the oldest block that was read
-	first    uint64   // the oldest block to read: the constructor's own events are no changes
-	windowMs int64    // how far back a change may still be recent
+	known   watched
+	saved   watched // Head and Changes, as the file has them
+	running bool    // all controls were compared since the start
+}
+
+// watched is what a watch knows, and the content of its file.
+type watched struct {
+	Contract string          // the chain, the address and the block of the deployment
+	Changes  []Change        // in the chain's order
+	Head     cursor.BlockRef // the newest block that was read
+	Oldest   uint64          // the oldest block that was read
+	First    uint64          // the oldest block to read: the constructor's own events are no changes
+	BeganMs  int64           // time of the first head
+	WindowMs int64           // how far before that a change may still have been recent
+	Controls map[string]control
 }
 
 type changeList struct {
-	changes []Change
-	err     error
+	changes     []Change
+	pausedSince uint64
+	err         error
 }
 
-// NewChangeWatch returns a watch that has not read anything yet.
-func NewChangeWatch(c *Contract) *ChangeWatch {
-	w := &ChangeWatch{contract: c}
+// NewChangeWatch returns a watch that has not read anything yet. It forgets the changes that are no longer recent.
+func NewChangeWatch(c *Contract) *ChangeWatch { return OpenChangeWatch(c, "") }
+
+// OpenChangeWatch returns a watch that keeps the changes in a file, however old they get.
+func OpenChangeWatch(c *Contract, path string) *ChangeWatch {
+	w := &ChangeWatch{contract: c, path: path}
 	w.result.Store(&changeList{})
 	return w
 }
+
+// PausedSince returns since when the contract is paused, in seconds since the Unix epoch; 0 while it runs.
+func (w *ChangeWatch) PausedSince() uint64 { return w.result.Load().pausedSince }
 
 // Recent returns the recent changes in blocks after a reviewed one, oldest first, and the error of the last poll.
 func (w *ChangeWatch) Recent(reviewed uint64) ([]Change, error) {
@@ -68,78 +93,127 @@ func (w *ChangeWatch) Run(ctx context.Context, interval time.Duration) {
 // Poll reads the new blocks. After a start it also reads older ones, newest first and with one query in each poll, so
 // that it leaves an endpoint's rate limit to anchoring.
 func (w *ChangeWatch) Poll(ctx context.Context) {
-	err := w.readNew(ctx)
+	k, paused := &w.known, w.PausedSince()
+	seen, err := w.contract.InspectHead(ctx, k.Head)
 	if err == nil {
-		err = w.readOld(ctx)
-	}
-	w.changes = slices.DeleteFunc(w.changes, func(c Change) bool {
-		return w.head.TimeMs > max(c.TimeMs+changeAge.Milliseconds(), c.EffectiveMs)
-	})
-	w.changes = w.changes[max(0, len(w.changes)-maxChanges):]
-	w.result.Store(&changeList{slices.Clone(w.changes), err})
-}
-
-func (w *ChangeWatch) readNew(ctx context.Context) error {
-	c := w.contract
-	head, err := c.client.Block(ctx, Latest)
-	if err != nil || head.Hash == w.head.Hash || head.Number < w.head.Number { // an endpoint may be behind
-		return err
-	}
-	if w.head.Hash == ([32]byte{}) {
-		return w.begin(ctx, head)
-	}
-	again := uint64(changeOverlap)
-	if head.ParentHash != w.head.Hash {
-		if _, err = c.client.blockOf(ctx, head.Ref(), w.head.Number, w.head.Hash); errors.Is(err, ErrReorged) {
-			again = MaxReorg
-		} else if err != nil {
-			return err
+		if paused = seen.State.PausedSince; k.Contract == "" {
+			err = w.begin(ctx, seen.Block)
 		}
 	}
-	from := max(w.oldest, w.head.Number+1-min(again, w.head.Number))
-	found, err := c.changes(ctx, from, head.Number)
-	if err != nil {
-		return err
+	if err == nil && seen.Block.Number >= k.Head.Number { // the state is compared even if no endpoint serves the logs
+		err = errors.Join(w.readNew(ctx, seen.Block), w.compare(ctx, seen), w.readOld(ctx))
 	}
-	// Without a reorganization, a change that was seen stays, even if this answer has left it out.
-	stale := func(old Change) bool { return old.Block >= from && (again == MaxReorg || slices.Contains(found, old)) }
-	w.changes, w.head = append(slices.DeleteFunc(w.changes, stale), found...), head
+	nowMs := k.BeganMs
+	if w.path == "" {
+		nowMs = k.Head.TimeMs
+	}
+	k.Changes = slices.DeleteFunc(k.Changes, func(c Change) bool {
+		return nowMs > max(c.TimeMs+changeAge.Milliseconds(), c.EffectiveMs)
+	})
+	slices.SortStableFunc(k.Changes, func(a, b Change) int { return cmp.Compare(a.Block, b.Block) })
+	k.Changes = k.Changes[max(0, len(k.Changes)-maxChanges):]
+	w.result.Store(&changeList{slices.Clone(k.Changes), paused, errors.Join(err, w.save())})
+}
+
+// save writes the file if the changes are others, and now and then for the progress alone.
+func (w *ChangeWatch) save() error {
+	k, was := &w.known, &w.saved
+	same := was.Head.Number > 0 && k.Head.Number < was.Head.Number+MaxReorg && slices.Equal(k.Changes, was.Changes)
+	if w.path == "" || !w.running || same {
+		return nil
+	}
+	if err := durable.WriteJSON(w.path, k); err != nil {
+		return fmt.Errorf("save the contract's changes: %w", err)
+	}
+	was.Head, was.Changes = k.Head, slices.Clone(k.Changes)
 	return nil
 }
 
-// begin sets the watch at a block, with all blocks up to it left to readOld.
+// begin continues from the file. Without one of this contract, it sets the watch at a block, with all blocks up to it
+// left to readOld.
 func (w *ChangeWatch) begin(ctx context.Context, head Block) error {
 	c := w.contract
 	created, err := c.createdBlock(ctx, head)
 	if err != nil {
 		return err
 	}
-	delay, err := read(ctx, c, AtNumber(head.Number), c.binding.PackProgramDelay(), c.binding.UnpackProgramDelay)
+	delay, err := read(ctx, c, head.View(), c.binding.PackProgramDelay(), c.binding.UnpackProgramDelay)
 	if err != nil {
 		return err
 	}
-	w.head, w.oldest, w.first = head, head.Number+1, created+1
-	w.windowMs = max(changeAge.Milliseconds(), int64(min(delay, uint64(head.TimeMs/1000)))*1000)
+	var k watched
+	text, err := os.ReadFile(w.path)
+	if err == nil {
+		err = json.Unmarshal(text, &k)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("read %s: %w; check the contract's roles and programs, then remove the file", w.path, err)
+	}
+	if name := fmt.Sprintf("%d %#x %d", c.client.ChainID(), c.address, created); k.Contract != name || k.Controls == nil {
+		k = watched{
+			Contract: name, Head: head.Ref(), Oldest: head.Number + 1, First: created + 1, BeganMs: head.TimeMs,
+			WindowMs: max(changeAge.Milliseconds(), int64(min(delay, uint64(head.TimeMs/1000)))*1000),
+			Controls: map[string]control{},
+		}
+	}
+	w.known = k
+	return nil
+}
+
+// readNew reads the events up to head. After a long downtime that takes several polls.
+func (w *ChangeWatch) readNew(ctx context.Context, head Block) error {
+	c, k := w.contract, &w.known
+	if head.Hash == k.Head.Hash {
+		return nil
+	}
+	again := uint64(changeOverlap)
+	_, err := c.client.blockOf(ctx, head.Ref(), k.Head.Number, k.Head.Hash)
+	if errors.Is(err, ErrReorged) {
+		again, err = MaxReorg, nil
+	}
+	if to := k.Head.Number + maxLanes*c.client.router.logSpan(); err == nil && to < head.Number {
+		head, err = c.client.Ancestor(ctx, head.Ref(), to)
+	}
+	if err != nil {
+		return err
+	}
+	from := max(k.Oldest, k.Head.Number+1-min(again, k.Head.Number))
+	found, err := c.changes(ctx, from, head.Number)
+	if err != nil {
+		return err
+	}
+	// Without a reorganization, a change that was seen stays, even if this answer has left it out. After one, the
+	// controls go back too, so that the next comparison finds what the new branch has kept.
+	stale := func(old Change) bool { return old.Block >= from && (again == MaxReorg || slices.Contains(found, old)) }
+	k.Changes, k.Head = append(slices.DeleteFunc(k.Changes, stale), found...), head.Ref()
+	for name, x := range k.Controls {
+		if again == MaxReorg {
+			if x.Compared = min(x.Compared, from-1); x.Changed >= from {
+				x.Holders, x.Compared = x.Before, min(x.Compared, x.BeforeAt)
+			}
+			k.Controls[name] = x
+		}
+	}
 	return nil
 }
 
 func (w *ChangeWatch) readOld(ctx context.Context) error {
-	if w.oldest <= w.first {
+	c, k := w.contract, &w.known
+	if k.Oldest <= k.First {
 		return nil
 	}
-	c := w.contract
-	from := w.oldest - min(c.client.router.logSpan(), w.oldest-w.first)
+	from := k.Oldest - min(c.client.router.logSpan(), k.Oldest-k.First)
 	block, err := c.client.Block(ctx, AtNumber(from))
 	if err != nil {
 		return err
 	}
-	found, err := c.changes(ctx, from, w.oldest-1)
+	found, err := c.changes(ctx, from, k.Oldest-1)
 	if err != nil {
 		return err
 	}
-	w.changes, w.oldest = append(found, w.changes...), from
-	if block.TimeMs < w.head.TimeMs-w.windowMs {
-		w.first = from
+	k.Changes, k.Oldest = append(found, k.Changes...), from
+	if block.TimeMs < k.BeganMs-k.WindowMs {
+		k.First = from
 	}
 	return nil
 }

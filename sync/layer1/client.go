@@ -9,10 +9,13 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/ethereum/go-ethereum/common/lru"
 	"github.com/ethereum/go-ethereum/rpc"
+
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 const defaultRequestTimeout = 5 * time.Second
@@ -65,11 +68,13 @@ func webURL(raw string) (u *url.URL, ok bool) {
 
 // Client talks to the L1 over JSON-RPC with failover between endpoints. It may be used concurrently.
 type Client struct {
-	router *router
-	close  context.CancelFunc
-	heads  heads
-	blocks *lru.Cache[[32]byte, Block] // by hash
-	states *lru.Cache[stateKey, stateAnswer]
+	router  *router
+	close   context.CancelFunc
+	heads   heads
+	blocks  *lru.Cache[[32]byte, Block] // by hash
+	states  *lru.Cache[stateKey, stateAnswer]
+	commits *lru.Cache[commitKey, CommitEvent] // of finalized batches
+	final   atomic.Pointer[cursor.BlockRef]    // the finalized block that was last read
 	// rewinds has, by the hash of a former head, the number of the first older head that was seen after it.
 	rewinds *lru.Cache[[32]byte, uint64]
 }
@@ -103,7 +108,7 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	}
 	c := &Client{
 		router: r, blocks: lru.NewCache[[32]byte, Block](cached), states: lru.NewCache[stateKey, stateAnswer](cached),
-		rewinds: lru.NewCache[[32]byte, uint64](cached),
+		rewinds: lru.NewCache[[32]byte, uint64](cached), commits: lru.NewCache[commitKey, CommitEvent](cached),
 	}
 	r.ranking = r.endpoints
 	r.open, c.close = context.WithCancel(context.Background())

@@ -70,7 +70,7 @@ func (c *Contract) VerificationOf(ctx context.Context, seen Inspection) (VerifyE
 	}
 	topics := ofBatch(seen.Number)
 	if terms.Version >= ContractVersion2 { // no topic names a batch in the middle of a range
-		topics = verifyTopics()
+		topics = []any{verifyTopics()}
 	}
 	m := markReader{of: func(state contract.InspectOutput) mark {
 		return mark{number: min(state.State.LastVerified, seen.Number)}
@@ -105,11 +105,11 @@ func (c *Contract) verifies(log *types.Log, seen Inspection) (bool, error) {
 }
 
 // verifyTopics selects the events of verifications.
-func verifyTopics() []any {
-	return []any{[]common.Hash{
+func verifyTopics() []common.Hash {
+	return []common.Hash{
 		crypto.Keccak256Hash([]byte("BatchVerified(uint64,bytes32,bytes32)")),
 		crypto.Keccak256Hash([]byte("RangeVerified(uint64,uint64,bytes32,bytes32)")),
-	}}
+	}
 }
 
 // VerifiedAt returns the last batch that was verified at an ancestor of an inspected block. Ordinary nodes lack the
@@ -124,7 +124,7 @@ func (c *Contract) VerifiedAt(ctx context.Context, old Block, seen Inspection) (
 	if !refusal(err) && !is[*QuorumError](err) {
 		return min(then.State.LastVerified, seen.State.LastVerified), err
 	}
-	q := query{from: created, to: old.Number, newestFirst: true, topics: verifyTopics()}
+	q := query{from: created, to: old.Number, newestFirst: true, topics: []any{verifyTopics()}}
 	err = c.scan(ctx, q, func(logs []types.Log) (bool, error) {
 		for i := range logs {
 			if many, other := binding2().UnpackRangeVerifiedEvent(&logs[i]); other == nil {

@@ -40,15 +40,23 @@
 // A replacement keeps nonce and content, and raises the fees. The manager cancels rolled-back content at once, and new content
 // takes its nonce. It fills gaps in the nonces below the anchors in flight.
 //
-// # How the follower reads the chain
+// # How the chain is read
 //
-// The follower polls blocks by number, and each new block must name its predecessor. After a reorganization the follow point
-// goes back to the newest common block of the ring, or else to the finalized block, and never below that.
+// A decision takes one head from [Client.Head], and reads everything at that block's view, a [Tag] that names it by hash:
+//
+//	head, err := client.Head(ctx, last)
+//	seen, err := contract.Inspect(ctx, n, head.View())
+//
+// So it needs no check of its own against reorganizations or load balancers. Logs count only if they explain the view's
+// state. After [ErrBehind] or [ErrReorged] the caller waits and takes a new head.
+//
+// After a reorganization the follow point goes back to the newest common block of the ring, or else to the finalized
+// block, and never below that.
 //
 // Only the chain decides the outcome of a send. A receipt counts only with status 1, in a canonical, observed block, and if the
 // contract's own state agrees. If no endpoint keeps the receipt, the contract's state at depth is the evidence. The nonces that
 // an endpoint states are only a hint: a foreign use of the account counts only at depth, and only if every endpoint that
-// answers states it. With a quorum, a block, a receipt or the contract's state counts only if that many endpoints state it.
+// answers states it. With a quorum, blocks, receipts, transactions, logs and states count only if that many endpoints agree.
 //
 // # Why not send again at a new nonce
 //
@@ -64,6 +72,7 @@
 //
 // The node speaks plain Ethereum JSON-RPC over HTTP: eth_chainId, eth_getBlockByNumber, eth_getTransactionReceipt,
 // eth_getTransactionByHash, eth_getTransactionCount, eth_getBalance, eth_call, eth_getLogs, eth_estimateGas, eth_blobBaseFee,
+// eth_getCode, eth_getTransactionByBlockHashAndIndex,
 // eth_sendRawTransaction and, if it has them, eth_feeHistory and eth_maxPriorityFeePerGas. It keeps the states of as many blocks as
 // the configured depth. Without a quorum an endpoint is trusted about the chain that it serves, after it stated the configured chain
 // id, but never about nonces alone.

@@ -67,6 +67,36 @@ func (c *Contract) CommitOf(ctx context.Context, seen Inspection) (CommitEvent, 
 	})
 }
 
+var errUncommitted = errors.New("not committed")
+
+// commitKey names a batch of a contract.
+type commitKey struct {
+	contract [20]byte
+	number   uint64
+}
+
+// CommitOfBatch returns the commit of batch n at the latest block. Replicas check old payloads all day, so
+// the commits of finalized batches are cached.
+func (c *Contract) CommitOfBatch(ctx context.Context, n uint64) (CommitEvent, error) {
+	if event, ok := c.client.commits.Get(commitKey{c.address, n}); ok {
+		return event, nil
+	}
+	seen, err := c.Inspect(ctx, n, Latest)
+	if err != nil {
+		return CommitEvent{}, err
+	}
+	if !seen.Committed() {
+		return CommitEvent{}, fmt.Errorf("batch %d is %w: L1 is at %d", n, errUncommitted, seen.State.LastCommitted)
+	}
+	event, err := c.CommitOf(ctx, seen)
+	if final := c.client.final.Load(); err == nil && final != nil && seen.Verified() && event.Block <= final.Number {
+		if then, _ := c.Inspect(ctx, n, ViewOf(*final)); then.Verified() && then.HeaderHash == event.HeaderHash {
+			c.client.commits.Add(commitKey{c.address, n}, event)
+		}
+	}
+	return event, err
+}
+
 // searchBackwards searches for an event of an inspected batch from its block down to the contract's first.
 func searchBackwards[E any](
 	ctx context.Context, c *Contract, seen Inspection, what string, topics []any, m markReader,

@@ -24,9 +24,17 @@ const (
 	// A chain has slots if its last steadyBlocks blocks came at one interval, from minSlot to maxSlot.
 	steadyBlocks     = 3
 	minSlot, maxSlot = 4 * time.Second, 13 * time.Second
-	// OldHead is the age from which a head suggests that its endpoint is stuck.
-	OldHead = 2 * time.Minute
+	// oldHead is the age from which a head suggests that its endpoint is stuck.
+	oldHead = 2 * time.Minute
 )
+
+// AgeWarning returns a warning for a user if a head of this time is old, and "" otherwise.
+func AgeWarning(timeMs int64) string {
+	if age := time.Since(time.UnixMilli(timeMs)); age >= oldHead {
+		return fmt.Sprintf("L1's newest block is %s old: the endpoint may be stuck, so add another", age.Round(time.Second))
+	}
+	return ""
+}
 
 // heads is what the client remembers of the heads that it chose. The zero value is ready.
 type heads struct {
@@ -139,7 +147,7 @@ func (c *Client) checkSuccessor(ctx context.Context, head Block, was cursor.Bloc
 // chain never grows.
 func (c *Client) mayBeRewound(head Block, was cursor.BlockRef) bool {
 	if !IsDevelopmentChain(c.ChainID()) {
-		return time.Until(time.UnixMilli(was.TimeMs)) > OldHead
+		return time.Until(time.UnixMilli(was.TimeMs)) > oldHead
 	}
 	hash := was.Hash
 	for n := was.Number; n > head.Number && hash != ([32]byte{}); n-- {
@@ -220,7 +228,7 @@ func since(votes []vote[Block], floor cursor.BlockRef) []vote[Block] {
 func (h *heads) doubts(head Block) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if time.Since(time.UnixMilli(head.TimeMs)) < OldHead || time.Since(h.doubted) < OldHead {
+	if time.Since(time.UnixMilli(head.TimeMs)) < oldHead || time.Since(h.doubted) < oldHead {
 		return false
 	}
 	h.doubted = time.Now()

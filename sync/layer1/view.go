@@ -84,7 +84,9 @@ func (c *Client) Block(ctx context.Context, at Tag) (b Block, err error) {
 	if err != nil {
 		return Block{}, err
 	}
-	c.blocks.Add(b.Hash, b)
+	if c.blocks.Add(b.Hash, b); at == Finalized {
+		c.final.Store(new(b.Ref()))
+	}
 	b.BaseFee = new(big.Int).Set(b.BaseFee) // the caller may change it
 	return b, nil
 }
@@ -202,8 +204,11 @@ func (c *Client) askState(
 	return text, err
 }
 
-// Forget drops the cached answers about states, for a caller that doubts them.
-func (c *Client) Forget() { c.states.Purge() }
+// Forget drops the cached answers about states and commits, for a caller that doubts them.
+func (c *Client) Forget() {
+	c.states.Purge()
+	c.commits.Purge()
+}
 
 // historyAdvice ends the error about history that no endpoint has.
 const historyAdvice = "no endpoint serves this part of L1's history; if it has expired there, add an endpoint that " +

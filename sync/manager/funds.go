@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/big"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,6 +22,8 @@ import (
 
 const (
 	fundsInterval = 10 * time.Second
+	// balanceEvery is after how many blocks the balances are read again, if nothing was spent.
+	balanceEvery = 8
 	// budgetWarning is the share of the budget, in percent, from which its alarm is raised.
 	budgetWarning = 80
 	budgetAlarms  = 10 * time.Minute // between two
@@ -33,56 +36,59 @@ var ErrBudget = errors.New("the L1 budget of the day is spent")
 type Funds struct {
 	Kind    cursor.Kind
 	Balance *big.Int // wei
-	Spent   *big.Int // wei, in the last day, or since this replica started
+	Spent   *big.Int // wei, in the last day
 	Days    float64  // that the balance lasts at this pace
 }
 
-// funds are the two accounts' purses; the zero value is ready.
+// funds has the last look at the two accounts; the zero value is ready.
 type funds struct {
-	mu      sync.Mutex // guards the fields below
-	purses  [2]cost.Purse
-	baseFee *big.Int // of the newest L1 block that was looked at
-	alarmed time.Time
-	began   time.Time // of the first call of nowMs
+	mu       sync.Mutex // guards the fields below
+	accounts []Funds    // commits first; replaced, never changed
+	baseFee  *big.Int   // of the newest L1 block that was looked at
+	alarmed  time.Time
+	readAt   uint64 // block of the balances; only watchFunds uses it
 }
 
-// nowMs reads the monotonic clock, so that a step of the wall clock neither renews nor prolongs the day's budget. The
-// caller holds mu.
-func (f *funds) nowMs() int64 {
-	if f.began.IsZero() {
-		f.began = time.Now()
-	}
-	return f.began.UnixMilli() + time.Since(f.began).Milliseconds()
-}
-
-// watchFunds looks at the accounts' balances until ctx ends.
+// watchFunds looks at the accounts' balances and receipts until ctx ends.
 func (a *Anchorer) watchFunds(ctx context.Context) {
-	for ctx.Err() == nil {
-		if err := a.lookAtFunds(ctx); err != nil && ctx.Err() == nil {
-			a.log.DebugContext(ctx, "the L1 accounts' balances cannot be read", slog.Any("error", err))
+	for spending := layer1.NewSpending(a.l1.contract); ctx.Err() == nil; {
+		more, err := a.lookAtFunds(ctx, spending)
+		if err != nil && ctx.Err() == nil {
+			a.log.DebugContext(ctx, "the L1 accounts' funds cannot be read", slog.Any("error", err))
 		}
-		duty.Pause(ctx, fundsInterval, nil)
+		pause := fundsInterval
+		if more {
+			pause = time.Second
+		}
+		duty.Pause(ctx, pause, nil)
 	}
 }
 
-func (a *Anchorer) lookAtFunds(ctx context.Context) error {
-	for i, signer := range []layer1.Signer{a.l1.config.Submitter, a.l1.config.Prover} {
-		balance, err := a.l1.config.Client.Balance(ctx, signer.Address(), layer1.Latest)
-		if err != nil {
-			return err
-		}
-		a.funds.mu.Lock()
-		a.funds.purses[i].Note(balance, a.funds.nowMs())
-		a.funds.mu.Unlock()
-	}
-	head, err := a.l1.config.Client.Block(ctx, layer1.Latest)
+func (a *Anchorer) lookAtFunds(ctx context.Context, spending *layer1.Spending) (more bool, _ error) {
+	now, err := a.l1.contract.InspectHead(ctx, cursor.BlockRef{})
 	if err != nil {
-		return err
+		return false, err
+	}
+	more, uncounted := spending.Poll(ctx, now, a.parts.Machine.Cursor())
+	head, before := now.Block, a.Funds()
+	due := before == nil || head.Number-a.funds.readAt >= balanceEvery
+	accounts := []Funds{{Kind: cursor.Commit}, {Kind: cursor.Verify}}
+	for i, signer := range []layer1.Signer{a.l1.config.Submitter, a.l1.config.Prover} {
+		f := &accounts[i]
+		spent, sinceMs := spending.Spent(signer.Address())
+		if !due && spent.Cmp(before[i].Spent) == 0 {
+			f.Balance = before[i].Balance
+		} else if f.Balance, err = a.l1.config.Client.Balance(ctx, signer.Address(), head.View()); err != nil {
+			return false, err
+		}
+		f.Spent, f.Days = spent, cost.Days(f.Balance, spent, head.TimeMs-sinceMs)
 	}
 	a.funds.mu.Lock()
 	defer a.funds.mu.Unlock()
-	a.funds.baseFee = head.BaseFee
-	return nil
+	if a.funds.accounts, a.funds.baseFee = accounts, head.BaseFee; due {
+		a.funds.readAt = head.Number
+	}
+	return more, uncounted
 }
 
 // Fees returns L1's base fee and the most that an anchor may pay, in wei per gas; nil before the first look, or without an L1.
@@ -104,15 +110,7 @@ func (a *Anchorer) Funds() []Funds {
 	f := &a.funds
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	var out []Funds
-	for i, kind := range []cursor.Kind{cursor.Commit, cursor.Verify} {
-		p := &f.purses[i]
-		if p.Balance() == nil {
-			continue
-		}
-		out = append(out, Funds{Kind: kind, Balance: p.Balance(), Spent: p.Spent(), Days: p.Days(f.nowMs())})
-	}
-	return out
+	return slices.Clone(f.accounts)
 }
 
 // Budget returns the sum that the accounts may spend in a day, in wei; 0 for any sum.

@@ -27,12 +27,10 @@ func TestBudget(t *testing.T) {
 	a := &Anchorer{replica: &replica{parts: Parts{Machine: machine}, log: slog.New(slog.DiscardHandler), l1: &l1Reader{config: L1Config{
 		Submitter: addressOnly{1}, Prover: addressOnly{2}, DailyBudget: big.NewInt(1000),
 	}}}}
-	balances := [2]int64{5000, 5000}
+	a.funds.accounts = []Funds{{Spent: new(big.Int)}, {Spent: new(big.Int)}}
 	spend := func(who int, wei int64) error {
-		balances[who] -= wei
-		for i := range balances {
-			a.funds.purses[i].Note(big.NewInt(balances[i]), 1)
-		}
+		spent := a.funds.accounts[who].Spent
+		spent.Add(spent, big.NewInt(wei))
 		return a.checkBudget(t.Context())
 	}
 	if err := spend(0, 0); err != nil || len(a.Funds()) != 2 {

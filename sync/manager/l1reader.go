@@ -17,7 +17,7 @@ import (
 type l1Reader struct {
 	config   L1Config
 	contract *layer1.Contract
-	head     layer1.Block // of the view that it reads; zero if each call reads the newest block
+	head     layer1.Block // of the view that it reads; a reader without one reads only commits
 }
 
 // view returns a reader of one block, the head after a followed block.
@@ -29,22 +29,15 @@ func (x *l1Reader) view(ctx context.Context, followed cursor.BlockRef) (consiste
 	return &l1Reader{config: x.config, contract: x.contract, head: head}, err
 }
 
-func (x *l1Reader) at() layer1.Tag {
-	if x.head.Hash == ([32]byte{}) {
-		return layer1.Latest
-	}
-	return x.head.View()
-}
-
 // LastCommitted implements consistency.L1.
 func (x *l1Reader) LastCommitted(ctx context.Context) (number, block uint64, err error) {
-	seen, err := x.contract.Inspect(ctx, 0, x.at())
+	seen, err := x.contract.Inspect(ctx, 0, x.head.View())
 	return seen.State.LastCommitted, seen.Block.Number, err
 }
 
 // Anchored implements consistency.L1.
 func (x *l1Reader) Anchored(ctx context.Context, number uint64) (consistency.Anchored, error) {
-	seen, err := x.contract.Inspect(ctx, number, x.at())
+	seen, err := x.contract.Inspect(ctx, number, x.head.View())
 	if err != nil || !seen.Committed() {
 		return consistency.Anchored{}, err
 	}
@@ -70,11 +63,7 @@ func (x *l1Reader) Commits(ctx context.Context, block uint64) ([]consistency.Com
 
 // Commit implements consistency.L1.
 func (x *l1Reader) Commit(ctx context.Context, number uint64) (consistency.Committed, error) {
-	seen, err := x.contract.Inspect(ctx, number, x.at())
-	if err != nil {
-		return consistency.Committed{}, err
-	}
-	e, err := x.contract.CommitOf(ctx, seen)
+	e, err := x.contract.CommitOfBatch(ctx, number)
 	return consistency.Committed{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref}, err
 }
 

@@ -566,8 +566,8 @@ func TestHaltsStandWhileTheirCauseDoes(t *testing.T) {
 			r.guardianReverts(last.Header.Number, &parent.Header)
 			r.awaitHalt(command.ScopeAnchoring)
 			defer e.With(before)()
-			asked := e.Asked("eth_call")
-			r.eventually("many looks at an old chain", func() bool { return e.Asked("eth_call") > asked+50 })
+			asked := e.Asked("eth_getBlockByNumber")
+			r.eventually("many looks at an old chain", func() bool { return e.Asked("eth_getBlockByNumber") > asked+500 })
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

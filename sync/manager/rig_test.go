@@ -133,6 +133,7 @@ type rig struct {
 	leaseTime  time.Duration               // length of a prover's lease; 0: longer than a test takes
 	inputs     int64                       // limit of the inputs that wait for provers, in bytes; 0: no limit
 	interval   time.Duration               // between checks; 0: 100 ms
+	slot       time.Duration               // between L1 blocks, with six polls in each; 0: fast blocks
 	silence    time.Duration               // Config.ExecutionPatience; 0: the manager's default
 	strategy   consistency.Strategy        // empty: the leader does not reconcile by itself
 	failing    atomic.Pointer[string]      // place at which a duty's steps end; nil for none
@@ -177,7 +178,10 @@ func startRig(r *rig) *rig {
 	ctx := t.Context()
 	kind, err := counterpart.Chosen()
 	r.check(err)
-	r.chain, err = counterpart.Start(ctx, kind, embedded.Config{Interval: time.Duration(pace(kind)) * slow * 150 * time.Millisecond, SafeDepth: 2, FinalizedDepth: r.finalized, AllStates: true})
+	r.chain, err = counterpart.Start(ctx, kind, embedded.Config{
+		Interval:  cmp.Or(r.slot, time.Duration(pace(kind))*slow*150*time.Millisecond),
+		SafeDepth: 2, FinalizedDepth: r.finalized, AllStates: true,
+	})
 	r.check(err)
 	t.Cleanup(func() { r.check(r.chain.Close()) })
 	r.client, r.replicasClient = r.dialL1(patience, r.chain.URL()), r.dialL1(5*time.Second, r.chain.URL())
@@ -312,14 +316,20 @@ func (r *rig) attach(on *inprocess.Replica) (detach func(), err error) {
 		snapshots = x.node
 	}
 	slower := pace(r.chain.Kind())
+	census := time.Duration(slower*slower) * 20 * time.Millisecond
+	if r.slot > 0 {
+		census = 10 * time.Second // as in production
+	}
 	x.manager, err = manager.New(manager.Config{
 		NodeID:   x.id,
 		Seal:     manager.SealPolicy{MaxTransitions: 200, MaxBytes: 1 << 20, MaxAge: 200 * time.Millisecond},
-		Interval: cmp.Or(r.interval, time.Duration(slower)*100*time.Millisecond), CensusInterval: time.Duration(slower*slower) * 20 * time.Millisecond, ExecutionPatience: r.silence,
-		Proofs: r.proofsConfig(x), Strategy: r.strategy, Submitters: allowed,
+		Interval: cmp.Or(r.interval, time.Duration(slower)*100*time.Millisecond), ExecutionPatience: r.silence,
+		CensusInterval: census,
+		Proofs:         r.proofsConfig(x), Strategy: r.strategy, Submitters: allowed,
 		L1: &manager.L1Config{
 			Client: client, Contract: r.contract, Submitter: r.submitter, Prover: r.signer(proverKey),
-			PollInterval: time.Duration(slower) * poll, Depth: cmp.Or(r.anchorDepth, 1), BatchesPerAnchor: 4, Sidecars: r.prover,
+			PollInterval: cmp.Or(r.slot/6, time.Duration(slower)*poll),
+			Depth:        cmp.Or(r.anchorDepth, 1), BatchesPerAnchor: 4, Sidecars: r.prover,
 			CommitWait: r.commitWait,
 			Wait:       cost.Limits{Batches: 64, AgeMs: 60_000, Patience: 250},
 		},

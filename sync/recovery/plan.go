@@ -180,7 +180,7 @@ func (p *Plan) readAnchors(ctx context.Context) (committed uint64, err error) {
 	r := &p.Report
 	p.history, p.chain.genesis = h, h.GenesisRoot
 	r.L1Block, r.L1Last, r.Verified = h.Block.Number, h.State.LastCommitted, h.State.LastVerified
-	r.L1HeaderHash = hexOf(h.State.LastHash[:])
+	r.L1HeaderHash, r.L1Warning = hexOf(h.State.LastHash[:]), layer1.AgeWarning(h.Block.TimeMs)
 	final, verified, err := finalized(ctx, p.config.Contract, layer1.Inspection{Block: h.Block, State: h.State})
 	if err != nil {
 		return 0, fmt.Errorf("recovery: read finality: %w", err)

@@ -75,6 +75,7 @@ type Report struct {
 	Root         string `json:"root"`
 	Sequence     uint64 `json:"sequence,omitempty"` // newest transition of the recovered state
 	L1Block      uint64 `json:"l1_block,omitempty"`
+	L1Warning    string `json:"l1_warning,omitempty"` // if that block is old
 	L1Last       uint64 `json:"l1_last_batch"`
 	L1HeaderHash string `json:"l1_header_hash,omitempty"` // of L1's last batch
 	Verified     uint64 `json:"l1_verified"`
@@ -117,6 +118,9 @@ func (r *Report) Text(w io.Writer) error {
 	}
 	line("%s %s: batch %d, root %s", verb, r.Target, r.Batch, r.Root)
 	line("  from          %s, then %d batches of %d bytes", r.From, r.Batches, r.Bytes)
+	if r.L1Warning != "" {
+		line("  warning       %s", r.L1Warning)
+	}
 	if r.L1Block > 0 {
 		line("  L1            block %d, batches %d, verified %d, finalized %d", r.L1Block, r.L1Last, r.Verified, r.Finalized)
 	}

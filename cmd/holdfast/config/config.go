@@ -268,7 +268,8 @@ type Tolerance struct {
 type L1 struct {
 	// Endpoints are JSON-RPC URLs, the preferred one first.
 	Endpoints []Endpoint `yaml:"endpoints"`
-	// Quorum is how many of the endpoints must report the same block; with 1 the replica trusts the first that answers.
+	// Quorum is how many of the endpoints must report the same blocks, logs and state. With 1 the replica trusts each
+	// of them, and leaves one that trails another.
 	Quorum int `yaml:"quorum"`
 	// ChainID is the chain id that the endpoints must have.
 	ChainID uint64 `yaml:"chain_id" replicated:"true"`

@@ -252,6 +252,7 @@ func (l *layers) openL1(cfg *config.Config, log *slog.Logger) error {
 	}
 	reader, err := anchor.Open(anchor.Config{
 		Endpoints: clientCfg.Endpoints, ChainID: cfg.L1.ChainID, Contract: cfg.ContractAddress(), Timeout: cfg.L1.RequestTimeout,
+		Quorum: cfg.L1.Quorum,
 	})
 	if err != nil {
 		return fmt.Errorf("l1: %w", err)

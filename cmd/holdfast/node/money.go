@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"log/slog"
+	"path/filepath"
 	"strconv"
 	"sync"
 	"time"
@@ -22,12 +23,16 @@ import (
 const (
 	// The time between two polls is consistency.verification_interval, within these bounds.
 	minMoneyInterval, maxMoneyInterval = time.Second, 15 * time.Second
+	// changesFile has the roles and adapters that were last seen, and their changes.
+	changesFile = "contract.json"
 	// barrierTimeout bounds the wait for a leader who confirms that an asset is not registered.
 	barrierTimeout = 2 * time.Second
 )
 
 // newMoney returns nil without an L1.
-func newMoney(l1 *manager.L1Config, machine *fsm.Machine, raft *cluster.Node, log *slog.Logger) *server.Money {
+func newMoney(
+	l1 *manager.L1Config, machine *fsm.Machine, raft *cluster.Node, dir string, log *slog.Logger,
+) *server.Money {
 	if l1 == nil {
 		return nil
 	}
@@ -46,7 +51,7 @@ func newMoney(l1 *manager.L1Config, machine *fsm.Machine, raft *cluster.Node, lo
 	}
 	contract := layer1.NewContract(l1.Client, l1.Contract)
 	return &server.Money{
-		Contract: contract, Changes: layer1.NewChangeWatch(contract),
+		Contract: contract, Changes: layer1.OpenChangeWatch(contract, filepath.Join(dir, changesFile)),
 		Solvency: solvency.NewMonitor(solvency.Config{
 			Rollup: machine, Client: l1.Client, Contract: l1.Contract, Unregistered: unregistered, Logger: log,
 			Followed: func() uint64 { return machine.Cursor().Follow().Latest.Number },
@@ -97,7 +102,8 @@ func (w writer) money(m *server.Money, c *cursor.Cursor) {
 		newest = max(newest, changes[i].Block)
 	}
 	w.gauge("contract_change_block",
-		"L1 block of the newest recent change of the contract's roles or programs that is not reviewed; 0 for none.",
+		"L1 block of the newest change of the contract's roles or programs that is not reviewed; 0 for none.",
 		float64(newest))
+	w.flag("contract_paused", "Whether the contract is paused.", m.Changes.PausedSince() != 0)
 	w.flag("contract_changes_unreadable", "Whether the last search for such changes failed.", err != nil)
 }

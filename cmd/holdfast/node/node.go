@@ -111,7 +111,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return err
 	}
-	money := newMoney(layers.l1, machine, raft, log)
+	money := newMoney(layers.l1, machine, raft, o.Config.Node.DataDir, log)
 	metrics.source.Store(&source{
 		machine: machine, cluster: raft, manager: mgr, anchoring: cfg.Anchoring(), policy: cfg.ZKVM.Proofs, credentials: credentials,
 		archive: newArchiveSpace(cfg.ArchiveDirectory(), storage.FileSystemOf), money: money,

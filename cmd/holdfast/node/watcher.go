@@ -44,6 +44,8 @@ type WatcherOptions struct {
 	Poll time.Duration
 	// StateOnly leaves out the watch on the contract's money and roles, for a watcher that serves a single command.
 	StateOnly bool
+	// ReviewedBlock is the L1 block up to which changes of the contract's roles and programs raise no alert.
+	ReviewedBlock uint64
 	// RPC and HTTP are the listeners, which the watcher closes. HTTP may be nil.
 	RPC, HTTP net.Listener
 	Version   string
@@ -113,7 +115,9 @@ func (w *watcher) open(ctx context.Context) error {
 	w.client = client
 	w.closers = append(w.closers, func() error { client.Close(); return nil })
 	address := w.Config.ContractAddress()
-	reader, err := anchor.Open(anchor.Config{Endpoints: l1.Endpoints, ChainID: l1.ChainID, Contract: address})
+	reader, err := anchor.Open(anchor.Config{
+		Endpoints: l1.Endpoints, Quorum: l1.Quorum, ChainID: l1.ChainID, Contract: address,
+	})
 	if err != nil {
 		return err
 	}
@@ -138,7 +142,8 @@ func (w *watcher) open(ctx context.Context) error {
 	w.closers = append(w.closers, w.follower.Close)
 	if !w.StateOnly {
 		w.money = &server.Money{
-			Contract: c.Contract, Changes: layer1.NewChangeWatch(c.Contract),
+			Contract: c.Contract, Reviewed: w.ReviewedBlock,
+			Changes: layer1.OpenChangeWatch(c.Contract, filepath.Join(w.Dir, changesFile)),
 			Solvency: solvency.NewMonitor(solvency.Config{
 				Rollup: w.follower.Machine(), Client: client, Contract: address, At: w.followed, Logger: w.Logger,
 			}),

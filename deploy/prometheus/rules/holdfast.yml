@@ -34,6 +34,14 @@ groups:
           description: >-
             `holdfast cluster top` shows each change. If you did not make it, the owner's key is stolen.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastContractChanged.md
+      - alert: HoldfastContractPaused
+        expr: max by (job) (holdfast_contract_paused) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "the contract of {{ $labels.job }} is paused"
+          description: >-
+            It takes no commits, proofs or deposits, and the deadlines of exit requests keep running.
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastContractPaused.md
       - alert: HoldfastAssetMismatch
         expr: >-
           max by (job, asset, finding) (

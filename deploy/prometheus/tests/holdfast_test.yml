@@ -41,6 +41,17 @@ tests:
           - labels: 'ALERTS{alertname="HoldfastAssetUnlisted",alertstate="firing",job="a",asset="4",severity="warning"}'
             value: 1
 
+  - name: a pause fires at once
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_contract_paused{job="a",instance="n1"}', values: '0 1'}
+      - {series: 'holdfast_contract_paused{job="b",instance="n1"}', values: '1 0'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="HoldfastContractPaused",alertstate="firing"}
+        eval_time: 1m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastContractPaused",alertstate="firing",job="a",severity="critical"}', value: 1}
+
   - name: a changed role fires at once; money, a token or changes that cannot be read, after five minutes
     interval: 1m
     input_series:

@@ -36,6 +36,7 @@ const wordings: Record<string, Wording> = {
   HoldfastDivergence: { title: 'Two layers disagree', says: each('state different things'), urgent: true },
   HoldfastShortfall: { title: 'The contract cannot pay all that is owed', urgent: true },
   HoldfastContractChanged: { title: "The contract's roles or programs have changed", urgent: true },
+  HoldfastContractPaused: { title: "The contract is paused", urgent: true },
   HoldfastAssetMismatch: { title: 'An asset is not the same in the rollup and in the contract', urgent: true },
   HoldfastAssetUnlisted: { title: 'The contract does not list an asset that has balances' },
   HoldfastAuditDisagreement: {

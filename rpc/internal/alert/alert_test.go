@@ -127,6 +127,7 @@ func TestEvaluate(t *testing.T) {
 		{"SolvencyUnknown/asset 7", asset(pb.SolvencyKind_SOLVENCY_KIND_UNKNOWN)},
 		{"SolvencyUnknown/changes", changes(&pb.ContractChanges{Error: "pruned"})},
 		{"ContractChanged/9 x", changes(&pb.ContractChanges{Changes: []*pb.ContractChange{{Block: 9, Text: "x"}}})},
+		{"ContractPaused/", changes(&pb.ContractChanges{PausedSinceMs: 1000})},
 
 		{"QuorumAtRisk/", func(f *Facts) { f.Members.HealthyVoters = 2 }},
 		{"", func(f *Facts) { f.Members.HealthyVoters, f.Members.Voters = 1, 1 }},

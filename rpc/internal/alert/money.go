@@ -64,6 +64,15 @@ func contractChanged(f *Facts, fire fireFunc) {
 		if f.Members != nil { // only a cluster has settings
 			a.Text += " If this and all earlier changes were intended:"
 			a.Command = fmt.Sprint("holdfast config set l1.reviewed_block ", c.GetBlock())
+		} else {
+			a.Text += fmt.Sprintf(" If you accept it, restart the watcher with --reviewed-block %d.", c.GetBlock())
 		}
+	}
+}
+
+func contractPaused(f *Facts, fire fireFunc) {
+	if ms := f.Consistency.GetContractChanges().GetPausedSinceMs(); ms != 0 {
+		fire("", "the contract is paused since %s: it takes no commits, proofs or deposits, and exit deadlines still run",
+			time.UnixMilli(ms).UTC().Format(time.RFC3339))
 	}
 }

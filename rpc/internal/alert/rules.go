@@ -10,6 +10,7 @@ var rules = []rule{
 	{name: "HoldfastDivergence", check: divergence},
 	{name: "HoldfastShortfall", check: shortfall},
 	{name: "HoldfastContractChanged", check: contractChanged},
+	{name: "HoldfastContractPaused", check: contractPaused},
 	{name: "HoldfastAssetMismatch", check: assetMismatch},
 	{name: "HoldfastAuditDisagreement", check: auditDisagreement},
 	{name: "HoldfastDataMissing", check: dataMissing},

@@ -37,6 +37,7 @@ type Config struct {
 	ChainID   uint64
 	Contract  [20]byte
 	Timeout   time.Duration // of one request; 0 means a default
+	Quorum    int           // how many endpoints must agree; 0 means 1
 }
 
 // Batch is L1's record of one batch at one level.
@@ -66,7 +67,9 @@ type Reader struct {
 
 // Open makes a reader; it sends nothing yet.
 func Open(cfg Config) (*Reader, error) {
-	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: cfg.Endpoints, ChainID: cfg.ChainID, Timeout: cfg.Timeout})
+	client, err := layer1.NewClient(layer1.ClientConfig{
+		Endpoints: cfg.Endpoints, Quorum: cfg.Quorum, ChainID: cfg.ChainID, Timeout: cfg.Timeout,
+	})
 	if err != nil {
 		return nil, fmt.Errorf("anchor: %w", err)
 	}

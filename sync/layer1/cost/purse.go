@@ -1,7 +1,7 @@
 package cost
 
-// The spending of an account is read from its balance, whichever replica sent the transactions. So every replica counts it, and a
-// new leader knows the day's cost. Money that arrives between two readings hides spending of the same amount.
+// A Purse infers spending from balances, so money that arrives between two readings hides spending of the same amount.
+// Replicas count receipts instead (layer1.Spending).
 
 import "math/big"
 
@@ -57,10 +57,14 @@ func (p *Purse) Spent() *big.Int {
 // Days returns how many days the balance lasts if spending goes on as in the last day, or as since the first Note if that is less
 // than a day ago.
 func (p *Purse) Days(nowMs int64) float64 {
-	spent := p.Spent()
-	if p.balance == nil || spent.Sign() == 0 {
+	return Days(p.balance, p.Spent(), nowMs-p.beganMs)
+}
+
+// Days returns how many days a balance lasts if an amount was spent within some time, which counts as an hour to a day.
+func Days(balance, spent *big.Int, withinMs int64) float64 {
+	if balance == nil || spent.Sign() == 0 {
 		return MostDays
 	}
-	ratio, _ := new(big.Rat).SetFrac(p.balance, spent).Float64()
-	return min(MostDays, ratio*float64(min(max(nowMs-p.beganMs, hourMs), dayMs))/dayMs)
+	ratio, _ := new(big.Rat).SetFrac(balance, spent).Float64()
+	return min(MostDays, ratio*float64(min(max(withinMs, hourMs), dayMs))/dayMs)
 }

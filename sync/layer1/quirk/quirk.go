@@ -84,6 +84,14 @@ func Instead(answer func(q Request) *Answer) Quirk {
 	}
 }
 
+// Silent takes every request and never answers.
+func Silent(Ask) Ask {
+	return func(ctx context.Context, _ Request) *Answer {
+		<-ctx.Done()
+		return nil
+	}
+}
+
 // Edited changes the results of a method.
 func Edited(method string, edit func(q Request, result []byte) []byte) Quirk {
 	return func(next Ask) Ask {

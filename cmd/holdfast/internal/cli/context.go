@@ -130,6 +130,9 @@ func takeL1(a *app.App, c *contextfile.Context, flags *pflag.FlagSet) error {
 		}
 		if cfg.Anchoring() {
 			maps.Copy(values, l1FlagValues(cfg))
+			if !flags.Changed("l1") { // the quorum belongs to the configuration's endpoints
+				values["l1-quorum"] = []string{strconv.Itoa(cfg.L1.Quorum)}
+			}
 		}
 	}
 	for name, list := range values {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
@@ -23,6 +24,7 @@ import (
 type Flags struct {
 	Config   string
 	urls     []string
+	quorum   int
 	chainID  uint64
 	contract string
 	Timeout  time.Duration
@@ -39,6 +41,7 @@ func (f *Flags) AddNames(flags *pflag.FlagSet, contract bool) {
 	flags.StringVar(&f.Config, "config", "", "a replica's configuration, whose section l1 is used")
 	flags.StringSliceVar(&f.urls, "l1", nil,
 		"L1 JSON-RPC URLs (URL, env:NAME or file:PATH), instead of the configuration's")
+	flags.IntVar(&f.quorum, "l1-quorum", 0, "how many of the L1 URLs must agree (default: the configuration's, or 1)")
 	flags.Uint64Var(&f.chainID, "chain-id", 1337, "with --l1: chain id of the L1")
 	if contract {
 		flags.StringVar(&f.contract, "contract", "", "with --l1: address of the contract")
@@ -70,6 +73,12 @@ func (f *Flags) Load(a *app.App, needContract bool) (*config.Config, error) {
 			cfg.L1.Endpoints = append(cfg.L1.Endpoints, config.Endpoint(u))
 		}
 		cfg.L1.ChainID, cfg.L1.Contract = f.chainID, f.contract
+	}
+	if f.quorum != 0 {
+		if err := arg.Quorum(f.quorum, len(cfg.L1.Endpoints)); err != nil {
+			return nil, err
+		}
+		cfg.L1.Quorum = f.quorum
 	}
 	if needContract && f.Config == "" {
 		return cfg, CheckContractFlag(a.Printer, f.contract)
@@ -127,5 +136,11 @@ func (f *Flags) WithChain(
 		return err
 	}
 	defer client.Close()
+	// Reading the head also leaves an endpoint that is stuck. A development chain may make blocks only on demand.
+	if head, unread := client.Block(ctx, layer1.Latest); unread == nil && !layer1.IsDevelopmentChain(client.ChainID()) {
+		if warning := layer1.AgeWarning(head.TimeMs); warning != "" {
+			a.Progress("warning: block %d: %s", head.Number, warning)
+		}
+	}
 	return fn(ctx, client, contract)
 }

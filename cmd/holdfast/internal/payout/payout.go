@@ -47,7 +47,7 @@ func Read(ctx context.Context, c *layer1.Contract) (r *Reading, err error) {
 	if r.Inspection, err = c.Inspect(ctx, 0, layer1.Latest); err != nil {
 		return nil, err
 	}
-	if r.Terms, err = c.Terms(ctx, layer1.AtNumber(r.Block.Number)); err != nil {
+	if r.Terms, err = c.Terms(ctx, r.Block.View()); err != nil {
 		return nil, err
 	}
 	r.Listings, err = c.Listings(ctx, r.Block)
@@ -69,7 +69,7 @@ func (r *Reading) CheckServer(ctx context.Context, c *client.Client) error {
 	if n == 0 {
 		return nil
 	}
-	seen, err := r.contract.Inspect(ctx, n, layer1.Latest)
+	seen, err := r.contract.Inspect(ctx, n, r.Block.View())
 	if err != nil {
 		return err
 	}
@@ -96,20 +96,10 @@ func (r *Reading) inboxVerified(ctx context.Context) (uint64, error) {
 // Queue returns the deposits and exit requests that no verified batch has consumed.
 func (r *Reading) Queue(ctx context.Context) ([]cursor.Deposit, error) {
 	first, err := r.inboxVerified(ctx)
-	if err != nil || first == r.State.InboxLength {
+	if err != nil {
 		return nil, err
 	}
-	entries, err := r.contract.Deposits(ctx, first, r.State.InboxLength, 0, r.Block.Number)
-	assets := map[[20]byte]uint32{}
-	for _, l := range r.Listings {
-		assets[l.Address] = l.Asset
-	}
-	for i := range entries {
-		if e := &entries[i]; !e.IsExit() {
-			e.Asset = assets[e.Token]
-		}
-	}
-	return entries, err
+	return r.contract.Entries(ctx, first, r.State.InboxLength, 0, r.Block)
 }
 
 // Late reports whether an entry of the queue is an exit request past its deadline.
@@ -123,7 +113,7 @@ func (r *Reading) Deposits(ctx context.Context, queue []cursor.Deposit, address 
 		return own, nil
 	}
 	return unpaid(ctx, own, func(ctx context.Context, e cursor.Deposit) (bool, error) {
-		return r.contract.IsRefunded(ctx, e.Index, layer1.Latest)
+		return r.contract.IsRefunded(ctx, e.Index, r.Block.View())
 	})
 }
 
@@ -171,9 +161,18 @@ func (r *Reading) Withdrawals(ctx context.Context, c *client.Client, address [20
 		}
 		more = len(resp.GetWithdrawals()) == page
 	}
-	return unpaid(ctx, all, func(ctx context.Context, w *pb.Withdrawal) (bool, error) {
-		return r.contract.IsClaimed(ctx, w.GetIndex(), layer1.Latest)
-	})
+	indices := make([]uint64, len(all))
+	for i, w := range all {
+		indices[i] = w.GetIndex()
+	}
+	paid, err := r.contract.Claimed(ctx, indices, r.Block.View())
+	var open []*pb.Withdrawal
+	for i := range paid {
+		if !paid[i] {
+			open = append(open, all[i])
+		}
+	}
+	return open, err
 }
 
 // Claimable reports whether a withdrawal's batch is verified. A server forgets only the numbers of finalized batches.
@@ -255,7 +254,7 @@ func (r *Reading) Balances(ctx context.Context, c *client.Client, address [20]by
 		return all, err
 	}
 	return unpaid(ctx, all, func(ctx context.Context, b Balance) (bool, error) {
-		return r.contract.IsExited(ctx, b.Account, b.Asset, layer1.Latest)
+		return r.contract.IsExited(ctx, b.Account, b.Asset, r.Block.View())
 	})
 }
 
@@ -267,7 +266,7 @@ func (r *Reading) verifiedRoot(ctx context.Context) ([32]byte, error) {
 	case r.State.LastVerified == 0:
 		return r.contract.GenesisRoot(ctx, r.Block)
 	}
-	seen, err := r.contract.Inspect(ctx, r.State.LastVerified, layer1.Latest)
+	seen, err := r.contract.Inspect(ctx, r.State.LastVerified, r.Block.View())
 	if err != nil {
 		return [32]byte{}, err
 	}

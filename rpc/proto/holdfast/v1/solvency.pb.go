@@ -498,11 +498,13 @@ func (x *CheckAssetResponse) GetProblems() []string {
 // ContractChanges lists recent changes of who and what controls the contract.
 type ContractChanges struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Those of the last day, and scheduled programs until they are active, oldest first. Changes up to the block in the
-	// setting l1.reviewed_block are left out.
+	// All since a day before the server first ran, oldest first. Changes up to the block in the setting
+	// l1.reviewed_block, or in a watcher's --reviewed-block, are left out.
 	Changes []*ContractChange `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
 	// Why the list may be incomplete; empty if L1 could be read.
-	Error         string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
+	Error string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
+	// Since when the contract is paused; 0 while it runs.
+	PausedSinceMs int64 `protobuf:"varint,3,opt,name=paused_since_ms,json=pausedSinceMs,proto3" json:"paused_since_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -551,6 +553,13 @@ func (x *ContractChanges) GetError() string {
 	return ""
 }
 
+func (x *ContractChanges) GetPausedSinceMs() int64 {
+	if x != nil {
+		return x.PausedSinceMs
+	}
+	return 0
+}
+
 // ContractChange is one event of the contract.
 type ContractChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -558,7 +567,7 @@ type ContractChange struct {
 	Block uint64 `protobuf:"varint,1,opt,name=block,proto3" json:"block,omitempty"`
 	// Time of the block.
 	TimeMs int64 `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
-	// Hash of the transaction, 32 bytes.
+	// Hash of the transaction, 32 bytes. They are zero if only the state shows the change.
 	TxHash []byte `protobuf:"bytes,3,opt,name=tx_hash,json=txHash,proto3" json:"tx_hash,omitempty"`
 	// The event with its arguments, such as "OwnershipTaken owner=0x...".
 	Text          string `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
@@ -664,10 +673,11 @@ const file_holdfast_v1_solvency_proto_rawDesc = "" +
 	"\x05token\x18\x02 \x01(\fR\x05token\x12\x1a\n" +
 	"\bdecimals\x18\x03 \x01(\rR\bdecimals\"0\n" +
 	"\x12CheckAssetResponse\x12\x1a\n" +
-	"\bproblems\x18\x01 \x03(\tR\bproblems\"^\n" +
+	"\bproblems\x18\x01 \x03(\tR\bproblems\"\x86\x01\n" +
 	"\x0fContractChanges\x125\n" +
 	"\achanges\x18\x01 \x03(\v2\x1b.holdfast.v1.ContractChangeR\achanges\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error\"l\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\x12&\n" +
+	"\x0fpaused_since_ms\x18\x03 \x01(\x03R\rpausedSinceMs\"l\n" +
 	"\x0eContractChange\x12\x14\n" +
 	"\x05block\x18\x01 \x01(\x04R\x05block\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x17\n" +

@@ -133,7 +133,7 @@ with, if any: --book FILE. Otherwise the owed amount is only a lower bound, or a
 					if err != nil {
 						return err
 					}
-					terms, err := c.Terms(ctx, layer1.AtNumber(seen.Block.Number))
+					terms, err := c.Terms(ctx, seen.Block.View())
 					if err != nil {
 						return err
 					}

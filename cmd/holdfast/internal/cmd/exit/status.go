@@ -36,6 +36,9 @@ type exitStatus struct {
 	CanFreeze       bool   `json:"can_freeze"`
 	Verified        uint64 `json:"verified"`
 	Committed       uint64 `json:"committed"`
+	PausedSince     uint64 `json:"paused_since"` // seconds since the Unix epoch; 0 while it runs
+	Block           uint64 `json:"block"`        // of L1, at which all was read
+	BlockTimeMs     int64  `json:"block_time_ms"`
 	Items           []item `json:"items"`
 	// Complete is false if the state could not be read. Items then lacks balances and withdrawals.
 	Complete bool `json:"complete"`
@@ -126,6 +129,7 @@ func runExitStatus(
 	}
 	s.ContractVersion, s.Rollup, s.Frozen, s.Complete = r.Version, r.Rollup, r.Frozen, unread == nil
 	s.Verified, s.Committed = r.State.LastVerified, r.State.LastCommitted
+	s.PausedSince, s.Block, s.BlockTimeMs = r.State.PausedSince, r.Block.Number, r.Block.TimeMs
 	return errors.Join(a.Print(s, func(w io.Writer) { s.table(w, a.Known()) }), unread)
 }
 
@@ -210,7 +214,7 @@ func (s *exitStatus) addTokens(ctx context.Context, r *payout.Reading, l1 *layer
 			continue
 		}
 		if _, asked := wholes[x.Asset]; !asked {
-			decimals, known, err := l1.TokenDecimals(ctx, l.Address, layer1.Latest)
+			decimals, known, err := l1.TokenDecimals(ctx, l.Address, r.Block.View())
 			if err != nil {
 				return err
 			}
@@ -240,9 +244,16 @@ func (s *exitStatus) table(w io.Writer, names units.Catalog) {
 	case s.CanFreeze:
 		contract = append(contract, "an exit request is late, so anybody can freeze it")
 	}
+	if s.PausedSince != 0 && !s.Frozen {
+		contract = append(contract, "PAUSED since "+output.TimeText(int64(s.PausedSince)*1000))
+	}
 	output.Row(w, "address", s.Address)
 	output.Row(w, "contract", strings.Join(contract, "; "))
 	output.Row(w, "batches", fmt.Sprintf("%d verified, %d committed", s.Verified, s.Committed))
+	output.Row(w, "L1 block", fmt.Sprintf("%d of %s", s.Block, output.TimeText(s.BlockTimeMs)))
+	if warning := layer1.AgeWarning(s.BlockTimeMs); warning != "" {
+		output.Row(w, "warning", warning)
+	}
 	output.Row(w)
 	if len(s.Items) > 0 {
 		output.Row(w, "KIND", "ID", "ASSET", "UNITS", "AMOUNT", "TOKEN", "NEXT")

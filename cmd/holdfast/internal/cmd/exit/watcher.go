@@ -25,6 +25,7 @@ type watcherFlags struct {
 	history   history.Flags
 	rpc, http string
 	poll      time.Duration
+	reviewed  uint64
 }
 
 func newWatcher(a *app.App) *cobra.Command {
@@ -44,6 +45,8 @@ It runs until it is interrupted. The next start continues from --dir.`,
 	c.Flags().StringVar(&f.http, "http", config.Default().HTTP.Bind,
 		"address to serve the console, the JSON API and metrics at")
 	c.Flags().DurationVar(&f.poll, "poll", 4*time.Second, "how often to read L1")
+	c.Flags().Uint64Var(&f.reviewed, "reviewed-block", 0,
+		"L1 block up to which changes of the contract's roles and programs raise no alert")
 	return c
 }
 
@@ -68,7 +71,7 @@ func runWatcher(ctx context.Context, a *app.App, f *watcherFlags) error {
 	if o.HTTP, err = lc.Listen(ctx, "tcp", f.http); err != nil {
 		return errors.Join(exitcode.Usagef("--http: %v; name a free host:port", err), o.RPC.Close())
 	}
-	o.Poll = f.poll
+	o.Poll, o.ReviewedBlock = f.poll, f.reviewed
 	o.Logger.InfoContext(ctx, "watcher serves", "rpc", o.RPC.Addr().String(),
 		"console", "http://"+o.HTTP.Addr().String())
 	node.LimitHeap()

@@ -34,11 +34,13 @@ type TrustedL1Flags struct {
 	contract string
 	chainID  uint64
 	level    string
+	quorum   int
 }
 
 // Add adds the flags to a command.
 func (f *TrustedL1Flags) Add(c *cobra.Command) {
 	c.Flags().StringSliceVar(&f.urls, "l1", nil, "L1 JSON-RPC URLs that you trust (URL, env:NAME or file:PATH)")
+	c.Flags().IntVar(&f.quorum, "l1-quorum", 1, "how many of those URLs must agree")
 	c.Flags().StringVar(&f.contract, "contract", "", "address of the Holdfast contract")
 	c.Flags().Uint64Var(&f.chainID, "chain-id", 1337, "chain id of that L1")
 	c.Flags().StringVar(&f.level, "level", "latest", "read L1 at this block: latest, safe or finalized")
@@ -53,7 +55,10 @@ func (f *TrustedL1Flags) open() (*anchor.Reader, anchor.Level, error) {
 	if len(f.urls) == 0 || f.contract == "" {
 		return nil, 0, exitcode.Usagef("verifying needs an L1 that you trust: give --l1 URL and --contract ADDRESS (`holdfast config print` shows the ones that a replica uses)")
 	}
-	cfg := anchor.Config{ChainID: f.chainID, Timeout: 5 * time.Second}
+	if err := arg.Quorum(f.quorum, len(f.urls)); err != nil {
+		return nil, 0, err
+	}
+	cfg := anchor.Config{ChainID: f.chainID, Quorum: f.quorum, Timeout: 5 * time.Second}
 	address, ok := arg.Hex(f.contract, len(cfg.Contract))
 	if !ok {
 		return nil, 0, exitcode.Usagef("--contract is not an address: 0x and 40 hexadecimal digits")

@@ -1,0 +1,66 @@
+package manager_test
+
+import (
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
+	"github.com/holdfast-rollup/holdfast/sync/solvency"
+)
+
+// BenchmarkEndpoints runs a cluster at the production intervals, each replica with three endpoints and a quorum of two.
+// It counts the requests of the idle leader, and then times a commit with and without a silent endpoint. It waits for
+// about ten minutes.
+//
+//	go test ./sync/manager -run '^$' -bench Endpoints -benchtime 1x -timeout 20m
+func BenchmarkEndpoints(b *testing.B) {
+	const slot, idle = 12 * time.Second, 24 // blocks
+	r := &rig{t: b, slot: slot, interval: slot, anchorDepth: 3, exitDeadline: 14 * 24 * time.Hour}
+	fronts, clients := map[string][]*quirk.Endpoint{}, map[string]*layer1.Client{}
+	r.clientOf = func(id string) *layer1.Client {
+		config := layer1.ClientConfig{ChainID: r.chain.ChainID(), Quorum: 2}
+		for range 3 {
+			e := quirk.Before(b, r.chain.URL())
+			fronts[id], config.Endpoints = append(fronts[id], e), append(config.Endpoints, e.URL)
+		}
+		client, err := layer1.NewClient(config)
+		r.check(err)
+		b.Cleanup(client.Close)
+		clients[id] = client
+		return client
+	}
+	c := startRig(r).l1Contract()
+	_, err := c.Send(b.Context(), r.signer(ownerKey), c.ListTokenOrder(1000, [20]byte{}, 9))
+	r.check(err)
+	leader := r.leader()
+	client := clients[leader.id]
+	monitor := solvency.NewMonitor(solvency.Config{Rollup: leader.machine, Client: client, Contract: r.contract})
+	go monitor.Run(b.Context(), slot)
+	go layer1.NewChangeWatch(layer1.NewContract(client, r.contract)).Run(b.Context(), slot)
+	commit := func() float64 {
+		block, sealed := r.chain.Head().Number, r.heads().Sealed
+		r.eventually("a new block", func() bool { return r.chain.Head().Number > block })
+		began := time.Now()
+		r.submit(10)
+		r.eventually("committed", func() bool { return r.heads().Committed > sealed })
+		return time.Since(began).Seconds()
+	}
+	b.ReportMetric(commit(), "s/commit")
+	r.eventually("finalized", func() bool { return r.heads().Finalized == r.heads().Sealed })
+	var asked [3]atomic.Int64
+	for i, e := range fronts[leader.id] {
+		e.With(quirk.Instead(func(quirk.Request) *quirk.Answer { asked[i].Add(1); return nil }))
+	}
+	time.Sleep(idle * slot) // the figure is of a time span
+	for i := range asked {
+		b.ReportMetric(float64(asked[i].Load())*24/(idle*slot).Hours(), fmt.Sprintf("requests/day-to-%d", i+1))
+	}
+	fronts[leader.id][0].With(quirk.Silent)
+	b.ReportMetric(commit(), "s/commit-one-silent")
+	if r.check(monitor.Report().Err); r.leader() != leader {
+		b.Fatal("the leader has changed")
+	}
+}
