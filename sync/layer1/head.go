@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// replacedLead is by how many answers "replaced" must outnumber "canonical". If one of three backends is on another
+	// decisiveLead is by how many answers one branch must outnumber another. If one of three backends is on another
 	// branch, it gets that lead once in 130,000 tries.
-	replacedLead = 16
+	decisiveLead = 16
 	// shallowRewind is by how many blocks a development chain may get shorter without showing that it still grows.
 	shallowRewind = 4
 	// A chain has slots if its last steadyBlocks blocks came at one interval, from minSlot to maxSlot.
@@ -127,16 +127,18 @@ func (c *Client) checkSuccessor(ctx context.Context, head Block, was cursor.Bloc
 	if older(head.Ref(), was) && !c.mayBeRewound(head, was) {
 		return behind
 	}
-	if head.Number > was.Number+maxNewBlocks {
-		return nil // too far for parent hashes
+	var sure bool
+	var err error
+	if head.Number > was.Number+maxNewBlocks { // too far for parent hashes
+		sure, err = c.prevails(ctx, head.Number, true, func(b Block) bool { return b.Hash == head.Hash })
+	} else {
+		var b Block
+		b, err = c.Ancestor(ctx, head.Ref(), was.Number)
+		if sure = b.Hash == was.Hash; !sure && (err == nil || refusal(err)) {
+			sure, err = c.replaced(ctx, was, head.Number < was.Number)
+		}
 	}
-	if b, err := c.Ancestor(ctx, head.Ref(), was.Number); err == nil && b.Hash == was.Hash {
-		return nil
-	} else if err != nil && !refusal(err) {
-		return err
-	}
-	gone, err := c.replaced(ctx, was, head.Number < was.Number)
-	if !gone && (err == nil || refusal(err)) {
+	if !sure && (err == nil || refusal(err)) {
 		return behind
 	}
 	return err
@@ -165,22 +167,27 @@ func (c *Client) mayBeRewound(head Block, was cursor.BlockRef) bool {
 	return head.Number+shallowRewind >= was.Number || refused && head.Number > first
 }
 
-// replaced reports whether the chain has another block in the place of one, or, if it has become shorter, none. One
-// answer does not show that, because a URL may be a load balancer with a backend on another branch.
+// replaced reports whether the chain has another block in the place of one, or, if it has become shorter, none.
 func (c *Client) replaced(ctx context.Context, block cursor.BlockRef, shorter bool) (bool, error) {
+	return c.prevails(ctx, block.Number, shorter, func(b Block) bool { return b.Hash != block.Hash })
+}
+
+// prevails reports whether most answers about the block of a number support a claim. One answer does not show that,
+// because a URL may be a load balancer with a backend on another branch. With orNone, a missing block is an answer.
+func (c *Client) prevails(ctx context.Context, number uint64, orNone bool, claim func(Block) bool) (bool, error) {
 	lead := 0
-	for asked := 0; lead >= 0 && lead < replacedLead && asked < 4*replacedLead; asked++ {
-		b, err := c.Block(ctx, AtNumber(block.Number))
+	for asked := 0; lead >= 0 && lead < decisiveLead && asked < 4*decisiveLead; asked++ {
+		b, err := c.Block(ctx, AtNumber(number))
 		switch {
-		case err != nil && (!shorter || !pruned(err)):
+		case err != nil && (!orNone || !pruned(err)):
 			return false, err
-		case b.Hash == block.Hash:
-			lead--
-		default:
+		case claim(b):
 			lead++
+		default:
+			lead--
 		}
 	}
-	return lead == replacedLead, nil
+	return lead == decisiveLead, nil
 }
 
 // tagged asks every endpoint for the block of a moving tag, and returns the newest one that a quorum has reached.
@@ -194,7 +201,10 @@ func (c *Client) tagged(ctx context.Context, at Tag, floor cursor.BlockRef) (blo
 	var votes []vote[Block]
 	_ = r.withBackoff(ctx, func() (unheard error) { // err has the outcome
 		b := newBallot(r, q.ask)
-		b.askAll(ctx, func() bool { return len(since(b.votes, floor)) >= r.quorum })
+		b.askAll(ctx, func() bool {
+			v := since(b.votes, floor)
+			return len(v) >= r.quorum && v[r.quorum-1].value.Number+1 >= v[0].value.Number
+		})
 		if votes = since(b.votes, floor); at == Latest && len(votes) > 0 && c.heads.doubts(votes[0].value) {
 			b.askAll(ctx, nil)
 		}

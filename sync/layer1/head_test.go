@@ -26,6 +26,7 @@ type backend struct {
 	head    uint64
 	fork    uint64 // its blocks above this one are of another branch; 0 for none
 	silent  bool
+	slow    bool
 	limited bool
 }
 
@@ -80,6 +81,9 @@ func (s *slotChain) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		n = b.head
 	}
+	if b.slow {
+		time.Sleep(time.Second)
+	}
 	w, result := httptest.NewRecorder(), "null"
 	switch {
 	case b.silent:
@@ -116,7 +120,8 @@ func TestHeadLeavesOnlyAReplacedBranch(t *testing.T) {
 		{"all are, on a development chain", 1337, 1, 1, 3, stuck, false, false},
 		{"the first endpoint is", 1, 1, 2, 3, stuck, false, true},
 		{"one backend is on a fork", 1, 1, 1, 1, forked, false, true},
-		{"one endpoint of three is", 1, 2, 3, 3, forked, false, true},
+		{"one backend is far ahead on a fork", 1, 1, 1, 1, ahead, false, true},
+		{"one endpoint of three is on a fork", 1, 2, 3, 3, forked, false, true},
 		{"one endpoint of three invents blocks", 1, 2, 3, 3, ahead, false, true},
 		{"a reorganization", 1, 1, 1, 3, forked, true, true},
 		{"a development chain is rewound", 1337, 1, 1, 3, rewound, true, false},
@@ -145,7 +150,7 @@ func TestHeadLeavesOnlyAReplacedBranch(t *testing.T) {
 	}
 }
 
-// A silent endpoint costs one timeout, and nothing after that, even for an answer that the others lack.
+// A silent endpoint costs one short grace, and nothing after that, even for an answer that the others lack.
 func TestHeadWaitsForNoSilentEndpoint(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, client := newSlotChain(t, 1, 2, 3)
@@ -157,9 +162,23 @@ func TestHeadWaitsForNoSilentEndpoint(t *testing.T) {
 				t.Fatal(err, none)
 			}
 		}
-		if took := time.Since(began); took > 6*time.Second {
+		if took := time.Since(began); took > time.Second {
 			t.Errorf("waited for %s", took)
 		}
+	})
+}
+
+// An endpoint that is stuck and quick does not hold the head back, although the quorum needs a slow one.
+func TestHeadWaitsForASlowQuorum(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, client := newSlotChain(t, 1, 2, 3)
+		s.route(func(host string, b backend) backend {
+			return map[string]backend{"a": {head: 995}, "b": b, "c": {head: b.head, slow: true}}[host]
+		})
+		if head, err := client.Head(t.Context(), cursor.BlockRef{}); err != nil || head.Number != 1000 {
+			t.Errorf("block %d, %v", head.Number, err)
+		}
+		time.Sleep(slot) // for the slow one's requests to end
 	})
 }
 

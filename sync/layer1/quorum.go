@@ -166,6 +166,9 @@ func (q *question[T]) put(ctx context.Context, r *router) (value T, unheard, err
 	}
 	b, voters, most := newBallot(r, q.ask), map[string][]*endpoint{}, 0
 	for b.send(ctx, need); b.open(ctx, need); b.send(ctx, need-most-len(b.pending)) {
+		if b.heard >= need && most+len(b.pending)+len(b.unasked) < need {
+			break // no further vote can make a quorum
+		}
 		var late <-chan time.Time
 		if len(b.unasked) > 0 && (need > 1 || !b.unasked[0].suspect.Load()) {
 			late = time.After(r.grace())
