@@ -161,7 +161,8 @@ func (c *Checker) readNamed(ctx context.Context, record cursor.Batch, byBlock ma
 	}
 	if commit.HeaderHash != record.HeaderHash {
 		// The comparison with the contract decides whether that is a reorganization or another batch.
-		return unknown(cursor.L1DA, n, cursor.CauseMoving, fmt.Errorf("L1 names the payload of header %x: %w", commit.HeaderHash, ErrMoved)), false
+		return unknown(cursor.L1DA, n, cursor.CauseMoving,
+			fmt.Errorf("L1 names the payload of header %x: %w", commit.HeaderHash, ErrMoved)), false
 	}
 	p := placeOf(record.HeaderHash, commit.Ref)
 	if !c.read[p] {

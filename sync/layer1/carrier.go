@@ -112,7 +112,7 @@ func readTransaction(hash [32]byte, ask requester, method string, args ...any) (
 	case raw.Input == nil || raw.Hash != hash:
 		return minedTx{}, fmt.Errorf("read transaction %x: %w", hash, errMalformedAnswer)
 	case len(raw.Blobs) > da.MaxBlobs:
-		return minedTx{}, fmt.Errorf("read transaction %x: the answer has %d blobs, more than any commit", hash, len(raw.Blobs))
+		return minedTx{}, fmt.Errorf("read transaction %x: %d blobs are too many for a commit", hash, len(raw.Blobs))
 	}
 	tx := minedTx{block: *raw.BlockHash, from: raw.From, input: *raw.Input}
 	for _, h := range raw.Blobs {

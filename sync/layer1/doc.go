@@ -42,7 +42,7 @@
 //
 // # How the chain is read
 //
-// A decision takes one head from [Client.Head], and reads everything at that block's view, a [Tag] that names it by hash:
+// A decision takes one head from [Client.Head], and reads all at that block's view, a [Tag] that names it by hash:
 //
 //	head, err := client.Head(ctx, last)
 //	seen, err := contract.Inspect(ctx, n, head.View())
@@ -56,7 +56,7 @@
 // Only the chain decides the outcome of a send. A receipt counts only with status 1, in a canonical, observed block, and if the
 // contract's own state agrees. If no endpoint keeps the receipt, the contract's state at depth is the evidence. The nonces that
 // an endpoint states are only a hint: a foreign use of the account counts only at depth, and only if every endpoint that
-// answers states it. With a quorum, blocks, receipts, transactions, logs and states count only if that many endpoints agree.
+// answers states it. With a quorum, blocks, receipts, transactions, logs and states need that many equal answers.
 //
 // # Why not send again at a new nonce
 //

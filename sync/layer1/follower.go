@@ -148,7 +148,7 @@ func (f *Follower) Poll(ctx context.Context) error {
 	if err == nil {
 		err = f.follow(ctx, head)
 	}
-	if errors.Is(err, ErrBehind) || errors.Is(err, ErrReorged) { // if it lasts, the watchdog raises an alarm
+	if errors.Is(err, ErrBehind) || errors.Is(err, ErrReorged) { // if it lasts, the follow point ages visibly
 		f.log.Debug("L1 poll ends early", "reason", err)
 		return nil
 	}
@@ -163,7 +163,8 @@ func (f *Follower) Poll(ctx context.Context) error {
 	if err = f.checkBuried(ctx, f.cursors().Buried(), head); err != nil {
 		return err
 	}
-	return f.asAnotherChain(ctx, head, errors.Join(f.recordContract(ctx), f.recordDeposits(ctx, head), f.trackAnchors(ctx)))
+	err = errors.Join(f.recordContract(ctx), f.recordDeposits(ctx, head), f.trackAnchors(ctx))
+	return f.asAnotherChain(ctx, head, err)
 }
 
 // watchProgress is the watchdog on progress. While the head stands still, it alarms once per limit.
@@ -268,7 +269,7 @@ func (f *Follower) checkFinalized(ctx context.Context, cur *cursor.Cursor, head 
 	if theirs, err := f.client.Block(ctx, Finalized); !errors.Is(err, ErrNoFinality) && theirs.Number < final.Number {
 		return cmp.Or(err, shorterChain(cur.Follow().Latest, head))
 	}
-	return fmt.Errorf("block %d was finalized as %x, and is another one now: %w", final.Number, final.Hash, ErrFinalityReorg)
+	return fmt.Errorf("block %d was finalized as %x, and differs now: %w", final.Number, final.Hash, ErrFinalityReorg)
 }
 
 // sameHistory replaces the comparison of the finalized block's hash where no

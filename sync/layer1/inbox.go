@@ -173,7 +173,8 @@ func (f *Follower) recordDeposits(ctx context.Context, head Block) error {
 		return err
 	}
 	if held.Length < in.To || held.Hash != in.ToHash {
-		f.client.Forget()                                                                                // so that the next poll asks again
+		// The next poll must ask again.
+		f.client.Forget()
 		if last, waits := cur.Deposit(in.To - 1); waits && head.Number < last.Block.Number+f.cfg.Depth { // perhaps another branch's backend
 			return fmt.Errorf("deposit %d at L1 block %d: %w", last.Index, head.Number, ErrReorged)
 		}

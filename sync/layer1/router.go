@@ -35,7 +35,7 @@ type router struct {
 	timeout   time.Duration
 	log       *slog.Logger
 	endpoints []*endpoint
-	open      context.Context // ends when the client is closed
+	open      context.Context //nolint:containedctx // requests outlive their callers, but not the client
 	served    atomic.Uint64   // counts the requests that were answered
 
 	mu      sync.Mutex  // guards ranking

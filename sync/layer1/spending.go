@@ -1,6 +1,6 @@
 package layer1
 
-// Spending is the sum of the fees in receipts, so neither a top-up nor a stale balance changes it. The contract's events
+// Spending is the sum of receipts' fees, so neither a top-up nor a stale balance changes it. The contract's events
 // name the anchors that succeeded, so every replica finds the day's again after a restart. Cancelled and failed anchors
 // leave no event, and are known only while the cursor has them.
 
@@ -99,7 +99,8 @@ func (s *Spending) findOlder(ctx context.Context, head Block) error {
 	if err != nil {
 		return err
 	}
-	from, err := c.client.Block(ctx, AtNumber(max(created, s.oldest.Number-min(s.oldest.Number, c.client.router.logSpan()))))
+	back := min(s.oldest.Number, c.client.router.logSpan())
+	from, err := c.client.Block(ctx, AtNumber(max(created, s.oldest.Number-back)))
 	if err == nil {
 		err = s.find(ctx, from, s.oldest)
 	}
