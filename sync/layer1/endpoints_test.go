@@ -150,7 +150,7 @@ func TestStalledEndpointIsLeft(t *testing.T) {
 	r.pinHead(still, head.Number)
 	also := quirk.Before(t, good.URL()) // stands at the same head
 	r.pinHead(also, head.Number)
-	r.useEndpoints(0, still.URL, also.URL, r.proxy.URL)
+	r.useEndpoints(0, still.URL, also.URL, good.URL())
 	r.poll()
 	r.mine(3)
 	r.poll()

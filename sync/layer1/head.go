@@ -199,6 +199,7 @@ func (c *Client) tagged(ctx context.Context, at Tag, floor cursor.BlockRef) (blo
 		return agreed(ctx, r, q)
 	}
 	var votes []vote[Block]
+	q.keepVotes()
 	_ = r.withBackoff(ctx, func() (unheard error) { // err has the outcome
 		b := newBallot(r, q.ask)
 		b.askAll(ctx, func() bool {

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -147,9 +148,27 @@ func (q *question[T]) stated(v vote[T]) (string, bool) {
 	return q.key(v.value), true
 }
 
+// keepVotes has each endpoint state its value only once. Otherwise two endpoints with rate limits would have to answer
+// in the same round.
+func (q *question[T]) keepVotes() {
+	ask, kept := q.ask, new(sync.Map)
+	q.ask = func(ctx context.Context, e *endpoint) (T, error) {
+		known, _ := kept.Load(e)
+		if value, ok := known.(T); ok {
+			return value, nil
+		}
+		value, err := ask(ctx, e)
+		if err == nil {
+			kept.Store(e, value)
+		}
+		return value, err
+	}
+}
+
 // agreed returns the answer that a quorum gives. It waits for a rate limit only if there is no quorum without that
 // endpoint.
 func agreed[T any](ctx context.Context, r *router, q question[T]) (value T, err error) {
+	q.keepVotes()
 	_ = r.withBackoff(ctx, func() (again error) { // err has the outcome
 		value, again, err = q.put(ctx, r)
 		return again
