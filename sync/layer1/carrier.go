@@ -1,17 +1,21 @@
 package layer1
 
 // A carrier is the transaction on the canonical chain that committed a batch. It is found by the contract's state and the commit's
-// event. Its block is read again by number, to see that it is canonical.
+// event.
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
@@ -19,15 +23,11 @@ import (
 // da.ErrAbsent if the contract does not hold this header at the latest block, and ErrNoEvent if the endpoint has pruned the
 // commit's event.
 func (c *Contract) Carrier(ctx context.Context, header batch.Header) (da.Carrier, error) {
-	seen, err := c.Inspect(ctx, header.Number, Latest)
-	if err != nil {
-		return da.Carrier{}, err
-	}
-	if !seen.Committed() || seen.HeaderHash != header.Hash() {
+	sealed := func(context.Context, uint64, [32]byte) (int64, bool) { return header.SealTimeMs, true }
+	event, err := c.Hinted(sealed).CommitOfBatch(ctx, header.Number)
+	if errors.Is(err, errUncommitted) || err == nil && event.HeaderHash != header.Hash() {
 		return da.Carrier{}, fmt.Errorf("%w: batch %d is not committed with header %x", da.ErrAbsent, header.Number, header.Hash())
 	}
-	sealed := func(context.Context, uint64, [32]byte) (int64, bool) { return header.SealTimeMs, true }
-	event, err := c.Hinted(sealed).CommitOf(ctx, seen)
 	if err != nil {
 		return da.Carrier{}, err
 	}
@@ -45,11 +45,11 @@ func (c *Contract) CarrierOf(ctx context.Context, event CommitEvent) (da.Carrier
 
 // transactionOf reads the transaction of a commit, and the canonical block that holds it.
 func (c *Contract) transactionOf(ctx context.Context, event CommitEvent) (minedTx, Block, error) {
-	tx, err := c.client.transaction(ctx, event.TxHash)
+	tx, err := c.client.transaction(ctx, event.TxHash, event.Block)
 	if err != nil {
 		return minedTx{}, Block{}, err
 	}
-	block, err := c.client.canonical(ctx, event.Block, tx.block)
+	block, err := c.client.Block(ctx, ViewOf(cursor.BlockRef{Number: event.Block, Hash: tx.block}))
 	if err != nil {
 		return minedTx{}, Block{}, fmt.Errorf("transaction %x: %w", event.TxHash, err)
 	}
@@ -64,7 +64,38 @@ type minedTx struct {
 	blobs [][32]byte // versioned hashes
 }
 
-func (c *Client) transaction(ctx context.Context, hash [32]byte) (minedTx, error) {
+// transaction reads a mined transaction. Nodes drop old transactions from their index, so it also looks into the block
+// of a number, unless that is 0.
+func (c *Client) transaction(ctx context.Context, hash [32]byte, block uint64) (minedTx, error) {
+	tx, err := agreed(ctx, c.router, question[minedTx]{
+		method: "eth_getTransactionByHash", at: AtNumber(block),
+		key: func(tx minedTx) string {
+			return fmt.Sprintf("%x %x %x %x", sha256.Sum256(tx.input), tx.block, tx.from, tx.blobs)
+		},
+		ask: func(ctx context.Context, e *endpoint) (minedTx, error) {
+			ask := c.router.oneEndpoint(ctx, e)
+			tx, err := readTransaction(hash, ask, "eth_getTransactionByHash", common.Hash(hash))
+			if !refusal(err) || block == 0 {
+				return tx, err
+			}
+			var in struct {
+				Hash         common.Hash   `json:"hash"`
+				Transactions []common.Hash `json:"transactions"`
+			}
+			unread := ask(&in, "eth_getBlockByNumber", AtNumber(block), false)
+			if i := slices.Index(in.Transactions, hash); i >= 0 {
+				return readTransaction(hash, ask, "eth_getTransactionByBlockHashAndIndex", in.Hash, hexutil.Uint(i))
+			}
+			return tx, cmp.Or(unread, err)
+		},
+	})
+	if pruned(err) {
+		err = fmt.Errorf("%w: %s", err, historyAdvice)
+	}
+	return tx, err
+}
+
+func readTransaction(hash [32]byte, ask requester, method string, args ...any) (minedTx, error) {
 	var raw *struct {
 		Hash      common.Hash    `json:"hash"`
 		From      common.Address `json:"from"`
@@ -72,7 +103,7 @@ func (c *Client) transaction(ctx context.Context, hash [32]byte) (minedTx, error
 		Input     *hexutil.Bytes `json:"input"`
 		Blobs     []common.Hash  `json:"blobVersionedHashes"`
 	}
-	if err := c.router.call(ctx, &raw, "eth_getTransactionByHash", common.Hash(hash)); err != nil {
+	if err := ask(&raw, method, args...); err != nil {
 		return minedTx{}, fmt.Errorf("read transaction %x: %w", hash, err)
 	}
 	switch {
@@ -81,7 +112,7 @@ func (c *Client) transaction(ctx context.Context, hash [32]byte) (minedTx, error
 	case raw.Input == nil || raw.Hash != hash:
 		return minedTx{}, fmt.Errorf("read transaction %x: %w", hash, errMalformedAnswer)
 	case len(raw.Blobs) > da.MaxBlobs:
-		return minedTx{}, errors.Join(fmt.Errorf("read transaction %x: %d blobs", hash, len(raw.Blobs)), errMalformedAnswer)
+		return minedTx{}, fmt.Errorf("read transaction %x: %d blobs are too many for a commit", hash, len(raw.Blobs))
 	}
 	tx := minedTx{block: *raw.BlockHash, from: raw.From, input: *raw.Input}
 	for _, h := range raw.Blobs {

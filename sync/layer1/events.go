@@ -67,6 +67,36 @@ func (c *Contract) CommitOf(ctx context.Context, seen Inspection) (CommitEvent, 
 	})
 }
 
+var errUncommitted = errors.New("not committed")
+
+// commitKey names a batch of a contract.
+type commitKey struct {
+	contract [20]byte
+	number   uint64
+}
+
+// CommitOfBatch returns the commit of batch n at the latest block. Replicas check old payloads all day, so
+// the commits of finalized batches are cached.
+func (c *Contract) CommitOfBatch(ctx context.Context, n uint64) (CommitEvent, error) {
+	if event, ok := c.client.commits.Get(commitKey{c.address, n}); ok {
+		return event, nil
+	}
+	seen, err := c.Inspect(ctx, n, Latest)
+	if err != nil {
+		return CommitEvent{}, err
+	}
+	if !seen.Committed() {
+		return CommitEvent{}, fmt.Errorf("batch %d is %w: L1 is at %d", n, errUncommitted, seen.State.LastCommitted)
+	}
+	event, err := c.CommitOf(ctx, seen)
+	if final := c.client.final.Load(); err == nil && final != nil && seen.Verified() && event.Block <= final.Number {
+		if then, _ := c.Inspect(ctx, n, ViewOf(*final)); then.Verified() && then.HeaderHash == event.HeaderHash {
+			c.client.commits.Add(commitKey{c.address, n}, event)
+		}
+	}
+	return event, err
+}
+
 // searchBackwards searches for an event of an inspected batch from its block down to the contract's first.
 func searchBackwards[E any](
 	ctx context.Context, c *Contract, seen Inspection, what string, topics []any, m markReader,
@@ -79,15 +109,16 @@ func searchBackwards[E any](
 	found := false
 	m.batch = seen.Number
 	q := query{from: created, to: seen.Block.Number, newestFirst: true, topics: topics}
-	err = c.search(ctx, q, m, func(logs []types.Log) (bool, error) {
-		var merr error
-		event, found, merr = match(logs)
-		return found, merr
+	err = c.client.explained(func() error {
+		failed := c.search(ctx, q, m, func(logs []types.Log) (_ bool, malformed error) {
+			event, found, malformed = match(logs)
+			return found, malformed
+		})
+		if failed == nil && !found {
+			return fmt.Errorf("batch %d, header %x: %w", seen.Number, seen.HeaderHash, ErrNoEvent)
+		}
+		return failed
 	})
-	if err == nil && !found {
-		c.client.router.rotate() // the endpoint's logs lack an event that its state implies
-		err = fmt.Errorf("batch %d, header %x: %w", seen.Number, seen.HeaderHash, ErrNoEvent)
-	}
 	if err != nil {
 		return event, fmt.Errorf("%s: %w", what, err)
 	}
@@ -104,13 +135,13 @@ func (c *Contract) PostRoot(ctx context.Context, seen Inspection) ([32]byte, err
 }
 
 func (c *Contract) createdBlock(ctx context.Context, at Block) (uint64, error) {
-	created, err := read(ctx, c, AtNumber(at.Number), c.binding.PackCreatedBlock(), c.binding.UnpackCreatedBlock)
+	created, err := read(ctx, c, at.View(), c.binding.PackCreatedBlock(), c.binding.UnpackCreatedBlock)
 	return min(created, at.Number), err
 }
 
 // GenesisRoot returns the pre-root of batch 1: zero for the empty state, else the root of the book that the history began with.
 func (c *Contract) GenesisRoot(ctx context.Context, at Block) ([32]byte, error) {
-	root, err := read(ctx, c, AtNumber(at.Number), c.binding.PackGenesisRoot(), c.binding.UnpackGenesisRoot)
+	root, err := read(ctx, c, at.View(), c.binding.PackGenesisRoot(), c.binding.UnpackGenesisRoot)
 	if err != nil {
 		return root, fmt.Errorf("genesis root: %w", err)
 	}
