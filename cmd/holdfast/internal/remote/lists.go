@@ -2,6 +2,7 @@ package remote
 
 import (
 	"context"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
@@ -19,9 +20,30 @@ func FindAccount(ctx context.Context, rem *Cluster, name string) (*pb.GetAccount
 	return Ask(ctx, rem, pb.NewStateServiceClient, pb.StateServiceClient.GetAccount, req)
 }
 
-// ListMembers asks a replica for the cluster's members.
+// ListMembers asks for the cluster's members. If a replica knows no leader, the other endpoints are asked too: it may be
+// the empty one that waits to be replaced.
 func ListMembers(ctx context.Context, c *client.Client) (*pb.ListMembersResponse, error) {
-	return client.Ask(ctx, c, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, &pb.ListMembersRequest{})
+	service, method, req := pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, &pb.ListMembersRequest{}
+	first, err := client.Ask(ctx, c, service, method, req)
+	if err != nil || first.GetLeader() != "" {
+		return first, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	endpoints := c.Endpoints()
+	answers := make(chan *pb.ListMembersResponse, len(endpoints))
+	for _, address := range endpoints {
+		go func() {
+			other, _ := client.AskAt(ctx, c, address, service, method, req) // without an answer, the first one stands
+			answers <- other
+		}()
+	}
+	for range endpoints {
+		if other := <-answers; other.GetLeader() != "" {
+			return other, nil
+		}
+	}
+	return first, nil
 }
 
 // ListAssets returns all pages of the assets as one answer.
