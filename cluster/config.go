@@ -151,6 +151,11 @@ type Seams struct {
 	DialPeer func(id, addr string) (peerv1.PeerServiceClient, error)
 	// WrapLogStore puts a faulty layer around the log store.
 	WrapLogStore func(raft.LogStore) raft.LogStore
+	// WrapStable and WrapTransport do the same for the stable store, and for Raft's transport over TCP.
+	WrapStable    func(raft.StableStore) raft.StableStore
+	WrapTransport func(Wire) Wire
+	// Dial opens a TCP connection to a peer.
+	Dial func(ctx context.Context, addr string) (net.Conn, error)
 	// Space says how much free space there is, instead of DataDir's file system.
 	Space func() (free, total uint64, err error)
 	// Clock is this replica's wall clock, instead of the host's.
@@ -323,6 +328,9 @@ func (c Config) storageConfig() storage.Config {
 	return storage.Config{
 		DataDir: c.DataDir, NodeID: c.NodeID, Cluster: c.Cluster, LogStore: c.LogStore, OnFatal: c.OnFatal,
 		DiskReserve: c.DiskReserve, DiskBudget: c.DiskBudget, LogBudget: c.LogBudget,
-		Seams: storage.Seams{LogStore: s.LogStore, Stable: s.Stable, Snapshots: s.Snapshots, WrapLogStore: s.WrapLogStore, Space: s.Space},
+		Seams: storage.Seams{
+			LogStore: s.LogStore, Stable: s.Stable, Snapshots: s.Snapshots,
+			WrapLogStore: s.WrapLogStore, WrapStable: s.WrapStable, Space: s.Space,
+		},
 	}
 }

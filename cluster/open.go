@@ -80,7 +80,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	}
 	n.lineage = admission.NewLineage(admit)
 	n.id = &transport.Identity{
-		Node: cfg.NodeID, Cluster: cfg.Cluster, TLS: cfg.TLS, Members: n.peers,
+		Node: cfg.NodeID, Cluster: cfg.Cluster, TLS: cfg.TLS, Members: n.peers, DialTCP: cfg.Seams.Dial,
 		Lineage: n.lineage.Current, OnForeign: n.lineage.RefusedBy, Excluded: n.gate.Excluded,
 	}
 	raftLog := newRaftLogger(n.logger)
@@ -126,10 +126,13 @@ func (n *Node) openNetwork(ctx context.Context, raftLog *raftLogger) error {
 	})
 	calls, abort := context.WithCancel(n.tasks.Context())
 	n.abortCalls = abort
-	wire := n.mux.RaftWire(calls, transport.WireConfig{
+	var wire Wire = n.mux.RaftWire(calls, transport.WireConfig{
 		Advertise: n.self().Addr, Timeout: n.cfg.TransportTimeout, IdleTimeout: n.cfg.TransferIdleLimit,
 		Logger: raftLog,
 	})
+	if wrap := n.cfg.Seams.WrapTransport; wrap != nil {
+		wire = wrap(wire)
+	}
 	n.network = transport.NewGuarded(wire, n.gate, maxAppendEntries)
 	n.grpc = transport.NewPeerServer(n.PeerServer())
 	return nil

@@ -23,6 +23,7 @@ type Seams struct {
 	Stable       raft.StableStore
 	Snapshots    raft.SnapshotStore
 	WrapLogStore func(raft.LogStore) raft.LogStore
+	WrapStable   func(raft.StableStore) raft.StableStore
 	Space        func() (free, total uint64, err error)
 }
 

@@ -72,6 +72,9 @@ func Open(cfg Config, dir *Directory, guard *DiskGuard, keep *Keeper, terms *Ter
 	if cfg.Seams.WrapLogStore != nil {
 		s.Log = cfg.Seams.WrapLogStore(s.Log)
 	}
+	if cfg.Seams.WrapStable != nil {
+		s.Stable = cfg.Seams.WrapStable(s.Stable)
+	}
 	stop := &failStop{fatal: cfg.OnFatal}
 	s.records = &checksumLog{s.Log}
 	s.Log = &coveredLog{LogStore: s.records, snapshots: s.Config}

@@ -52,7 +52,7 @@
 // The packages outside internal can be imported: config reads configurations, node wires a replica together, traces
 // exports its traces, prover is the worker that makes proofs, doctor checks a machine, and devnet runs a whole cluster.
 // For `holdfast debug bench`, figures measures the parts and bench puts load on a cluster, with the help of floor and
-// latency.
+// latency. commandline runs a command inside another program.
 //
 // # Adding a command
 //

@@ -123,6 +123,8 @@ type Identity struct {
 	Excluded func() bool
 	// OnForeign is called when the peer at an address refuses this replica's lineage.
 	OnForeign func(addr string, err *storage.ForeignError)
+	// DialTCP, if set, opens the connections to peers.
+	DialTCP func(ctx context.Context, addr string) (net.Conn, error)
 }
 
 // checkHello returns the answer to a hello and, if it is a refusal, why.
@@ -156,7 +158,12 @@ func (id *Identity) Dial(ctx context.Context, kind Kind, addr string) (net.Conn,
 
 // dial is Dial to a node that need not be a member.
 func (id *Identity) dial(ctx context.Context, kind Kind, node, addr string) (_ net.Conn, err error) {
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
+	var conn net.Conn
+	if id.DialTCP != nil {
+		conn, err = id.DialTCP(ctx, addr)
+	} else {
+		conn, err = (&net.Dialer{}).DialContext(ctx, "tcp", addr)
+	}
 	if err != nil {
 		return nil, err
 	}

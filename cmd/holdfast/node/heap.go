@@ -5,6 +5,7 @@ import (
 	"os"
 	"runtime/debug"
 	runtimemetrics "runtime/metrics"
+	"sync"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
@@ -14,9 +15,9 @@ import (
 // the start.
 const heapFloor = 256 << 20
 
-// reserveHeap returns memory that is never touched. The collector counts it as live for as long as the caller keeps it
-// alive, but it never becomes resident.
-func reserveHeap() []byte { return make([]byte, heapFloor) }
+// reserveHeap allocates memory that is never touched, once for all replicas of a process. The collector counts it as
+// live, but it never becomes resident.
+var reserveHeap = sync.OnceValue(func() []byte { return make([]byte, heapFloor) })
 
 // executorMemory is the memory that the executor of a bounded batch may take.
 const executorMemory = 512 << 20

@@ -24,20 +24,19 @@ import (
 
 // layers are the clients of the other layers.
 type layers struct {
-	executor executor // nil if this replica executes no batches
+	executor manager.Executor // nil if this replica executes no batches
 	da       *da.Set
 	l1       *manager.L1Config     // nil without L1
 	anchors  *anchorReader         // nil without L1
 	proofs   *manager.ProofsConfig // nil under the execution policy
 }
 
-// executor runs the zkVM program: *zkvm.Executor in this process, *zkvm.Processes in processes of its own.
-type executor interface {
-	manager.Executor
-	Close(ctx context.Context) error
-}
-
+// openExecutor opens the runtime of the zkVM program, in this process or in processes of its own.
 func (l *layers) openExecutor(ctx context.Context, o Options, log *slog.Logger) error {
+	if o.Seams != nil {
+		l.executor = o.Seams.Executor()
+		return nil
+	}
 	config := zkvm.Config{CacheDir: o.Config.CompiledDir()}
 	if len(o.ExecutorCommand) > 0 {
 		processes, err := zkvm.OpenProcesses(o.ExecutorCommand, config, log)
@@ -66,8 +65,10 @@ func (l *layers) close() error {
 	if l.anchors != nil {
 		l.anchors.reader.Close()
 	}
-	if l.executor != nil {
-		errs = append(errs, l.executor.Close(ctx))
+	if x, ok := l.executor.(interface {
+		Close(ctx context.Context) error
+	}); ok {
+		errs = append(errs, x.Close(ctx))
 	}
 	if l.da != nil {
 		errs = append(errs, l.da.Close())
@@ -89,7 +90,7 @@ func openLayers(ctx context.Context, o Options, log *slog.Logger) (_ *layers, er
 	}
 	if !cfg.Anchoring() {
 		log.Warn("no L1 is configured: batches are sealed, published and executed, not anchored", "key", "l1.endpoints")
-	} else if err = l.openL1(cfg, log); err != nil {
+	} else if err = l.openL1(cfg, o.Seams, log); err != nil {
 		return l, err
 	} else if err = checkChain(ctx, l.l1.Client, log); err != nil {
 		return l, err
@@ -218,7 +219,7 @@ func checkChain(ctx context.Context, client *layer1.Client, log *slog.Logger) er
 	return nil
 }
 
-func (l *layers) openL1(cfg *config.Config, log *slog.Logger) error {
+func (l *layers) openL1(cfg *config.Config, seams Seams, log *slog.Logger) error {
 	clientCfg, err := L1ClientConfig(cfg)
 	if err != nil {
 		return err
@@ -232,6 +233,9 @@ func (l *layers) openL1(cfg *config.Config, log *slog.Logger) error {
 		return fmt.Errorf("l1.prover_key: %w", err)
 	}
 	clientCfg.Logger = log
+	if seams != nil {
+		seams.L1(&clientCfg)
+	}
 	client, err := layer1.NewClient(clientCfg)
 	if err != nil {
 		return fmt.Errorf("l1: %w", err)

@@ -10,7 +10,6 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,6 +26,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/server"
 	"github.com/holdfast-rollup/holdfast/rpc/web"
 	"github.com/holdfast-rollup/holdfast/sync/aside"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/evidence"
 )
@@ -52,18 +52,36 @@ type Options struct {
 	Ready func(*Replica)
 	// Failpoint is passed to the manager. Only tests set it.
 	Failpoint manager.Failpoint
+	// Seams is nil, except in a simulation.
+	Seams Seams
+}
+
+// Seams let a simulation watch a replica, and put faulty parts between it and the outside. Run calls each method once,
+// before it makes that part.
+type Seams interface {
+	// Executor returns the executor to use instead of the WebAssembly runtime.
+	Executor() manager.Executor
+	// L1 may change the configuration of the duties' client.
+	L1(c *layer1.ClientConfig)
+	// Machine may change the state machine's configuration.
+	Machine(c *fsm.Config)
+	// Cluster may change the cluster's configuration, and returns the state machine that Raft is to call.
+	Cluster(c *cluster.Config, m *fsm.Machine) cluster.Machine
+	// Manager may change the manager's configuration.
+	Manager(c *manager.Config)
 }
 
 // Replica gives the process access to its running replica.
 type Replica struct {
 	Machine *fsm.Machine
 	Cluster *cluster.Node
+	Manager *manager.Manager
 }
 
 // Run runs one replica until ctx ends (nil) or a part of it fails.
 func Run(ctx context.Context, o Options) (err error) {
 	aside.MakeRoom()
-	defer runtime.KeepAlive(reserveHeap())
+	reserveHeap()
 	cfg, log := o.Config, o.Logger.With("node", o.Config.Node.ID)
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -85,7 +103,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	// The state, and the feed that it reports seals to.
 	feed := cluster.NewSealFeed()
 	var opened atomic.Pointer[cluster.Node]
-	machine := newMachine(log, feed, fatal, &opened)
+	machine := newMachine(log, feed, fatal, &opened, o.Seams)
 	metrics := newMetrics(o.Version)
 
 	// The layers come before the log is opened, so that a wrong key or archive ends the start here.
@@ -98,7 +116,11 @@ func Run(ctx context.Context, o Options) (err error) {
 	// The log. From here on the replica votes and applies entries.
 	clusterCfg := clusterConfig(cfg, sockets, credentials, feed, fatal)
 	clusterCfg.Begin = (&bootstrapper{cfg: cfg, layers: layers, log: log}).begin
-	raft, err := cluster.Open(ctx, clusterCfg, machine, o.Logger) // the cluster adds the node's name to its logger itself
+	var applier cluster.Machine = machine
+	if o.Seams != nil {
+		applier = o.Seams.Cluster(&clusterCfg, machine)
+	}
+	raft, err := cluster.Open(ctx, clusterCfg, applier, o.Logger) // it adds the node's name to its logger itself
 	if err != nil {
 		return fmt.Errorf("open cluster: %w", inUse("raft.bind", cfg.Raft.Bind, err))
 	}
@@ -172,7 +194,7 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 	g.Go(func() error { return httpAPI.serve(work, sockets.http) })
 	log.Info("replica serves", "rpc", sockets.rpc.Addr().String(), "raft", cfg.Raft.Bind, "tls", cfg.TLS.Given(), "anchoring", cfg.Anchoring(), "executor", cfg.ZKVM.Executor)
 	if o.Ready != nil {
-		o.Ready(&Replica{Machine: machine, Cluster: p.cluster})
+		o.Ready(&Replica{Machine: machine, Cluster: p.cluster, Manager: p.manager})
 	}
 
 	select {
@@ -197,7 +219,11 @@ func serveRPC(s *grpc.Server, l net.Listener) error {
 
 // startManager makes the manager, and has the cluster run its duties and serve its executions.
 func startManager(o Options, l *layers, metrics *metrics, machine *fsm.Machine, raft *cluster.Node, log *slog.Logger) (*manager.Manager, error) {
-	mgr, err := manager.New(managerConfig(o.Config, l, metrics), manager.Parts{
+	c := managerConfig(o.Config, l, metrics)
+	if o.Seams != nil {
+		o.Seams.Manager(&c)
+	}
+	mgr, err := manager.New(c, manager.Parts{
 		Machine: machine, Cluster: raft, Executor: l.executor, DA: l.da, Snapshots: raft, Logger: log,
 		Evidence: evidence.NewStore(o.Config.EvidenceDir(), evidence.Limits{}), Failpoint: o.Failpoint,
 		Attempts: filepath.Join(o.Config.Node.DataDir, "executions.json"), Memory: raft.Memory,
@@ -214,13 +240,16 @@ func startManager(o Options, l *layers, metrics *metrics, machine *fsm.Machine, 
 }
 
 func newMachine(
-	log *slog.Logger, feed *cluster.SealFeed, fatal func(error), opened *atomic.Pointer[cluster.Node],
+	log *slog.Logger, feed *cluster.SealFeed, fatal func(error), opened *atomic.Pointer[cluster.Node], seams Seams,
 ) *fsm.Machine {
 	c := machineConfig(log)
 	c.OnSeal, c.OnFatal = feed.Add, fatal
 	c.Awaited = func() bool {
 		n := opened.Load()
 		return n == nil || n.AwaitsResults()
+	}
+	if seams != nil {
+		seams.Machine(&c)
 	}
 	return fsm.New(c)
 }

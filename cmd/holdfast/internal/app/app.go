@@ -7,6 +7,7 @@ package app
 import (
 	"cmp"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
@@ -77,3 +78,6 @@ func (a *App) NameContext() {
 		a.contextNamed = true
 	}
 }
+
+// HasArgument reports whether the command line has a word.
+func (a *App) HasArgument(word string) bool { return slices.Contains(a.args, word) }

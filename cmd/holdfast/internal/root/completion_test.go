@@ -14,7 +14,7 @@ import (
 // Each entry of the completion table belongs to a command or flag that exists. If completion offers words for a flag, the
 // flag's default is one of them.
 func TestCompletionsAreOfPlacesThatThereAre(t *testing.T) {
-	a := app.New(programVersion(""), nil, nil, io.Discard, io.Discard)
+	a := app.New(programVersion(""), []string{cobra.ShellCompRequestCmd}, nil, io.Discard, io.Discard)
 	root := newRoot(a)
 	used := addCompletions(a, newRoot(a))
 	for place := range completions(a) {

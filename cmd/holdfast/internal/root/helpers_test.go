@@ -26,7 +26,7 @@ import (
 
 // run runs a command line in this process, and returns its exit status.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	return execute(ctx, "", args, stdout, stderr)
+	return Execute(ctx, "", args, os.Environ(), stdout, stderr)
 }
 
 // mustRun runs a command that must succeed, and returns its JSON.

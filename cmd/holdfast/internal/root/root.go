@@ -52,7 +52,9 @@ func newRoot(a *app.App) *cobra.Command {
 	root, spare := newProgram(a), &cobra.Command{}
 	for _, tree := range []*cobra.Command{root, spare} {
 		addCommands(a, tree)
-		addCompletions(a, tree)
+		if a.HasArgument(cobra.ShellCompRequestCmd) || a.HasArgument(cobra.ShellCompNoDescRequestCmd) {
+			addCompletions(a, tree) // cobra keeps them, and so the tree, for as long as the process lives
+		}
 	}
 	addFormerNames(root, spare)
 	strictDefaults(root)

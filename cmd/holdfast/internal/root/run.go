@@ -15,12 +15,12 @@ import (
 func Main(version string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	return execute(ctx, version, os.Args[1:], os.Stdout, os.Stderr)
+	return Execute(ctx, version, os.Args[1:], os.Environ(), os.Stdout, os.Stderr)
 }
 
-// execute runs one command line. It returns the exit status.
-func execute(ctx context.Context, version string, args []string, stdout, stderr io.Writer) int {
-	a := app.New(programVersion(version), args, os.Environ(), stdout, stderr)
+// Execute runs one command line in an environment. It returns the exit status.
+func Execute(ctx context.Context, version string, args, env []string, stdout, stderr io.Writer) int {
+	a := app.New(programVersion(version), args, env, stdout, stderr)
 	cmd := newRoot(a)
 	cmd.SetArgs(args)
 	cmd.SetOut(stdout)
