@@ -54,6 +54,8 @@ func FieldLimits() map[protoreflect.FullName]FieldLimit {
 		"HeadsMark.lineage":        one(idBytes),
 		"RevertedMark.lineage":     one(idBytes),
 		"StreamMark.lineage":       one(idBytes),
+
+		"SubmitOnceRequest.lineage": one(idBytes),
 		"StreamMark.header_hash":   one(hashBytes),
 
 		"LeadRequest.nonce":         one(idBytes),
