@@ -65,9 +65,10 @@ type remedyFacts struct {
 // Nor can it know how the guardian signs, so the guardian adds those flags.
 const (
 	withReason    = " --reason WHY"
+	withConfig    = " --config cluster/node1/holdfast.yaml"
 	reconcile     = "holdfast recover reconcile"
 	acceptForeign = reconcile + " --accept-foreign" + withReason
-	recoverL1     = "holdfast recover l1 --dir recovered"
+	recoverL1     = "holdfast recover l1 --dir recovered" + withConfig
 	exportBook    = "holdfast market book export --help"
 	newContract   = "export the book, and begin a new contract with it"
 )
@@ -119,7 +120,8 @@ func (f remedyFacts) disputedRoots() []Remedy {
 	}
 	return []Remedy{remedy(
 		"stop all replicas, and restart them from the data of a correct one, here node1 (disputed-roots.md)",
-		"holdfast recover quorum --survivor cluster/node1/data --dir recovered --accept-data-loss", f.resume)}
+		"holdfast recover quorum --survivor cluster/node1/data --dir recovered --accept-data-loss"+withConfig,
+		f.resume)}
 }
 
 func (f remedyFacts) execution() []Remedy {
@@ -243,7 +245,7 @@ func (f remedyFacts) olderCopy() []Remedy {
 	}
 	return []Remedy{
 		remedy("stop all replicas, and put back newer data directories, or catch up from a backup and the archive",
-			"holdfast backup restore backup --dir recovered"),
+			"holdfast backup restore backup --dir recovered"+withConfig),
 		remedy("without a backup, catch up from L1", recoverL1),
 		remedy("continue from this state, and lose the later transitions that L1 lacks", acceptForeign, f.resume),
 	}
@@ -259,7 +261,7 @@ func (f remedyFacts) thawed() []Remedy {
 
 func (remedyFacts) recoveredWithoutL1() []Remedy {
 	return []Remedy{remedy("when L1 answers, stop the replicas, and recover into a new directory",
-		"holdfast recover l1 --dir recovered-from-l1")}
+		"holdfast recover l1 --dir recovered-from-l1"+withConfig)}
 }
 
 func (f remedyFacts) heldBack() []Remedy {
