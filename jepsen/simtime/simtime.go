@@ -33,6 +33,7 @@ type additions struct {
 	tests      func(*testing.M) []testing.InternalTest
 	bubble     func(func())
 	setNetwork func(*memnet.Network)
+	synced     *func(fd int)
 }
 
 // overlay is set by a file that the overlay adds to this package.
@@ -40,6 +41,12 @@ var overlay *additions
 
 // Replays reports whether the test binary was built with the overlay.
 func Replays() bool { return overlay != nil }
+
+// Active reports whether this process runs in simulated time.
+func Active() bool { return Replays() && strings.HasPrefix(os.Getenv("GODEBUG"), seedSetting) }
+
+// OnSync has synced called at the end of each sync of a file or a directory. The process must be [Active].
+func OnSync(synced func(fd int)) { *overlay.synced = synced }
 
 // Main takes the place of m.Run in TestMain. It runs each test in simulated time, except those named in realTime.
 // Examples, benchmarks and fuzz targets run in real time, and so does everything in a build without the overlay.

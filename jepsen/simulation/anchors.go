@@ -20,8 +20,7 @@ type anchorHistory struct {
 	proofs    sync.Map // a provedRange by each valid proof, as a string
 	recorded  sync.Map // hashes of the transactions that the cursor has held
 
-	mu      sync.Mutex // guards checked, and is held during a check
-	checked uint64     // Raft index
+	mu sync.Mutex // held during a check
 }
 
 // checkApplied checks the step from a cursor to the one that a process has now, after it applied so many entries.
@@ -29,11 +28,22 @@ func (p *process) checkApplied(before *cursor.Cursor, entries int) error {
 	s, after, index := p.sim, p.machine.Cursor(), p.machine.AppliedIndex()
 	s.anchors.mu.Lock()
 	defer s.anchors.mu.Unlock()
-	if index <= s.anchors.checked {
+	if index <= p.lineage.checked {
 		return nil
 	}
-	s.anchors.checked = index
+	for _, back := range after.Rollbacks()[len(before.Rollbacks()):] {
+		if back.Reason != operatorRollback && !s.earlyCredit && !s.day.halting.Load() {
+			return fmt.Errorf("the cluster rolls back, although it has credited only final deposits: %s", back.Reason)
+		}
+		if back.Index > p.lineage.checked {
+			p.lineage.rollbacks = append(p.lineage.rollbacks, back)
+		}
+	}
+	p.lineage.checked = index
 	s.trace.noteDecisions(before, after)
+	if halts := after.Halts(); len(halts) > 0 && !s.day.halting.Load() {
+		return fmt.Errorf("%s halts: %+v", p.replica.id, halts)
+	}
 	s.orphaned.Add(max(0, int64(before.Inbox().To)-int64(after.Inbox().To)))
 	if blocked := p.machine.Creditable().Blocked; blocked != nil {
 		return fmt.Errorf("invariant 7: a deposit cannot be credited: %w", blocked)

@@ -5,12 +5,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"net/url"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"gocloud.dev/blob"
@@ -41,20 +43,41 @@ func hungArchive(s *simulation, _ *replica) {
 	s.recovers()
 }
 
-// bucketOpener opens the bucket of the process that the context has under the key bucketOpener{}.
+// Each process has its own URL for the archive, so that it loses the archive with its power.
+var (
+	buckets    sync.Map // a bucket by the host in its URL
+	lastBucket atomic.Uint64
+)
+
+// registerBucket returns the URL at which the process reaches the archive.
+func (p *process) registerBucket() string {
+	host := fmt.Sprint("bucket", lastBucket.Add(1))
+	buckets.Store(host, bucket{process: p, objects: &p.sim.archive})
+	context.AfterFunc(p.power, func() { buckets.Delete(host) })
+	return archiveScheme + "://" + host
+}
+
 type bucketOpener struct{}
 
 // OpenBucketURL implements blob.BucketURLOpener.
-func (o bucketOpener) OpenBucketURL(ctx context.Context, _ *url.URL) (*blob.Bucket, error) {
-	p := ctx.Value(o).(*process)
-	return blob.NewBucket(bucket{process: p, objects: &p.sim.archive}), nil
+func (bucketOpener) OpenBucketURL(_ context.Context, u *url.URL) (*blob.Bucket, error) {
+	if b, ok := buckets.Load(u.Host); ok {
+		return blob.NewBucket(b.(bucket)), nil
+	}
+	return nil, errArchive
+}
+
+// object is one of the archive.
+type object struct {
+	content []byte
+	written time.Time
 }
 
 // bucket is the archive as one process reaches it. It has the methods of driver.Bucket that sync/da calls.
 type bucket struct {
 	driver.Bucket
 	process *process
-	objects *sync.Map // content by name
+	objects *sync.Map // an object by name
 }
 
 // request performs one operation, unless it fails first.
@@ -94,7 +117,7 @@ func (b bucket) NewRangeReader(
 		if !ok {
 			return fs.ErrNotExist
 		}
-		content := stored.([]byte)
+		content := stored.(object).content
 		if r.size = int64(len(content)); length < 0 {
 			length = r.size
 		}
@@ -108,8 +131,8 @@ func (b bucket) NewTypedWriter(ctx context.Context, name, _ string, o *driver.Wr
 	return &objectWriter{store: func(content []byte) error {
 		return b.request(ctx, func() error {
 			if !o.IfNotExist {
-				b.objects.Store(name, content)
-			} else if _, exists := b.objects.LoadOrStore(name, content); exists {
+				b.objects.Store(name, object{content, time.Now()})
+			} else if _, exists := b.objects.LoadOrStore(name, object{content, time.Now()}); exists {
 				return fs.ErrExist
 			}
 			return nil
@@ -120,15 +143,28 @@ func (b bucket) NewTypedWriter(ctx context.Context, name, _ string, o *driver.Wr
 func (b bucket) ListPaged(ctx context.Context, o *driver.ListOptions) (*driver.ListPage, error) {
 	page := &driver.ListPage{}
 	return page, b.request(ctx, func() error {
-		for name, content := range b.objects.Range {
-			if strings.HasPrefix(name.(string), o.Prefix) {
-				page.Objects = append(page.Objects, &driver.ListObject{Key: name.(string), Size: int64(len(content.([]byte)))})
+		for name, stored := range b.objects.Range {
+			if x := stored.(object); strings.HasPrefix(name.(string), o.Prefix) {
+				page.Objects = append(page.Objects, &driver.ListObject{
+					Key: name.(string), Size: int64(len(x.content)), ModTime: x.written,
+				})
 			}
 		}
 		slices.SortFunc(page.Objects, func(x, y *driver.ListObject) int { return cmp.Compare(x.Key, y.Key) })
 		return nil
 	})
 }
+
+func (b bucket) Delete(ctx context.Context, name string, _ *driver.DeleteOptions) error {
+	return b.request(ctx, func() error {
+		if _, existed := b.objects.LoadAndDelete(name); !existed {
+			return fs.ErrNotExist
+		}
+		return nil
+	})
+}
+
+func (bucket) ErrorAs(error, any) bool { return false }
 
 func (bucket) ErrorCode(err error) gcerrors.ErrorCode {
 	switch {

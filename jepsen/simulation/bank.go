@@ -105,6 +105,9 @@ func (s *simulation) withdrawal(t *command.Transition) {
 		Kind: command.Withdraw, Account: account, Asset: uint32(1 + s.random.below(len(s.traders.assets))),
 		Amount: uint64(1 + s.random.below(400_000_000)), Address: command.Address{0xde, byte(account)},
 	}
+	if account == 0 {
+		t.Status = command.FromFees
+	}
 }
 
 // claimWithdrawals claims withdrawals until ctx ends, some of them twice, and repeats the claims that are not paid.

@@ -4,166 +4,233 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
-	"github.com/holdfast-rollup/holdfast/fsm"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
+	rpcclient "github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// A client never gives a transition up and never changes its sequence or key.
+// A client speaks the protocol itself, so that it can repeat any submission, also at a deposed leader. It never changes
+// a sequence or a key, and gives a transition up only when the cluster is lost.
+
+const (
+	executed  = pb.ReceiptStatus_RECEIPT_STATUS_EXECUTED
+	duplicate = pb.ReceiptStatus_RECEIPT_STATUS_DUPLICATE
+	reverted  = pb.ReceiptStatus_RECEIPT_STATUS_REVERTED
+	fenced    = pb.ReceiptStatus_RECEIPT_STATUS_FENCED
+	halted    = pb.ReceiptStatus_RECEIPT_STATUS_HALTED
+)
+
+var errHalted = errors.New("intake is halted")
+
+// submission is a transition with a session and a sequence, with a key, or from a session of the Go client.
+type submission struct {
+	session, sequence uint64
+	key               string
+	transition        command.Transition
+	claim             command.Claim
+}
 
 // record is one acknowledged transition.
 type record struct {
-	submission command.Submission
-	receipt    session.Receipt
+	submission
+	receipt *pb.Receipt
+	lineage *lineage // that answered
+}
+
+// acknowledged collects the receipts of all clients.
+type acknowledged struct {
+	mu        sync.Mutex
+	records   []record
+	abandoned []submission // that had no answer when the cluster was lost
+	unknown   atomic.Int64 // tries that ended without an outcome
+}
+
+// add keeps a record, unless its transition was never executed, or removed before the client had its receipt.
+func (a *acknowledged) add(r record) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if s := r.receipt.GetStatus(); s == executed || s == duplicate {
+		a.records = append(a.records, r)
+		raise(&r.lineage.acked, r.receipt.GetIndex())
+	}
+}
+
+func (a *acknowledged) all() []record {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Clone(a.records)
+}
+
+func (a *acknowledged) abandon(subs ...submission) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.abandoned = append(a.abandoned, subs...)
+}
+
+// connect returns a Go client of the cluster.
+func (s *simulation) connect() (*rpcclient.Client, error) {
+	c := rpcclient.Config{TryTimeout: time.Second, DialOptions: []grpc.DialOption{grpc.WithContextDialer(s.outside.dial)}}
+	for _, r := range s.replicas {
+		c.Endpoints = append(c.Endpoints, r.rpcAddr)
+	}
+	if s.tls {
+		credentials, err := mtls.Open(s.path("tls-client"))
+		if err != nil {
+			return nil, err
+		}
+		c.DialOptions = append(c.DialOptions, grpc.WithTransportCredentials(credentials.ClientCredentials(mtls.IsAnyNode)))
+	}
+	return rpcclient.New(c)
 }
 
 // client has one session.
 type client struct {
 	sim     *simulation
+	lineage *lineage // of the session
 	session uint64
 	next    uint64 // sequence
-	keys    int    // how many idempotency keys it has used
 	leased  bool   // its session is that of a lease, so it may be fenced
 }
 
-// acknowledged collects the receipts of all clients.
-type acknowledged struct {
-	mu      sync.Mutex
-	records []record
-	unknown int
-	index   uint64 // highest Raft index of a receipt
-}
-
-// leaderDo runs call at the leader until it succeeds.
-func (c *client) leaderDo(ctx context.Context, call func(n *cluster.Node) error) error {
-	for {
-		for _, r := range c.sim.replicas {
-			p := r.current()
-			if p.isOff() || !p.node.IsLeader() {
+// atLeader makes a call at each replica that takes itself for the leader, until it succeeds.
+func (c *client) atLeader(ctx context.Context, call func(context.Context, grpc.ClientConnInterface) error) error {
+	s, err := c.sim, errNoLeader
+	for c.lineage == s.lineage.Load() {
+		for _, r := range s.replicas {
+			if p := r.current(); p.isOff() || !p.node.IsLeader() || p.lineage != c.lineage {
 				continue
 			}
-			err := call(p.node)
-			var unknown *cluster.UnknownOutcomeError
-			switch {
-			case err == nil:
-				return nil
-			case errors.As(err, &unknown):
-				c.sim.acked.mu.Lock()
-				c.sim.acked.unknown++
-				c.sim.acked.mu.Unlock()
-			case !retryable(err):
+			if err = s.api.At(ctx, r.rpcAddr, call); wire.ErrorDetails(err).Reason == wire.ReasonFenced {
+				return rpcclient.ErrFenced
+			} else if !c.retries(err) {
 				return err
 			}
 		}
-		if !harness.Sleep(ctx, c.sim.random.upTo(40*time.Millisecond)+time.Millisecond) {
-			return fmt.Errorf("session %d, sequence %d: %w", c.session, c.next, context.Cause(ctx))
+		if !harness.Sleep(ctx, s.random.upTo(40*time.Millisecond)+time.Millisecond) {
+			return fmt.Errorf("session %d, sequence %d: %w, after: %w", c.session, c.next, context.Cause(ctx), err)
 		}
+	}
+	return rpcclient.ErrSessionLost
+}
+
+// retries reports whether a call may succeed at the next leader, or later.
+func (c *client) retries(err error) bool {
+	switch reason, code := wire.ErrorDetails(err).Reason, status.Code(err); {
+	case reason == wire.ReasonUnknownOutcome, code == codes.DeadlineExceeded:
+		c.sim.acked.unknown.Add(1)
+		return true
+	case errors.Is(err, errHalted), code == codes.ResourceExhausted,
+		reason == wire.ReasonRefused && strings.Contains(err.Error(), "halted"):
+		time.Sleep(250 * time.Millisecond)
+		return true
+	default:
+		return code == codes.Unavailable || code == codes.Aborted ||
+			slices.Contains([]wire.Reason{wire.ReasonNotLeader, wire.ReasonNotApplied, wire.ReasonBroken}, reason)
 	}
 }
 
-// retryable reports whether a call may succeed at the next leader, or later.
-func retryable(err error) bool {
-	return errors.As(err, new(*cluster.NotLeaderError)) || errors.As(err, new(*cluster.OverloadError)) ||
-		errors.As(err, new(*cluster.DiskError)) || errors.Is(err, context.Canceled) ||
-		errors.Is(err, context.DeadlineExceeded) || errors.Is(err, cluster.ErrClosed) || errors.Is(err, cluster.ErrNotApplied)
-}
-
-// propose commits a command that is safe to repeat. Its refusal is the error.
-func (c *client) propose(ctx context.Context, t command.Type, body func(nowMs int64) []byte) (r *fsm.Result, err error) {
-	err = c.leaderDo(ctx, func(n *cluster.Node) error {
-		attempt, cancel := context.WithTimeout(ctx, time.Second)
-		defer cancel()
-		if r, err = n.Propose(attempt, t, body(n.TimeMs())); err != nil {
-			return err
-		}
-		return r.Err
+func (c *client) open(ctx context.Context) error {
+	request := &pb.OpenSessionRequest{Nonce: []byte(c.sim.random.name()), Owner: "simulation"}
+	c.lineage, c.next = c.sim.lineage.Load(), 1
+	return c.atLeader(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
+		r, err := pb.NewSequencerServiceClient(conn).OpenSession(ctx, request)
+		c.session = max(r.GetReference(), r.GetSession())
+		return err
 	})
-	return r, err
-}
-
-func (c *client) open(ctx context.Context, nonce byte) error {
-	r, err := c.propose(ctx, command.TypeSessionOpen, func(nowMs int64) []byte {
-		return command.SessionOpen{Nonce: [16]byte{nonce}, Owner: "simulation", TimeMs: nowMs}.Append(nil)
-	})
-	if err == nil {
-		c.session, c.next = r.Session, 1
-	}
-	return err
-}
-
-// read makes linearizable reads at any replica until ctx ends. Each must see all that was acknowledged before it began.
-func (s *simulation) read(ctx context.Context) {
-	for ctx.Err() == nil {
-		time.Sleep(s.random.upTo(400 * time.Millisecond))
-		s.acked.mu.Lock()
-		acked := s.acked.index
-		s.acked.mu.Unlock()
-		p := s.replicas[s.random.below(len(s.replicas))].current()
-		if p.probeRead() == nil && p.machine.AppliedIndex() < acked {
-			s.checks.fail("a linearizable read at %s lacks entry %d, which was acknowledged before", p.replica.id, acked)
-		}
-	}
 }
 
 // number gives transitions the session's next sequences.
-func (c *client) number(ts []command.Transition) []command.Submission {
-	subs := make([]command.Submission, len(ts))
-	for i, t := range ts {
-		subs[i] = command.Submission{Session: c.session, Sequence: c.next + uint64(i), Transition: t}
+func (c *client) number(ts []command.Transition) (subs []submission) {
+	for _, t := range ts {
+		subs = append(subs, submission{session: c.session, sequence: c.next, transition: t})
+		c.next++
 	}
-	c.next += uint64(len(ts))
 	return subs
 }
 
 // withKeys gives transitions new idempotency keys instead.
-func (c *client) withKeys(ts []command.Transition) []command.Submission {
-	subs := make([]command.Submission, len(ts))
-	for i, t := range ts {
-		c.keys++
-		subs[i] = command.Submission{Key: session.NewKey(fmt.Sprint(c.session), fmt.Sprint(c.keys)), Transition: t}
+func (c *client) withKeys(ts []command.Transition) (subs []submission) {
+	for _, t := range ts {
+		subs = append(subs, submission{key: c.sim.random.name(), transition: t})
 	}
 	return subs
 }
 
 // send has a group of submissions answered, and records those that were executed.
-func (c *client) send(ctx context.Context, subs []command.Submission) ([]session.Receipt, error) {
+func (c *client) send(ctx context.Context, subs []submission) ([]*pb.Receipt, error) {
 	receipts, err := c.receipts(ctx, subs)
 	if err != nil {
+		c.sim.acked.abandon(subs...)
 		return nil, err
 	}
-	c.sim.acked.mu.Lock()
-	defer c.sim.acked.mu.Unlock()
-	for i := range subs {
-		if receipts[i].Status == session.Reverted || receipts[i].Status == session.Fenced {
-			continue // removed before the client had its receipt, or never executed
-		}
-		c.sim.acked.records = append(c.sim.acked.records, record{subs[i], receipts[i]})
-		c.sim.acked.index = max(c.sim.acked.index, receipts[i].Index)
+	for i, r := range receipts {
+		c.sim.acked.add(record{subs[i], r, c.lineage})
 	}
 	return receipts, nil
 }
 
-func (c *client) receipts(ctx context.Context, subs []command.Submission) (receipts []session.Receipt, err error) {
-	err = c.leaderDo(ctx, func(n *cluster.Node) error {
-		attempt, cancel := context.WithTimeout(ctx, time.Second)
-		defer cancel()
-		var position fsm.Position
-		receipts, position, err = n.Submit(attempt, subs, nil)
-		if err != nil {
-			return err
-		}
-		for i, r := range receipts {
-			executed := r.Status == session.Executed || r.Status == session.Duplicate || r.Status == session.Reverted
-			if !executed && (!c.leased || r.Status != session.Fenced) {
-				return fmt.Errorf("session %d, sequence %d at index %d: status %v", c.session, subs[i].Sequence, position.Index, r.Status)
+func (c *client) receipts(ctx context.Context, subs []submission) (receipts []*pb.Receipt, err error) {
+	submit := submitGroup
+	if subs[0].key != "" {
+		submit = submitKeyed
+	}
+	err = c.atLeader(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
+		receipts, err = submit(ctx, pb.NewSequencerServiceClient(conn), subs)
+		for _, r := range receipts {
+			if s := r.GetStatus(); s == halted {
+				return errHalted
+			} else if s != executed && s != duplicate && s != reverted && (s != fenced || !c.leased) {
+				return fmt.Errorf("a submission is answered with %v", r)
 			}
 		}
-		return nil
+		return err
 	})
 	return receipts, err
+}
+
+func submitGroup(ctx context.Context, service pb.SequencerServiceClient, subs []submission) ([]*pb.Receipt, error) {
+	request := &pb.SubmitRequest{Session: subs[0].session}
+	for _, s := range subs {
+		m, err := wire.SubmissionProto(&command.Submission{Sequence: s.sequence, Transition: s.transition, Claim: s.claim})
+		if err != nil {
+			return nil, err
+		}
+		request.Submissions = append(request.Submissions, m)
+	}
+	stream, err := service.Submit(ctx)
+	if err != nil {
+		return nil, err
+	}
+	_ = stream.Send(request) // Recv has the reason
+	response, err := stream.Recv()
+	return response.GetReceipts(), err
+}
+
+func submitKeyed(ctx context.Context, service pb.SequencerServiceClient, subs []submission) ([]*pb.Receipt, error) {
+	var receipts []*pb.Receipt
+	for _, s := range subs {
+		t, err := wire.TransitionProto(&s.transition)
+		if err != nil {
+			return nil, err
+		}
+		response, err := service.SubmitOnce(ctx, &pb.SubmitOnceRequest{Transition: t, Key: s.key})
+		if err != nil {
+			return nil, err
+		}
+		receipts = append(receipts, response.GetReceipt())
+	}
+	return receipts, nil
 }

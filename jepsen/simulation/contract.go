@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/chain"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
@@ -24,6 +26,8 @@ type contractState struct {
 	epoch     uint64
 	committed []batch.Header // from batch 1 on
 	verified  uint64
+	paused    bool
+	reverted  []cursor.Hash               // header hashes
 	queue     []command.Transition        // that must consume its entries, less what the cluster decides
 	paid      map[uint64]batch.Withdrawal // by index
 }
@@ -43,6 +47,7 @@ func (l *l1) stateAfter(before *contractState, b *chain.Block) (_ *contractState
 			if h.Number != uint64(len(c.committed))+1 {
 				err = fmt.Errorf("invariant 5: L1 takes a commit of batch %d after batch %d", h.Number, len(c.committed))
 			}
+			err = cmp.Or(err, l.sim.day.checkDecided(h))
 			c.committed = append(c.committed, h)
 		}
 		for _, log := range r.Logs {
@@ -55,6 +60,19 @@ func (l *l1) stateAfter(before *contractState, b *chain.Block) (_ *contractState
 func (l *l1) applyLog(c *contractState, log *types.Log) error {
 	if e, err := holdfast.UnpackEpochAdvancedEvent(log); err == nil {
 		c.epoch = e.Epoch
+	}
+	if e, err := holdfast.UnpackBatchRevertedEvent(log); err == nil {
+		c.committed = slices.Clip(c.committed[:min(len(c.committed), int(e.Number-1))])
+		c.reverted = append(slices.Clip(c.reverted), e.HeaderHash)
+	}
+	if _, err := holdfast.UnpackTakenOverEvent(log); err == nil {
+		c.epoch = 0
+	}
+	if _, err := holdfast.UnpackPausedEvent(log); err == nil {
+		c.paused = true
+	}
+	if _, err := holdfast.UnpackUnpausedEvent(log); err == nil {
+		c.paused = false
 	}
 	if e, err := holdfast.UnpackBatchVerifiedEvent(log); err == nil {
 		c.verified = e.Number
@@ -85,7 +103,7 @@ func (l *l1) applyLog(c *contractState, log *types.Log) error {
 }
 
 // judgeFailure returns an error unless a transaction may fail. A verification may, because a reorganization can take
-// its commit away and bring it back later. With earlyCredit a commit may too: one with removed batches, or one that
+// its commit away and bring it back later. With earlyCredit, or after an act of the guardian, a commit may too: one with removed batches, or one that
 // follows it, may still be in flight. The verifier refuses the valid proof of a range only if the range is not the next.
 func (l *l1) judgeFailure(r *chain.Receipt) error {
 	var reason any = r.Err
@@ -102,7 +120,7 @@ func (l *l1) judgeFailure(r *chain.Receipt) error {
 		return nil
 	case reason == nil && !l.sim.carriesValidRange(r.Data):
 		return fmt.Errorf("the verifier on L1 refuses the proofs at nonce %d: %x", r.Nonce, r.Revert())
-	case !errors.Is(r.Err, chain.ErrReverted), r.From == submitter.Address() && !l.sim.earlyCredit:
+	case !errors.Is(r.Err, chain.ErrReverted), r.From == submitter.Address() && !l.sim.earlyCredit && !l.sim.day.meddled.Load():
 		return fmt.Errorf("invariant 5: the anchor at nonce %d was sent for nothing or twice: %T%+[2]v", r.Nonce, reason)
 	}
 	l.sim.count(anchorFailed)

@@ -1,56 +1,75 @@
 package simulation
 
 import (
-	"maps"
+	"fmt"
+	"os"
 	"path/filepath"
-	"slices"
-	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
 
-	"github.com/hashicorp/raft"
+	raftwal "github.com/hashicorp/raft-wal"
+
+	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
+	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/volume"
 )
 
-// disk outlives the process that writes to it. The log and the stable store are in memory. Snapshots and the node's small
-// files are in a real directory.
-//
-// Raft 1.7.3 can send in circles without a pause. A follower that lacks the entry before the sent ones answers
-// NoRetryBackoff. The leader then goes back until its own log ends, installs its snapshot, and begins again right after
-// it. The follower refuses again if it compacted that entry away and has others behind it. That takes a follower with more
-// than TrailingLogs entries beyond the leader's snapshot. A real node keeps 16384, and a deposed leader appends some
-// hundred at most. The 10 of a short log allow it, so every message takes time (network.delivers), and the leader's next
-// snapshot ends the circle.
-type disk struct {
-	dir         string
-	logs        map[uint64]raft.Log
-	first, last uint64 // of logs, 0 without any
-	values      map[string][]byte
+// A disk outlives the process that writes to it, as an image. Each process gets the image in a new directory, so that
+// what its predecessor wrote after the power cut is gone.
+
+// disks are the data directories of a run.
+type disks struct {
+	made    atomic.Int64
+	mounted sync.Map // a *volume.Volume by directory
 }
 
-// emptyDisk returns a disk whose directory does not exist yet.
-func (s *simulation) emptyDisk() *disk {
-	dir := filepath.Join(s.root, strconv.FormatInt(s.disks.Add(1), 10))
-	return &disk{dir: dir, logs: map[uint64]raft.Log{}, values: map[string][]byte{}}
-}
-
-// withStoresOf copies another disk's log and stable store to this one.
-func (d *disk) withStoresOf(o *disk) *disk {
-	d.logs, d.first, d.last, d.values = maps.Clone(o.logs), o.first, o.last, maps.Clone(o.values)
-	return d
-}
-
-func (d *disk) store(entries []*raft.Log) {
-	for _, e := range entries {
-		d.logs[e.Index] = *e
-		d.last = max(d.last, e.Index)
-		if d.first == 0 || e.Index < d.first {
-			d.first = e.Index
+// followSyncs tells the volumes of each sync. On the real clock syncs cannot be seen, and no write is lost.
+func (s *simulation) followSyncs() error {
+	root, err := filepath.Abs(s.root)
+	if err == nil {
+		root, err = filepath.EvalSymlinks(root)
+	}
+	if err != nil || !simtime.Active() {
+		return err
+	}
+	raftwal.DefaultSegmentSize = 32 << 10 // so that the log rotates, and a sync has little to read
+	simtime.OnSync(func(fd int) {
+		open := fmt.Sprint("/proc/self/fd/", fd)
+		path, err := os.Readlink(open)
+		dir, _, _ := strings.Cut(strings.TrimPrefix(path, root+"/"), "/")
+		if v, ok := s.disks.mounted.Load(dir); ok {
+			err = v.(*volume.Volume).Synced(open)
 		}
-	}
+		s.must(err)
+	})
+	return nil
 }
 
-func (d *disk) remove(first, last uint64) {
-	maps.DeleteFunc(d.logs, func(i uint64, _ raft.Log) bool { return i >= first && i <= last })
-	d.first, d.last = 0, 0
-	if indices := slices.Collect(maps.Keys(d.logs)); len(indices) > 0 {
-		d.first, d.last = slices.Min(indices), slices.Max(indices)
-	}
+// path returns the path of a file of the run.
+func (s *simulation) path(name string) string { return filepath.Join(s.root, name) }
+
+// place writes an image into a new directory. Without an image, the directory does not exist yet.
+func (s *simulation) place(disk volume.Image) (dir string) {
+	dir = s.path(fmt.Sprint("disk", s.disks.made.Add(1)))
+	s.must(disk.Restore(dir))
+	return dir
+}
+
+func (s *simulation) mountVolume(dir string) *volume.Volume {
+	v, err := volume.Mount(dir, s.path("attic"))
+	s.must(err)
+	s.disks.mounted.Store(filepath.Base(dir), v)
+	return v
+}
+
+// imageOf returns the content of a directory that no process uses.
+func (s *simulation) imageOf(dir string) volume.Image { return s.cut(s.mountVolume(dir), 100) }
+
+// cut returns a volume's image, in which each unsynced change has a chance of percent to survive.
+func (s *simulation) cut(v *volume.Volume, percent int) volume.Image {
+	// The draws have their own source, because their number depends on the identities of files, which a replica stores.
+	d := newRandom(uint64(s.random.below(1 << 30)))
+	disk, err := v.Cut(func() bool { return d.r.IntN(100) < percent || !simtime.Active() })
+	s.must(err)
+	return disk
 }

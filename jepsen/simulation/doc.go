@@ -1,38 +1,39 @@
-// Package simulation runs whole clusters in simulated time. The state machine, the cluster node, sync/manager, the L1
-// client, follower and transaction managers, sync/da, the guest and the contract's bytecode are the real ones. The
-// network, disks, clocks, the chain's nodes, the object store, executor processes and provers are simulated.
+// Package simulation runs the whole product in simulated time. Replicas are node.Run, with gRPC, TLS, raft-wal and
+// bbolt. The watcher, the prover's workers, the Go client, the command line, the guest and the contract's bytecode are
+// the real ones too. The network, power cuts, clocks, the chain's nodes, the object store and executor processes are
+// simulated.
 //
 //	make simulate SEED=12   # one seed, with its timeline and the replicas' logs
 //
-// README.md has the other commands, and the mutants. A caller of [Run] must be inside a testing/synctest bubble.
+// README.md has the other commands, and the mutants.
 //
 // # A run
 //
-// Client sessions trade and retry, a user deposits and claims on L1, and the leader's duties take every batch to
-// finality. Random faults (faults.go) alternate with scenes (scenes.go), which stage the faults of cluster/README.md.
-// The network drops, delays, reorders and duplicates messages. All the while the systems around the cluster fail:
+// A seed draws a deployment (deployment.go) and a plan (plan.go). Every third deployment is the one for production: TLS,
+// a rollup in call data, proofs of ranges, a lease with a required core, a limit on withdrawals, a quorum of two of
+// three endpoints, and a watcher. The others draw each of these, and the minimum version, the log's store and how
+// early deposits are credited.
+//
+// Clients trade and retry, users deposit, exit and claim on L1, and the leader's duties take every batch to finality.
+// Random faults (faults.go) alternate with scenes (scenes.go), which stage the faults of cluster/README.md. The network
+// delays and breaks connections, and Raft's messages are lost and repeated. A power cut loses or tears the writes that
+// were not synced (internal/volume). All the while the systems around the cluster fail:
 //
 //	L1 (l1.go, endpoints.go)   reorgs, dropped transactions, fee spikes, outages, an endpoint that stalls; requests that
-//	                           hang and arrive late; late and lost answers; HTTP status 429 and 503
+//	                           hang and arrive late; late and lost answers; HTTP status 429 and 503; backends that lag,
+//	                           are on an orphan, or have pruned; under a quorum, an endpoint that lies or is silent
 //	archive (archive.go)       errors, lost answers, operations that hang and take effect late; a hang of all
 //	                           operations, which outlasts a change of leader and a restart
 //	executor (executor.go)     crashes, hangs, late answers, and a wrong root, once for a batch
 //	provers (provers.go)       abandoned leases, proofs after the lease has expired, invalid proofs, crashes on long ranges
 //
-// [Summary] counts each kind, and the test fails if one never occurs. The seed also selects the configuration:
-//
-//	1 of 5    five replicas instead of three
-//	1 of 2    a short log, so that a replica that was away needs a snapshot
-//	1 of 3    deposits are credited after one block, so that a reorg rolls the cluster back
-//	4 of 11   two sequencers compete for the lease in both modes, an operator rolls the open batch back, and anchors
-//	          wait for the attestations of a slow trading core (sequencers.go)
-//	2 of 7    finality needs proofs
-//	2 of 13   commits carry the payloads in call data instead of naming the archive
-//	6 of 17   version 2 of the program and the contract, with exit requests (exits.go); in rollup mode with call data;
-//	          with proofs, mostly by ranges and with little space for their inputs
+// Once in a run the operator has a bad day (operator.go). Settings, members and the minimum version change, the guardian
+// pauses and reverts, layers dispute a batch (disputes.go), and often the cluster is lost and recovered (recoveries.go).
+// The operator then ends each halt with one of the remedies that the cluster prints (remedies.go).
 //
 // Under package simtime a seed also fixes Raft's timers and the order of goroutines, so a run replays exactly
-// (trace.go). Without it, a seed fixes only the faults and scenes.
+// (trace.go). Without it, a run uses the real clock, and its only faults are reorgs, stalled endpoints and the like on
+// L1, and a restart of all replicas.
 //
 // # What is checked
 //
@@ -58,7 +59,12 @@
 //
 // Every 20 ms: heads are in order (invariant 2). Within a replica's life the finalized head never moves back. The
 // sealed, executed and published heads move back only by a rollback that is on record, the committed and proven ones
-// also by a reorg. Nothing halts. The contract holds the cluster's headers (invariant 5).
+// also by a reorg. The contract holds the cluster's headers (invariant 5).
+//
+// Outside the bad day nothing halts, and no rollback removes a deposit that was final. On that day each dispute gets its
+// halt. No batch that was reverted, disputed or behind a halt is committed before the operator has chosen a remedy that
+// keeps it. A recovery keeps the settings, the limits, the versions and the need for a lease. Its report counts every
+// lost transition that its basis knows of, and a retried key does not execute again.
 //
 // At the end: a retry of an acknowledged transition gets the first receipt again, or the answer that a rollback removed
 // the transition, if one on record did. Every transition that took effect and stands is known to a client, took effect
@@ -66,7 +72,7 @@
 // the receipts' ledger, and each book is the model's. Every entry that L1's queue kept is consumed once. An exit
 // cancels exactly the orders that lock its asset, and pays the whole balance to the account's owner alone. Every
 // withdrawal is paid once, under the index that its receipt names. The contract's token balances are then the sums of
-// all balances (invariant 7). All replicas are equal, and every sealed batch is finalized.
+// all balances (invariant 7). All replicas and the watcher are equal, and every sealed batch is finalized.
 //
 // With sequencers (grants.go): at most one epoch writes at a time, none after a rollback, and no other session trades.
 // A lease lasts for its duration after each renewal, and expires in the end (invariant 14). Exactly the wrong claims
@@ -81,9 +87,7 @@
 //
 // # Not simulated
 //
-// The tests of sync/manager and sync/layer1 cover these: blobs and alt-DA, pairings (a proof is a hash here), the
-// WebAssembly runtime, checkpoints, an archive that loses objects, endpoints that lie, a freeze, and divergences that
-// need a reconciliation, such as removed batches that fit the contract again. Those of cluster cover the files of bbolt
-// and raft-wal, and TCP with its handshakes and liveness connections. Unsynced writes to the data directory's other
-// files are never lost.
+// The tests of sync/manager, sync/layer1 and sync/recovery cover these: blobs, whose commitments alone would take more
+// CPU time than a run has; alt-DA; the WebAssembly runtime; an archive that loses objects; a reorg below finality; a
+// freeze; a new program version; and batches of a foreign submitter. Keys are plain files, and no replica serves HTTP.
 package simulation

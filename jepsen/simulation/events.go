@@ -24,6 +24,10 @@ const (
 	l1LostAnswer
 	l1Unavailable
 	l1RateLimit
+	l1OtherBackend
+	l1Pruned
+	l1FalseLog
+	l1FalseState
 	l1StaleHead
 	archiveError
 	archiveHang
@@ -45,6 +49,7 @@ const (
 	deposedAnchoring
 	cursorProbed
 	contractProbed
+	limitEndedLease
 	eventCount
 )
 
@@ -53,7 +58,8 @@ var eventNames = [eventCount]string{
 	anchorReplaced: "anchor replaced", anchorCancelled: "anchor cancelled", anchorFailed: "anchor failed",
 	l1Refused: "L1 connection refused", l1Hang: "L1 hang", l1LateAnswer: "L1 late answer",
 	l1LostAnswer: "L1 lost answer", l1Unavailable: "L1 status 503", l1RateLimit: "L1 status 429",
-	l1StaleHead:  "L1 stale head",
+	l1StaleHead: "L1 stale head", l1OtherBackend: "L1 other backend", l1Pruned: "L1 pruned",
+	l1FalseLog: "L1 false log", l1FalseState: "L1 false state",
 	archiveError: "archive error", archiveHang: "archive hang", archiveLostAnswer: "archive lost answer",
 	executorCrash: "executor crash", executorHang: "executor hang", executorLate: "executor late answer",
 	executorWrongRoot: "executor wrong root",
@@ -61,7 +67,7 @@ var eventNames = [eventCount]string{
 	proofRecorded: "proof recorded", failpointCrash: "crash at a failpoint", deposedAnchoring: "deposed leader anchoring",
 	proverCrash: "prover crash", rangeProved: "range proved", rangeHalved: "range halved",
 	exitPaid: "exit paid", exitCancel: "order cancelled for an exit",
-	cursorProbed: "cursor probed", contractProbed: "contract probed",
+	cursorProbed: "cursor probed", contractProbed: "contract probed", limitEndedLease: "limit ended a lease",
 }
 
 // Events counts the faults of L1, archive, executors and provers in a run, and their consequences.
@@ -84,11 +90,9 @@ type eventCounters [eventCount]atomic.Int64
 // count records an event. The probes, and the faults of single requests to L1, would drown the timeline.
 func (s *simulation) count(e event) {
 	s.events[e].Add(1)
-	switch e {
-	case cursorProbed, contractProbed,
-		l1Refused, l1Hang, l1LateAnswer, l1LostAnswer, l1Unavailable, l1RateLimit, l1StaleHead:
+	if e == cursorProbed || e == contractProbed || l1Refused <= e && e <= l1StaleHead {
 		s.trace.step(eventNames[e])
-	default:
+	} else {
 		s.trace.note("event", "%s", eventNames[e])
 	}
 }

@@ -37,8 +37,9 @@ func (x executor) Execute(ctx context.Context, input []byte) (*zkvm.Result, erro
 		return nil, err
 	}
 	hash := result.Journal.HeaderHash
-	if fault == executorWrongRoot {
-		if _, again := s.anchors.misstated.LoadOrStore(hash, nil); !again { // a second time would halt anchoring
+	wrong := s.day.wrongExecutor.Load()
+	if wrong || fault == executorWrongRoot {
+		if _, again := s.anchors.misstated.LoadOrStore(hash, nil); wrong || !again { // a second time halts anchoring
 			result.Journal.PostRoot[0] ^= 1
 			return result, nil
 		}

@@ -9,20 +9,11 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/jepsen/models"
 )
 
 // Under version 2 of the program and the contract, traders also force exits through L1's queue.
-
-// programOf returns the version of the program, and so of the contract, in a seed.
-func programOf(seed uint64) state.Rules {
-	if seed%17%3 == 0 {
-		return state.Version2
-	}
-	return state.Version1
-}
 
 // requestExits requests exits until ctx ends. A quarter come from a stranger, and must pay nothing. No balance is
 // requested twice, so a request that a reorg has dropped never comes back.

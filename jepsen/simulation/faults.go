@@ -1,20 +1,8 @@
 package simulation
 
 import (
-	"log/slog"
-	"path"
-	"reflect"
-	"runtime"
 	"slices"
 	"time"
-)
-
-// A run has a few acts. Each begins with losses, stalls and random faults that follow each other whether the cluster has
-// recovered or not. Then the run is calm, the cluster must recover, and one scene is played (scenes.go).
-
-const (
-	acts         = 3
-	faultsPerAct = 2
 )
 
 // fault breaks something for a while. r is a replica that was drawn.
@@ -22,44 +10,14 @@ type fault func(s *simulation, r *replica)
 
 // faults are drawn, each entry with the same probability.
 var faults = []fault{
-	powerCut, powerCutOfAll, isolation, slowSuccession, succession, stumblingLeader,
+	cleanStop, powerCut, powerCutOfAll, isolation, slowSuccession, succession, stumblingLeader,
 	outageOfL1, wornDisk, exceededQuota, recentCopy, clockJump, crashAtFailpoint, deposedLeader, hungArchive,
-}
-
-// injectFaults plays all acts, and leaves the run calm.
-func (s *simulation) injectFaults() {
-	for act := range uint64(acts) {
-		for range faultsPerAct {
-			s.random.faulty.Store(true)
-			time.Sleep(s.schedule.upTo(500*time.Millisecond) + 100*time.Millisecond)
-			s.summary.Faults++
-			f, r := faults[s.schedule.below(len(faults))], s.replicas[s.schedule.below(len(s.replicas))]
-			s.log.Info("fault", slog.String("name", nameOf(f)), slog.String("drawn", r.id))
-			s.trace.note("fault", "%s, drawn replica %s", nameOf(f), r.id)
-			f(s, r)
-			s.heal()
-		}
-		if !s.stopFaults() {
-			return
-		}
-		play, cast := scenes[((s.seed-1)*acts+act)%uint64(len(scenes))], s.leaderFirst()
-		s.log.Info("scene", slog.String("name", nameOf(play)), slog.String("leader", cast[0].id), slog.String("follower", cast[1].id))
-		s.trace.note("scene", "%s, leader %s, first follower %s", nameOf(play), cast[0].id, cast[1].id)
-		play(s, cast[0], cast[1:])
-		if s.heal(); !s.recovers() {
-			return
-		}
-	}
-}
-
-// nameOf returns the name of a fault's or a scene's function.
-func nameOf(function any) string {
-	return path.Ext(runtime.FuncForPC(reflect.ValueOf(function).Pointer()).Name())[1:]
 }
 
 // heal mends the network and starts the processes that have ended.
 func (s *simulation) heal() {
 	s.net.pass(nil)
+	s.net.block(nil)
 	for _, r := range s.replicas {
 		s.net.rejoin(r)
 	}
@@ -81,6 +39,13 @@ func (s *simulation) leaderFirst() []*replica {
 }
 
 func (s *simulation) sleepRandom() { time.Sleep(s.schedule.upTo(2 * time.Second)) }
+
+// cleanStop sends the signal with which a supervisor stops a replica.
+func cleanStop(s *simulation, r *replica) {
+	r.current().interrupt()
+	r.current().pause(recoveryLimit)
+	s.sleepRandom()
+}
 
 func powerCut(s *simulation, r *replica) {
 	r.current().crash()
@@ -131,7 +96,7 @@ func outageOfL1(s *simulation, _ *replica) {
 
 // wornDisk fails a write to a replica's log, before or after it took effect.
 func wornDisk(s *simulation, r *replica) {
-	r.current().mount.setFaults(func(a *diskFaults) {
+	r.current().stores.setFaults(func(a *diskFaults) {
 		if a.failsLate = s.schedule.chance(50); !a.failsLate {
 			a.refuses = errIO
 		}
@@ -142,9 +107,9 @@ func wornDisk(s *simulation, r *replica) {
 
 // exceededQuota leaves no room for the log, although the file system reports some.
 func exceededQuota(s *simulation, r *replica) {
-	r.current().mount.setFaults(func(a *diskFaults) { a.refuses = errNoRoom })
+	r.current().stores.setFaults(func(a *diskFaults) { a.refuses = errNoRoom })
 	s.sleepRandom()
-	r.current().mount.setFaults(func(a *diskFaults) { a.refuses = nil })
+	r.current().stores.setFaults(func(a *diskFaults) { a.refuses = nil })
 }
 
 // recentCopy brings a replica back with its disk as it was a moment ago. The other replicas stay up, because only they can
@@ -153,7 +118,7 @@ func recentCopy(s *simulation, r *replica) {
 	if !s.stopFaults() {
 		return
 	}
-	copied := r.current().mount.copy()
+	copied := r.current().snapshot()
 	s.sleepRandom()
 	r.current().crash()
 	s.start(r, copied)

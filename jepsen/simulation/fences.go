@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"runtime/pprof"
-	"sync/atomic"
 
 	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/core/types"
@@ -41,7 +40,7 @@ func (s *simulation) probeCursor(cur *cursor.Cursor) error {
 	b, _ := cur.Batch(next)
 	var wrong string
 	switch {
-	case leased(s.seed) && !s.grants.covers(b.LastSequence):
+	case s.leased && b.LastSequence > s.vouched.Load():
 		return fmt.Errorf("invariant 15: the cursor accepts a commit of batch %d, which no core has attested", next)
 	case next > min(cur.Heads().Executed, cur.Heads().Published):
 		wrong = "of a batch that is not executed and published"
@@ -59,23 +58,12 @@ func (s *simulation) probeCursor(cur *cursor.Cursor) error {
 	return fmt.Errorf("fence 1: the cursor accepts an intent %s", wrong)
 }
 
-// tenure is one leadership of a process. The context of its duties has it.
-type tenure struct {
-	term uint64
-	last atomic.Pointer[observation]
-}
-
 // observation is the last moment at which the anchor duty waited before its fence: for an answer of L1, or for a
 // record. A send may be delayed for any time after the fence, so the fence answers only for what was true by then.
 type observation struct {
 	term   uint64 // the highest of any committed entry
+	led    uint64 // the newest term in which the process has led
 	cursor *cursor.Cursor
-}
-
-type tenureKey struct{}
-
-func withTenure(ctx context.Context, term uint64) context.Context {
-	return context.WithValue(ctx, tenureKey{}, &tenure{term: term})
 }
 
 func inAnchorDuty(ctx context.Context) bool {
@@ -85,11 +73,11 @@ func inAnchorDuty(ctx context.Context) bool {
 
 // observe notes that a duty continues after a wait.
 func (p *process) observe(ctx context.Context) {
-	if !inAnchorDuty(ctx) {
+	if !inAnchorDuty(ctx) || ctx.Err() != nil {
 		return
 	}
-	t, now := ctx.Value(tenureKey{}).(*tenure), &observation{p.sim.promises.term.Load(), p.machine.Cursor()}
-	if t.last.Store(now); now.term > t.term && ctx.Err() == nil && !p.isOff() {
+	now := &observation{p.lineage.term.Load(), p.led.Load(), p.machine.Cursor()}
+	if p.observed.Store(now); now.term > now.led && !p.isOff() {
 		p.sim.count(deposedAnchoring)
 	}
 }
@@ -103,10 +91,9 @@ func (p *process) checkSend(ctx context.Context, q chain.Request) error {
 	if _, recorded := p.sim.anchors.recorded.Load(cursor.Hash(crypto.Keccak256(raw))); !recorded {
 		return fmt.Errorf("%s sends a transaction that the cursor has not recorded", p.replica.id)
 	}
-	t := ctx.Value(tenureKey{}).(*tenure)
-	last := t.last.Load()
-	if last.term > t.term {
-		return fmt.Errorf("fence 2: %s, leader of term %d, sends after term %d began", p.replica.id, t.term, last.term)
+	last := p.observed.Load()
+	if last.term > last.led {
+		return fmt.Errorf("fence 2: %s, leader of term %d, sends after term %d began", p.replica.id, last.led, last.term)
 	}
 	var tx types.Transaction
 	if err := tx.UnmarshalBinary(raw); err != nil {
@@ -141,7 +128,7 @@ func (l *l1) probeContract(c *contractState) error {
 		return nil
 	}
 	l.sim.count(contractProbed)
-	if accepts(c.epoch-1, unchanged) {
+	if c.epoch > 0 && accepts(c.epoch-1, unchanged) {
 		return errors.New("fence 3: the contract accepts a commit of an earlier epoch")
 	}
 	for field, change := range map[string]func(h *batch.Header){

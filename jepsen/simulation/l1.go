@@ -2,10 +2,12 @@ package simulation
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math/big"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ethereum/go-ethereum/common"
@@ -17,6 +19,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract/testdata"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/develop"
 )
 
 const (
@@ -26,10 +30,16 @@ const (
 	anchorDepth = 2
 )
 
-// The accounts on L1. The cluster signs with the first two. The chain impersonates the others.
+// account is one on L1 that signs its transactions.
+type account struct {
+	layer1.Signer
+	key byte
+}
+
 var (
-	submitter, verifier = newSigner(1), newSigner(2)
-	owner, user         = common.Address{0xa1}, common.Address{0xa2}
+	submitter, verifier, guardian, owner = newAccount(1), newAccount(2), newAccount(3), newAccount(4)
+	// user is impersonated by the chain, like the traders.
+	user = common.Address{0xa2}
 )
 
 // holdfast2 has what version 2 of the contract adds.
@@ -40,37 +50,53 @@ func isAnchor(tx *chain.Tx) bool {
 	return tx.From == submitter.Address() || tx.From == verifier.Address()
 }
 
-func newSigner(key byte) layer1.Signer {
+// governs reports whether the guardian or the owner has sent a transaction.
+func governs(tx *chain.Tx) bool { return tx.From == guardian.Address() || tx.From == owner.Address() }
+
+func newAccount(key byte) account {
 	s, err := layer1.NewKeySigner([32]byte{31: key})
 	if err != nil {
 		panic(err) // the key is valid
 	}
-	return s
+	return account{s, key}
 }
 
 // l1 is the chain with the real contract, and its block producer.
 type l1 struct {
-	sim     *simulation
-	address common.Address            // of the contract
-	assets  map[common.Address]uint32 // by token
+	sim       *simulation
+	address   common.Address            // of the contract
+	assets    map[common.Address]uint32 // by token
+	hosts     []string                  // of the endpoints
+	dishonest atomic.Pointer[misbehaviour]
 
 	mu          sync.Mutex // guards the fields below, and every block
 	chain       *chain.Chain
 	states      map[*chain.Block]*contractState
 	deposits    map[*chain.Tx]transfer
+	orphan      *chain.Block            // the head before the newest reorganization
+	deploying   bool                    // each transaction is mined at once
 	unreachable bool                    // no replica reaches an endpoint, while blocks continue
 	dropping    bool                    // endpoints accept transactions and drop them
 	stalled     map[string]*chain.Block // the head of each endpoint that does not follow the chain
 }
 
-// newL1 deploys the contract, and a token for each asset of the import, whose address it writes into setup. It funds
-// the contract with the imported balances.
-func newL1(s *simulation, setup []command.Transition) *l1 {
-	l := &l1{
-		sim: s, chain: chain.New(submitter.Address(), verifier.Address()), assets: map[common.Address]uint32{},
-		states: map[*chain.Block]*contractState{}, deposits: map[*chain.Tx]transfer{}, stalled: map[string]*chain.Block{},
+func newL1(s *simulation) *l1 {
+	return &l1{
+		sim: s, chain: chain.New(submitter.Address(), verifier.Address(), guardian.Address(), owner.Address()),
+		assets: map[common.Address]uint32{}, states: map[*chain.Block]*contractState{},
+		deposits: map[*chain.Tx]transfer{}, stalled: map[string]*chain.Block{}, deploying: true,
 	}
-	l.deployContract()
+}
+
+// deploy deploys the contract, and a token for each asset of the import, whose address it writes into setup. It funds
+// the contract with the imported balances.
+func (l *l1) deploy(ctx context.Context, setup []command.Transition) error {
+	if err := l.deployContract(ctx); err != nil {
+		return fmt.Errorf("deploy: %w", err)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.deploying = false
 	funds := map[uint32]uint64{}
 	for _, t := range setup {
 		if t.Kind == command.ImportBalance {
@@ -86,7 +112,7 @@ func newL1(s *simulation, setup []command.Transition) *l1 {
 	for range chain.FinalityDepth { // no reorganization reaches the deployment
 		l.extend()
 	}
-	return l
+	return nil
 }
 
 // execute mines one transaction of the deployment, and returns the contract that it created, if any.
@@ -99,32 +125,38 @@ func (l *l1) execute(from common.Address, to *common.Address, data ...[]byte) co
 	return r.Created
 }
 
-func (l *l1) deployContract() {
-	adapter := common.FromHex(contract.ExecutionOnlyVerifierMetaData.Bin)
-	if proved(l.sim.seed) {
-		mock := l.execute(owner, nil, testdata.Code("TestVerifier"))
-		arguments := contract.NewSP1Adapter().PackConstructor(mock, programKey, proofSelector)
-		adapter = append(common.FromHex(contract.SP1AdapterMetaData.Bin), arguments...)
+func (l *l1) deployContract(ctx context.Context) error {
+	s := l.sim
+	client, err := layer1.NewClient(layer1.ClientConfig{ChainID: chain.ID, Endpoints: []string{"http://" + l.hosts[0]}})
+	if err != nil {
+		return err
 	}
-	at, program := l.execute(owner, nil, adapter), programOf(l.sim.seed)
-	if program == state.Version1 {
-		l.address = l.execute(owner, nil, common.FromHex(contract.HoldfastMetaData.Bin), holdfast.PackConstructor(
-			owner, submitter.Address(), verifier.Address(), owner, [32]byte{}, uint32(program), at, 0))
-		return
+	defer client.Close()
+	terms := layer1.DeployParams{
+		Owner: owner.Address(), Submitter: submitter.Address(), Prover: verifier.Address(), Guardian: guardian.Address(),
+		ProgramVersion: uint32(s.program), ContractVersion: uint32(s.program),
 	}
-	options := contract.Holdfast2Options{
-		ExitDeadline: uint32(runLimit.Seconds()), Treasury: owner, Rollup: inCallData(l.sim.seed),
+	if s.program >= state.Version2 {
+		terms.ExitDeadline, terms.Rollup = runLimit, s.callData
 	}
-	l.address = l.execute(owner, nil, common.FromHex(contract.Holdfast2MetaData.Bin), holdfast2.PackConstructor(
-		owner, submitter.Address(), verifier.Address(), owner, [32]byte{}, uint32(program), at, 0, options))
+	id, err := zkvm.ID(terms.ProgramVersion)
+	if err == nil && s.proved {
+		terms.Verifier, err = layer1.DeployDevelopmentVerifier(ctx, client, owner, develop.Program(id))
+	}
+	if err != nil {
+		return err
+	}
+	deployed, err := layer1.Deploy(ctx, client, owner, terms)
+	l.address = deployed.Contract
+	return err
 }
 
 func (l *l1) deployToken(asset uint32, funds uint64) common.Address {
-	token, plenty := l.execute(owner, nil, testdata.Code("TestToken")), common.Hash{16: 1}
+	token, plenty := l.execute(owner.Address(), nil, testdata.Code("TestToken")), common.Hash{16: 1}
 	l.assets[token] = asset
-	l.execute(owner, &token, tokenCall("mint(address,uint256)", user), plenty[:])
+	l.execute(owner.Address(), &token, tokenCall("mint(address,uint256)", user), plenty[:])
 	l.execute(user, &token, tokenCall("approve(address,uint256)", l.address), plenty[:])
-	l.execute(owner, &l.address, holdfast.PackListToken(asset, token, 0))
+	l.execute(owner.Address(), &l.address, holdfast.PackListToken(asset, token, 0))
 	l.execute(user, &l.address, holdfast.PackFundToken(token, new(big.Int).SetUint64(funds), 0))
 	return token
 }
@@ -149,6 +181,7 @@ func (l *l1) mine(reorganize bool) {
 	if d := l.sim.random; reorganize && d.chance(18) {
 		depth = 1 + d.below(chain.FinalityDepth-1)
 		l.sim.count(reorg)
+		l.orphan = l.chain.Head()
 		l.requeue(l.chain.Unwind(uint64(depth)))
 	}
 	for range depth + 1 {
@@ -178,6 +211,8 @@ func (l *l1) requeue(orphaned []*chain.Receipt) {
 			l.sim.count(anchorReorged)
 		}
 		switch t, isDeposit := l.deposits[tx]; {
+		case governs(tx):
+			_ = l.chain.Submit(tx) // its sender has seen it in a block, and relies on it
 		case d.chance(30):
 		case isAnchor(tx):
 			_ = l.chain.Submit(tx) // refused if the pool has a replacement
@@ -197,4 +232,27 @@ func (l *l1) state() *contractState {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.states[l.chain.Head()]
+}
+
+// governing reports whether a transaction of the guardian or the owner is not final yet.
+func (l *l1) governing() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for depth := range uint64(chain.FinalityDepth) {
+		if slices.ContainsFunc(l.chain.Head().Ancestor(depth).Receipts, func(r *chain.Receipt) bool { return governs(r.Tx) }) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(l.chain.Pending(), governs)
+}
+
+// unrelatedChain returns a chain without the contract that is a little longer than this one.
+func (l *l1) unrelatedChain() *chain.Chain {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	other := chain.New()
+	for range l.chain.Head().Number + 1 {
+		other.Mine(nil)
+	}
+	return other
 }

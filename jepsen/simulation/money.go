@@ -171,6 +171,7 @@ type batchFunds struct {
 	header      batch.Header
 	before      *batchFunds       // nil for the first batch
 	moved       map[uint32]uint64 // by asset, up to here: deposited and imported less withdrawn
+	transitions []command.Transition
 	entries     []queueEntry
 	withdrawals []batch.Withdrawal
 	left        uint64 // withdrawals up to here
@@ -196,7 +197,7 @@ func (c *checks) readFunds(sealed *fsm.SealedBatch) (*batchFunds, error) {
 		return again, nil
 	}
 	x := &batchFunds{header: sealed.Header, before: c.funds[sealed.Header.ParentHash], moved: map[uint32]uint64{}}
-	if x.before != nil {
+	if x.transitions = ts; x.before != nil {
 		maps.Copy(x.moved, x.before.moved)
 		x.left = x.before.left
 	} else if sealed.Header.Number > 1 {
@@ -269,8 +270,9 @@ func (c *checks) owed(at *contractState) (claims [][]byte) {
 	return claims
 }
 
-// history is the queue entries and withdrawals that no rollback removed.
+// history is the transitions, queue entries and withdrawals that no rollback removed.
 type history struct {
+	transitions []command.Transition // from sequence 1 on
 	entries     []queueEntry
 	withdrawals []batch.Withdrawal
 }
@@ -287,6 +289,7 @@ func (s *simulation) history() history {
 	}
 	var h history
 	for _, x := range slices.Backward(all) {
+		h.transitions = append(h.transitions, x.transitions...)
 		h.entries = append(h.entries, x.entries...)
 		h.withdrawals = append(h.withdrawals, x.withdrawals...)
 	}

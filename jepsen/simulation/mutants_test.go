@@ -1,26 +1,8 @@
 package simulation
 
 import (
-	"flag"
-	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"regexp"
-	"slices"
-	"strconv"
-	"strings"
-	"testing"
-
-	"github.com/holdfast-rollup/holdfast/jepsen/internal/mutation"
-	"github.com/holdfast-rollup/holdfast/jepsen/seeds"
-	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
+	raftwal "github.com/hashicorp/raft-wal"
 )
-
-var mutantsFlag = flag.Bool("mutants", false, "build each mutant and run seeds until one flags it")
-
-// mutantSeeds is the number of seeds within which a mutant must be flagged.
-const mutantSeeds = 200
 
 // mutant is the program without one of its safeguards.
 type mutant struct {
@@ -44,8 +26,8 @@ var mutants = []mutant{
 		"return noCandidate, nil":               "",
 	}},
 	{"a log that cannot rotate does not end the process", "storage/failstop.go", map[string]string{
-		`"github.com/hashicorp/raft"`:                        `"github.com/hashicorp/raft"; raftwal "github.com/hashicorp/raft-wal"`,
-		"NoRoom(err) && l.transactional && !l.cut.Load() &&": "errors.Is(err, raftwal.ErrSealed) || NoRoom(err) && l.transactional && !l.cut.Load() &&",
+		"NoRoom(err) && l.transactional && !l.cut.Load() &&": `err.Error() == "` + raftwal.ErrSealed.Error() +
+			`" || NoRoom(err) && l.transactional && !l.cut.Load() &&`,
 	}},
 	{"the log's end is deleted without room for its replacement", "storage/disklog.go", map[string]string{
 		"err = l.guard.take(0)":   "",
@@ -146,7 +128,7 @@ func writerMutants() []coreMutant {
 	}
 	return []coreMutant{
 		m("acks do not wait for the leader's disk", "internal/transport/guarded.go",
-			"return n.durable(lastCompared(q))", "return nil", "jepsen/simulation", "TestSeeds"),
+			"return n.durable(lastCompared(q))", "return nil", "", ""),
 		m("a single voter writes in the background", "open.go", "n.raft.SeveralVoters()", "true", "cluster", one),
 		m("the minimum version is ignored", "open.go", ">= fsm.BackgroundWrites", "<= fsm.BackgroundWrites", "cluster", one),
 		m("a follower writes in the background", "open.go", "n.raft.Leads() && n.raft.ConfigCommitted()", "true", "cluster", one),
@@ -175,118 +157,4 @@ func keyMutants() []coreMutant {
 		{without("a used key gets a session", "session/session.go", "return 0, ErrKeyed", ""), "fsm", activation},
 		{without("keys are forgotten early", keys, "min(keepMs, MinKeyMs)", "0"), "fsm/session", "TestKeysAgainstAModel"},
 	}
-}
-
-// overlay returns the mutant as a file for the go command's flag -overlay.
-func (m mutant) overlay(t *testing.T) string {
-	t.Helper()
-	return mutation.Overlay(t, filepath.Join("..", "..", "cluster", m.file), m.edits)
-}
-
-var flagged = regexp.MustCompile(`seed (\d+) is flagged: (.*)`)
-
-// run runs the tests of a package that match a pattern, with the mutant, until one fails.
-func (m mutant) run(t *testing.T, pkg, pattern string) (output string, err error) {
-	t.Helper()
-	overlay := m.overlay(t)
-	if simtime.Replays() {
-		dir := t.TempDir()
-		out, failure := exec.CommandContext(t.Context(), "go", "run", "../simtime/overlay", dir, overlay).CombinedOutput()
-		if failure != nil {
-			t.Fatalf("add the mutant to the overlay of simulated time: %v\n%s", failure, out)
-		}
-		overlay = filepath.Join(dir, "overlay.json")
-	}
-	run := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-count=1", "-failfast",
-		"-timeout=30m", "-run="+pattern, "../../"+pkg)
-	run.Env = append(os.Environ(), "TMPDIR="+t.TempDir(), seeds.One+"=", fmt.Sprint(seeds.Many, "=", mutantSeeds),
-		"RAPID_NOFAILFILE=true") // or a property test that flags the mutant writes into the checkout
-	out, err := run.CombinedOutput()
-	return string(out), err
-}
-
-// hunt returns the first seed that flags the mutant, among those that match a pattern. A build that fails, panics or hangs
-// is not flagged.
-func (m mutant) hunt(t *testing.T, chosen string) (seed uint64, finding string) {
-	t.Helper()
-	out, err := m.run(t, "jepsen/simulation", "^TestSeeds$/^("+chosen+")$")
-	found := flagged.FindStringSubmatch(out)
-	if found == nil {
-		t.Fatalf("none of %d seeds flags %q (%v):\n%s", mutantSeeds, m.what, err, out)
-	}
-	if seed, err = strconv.ParseUint(found[1], 10, 64); err != nil {
-		t.Fatal(err)
-	}
-	return seed, found[2]
-}
-
-// hunt returns the first seed with competing sequencers that flags the mutant, or 0 and the name of its test.
-func (m coreMutant) hunt(t *testing.T) (seed uint64, finding string) {
-	t.Helper()
-	if m.test != "" {
-		if out, err := m.run(t, m.pkg, "^"+m.test+"$"); !strings.Contains(out, "--- FAIL: "+m.test) {
-			t.Fatalf("%s does not flag %q (%v):\n%s", m.test, m.what, err, out)
-		}
-		return 0, m.test + " fails"
-	}
-	var chosen []string
-	for candidate := range uint64(mutantSeeds) {
-		if leased(candidate) {
-			chosen = append(chosen, fmt.Sprint(candidate))
-		}
-	}
-	return m.mutant.hunt(t, strings.Join(chosen, "|"))
-}
-
-// Every mutant still fits the source.
-func TestEditsMatchTheSource(t *testing.T) {
-	for _, m := range mutants {
-		m.overlay(t)
-	}
-	for _, m := range slices.Concat(coreMutants, writerMutants(), keyMutants()) {
-		m.overlay(t)
-	}
-	for _, m := range anchorMutants() {
-		m.overlay(t)
-	}
-}
-
-// TestMutants is `make mutants`: each mutant is flagged, and the build with all safeguards holds on the same seeds.
-func TestMutants(t *testing.T) {
-	if !*mutantsFlag {
-		t.Skip("`make mutants` runs it")
-	}
-	rows := []string{"| # | mutant | seed | flagged as |", "| --- | --- | --- | --- |"}
-	var highest uint64
-	for i, m := range mutants {
-		t.Run(fmt.Sprint("fault-", i+1), func(t *testing.T) {
-			seed, finding := m.hunt(t, ".*")
-			t.Logf("seed %d: %s", seed, finding)
-			rows, highest = append(rows, fmt.Sprintf("| %d | %s | %d | %s |", i+1, m.what, seed, finding)), max(highest, seed)
-		})
-	}
-	for group, list := range [][]coreMutant{coreMutants, writerMutants(), keyMutants()} {
-		for i, m := range list {
-			name := fmt.Sprint([]string{"core-", "writer-", "key-"}[group], i+1)
-			t.Run(name, func(t *testing.T) {
-				seed, finding := m.hunt(t)
-				t.Logf("seed %d: %s", seed, finding)
-				rows, highest = append(rows, fmt.Sprintf("| %s | %s | %d | %s |", name, m.what, seed, finding)), max(highest, seed)
-			})
-		}
-	}
-	for i, m := range anchorMutants() {
-		t.Run(fmt.Sprint("anchor-", i+1), func(t *testing.T) {
-			seed, finding := m.hunt(t, ".*")
-			t.Logf("seed %d: %s", seed, finding)
-			rows = append(rows, fmt.Sprintf("| anchor-%d | %s | %d | %s |", i+1, m.what, seed, finding))
-			highest = max(highest, seed)
-		})
-	}
-	t.Run("unmutated", func(t *testing.T) {
-		for seed := range highest {
-			simulate(t, seed+1)
-		}
-	})
-	fmt.Println(strings.Join(rows, "\n"))
 }

@@ -1,32 +1,28 @@
 package simulation
 
 import (
+	"bytes"
 	"context"
 	"errors"
-	"reflect"
+	"net"
 	"sync"
 	"time"
-
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/status"
-
-	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
-	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 )
 
-// A message may be lost on its way there or back: an error never says whether the other side acted. A process without
+// Replicas and clients talk over TCP. A connection that they dial passes through a relay, which holds the data back
+// while the way is cut, as TCP's retransmissions do. An error never says whether the other side acted. A process without
 // power sends and receives nothing.
 
 var errLost = errors.New("simulation: message lost")
 
 const (
-	// lossNoticed is how long a caller waits for a message that is lost.
-	lossNoticed = 30 * time.Millisecond
+	// retransmission is how often TCP tries again.
+	retransmission = 40 * time.Millisecond
 	// tcpGivesUp is how long a connection stays silent after the network has forgotten it.
 	tcpGivesUp = 2 * time.Minute
 )
 
-// filter sees each request between two replicas, and reports whether it passes. It may hold the request back.
+// filter sees each of Raft's requests, and reports whether it passes. It may hold the request back.
 type filter func(from, to *replica, request any) bool
 
 type network struct {
@@ -36,24 +32,25 @@ type network struct {
 	listeners         map[string]*process
 	dropsIn, dropsOut map[*replica]bool
 	filter            filter
-	forgot            time.Time // connections from before are silent
+	firewall          func(dialler, listener *replica) bool // reports whether it blocks their connections
+	forgot            time.Time                             // connections between replicas from before are silent
 }
 
 func newNetwork(d *random) *network {
-	return &network{random: d, listeners: map[string]*process{}, dropsIn: map[*replica]bool{}, dropsOut: map[*replica]bool{}}
+	return &network{
+		random: d, listeners: map[string]*process{}, dropsIn: map[*replica]bool{}, dropsOut: map[*replica]bool{},
+	}
 }
 
-func (n *network) listen(addr string, p *process) {
+func (n *network) with(do func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.listeners[addr] = p
+	do()
 }
 
-// cut says whether a replica loses the messages that come in, and those that go out.
+// cut says whether a replica loses what comes in from other replicas, and what goes out to them.
 func (n *network) cut(r *replica, in, out bool) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.dropsIn[r], n.dropsOut[r] = in, out
+	n.with(func() { n.dropsIn[r], n.dropsOut[r] = in, out })
 }
 
 func (n *network) isolate(r *replica) { n.cut(r, true, true) }
@@ -61,87 +58,145 @@ func (n *network) isolate(r *replica) { n.cut(r, true, true) }
 func (n *network) rejoin(r *replica) { n.cut(r, false, false) }
 
 // pass lets only the requests through that f accepts; all if f is nil.
-func (n *network) pass(f filter) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.filter = f
+func (n *network) pass(f filter) { n.with(func() { n.filter = f }) }
+
+// block installs a firewall; none if f is nil.
+func (n *network) block(f func(dialler, listener *replica) bool) { n.with(func() { n.firewall = f }) }
+
+// forget drops all connections between replicas, and tells neither end.
+func (n *network) forget() { n.with(func() { n.forgot = time.Now() }) }
+
+// at returns the newest process that has listened at an address; nil if none has.
+func (n *network) at(addr string) (p *process) {
+	n.with(func() { p = n.listeners[addr] })
+	return p
 }
 
-// forget drops all connections of the peer service, and tells neither end.
-func (n *network) forget() {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.forgot = time.Now()
+// listener closes itself and its connections when the power goes.
+type listener struct {
+	net.Listener
+	process *process
 }
 
-func (n *network) forgotten(dialled time.Time) bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return dialled.Before(n.forgot) && time.Since(n.forgot) < tcpGivesUp
-}
-
-// delivers is one direction of a call. It reports whether the message arrives.
-func (n *network) delivers(from, to *process) bool {
-	n.mu.Lock()
-	cut := n.dropsOut[from.replica] || n.dropsIn[to.replica] || from.isOff()
-	n.mu.Unlock()
-	delay := 100 * time.Microsecond // never zero: messages that go round in circles must take time
-	if n.random.faulty.Load() {
-		delay += n.random.upTo(8 * time.Millisecond)
+func (p *process) listen(addr string) (net.Listener, error) {
+	l, err := new(net.ListenConfig).Listen(p.power, "tcp", addr)
+	if err != nil {
+		return nil, err
 	}
-	time.Sleep(delay)
-	from.sim.trace.step("message", from.replica.id, to.replica.id, cut)
-	return !cut && !to.isOff() && !n.random.faultOneIn(50)
+	context.AfterFunc(p.power, func() { _ = l.Close() })
+	p.sim.net.with(func() { p.sim.net.listeners[addr] = p })
+	return listener{l, p}, nil
 }
 
-// route returns the process that a request goes to; nil if none does.
-func (n *network) route(from *process, addr string, request any) *process {
-	n.mu.Lock()
-	to, passes := n.listeners[addr], n.filter
-	n.mu.Unlock()
-	if to == nil || passes != nil && !passes(from.replica, to.replica, request) {
-		return nil
+func (l listener) Accept() (net.Conn, error) {
+	c, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
 	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.listeners[addr] // the replica may have started again while the filter held the request
+	return l.process.own(c), nil
 }
 
-// carry brings a request to the process that listens at an address, and its answer back.
-func (n *network) carry(from *process, addr string, request any, serve func(to *process) error) error {
-	from.calls.Add(1)
-	from.sim.trace.step("call", from.replica.id, addr, reflect.TypeOf(request))
-	from.step()
-	if to := n.route(from, addr, request); to != nil && n.delivers(from, to) {
-		if err := serve(to); n.delivers(to, from) {
-			from.step()
-			return err
+// socket is a process's end of a connection.
+type socket struct {
+	net.Conn
+	process *process
+	release func() bool
+}
+
+func (p *process) own(c net.Conn) net.Conn {
+	return &socket{c, p, context.AfterFunc(p.power, func() { _ = c.Close() })}
+}
+
+func (s *socket) Write(data []byte) (int, error) {
+	if s.process.isOff() {
+		return 0, net.ErrClosed
+	}
+	return s.Conn.Write(data)
+}
+
+func (s *socket) Close() error {
+	s.release()
+	return s.Conn.Close()
+}
+
+// link is a connection between two processes.
+type link struct {
+	*network
+	dialler, listener *process
+	dialled           time.Time
+}
+
+// passes reports whether data gets from one end to the other now.
+func (l link) passes(from, to *process) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if from.isSilent() || l.dialler == from.sim.outside {
+		return !from.isSilent()
+	}
+	return !l.dropsOut[from.replica] && !l.dropsIn[to.replica] &&
+		(l.firewall == nil || !l.firewall(l.dialler.replica, l.listener.replica)) &&
+		(!l.dialled.Before(l.forgot) || time.Since(l.forgot) > tcpGivesUp)
+}
+
+// dial connects a process to an address.
+func (p *process) dial(ctx context.Context, addr string) (net.Conn, error) {
+	n := p.sim.net
+	l := link{n, p, n.at(addr), time.Now()}
+	for p.isOff() || l.listener != nil && (!l.passes(p, l.listener) || !l.passes(l.listener, p)) {
+		if err := p.wait(ctx, retransmission); err != nil {
+			return nil, err
 		}
+		l.listener, l.dialled = n.at(addr), time.Now()
 	}
-	time.Sleep(lossNoticed)
-	return errLost
-}
-
-// connection is a connection of the peer service.
-type connection struct {
-	loopback.Conn
-	net     *network
-	dialled time.Time
-}
-
-func (n *network) dial(from *process, addr string) peerv1.PeerServiceClient {
-	conn := loopback.Conn{Service: &peerv1.PeerService_ServiceDesc, Carry: func(call func(any) error) error {
-		return n.carry(from, addr, nil, func(to *process) error { return call(to.node.PeerServer()) })
-	}}
-	return peerv1.NewPeerServiceClient(connection{conn, n, time.Now()})
-}
-
-// Invoke implements grpc.ClientConnInterface.
-func (c connection) Invoke(ctx context.Context, method string, request, response any, _ ...grpc.CallOption) error {
-	if c.net.forgotten(c.dialled) {
-		<-ctx.Done()
-	} else if err := c.Conn.Invoke(ctx, method, request, response); ctx.Err() == nil {
-		return err
+	far, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
+	if err != nil {
+		return nil, err
 	}
-	return status.FromContextError(ctx.Err()).Err()
+	end, near := net.Pipe()
+	l.listener = n.at(addr)
+	go l.relay(near, far, p, l.listener)
+	go l.relay(far, near, l.listener, p)
+	return p.own(end), nil
+}
+
+// packet is the data of one write. The last one of a direction has none.
+type packet struct {
+	data    []byte
+	arrives time.Time
+}
+
+// relay carries one direction of a connection. While the run is faulty it delays data, and now and then breaks the
+// connection.
+func (l link) relay(in, out net.Conn, from, to *process) {
+	inFlight := make(chan packet, 64)
+	defer close(inFlight)
+	go func() {
+		for x := range inFlight {
+			for time.Sleep(time.Until(x.arrives)); !l.passes(from, to) && !to.isOff(); {
+				time.Sleep(retransmission)
+			}
+			if x.data == nil {
+				_ = out.Close()
+			} else if !from.isOff() || time.Since(x.arrives) < retransmission { // nobody sends it again
+				from.sim.trace.step("message", from.replica.id, to.replica.id)
+				_, _ = out.Write(x.data) // the other direction notices the end
+			}
+		}
+	}()
+	for buffer := make([]byte, 8<<10); ; {
+		n, err := in.Read(buffer)
+		x := packet{arrives: time.Now()}
+		if l.random.faulty.Load() {
+			x.arrives = x.arrives.Add(l.random.upTo(8 * time.Millisecond))
+		}
+		if err != nil || l.random.faultOneIn(500) {
+			inFlight <- x
+			return
+		}
+		if from == l.dialler {
+			from.sent.Add(1)
+		}
+		x.data = bytes.Clone(buffer[:n])
+		inFlight <- x
+	}
 }

@@ -1,157 +1,156 @@
 package simulation
 
 import (
-	"context"
 	"errors"
-	"fmt"
+	"sync"
+	"sync/atomic"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/chain"
 )
 
-// These checks see the cluster as an operator does: by writes, reads, the members list and the logs. Their bounds are in
-// simulated time and apply while the run is calm, so the speed of the host does not matter.
+// Once in a run the operator has a bad day. A few incidents are drawn, and none is resolved before the next. Often the
+// cluster is lost as well. Orders, deposits, exits and proofs continue meanwhile, and L1 and the archive stay unreliable.
+// Only then does the operator end the halts (remedies.go).
 
-const (
-	// recoveryLimit covers Raft's longest pause between two attempts to replicate, 10 s, and a refill after it.
-	recoveryLimit = 30 * time.Second
-	// reportLimit is how long the cluster may take to report a fault.
-	reportLimit = 5 * time.Second
-	// probeLimit is how long a whole cluster may take for a write or a read.
-	probeLimit = 200 * time.Millisecond
-)
+// incident is something that an operator does, or has to deal with. It does nothing where the deployment rules it out.
+type incident func(s *simulation)
 
-var errNoLeader = errors.New("no replica leads")
+var incidents = []incident{
+	changeSetting, changeSetting, activateVersion, replaceMember, takeBackup, leaderLosesL1, oneRootDiffers,
+	haltByHand, haltByHand, guardianReverts, guardianReverts, rootsDiffer, executorsDiffer, coreDiffers, anotherChain,
+}
 
-// await reports whether a condition comes true within limit. It looks often, so that a fault can strike right then.
-func await(limit time.Duration, condition func() bool) bool {
-	for began := time.Now(); !condition(); time.Sleep(2 * time.Millisecond) {
-		if time.Since(began) > limit {
-			return false
+// maintenance is the reason of the operator's own halts.
+const maintenance = "maintenance"
+
+// day is the state of the bad day.
+type day struct {
+	halting  atomic.Bool // halts are expected now
+	meddled  atomic.Bool // the guardian has acted, so anchors that were in flight may fail
+	heldBack sync.Map    // a set of held
+
+	otherChain    atomic.Pointer[chain.Chain] // that the endpoints serve
+	splitSeal     atomic.Uint64               // replicas report different roots for the batches from this one on; 0 for none
+	wrongExecutor atomic.Bool                 // every execution gives a wrong root
+	wrongCore     atomic.Bool                 // the core attests wrong checksums
+
+	backup   string // the newest
+	backedUp int    // how many records the clients had when it began
+}
+
+// badDay plays the incidents and ends their halts.
+func (s *simulation) badDay(drawn []incident) {
+	await(settleLimit, func() bool { return s.newest().Cursor().Heads().Committed >= s.imported })
+	s.day.halting.Store(true)
+	for _, happen := range drawn {
+		s.trace.note("incident", "%s", nameOf(happen))
+		if happen(s); !s.recovers() {
+			return
 		}
+		time.Sleep(s.schedule.upTo(time.Second))
 	}
-	return true
+	s.mend()
+	s.day.halting.Store(false)
 }
 
-// within ends the run unless check succeeds within limit. It reports whether the run goes on.
-func (s *simulation) within(limit time.Duration, what string, check func() error) bool {
-	for began := time.Now(); s.checks.err() == nil; time.Sleep(100 * time.Millisecond) {
-		err := check()
-		if err == nil {
-			return true
-		}
-		if time.Since(began) > limit {
-			s.checks.fail("no %s within %v: %w", what, limit, err)
-		}
-	}
-	return false
+// newest returns the state machine of the leader, or else of any replica.
+func (s *simulation) newest() *fsm.Machine { return s.leaderFirst()[0].current().machine }
+
+// limitWithdrawals gives the first asset a daily limit, which a few withdrawals reach.
+func (s *simulation) limitWithdrawals() {
+	s.insist("config set risk.daily_withdrawals.1 %d", 1+s.schedule.below(1_000_000_000))
 }
 
-// leader returns the process that takes writes in the highest term; nil if none does.
-func (s *simulation) leader() (leader *process) {
-	for _, r := range s.replicas {
-		if p := r.current(); !p.isOff() && p.node.IsLeader() && (leader == nil || p.node.Term() > leader.node.Term()) {
-			leader = p
-		}
-	}
-	return leader
-}
-
-// atLeader runs a check or a command at the leader.
-func (s *simulation) atLeader(do func(leader *process) error) error {
-	if p := s.leader(); p != nil {
-		return do(p)
-	}
-	return errNoLeader
-}
-
-// probeWrite commits an entry that changes no book.
-func (p *process) probeWrite() error {
-	ctx, cancel := context.WithTimeout(context.Background(), probeLimit)
-	defer cancel()
-	open := command.SessionOpen{Nonce: [16]byte{0xff}, Owner: "operator", TimeMs: p.node.TimeMs()}
-	_, err := p.node.Propose(ctx, command.TypeSessionOpen, open.Append(nil))
-	return err
-}
-
-func (p *process) probeRead() error {
-	ctx, cancel := context.WithTimeout(context.Background(), probeLimit)
-	defer cancel()
-	_, err := p.node.ReadBarrier(ctx)
-	return err
-}
-
-// transfer asks a process to hand leadership to a replica.
-func (p *process) transfer(to *replica) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
-	defer cancel()
-	return p.node.TransferLeadership(ctx, to.id)
-}
-
-// makeLeader tries to make a replica the leader.
-func (s *simulation) makeLeader(r *replica) {
-	_ = s.atLeader(func(p *process) error { return p.transfer(r) }) // refused if r leads already
-	await(time.Second, r.current().node.IsLeader)
-}
-
-// restartEnded starts the processes that have ended, as a supervisor does. It leaves the others alone, even if they are faulty.
-func (s *simulation) restartEnded() {
-	for _, r := range s.replicas {
-		if r.current().isOff() && s.checks.err() == nil {
-			s.restart(r)
-		}
+func changeSetting(s *simulation) {
+	switch version := s.newest().Status().MinVersion; {
+	case s.limited && s.schedule.chance(30):
+		s.limitWithdrawals()
+	case s.leased && s.schedule.chance(30):
+		s.insist("config set core.required true")
+	case version >= fsm.Settings:
+		key := pick(s.schedule, "l1.max_fee_gwei", "l1.max_blob_fee_gwei", "sessions.max_sessions")
+		s.insist("config set %s %d", key, 500+s.schedule.below(500))
 	}
 }
 
-// recovers checks that the cluster becomes whole: it takes writes, and every member votes, is healthy and serves
-// linearizable reads.
-func (s *simulation) recovers() bool {
-	return s.within(recoveryLimit, "recovery", func() error {
-		s.restartEnded()
-		return s.atLeader(s.checkHealthy)
+func activateVersion(s *simulation) {
+	if version := s.newest().Status().MinVersion; version < fsm.Version {
+		s.insist("cluster upgrade activate --minimum %d", version+1)
+	}
+}
+
+func replaceMember(s *simulation) { s.replace(pick(s.schedule, s.replicas...)) }
+
+func (s *simulation) replace(r *replica) {
+	r.current().crash()
+	s.start(r, nil, func(c *config.Config) { c.Raft.Join = true })
+	s.insist("cluster members replace %s", r.id)
+	s.trace.reach("path", "member replaced")
+}
+
+func takeBackup(s *simulation) {
+	s.day.backup, s.day.backedUp = s.path(s.random.name()+".tar"), len(s.acked.all())
+	s.insist("backup --out %s"+withConfig, s.day.backup)
+}
+
+func haltByHand(s *simulation) {
+	scope := pick(s.schedule, "intake", "anchoring", "all", "all")
+	s.insist("cluster halt --scope %s --drain none --reason %s", scope, maintenance)
+}
+
+// guardianReverts pauses the contract, so that nothing more is verified, and reverts some of the other batches.
+func guardianReverts(s *simulation) {
+	kept := func() uint64 { return max(s.l1.state().verified, s.imported) }
+	unverified := func() int { return len(s.l1.state().committed) - int(kept()) }
+	await(5*time.Second, func() bool { return unverified() > 0 })
+	s.day.meddled.Store(true)
+	s.setPaused(true)
+	s.retry(func() error {
+		if unverified() <= 0 || len(s.l1.state().reverted) > 0 {
+			return nil
+		}
+		first := kept() + 1 + uint64(s.schedule.below(unverified()))
+		_, err := s.command("contract revert --from %d"+asGuardian, first)
+		return err
+	})
+	s.awaitFinal()
+	for _, hash := range s.l1.state().reverted {
+		s.holdBack(hash, cursor.HaltL1Differs)
+	}
+	if s.schedule.chance(70) {
+		s.setPaused(false)
+	}
+}
+
+func (s *simulation) setPaused(paused bool) {
+	s.retry(func() (err error) {
+		switch {
+		case s.l1.state().paused == paused:
+		case paused:
+			_, err = s.command("contract pause" + asGuardian)
+		default:
+			_, err = s.command("contract unpause --key-file %s", s.keyFile(owner))
+		}
+		return err
 	})
 }
 
-func (s *simulation) checkHealthy(leader *process) error {
-	for _, m := range leader.node.Membership().Members {
-		if !m.Healthy {
-			return fmt.Errorf("%s %s", m.ID, m.Problem)
-		} else if !m.Voter {
-			return fmt.Errorf("%s has no vote", m.ID)
-		}
-	}
-	if err := leader.probeWrite(); err != nil {
-		return fmt.Errorf("%s takes no write: %w", leader.replica.id, err)
-	}
-	for _, r := range s.replicas {
-		if err := r.current().probeRead(); err != nil {
-			return fmt.Errorf("%s serves no linearizable read: %w", r.id, err)
-		}
-	}
-	return nil
-}
-
-// expectAlarm checks that a process logs a warning or an error with these words, or ends with them.
-func (s *simulation) expectAlarm(p *process, words string) {
-	s.within(reportLimit, "report", func() error {
-		if !p.alarms.contain(words) {
-			return fmt.Errorf("%s does not say %q", p.replica.id, words)
+// awaitFinal waits until no reorganization can undo a transaction of the guardian or the owner.
+func (s *simulation) awaitFinal() {
+	s.within(time.Minute, "finality", func() error {
+		if s.l1.governing() {
+			return errors.New("a transaction of the guardian or the owner is not final")
 		}
 		return nil
 	})
 }
 
-// listsUnhealthy checks that the leader does not count on a replica. why names the replica's fault.
-func (s *simulation) listsUnhealthy(r *replica, why string) {
-	s.within(reportLimit, "report", func() error {
-		return s.atLeader(func(leader *process) error {
-			list := leader.node.Membership()
-			for _, m := range list.Members {
-				if m.ID == r.id && (m.Healthy || list.Tolerance() >= len(s.replicas)/2) {
-					return fmt.Errorf("%s counts as healthy although %s", r.id, why)
-				}
-			}
-			return nil
-		})
-	})
+// removeCauses repairs whatever an incident has broken outside the cluster.
+func (d *day) removeCauses() {
+	d.wrongExecutor.Store(false)
+	d.wrongCore.Store(false)
 }

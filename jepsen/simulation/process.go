@@ -3,141 +3,170 @@ package simulation
 import (
 	"context"
 	"errors"
-	"io"
+	"fmt"
 	"log/slog"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/holdfast-rollup/holdfast/cluster"
-	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/volume"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 )
 
-// One goroutine starts and stops all processes. A process stalls only where its caller holds no lock: a bubble's time
-// stands still while a goroutine waits for one.
+// One goroutine starts and stops all processes. A process cannot be killed inside this program. So when its power goes,
+// its disk is recorded, its network ends, and it is told to stop. Nothing that it does afterwards has an effect.
 
-const (
-	// stallLimit is the longest stall of one step.
-	stallLimit = 800 * time.Millisecond
-	// shutdownTimeout is how long a process with a hung disk takes to end.
-	shutdownTimeout = 15 * time.Second
-)
+// stallLimit is the longest stall of one step.
+const stallLimit = 800 * time.Millisecond
 
 // replica is a member of the cluster, across its restarts.
 type replica struct {
-	id, addr string
-	skew     atomic.Int64 // of its clock, in nanoseconds
-	process  atomic.Pointer[process]
+	id, addr, rpcAddr string
+	skew              atomic.Int64 // of its clock, in nanoseconds
+	process           atomic.Pointer[process]
 }
 
 // current returns the replica's newest process, which may have ended.
 func (r *replica) current() *process { return r.process.Load() }
 
-// process is one life of a replica, or a clone.
+// process is one life of a replica, a clone, or all programs outside the cluster.
 type process struct {
-	sim     *simulation
-	replica *replica
-	mount   *mount
-	wire    *transport
-	machine *fsm.Machine
-	node    *cluster.Node
-	manager *manager.Manager
-	alarms  alarms
-	off     chan struct{} // closed when the power goes or the process has ended
-	calls   atomic.Int64  // that it has made to others
-	stallIn atomic.Int64  // steps until one stalls for certain
-	restore atomic.Int64  // how long it takes to restore a snapshot, in nanoseconds
+	sim             *simulation
+	replica         *replica
+	lineage         *lineage
+	archiveURL, dir string
+	volume          *volume.Volume
+	stores          *stores
+	machine         *fsm.Machine
+	node            *cluster.Node
+	manager         *manager.Manager
+	alarms          alarms
 
-	background sync.WaitGroup         // the manager's work outside the duties
-	crashAt    atomic.Pointer[string] // the end of the name of a failpoint at which the power goes
-	holdLookup atomic.Pointer[func()] // holds back the anchor duty's question whether L1 knows a transaction
+	power     context.Context //nolint:containedctx // it is the process's life
+	off       <-chan struct{} // closed when the power goes or the process has ended
+	powerOff  func()
+	interrupt func()        // asks it to stop cleanly
+	ended     chan struct{} // closed when node.Run has returned
+	left      volume.Image  // the disk as the next process finds it; set by powerOff
+	silent    atomic.Bool   // its host is down, so nobody closes its connections
+
+	sent                atomic.Int64  // writes to the connections that it has dialled
+	led                 atomic.Uint64 // the newest term in which it has led
+	observed            atomic.Pointer[observation]
+	stallIn             atomic.Int64 // steps until one stalls for certain
+	restore             atomic.Int64 // how long it takes to restore a snapshot, in nanoseconds
+	wrongRoots, lacksL1 atomic.Bool
+	crashAt             atomic.Pointer[string] // the end of the name of a failpoint at which the power goes
+	holdLookup          atomic.Pointer[func()] // holds back the anchor duty's question whether L1 knows a transaction
 }
 
-// launch starts a process on a disk. No other process can call it yet.
-func (s *simulation) launch(r *replica, d *disk) (p *process, err error) {
-	s.trace.note("process", "%s starts with entries %d to %d", r.id, d.first, d.last)
-	p = &process{sim: s, replica: r, off: make(chan struct{})}
-	p.mount = &mount{process: p, held: d}
-	p.wire = &transport{process: p, addr: r.addr, incoming: make(chan raft.RPC)}
-	feed := cluster.NewSealFeed()
-	p.machine = fsm.New(fsm.Config{
-		NodeID: r.id,
-		OnSeal: func(info fsm.SealInfo) {
-			s.checks.sealed(r.id, info)
-			if wrong := s.checks.conserved(p.machine, info.Batch); wrong != nil {
-				s.checks.fail("%s, batch %d: %w", r.id, info.Batch, wrong)
-			}
-			feed.Add(info)
-		},
-		OnFatal: func(err error) { s.checks.fail("%s: machine: %w", r.id, err) },
-	})
-	cfg := cluster.Config{
-		NodeID: r.id, DataDir: d.dir, Peers: s.peers(), Seals: feed, Genesis: s.genesis(), OnFatal: p.end,
-		SnapshotThreshold: 120, SnapshotInterval: 500 * time.Millisecond, CloseTimeout: 200 * time.Millisecond,
-		Seams: cluster.Seams{
-			Transport: p.wire, LogStore: p.mount, Stable: p.mount, Space: p.mount.space,
-			DialPeer: func(_, addr string) (peerv1.PeerServiceClient, error) { return s.net.dial(p, addr), nil },
-			Clock:    func() time.Time { return time.Now().Add(time.Duration(r.skew.Load())) },
+func (s *simulation) newProcess(r *replica) *process {
+	p := &process{sim: s, replica: r, lineage: s.lineage.Load(), ended: make(chan struct{})}
+	p.power, p.powerOff = context.WithCancel(context.Background())
+	p.off, p.stores = p.power.Done(), &stores{process: p}
+	p.archiveURL = p.registerBucket()
+	return p
+}
+
+// edit changes a replica's configuration for one start.
+type edit func(c *config.Config)
+
+// launch runs node.Run on a disk, and returns when the replica serves its API.
+func (s *simulation) launch(r *replica, disk volume.Image, edits ...edit) (*process, error) {
+	s.trace.note("process", "%s starts", r.id)
+	p := s.newProcess(r)
+	p.mount(disk)
+	ready := make(chan struct{})
+	o := node.Options{
+		Config: s.configOf(r, p.dir, p), Version: "simulated", Seams: seams{p}, Failpoint: p.failpoint,
+		Logger: slog.New(slog.NewMultiHandler(&p.alarms, s.log.Handler())),
+		Ready: func(running *node.Replica) {
+			p.node, p.manager = running.Cluster, running.Manager
+			close(ready)
 		},
 	}
-	if s.shortLog {
-		cfg.SnapshotThreshold, cfg.TrailingLogs = 40, 10
+	for _, change := range edits {
+		change(o.Config)
 	}
-	log := slog.New(slog.NewMultiHandler(&p.alarms, s.log.Handler()))
-	if p.node, err = cluster.Open(context.Background(), cfg, watchedMachine{p.machine, p}, log); err != nil {
+	var raftErr, err error
+	o.Raft, raftErr = p.listen(o.Config.Raft.Bind)
+	o.RPC, err = p.listen(o.Config.RPC.Bind)
+	if err = errors.Join(raftErr, err, o.Config.Validate()); err != nil {
+		p.powerOff()
 		return nil, err
 	}
-	return p, p.startManager(d.dir, log.With(slog.String("node", r.id)))
+	ctx, interrupt := context.WithCancel(p.power)
+	p.interrupt = interrupt
+	go func() {
+		defer close(p.ended)
+		err = node.Run(ctx, o)
+		p.end(err)
+	}()
+	select {
+	case <-ready:
+		return p, nil
+	case <-p.ended:
+		return nil, fmt.Errorf("it ends at once: %w", err)
+	}
 }
 
-func (s *simulation) peers() (peers []cluster.Peer) {
-	for _, r := range s.replicas {
-		peers = append(peers, cluster.Peer{ID: r.id, Addr: r.addr})
-	}
-	return peers
+// mount gives the process its disk, and has powerOff record what is left of it.
+func (p *process) mount(disk volume.Image) {
+	s, cancel := p.sim, p.powerOff
+	p.dir = s.place(disk)
+	p.volume = s.mountVolume(p.dir)
+	p.powerOff = sync.OnceFunc(func() {
+		survives := pick(s.random, 0, 50, 100) // all unsynced writes survive if only the process was killed
+		p.silent.Store(survives < 100)
+		cancel()
+		s.disks.mounted.Delete(filepath.Base(p.dir))
+		p.left = s.cut(p.volume, survives)
+		s.trace.note("process", "%s is down, and keeps %d%% of its unsynced writes", p.replica.id, survives)
+	})
 }
 
-// open starts a replica at its address.
-func (s *simulation) open(r *replica, d *disk) error {
-	p, err := s.launch(r, d)
-	if err == nil {
-		r.process.Store(p)
-		s.net.listen(r.addr, p)
-	}
-	return err
-}
+// isSilent reports whether the process's host is down.
+func (p *process) isSilent() bool { return p.silent.Load() }
 
 // start starts a replica that has no reason to refuse its disk.
-func (s *simulation) start(r *replica, d *disk) {
-	s.summary.Crashes++
-	if err := s.open(r, d); err != nil {
-		s.checks.fail("%s does not start: %w", r.id, err)
+func (s *simulation) start(r *replica, disk volume.Image, edits ...edit) {
+	if before := r.current(); before != nil {
+		s.summary.Crashes++
+		before.silent.Store(false)
 	}
+	p, err := s.launch(r, disk, edits...)
+	if err != nil {
+		s.checks.fail("%s does not start: %w", r.id, err)
+		return
+	}
+	r.process.Store(p)
 }
 
 func (s *simulation) restart(r *replica) { s.start(r, r.current().crash()) }
 
 // crash cuts the power within the next few writes, unless it is off, and returns the disk that the process leaves.
-func (p *process) crash() *disk {
+func (p *process) crash() volume.Image {
 	writes := 1 + p.sim.random.below(6)
-	p.mount.setFaults(func(a *diskFaults) { a.cutsPower = func(string) bool { writes--; return writes == 0 } })
+	p.stores.setFaults(func(a *diskFaults) { a.cutsPower = func(string) bool { writes--; return writes == 0 } })
 	p.pause(20 * time.Millisecond)
-	left := p.mount.powerOff()
-	time.Sleep(time.Millisecond) // stalled steps end
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	if err := p.node.Close(ctx); err != nil {
-		p.sim.checks.fail("close %s: %w", p.replica.id, err)
+	p.powerOff()
+	select {
+	case <-p.ended:
+	case <-time.After(time.Minute):
+		p.sim.checks.fail("%s does not stop", p.replica.id)
 	}
-	p.background.Wait()
-	return left
+	return p.left
 }
+
+// snapshot returns the disk as it is now, as a snapshot of a volume does.
+func (p *process) snapshot() volume.Image { return p.sim.cut(p.volume, 100) }
 
 // crashAll cuts the power of all replicas at once.
 func (s *simulation) crashAll() {
@@ -150,19 +179,18 @@ func (s *simulation) crashAll() {
 	all.Wait()
 }
 
-// end handles a node that ends its own process, which takes a while. Only its disk is a reason for that.
+// end handles the return of node.Run. Only its disk or its memory is a reason for a replica to stop by itself.
 func (p *process) end(err error) {
-	takes := p.sim.random.upTo(300 * time.Millisecond)
-	switch {
-	case p.isOff():
-		return
-	case errors.As(err, new(*storage.DiskHungError)):
-		takes = shutdownTimeout
-	case !errors.As(err, new(*storage.StoreError)) && !errors.As(err, new(*storage.MovedError)):
+	if err != nil && !p.isOff() && !p.wrongRoots.Load() && !errors.As(err, new(*storage.DiskHungError)) &&
+		!errors.As(err, new(*storage.StoreError)) && !errors.As(err, new(*storage.MovedError)) {
 		p.sim.checks.fail("%s: node: %w", p.replica.id, err)
 	}
-	p.alarms.messages.Store(err.Error(), nil)
-	time.AfterFunc(takes, func() { p.mount.powerOff() })
+	if p.powerOff(); p.manager == nil {
+		return
+	}
+	for _, d := range p.manager.Status() {
+		p.sim.trace.reach("duty", d.Name)
+	}
 }
 
 func (p *process) isOff() bool {
@@ -204,29 +232,6 @@ func (p *process) step() {
 	if p.stallIn.Add(-1) == 0 || p.sim.random.faultOneIn(2000) {
 		p.pause(p.sim.random.upTo(stallLimit))
 	}
-}
-
-// watchedMachine is the state machine as Raft sees it: it stalls, and its entries are checked.
-type watchedMachine struct {
-	*fsm.Machine
-	process *process
-}
-
-// ApplyBatch implements raft.BatchingFSM.
-func (m watchedMachine) ApplyBatch(entries []*raft.Log) []any {
-	m.process.step()
-	defer m.process.step()
-	m.process.applies(entries)
-	before := m.Cursor()
-	results := m.Machine.ApplyBatch(entries)
-	m.process.sim.must(m.process.checkApplied(before, len(entries)))
-	return results
-}
-
-// Restore implements raft.FSM.
-func (m watchedMachine) Restore(snapshot io.ReadCloser) error {
-	m.process.pause(time.Duration(m.process.restore.Load()))
-	return m.Machine.Restore(snapshot)
 }
 
 // alarms is a slog.Handler that keeps the messages of a process's warnings and errors.

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -33,3 +34,9 @@ func (d *random) faultOneIn(odds int) bool { return d.faulty.Load() && d.below(o
 func (d *random) upTo(limit time.Duration) time.Duration {
 	return time.Duration(d.below(int(limit/time.Microsecond)+1)) * time.Microsecond
 }
+
+// pick draws one of the choices.
+func pick[T any](d *random, choices ...T) T { return choices[d.below(len(choices))] }
+
+// name draws 16 characters that no other call returns.
+func (d *random) name() string { return fmt.Sprintf("%08x%08x", d.below(1<<30), d.below(1<<30)) }

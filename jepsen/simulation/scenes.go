@@ -17,7 +17,9 @@ import (
 	raftwal "github.com/hashicorp/raft-wal"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
-	"github.com/holdfast-rollup/holdfast/cluster/storage"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
+	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/volume"
 )
 
 // A scene brings faults in an order that chance would seldom find. It forges no message: it only acts as networks, disks,
@@ -60,12 +62,12 @@ func anyLeads(replicas []*replica) func() bool {
 func returningLeader(s *simulation, leader *replica, followers []*replica) {
 	s.net.isolate(leader)
 	for _, r := range followers {
-		r.current().mount.setFaults(func(a *diskFaults) { a.slowStart = 700*time.Millisecond + s.schedule.upTo(600*time.Millisecond) })
-		defer r.current().mount.setFaults(func(a *diskFaults) { a.slowStart = 0 })
+		r.current().stores.setFaults(func(a *diskFaults) { a.slowStart = 700*time.Millisecond + s.schedule.upTo(600*time.Millisecond) })
+		defer r.current().stores.setFaults(func(a *diskFaults) { a.slowStart = 0 })
 	}
 	s.net.pass(func(from, to *replica, request any) bool {
 		if from != leader && isHeartbeat(request) { // the successor is known, and its followers are quick
-			to.current().mount.setFaults(func(a *diskFaults) { a.slowStart = 0 })
+			to.current().stores.setFaults(func(a *diskFaults) { a.slowStart = 0 })
 		}
 		return true
 	})
@@ -76,7 +78,7 @@ func returningLeader(s *simulation, leader *replica, followers []*replica) {
 // overtakenHeartbeat has a follower learn of a term by a heartbeat, and write it so slowly that the next election comes first.
 func overtakenHeartbeat(s *simulation, leader *replica, followers []*replica) {
 	slow := followers[0]
-	slow.current().mount.setFaults(func(a *diskFaults) { a.slowTerm = stallLimit })
+	slow.current().stores.setFaults(func(a *diskFaults) { a.slowTerm = stallLimit })
 	s.net.pass(func(_, to *replica, request any) bool { return to != slow || isHeartbeat(request) })
 	s.makeLeader(followers[1])
 	time.Sleep(100*time.Millisecond + s.schedule.upTo(100*time.Millisecond))
@@ -107,7 +109,7 @@ func halfAVote(s *simulation, leader *replica, followers []*replica) {
 	})
 	_ = leader.current().transfer(behind) // fails, as its requests hang
 	_ = leader.current().probeWrite()
-	voter.current().mount.setFaults(func(a *diskFaults) {
+	voter.current().stores.setFaults(func(a *diskFaults) {
 		a.cutsPower, a.synced = func(key string) bool { return strings.HasPrefix(key, "LastVote") }, true
 	})
 	_ = leader.current().transfer(voter) // the voter votes for itself
@@ -121,7 +123,7 @@ func halfAVote(s *simulation, leader *replica, followers []*replica) {
 // failedRotation has a log fail as raft-wal does after it once could not make a file: until the process ends.
 func failedRotation(s *simulation, _ *replica, _ []*replica) {
 	p := s.replicas[s.schedule.below(len(s.replicas))].current()
-	p.mount.setFaults(func(a *diskFaults) { a.refuses = raftwal.ErrSealed })
+	p.stores.setFaults(func(a *diskFaults) { a.refuses = raftwal.ErrSealed })
 	s.recovers()
 	s.expectAlarm(p, "this process must end")
 }
@@ -130,13 +132,13 @@ func failedRotation(s *simulation, _ *replica, _ []*replica) {
 func fullDiskAtAConflict(s *simulation, leader *replica, followers []*replica) {
 	s.net.isolate(leader)
 	writeUncommitted(leader)
-	leader.current().mount.setFaults(func(a *diskFaults) { a.full = true })
+	leader.current().stores.setFaults(func(a *diskFaults) { a.full = true })
 	await(election, anyLeads(followers))
 	s.expectAlarm(leader.current(), "no transitions are taken")
 	s.net.rejoin(leader)
 	time.Sleep(time.Second)
 	s.listsUnhealthy(leader, "its disk is full")
-	leader.current().mount.setFaults(func(a *diskFaults) { a.full = false })
+	leader.current().stores.setFaults(func(a *diskFaults) { a.full = false })
 }
 
 var claimedIndex = regexp.MustCompile(`"Index":\d+`)
@@ -144,17 +146,13 @@ var claimedIndex = regexp.MustCompile(`"Index":\d+`)
 // flippedBit changes one bit of the index that a stopped replica's newest snapshot claims.
 func flippedBit(s *simulation, _ *replica, followers []*replica) {
 	r := followers[0]
-	d := r.current().crash()
-	flipped, err := flipIndex(d.dir)
-	if s.must(err); !flipped {
-		return
+	dir := s.place(r.current().crash())
+	flipped, err := flipIndex(dir)
+	if s.must(err); flipped {
+		s.start(r, s.imageOf(dir))
+		s.expectAlarm(r.current(), "quarantined")
+		s.trace.reach("path", "damaged snapshot")
 	}
-	if err = s.open(r, d); errors.Is(err, storage.ErrDamagedLog) {
-		s.start(r, s.emptyDisk()) // the log continues no older snapshot, and a node cannot set simulated stores aside
-		return
-	}
-	s.must(err)
-	s.expectAlarm(r.current(), "snapshot could not be restored")
 }
 
 // flipIndex reports false if the directory has no snapshot.
@@ -182,14 +180,14 @@ func lateFailure(s *simulation, leader *replica, followers []*replica) {
 	victim := followers[0].current()
 	s.net.pass(func(from, _ *replica, request any) bool { return from != leader || isHeartbeat(request) })
 	writeUncommitted(leader)
-	victim.mount.setFaults(func(a *diskFaults) { a.failsLate = true })
+	victim.stores.setFaults(func(a *diskFaults) { a.failsLate = true })
 	s.net.pass(func(from, to *replica, request any) bool {
 		return from != leader || isHeartbeat(request) || to == victim.replica
 	})
-	await(time.Second, func() bool { return !victim.mount.currentFaults().failsLate })
+	await(time.Second, func() bool { return !victim.stores.currentFaults().failsLate })
 	s.net.isolate(leader)
 	time.Sleep(time.Millisecond)
-	victim.mount.setFaults(func(a *diskFaults) { a.cutsPower, a.synced = func(key string) bool { return key == logKey }, true })
+	victim.stores.setFaults(func(a *diskFaults) { a.cutsPower, a.synced = func(key string) bool { return key == logKey }, true })
 	victim.pause(election)
 	victim.crash()
 	s.heal()
@@ -209,6 +207,13 @@ func slowRestore(s *simulation, _ *replica, followers []*replica) {
 	p.restore.Store(int64(4 * time.Second))
 	defer p.restore.Store(0)
 	s.net.isolate(p.replica)
+	busy, stop := context.WithCancel(context.Background())
+	defer stop()
+	go func() {
+		for s.shortLog && harness.Sleep(busy, 40*time.Millisecond) {
+			_ = s.atLeader((*process).probeWrite)
+		}
+	}()
 	time.Sleep(2500 * time.Millisecond)
 	s.heal()
 	s.recovers()
@@ -218,7 +223,7 @@ func slowRestore(s *simulation, _ *replica, followers []*replica) {
 // copy. Together with the minority it is a majority that lacks acknowledged writes.
 func olderCopy(s *simulation, _ *replica, followers []*replica) {
 	victim, away := followers[0], followers[len(followers)/2:]
-	copied := victim.current().mount.copy()
+	copied := victim.current().snapshot()
 	time.Sleep(promisesNoted)
 	for _, r := range away {
 		r.current().crash()
@@ -233,19 +238,25 @@ func olderCopy(s *simulation, _ *replica, followers []*replica) {
 	s.expectAlarm(victim.current(), "has forgotten something")
 }
 
-// majorityOfCopies brings a majority back from older copies. The cluster must halt, name the exits, and go on with the newest
-// disks.
+// majorityOfCopies brings a majority back from older copies, before the others. A replica sees that its files were
+// copied, but not that its volume was restored, so then the operator says so. The cluster must halt, name the exits, and
+// go on with the newest disks.
 func majorityOfCopies(s *simulation, _ *replica, followers []*replica) {
 	victims := followers[:len(s.replicas)/2+1]
-	older, newest := map[*replica]*disk{}, map[*replica]*disk{}
+	older, newest := map[*replica]volume.Image{}, map[*replica]volume.Image{}
 	for _, r := range victims {
-		older[r] = r.current().mount.copy()
+		older[r] = r.current().snapshot()
 	}
 	time.Sleep(promisesNoted)
 	s.crashAll()
 	for _, r := range victims {
 		newest[r] = r.current().crash()
-		s.start(r, older[r])
+		if s.schedule.chance(50) {
+			s.start(r, older[r].Copied())
+		} else {
+			s.start(r, older[r], func(c *config.Config) { c.Raft.AwaitVoters = "always" })
+		}
+		s.sleepRandom()
 	}
 	s.restartEnded()
 	if await(election, anyLeads(s.replicas)) {
@@ -261,7 +272,7 @@ func majorityOfCopies(s *simulation, _ *replica, followers []*replica) {
 // deletedDirectory deletes the data directory under a running replica.
 func deletedDirectory(s *simulation, _ *replica, _ []*replica) {
 	p := s.replicas[s.schedule.below(len(s.replicas))].current()
-	p.mount.delete()
+	s.must(errors.Join(os.Rename(p.dir, p.dir+".deleted"), p.volume.Synced(s.root)))
 	s.listsUnhealthy(p.replica, "it acknowledges entries into a deleted directory")
 	s.expectAlarm(p, "was deleted or replaced")
 }
@@ -293,15 +304,15 @@ func leaderAhead(s *simulation, _ *replica, _ []*replica) {
 
 // hungDisk hangs the leader's writes. Another replica must take writes long before the leader's process has ended.
 func hungDisk(s *simulation, leader *replica, _ []*replica) {
-	leader.current().mount.setFaults(func(a *diskFaults) { a.hangs = true })
-	s.within(10*time.Second, "write after the leader's disk hung", func() error { return s.atLeader((*process).probeWrite) })
+	leader.current().stores.setFaults(func(a *diskFaults) { a.hangs = true })
+	s.within(6*time.Second, "write after the leader's disk hung", func() error { return s.atLeader((*process).probeWrite) })
 	s.expectAlarm(leader.current(), "has not returned")
 	leader.current().crash()
 }
 
 // firewall lets a follower call the others, and blocks all calls to it.
 func firewall(s *simulation, _ *replica, followers []*replica) {
-	s.net.pass(func(_, to *replica, _ any) bool { return to != followers[0] })
+	s.net.block(func(_, listener *replica) bool { return listener == followers[0] })
 	s.listsUnhealthy(followers[0], "the leader cannot reach it")
 }
 
@@ -310,27 +321,36 @@ func newAddresses(s *simulation, _ *replica, _ []*replica) {
 	time.Sleep(probeLimit) // each replica has noted the members
 	s.crashAll()
 	for _, r := range s.replicas {
-		r.addr += ".moved"
+		r.addr = s.freeAddress()
 	}
 	s.restartEnded()
+	var peers []cluster.Peer
+	for _, r := range s.replicas {
+		peers = append(peers, cluster.Peer{ID: r.id, Addr: r.addr})
+	}
 	for _, r := range s.replicas {
 		s.expectAlarm(r.current(), "other addresses")
-		_, err := cluster.Readdress(r.current().crash().dir, s.peers())
+		dir := s.place(r.current().crash())
+		_, err := cluster.Readdress(dir, peers)
 		s.must(err)
+		r.current().left = s.imageOf(dir)
 	}
 }
 
 // clone runs a second process on a copy of a member's disk, on another host. Later the two hosts do not reach each other.
 func clone(s *simulation, _ *replica, _ []*replica) {
 	r := s.replicas[s.schedule.below(len(s.replicas))]
-	second, err := s.launch(r, r.current().mount.copy())
+	second, err := s.launch(r, r.current().snapshot().Copied(), func(c *config.Config) {
+		c.Raft.Advertise, c.RPC.Advertise = c.Raft.Bind, c.RPC.Bind
+		c.Raft.Bind, c.RPC.Bind = s.freeAddress(), s.freeAddress()
+	})
 	if s.must(err); err != nil {
 		return
 	}
 	defer second.crash()
 	s.expectAlarm(second, "another process runs")
 	s.expectAlarm(r.current(), "another process runs")
-	s.net.pass(func(from, to *replica, _ any) bool { return from != to })
+	s.net.block(func(dialler, listener *replica) bool { return dialler == listener })
 	before := r.current().node.Membership().Index
 	if time.Sleep(3 * time.Second); r.current().node.Membership().Index != before {
 		s.checks.fail("the leader takes a clone for %s, and the original loses its vote", r.id)
@@ -352,8 +372,8 @@ func removal(s *simulation, leader *replica, followers []*replica) {
 	s.heal()
 	s.expectAlarm(r.current(), "was removed from the cluster")
 	s.within(reportLimit, "silence", func() error {
-		before := r.current().calls.Load()
-		if time.Sleep(time.Second); r.current().calls.Load() > before {
+		before := r.current().sent.Load()
+		if time.Sleep(time.Second); r.current().sent.Load() > before {
 			return fmt.Errorf("%s was removed and goes on calling", r.id)
 		}
 		return nil

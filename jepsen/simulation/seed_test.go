@@ -12,19 +12,22 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
-	"testing/synctest"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 )
 
-var keepFlag = flag.String("keep", "", "the directory that gets a seed's timeline, steps and logs; an absolute path")
+var keepFlag = flag.String("keep", "", "the directory that gets a seed's timeline, steps and logs, or the mutants; an absolute path")
 
 // outcome is what the process of a seed reports.
 type outcome struct {
 	Summary
 	Counts                   [eventCount]int
 	Trace, Timeline, Finding string
+	Reached                  map[string]int
+	Seconds, CPUSeconds      float64 // simulated, and used
 }
 
 const outcomeFile = "outcome.json"
@@ -44,8 +47,9 @@ func simulate(t *testing.T, seed uint64, env ...string) (o outcome) {
 			t.Fatalf("seed %d is flagged: %s\nreplay it: make simulate SEED=%[1]d\n%[3]s%s", seed, o.Finding, o.Timeline, out)
 		case err != nil:
 			t.Fatalf("seed %d crashed: %v\nreplay it: make simulate SEED=%[1]d\n%[3]s", seed, err, out)
+		case !simtime.Replays(): // how much it shows depends on the machine
 		case o.Acknowledged < 100 || o.Batches < 3 || o.Deposits+o.Withdrawals == 0 ||
-			leased(seed) && o.Epochs < 2 || proved(seed) && o.Counts[proofRecorded] == 0:
+			deploymentOf(seed).leased && o.Epochs < 2 || deploymentOf(seed).proved && o.Counts[proofRecorded] == 0:
 			t.Fatalf("seed %d: the run shows nothing: %+v", seed, o.Summary)
 		}
 		t.Logf("seed %d holds: %+v", seed, o.Summary)
@@ -60,28 +64,33 @@ func TestOneSeed(t *testing.T) {
 		t.Skip("the other tests run it, for each seed")
 	}
 	t.Chdir(scratch(t)) // so that paths, and the errors that name them, are the same in each run
-	synctest.Test(t, func(t *testing.T) {
-		var log bytes.Buffer
-		var tr trace
-		summary, err := run(t.Context(), *seedFlag, ".", slog.New(slog.NewTextHandler(&log, nil)), &tr)
-		o := outcome{Summary: summary, Counts: summary.Events.counts, Trace: tr.hash(), Timeline: tr.timeline.String()}
-		if err != nil {
-			o.Finding = err.Error()
-			if !simtime.Replays() { // the seed may never fail again
-				t.Logf("the replicas' logs:\n%s", &log)
-			}
+	var log bytes.Buffer
+	var tr trace
+	summary, err := run(t.Context(), *seedFlag, ".", slog.New(slog.NewTextHandler(&log, nil)), &tr)
+	o := outcome{Summary: summary, Counts: summary.Events.counts, Trace: tr.hash(), Timeline: tr.timeline.String()}
+	o.Reached, o.Seconds, o.CPUSeconds = tr.reached, time.Since(tr.began).Seconds(), cpuTime().Seconds()
+	if err != nil {
+		o.Finding = err.Error()
+		if !simtime.Replays() { // the seed may never fail again
+			t.Logf("the replicas' logs:\n%s", &log)
 		}
-		reported, err := json.Marshal(o)
-		err = errors.Join(err, os.MkdirAll(*keepFlag, 0o750))
-		for name, content := range map[string][]byte{
-			outcomeFile: reported, "timeline": tr.timeline.Bytes(), "steps": tr.steps.Bytes(), "logs": log.Bytes(),
-		} {
-			err = errors.Join(err, os.WriteFile(filepath.Join(*keepFlag, name), content, 0o600))
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	})
+	}
+	reported, err := json.Marshal(o)
+	err = errors.Join(err, os.MkdirAll(*keepFlag, 0o750))
+	for name, content := range map[string][]byte{
+		outcomeFile: reported, "timeline": tr.timeline.Bytes(), "steps": tr.steps.Bytes(), "logs": log.Bytes(),
+	} {
+		err = errors.Join(err, os.WriteFile(filepath.Join(*keepFlag, name), content, 0o600))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func cpuTime() time.Duration {
+	var used syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &used) // it fails only for a wrong argument
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }
 
 // scratch returns a directory that ends with the test. It is in memory where the host has such a place, because the

@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"time"
 
+	"google.golang.org/grpc"
+
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
+	rpcclient "github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 // Two sequencers compete for the lease, and both misbehave in every way that the lease must survive. They act on stale
@@ -20,13 +23,10 @@ import (
 
 const (
 	leaseDuration = time.Second
+	checkedMode   = pb.CoreMode_CORE_MODE_CHECKED
 	// operatorRollback is the reason of the rollbacks that no reorganization causes.
 	operatorRollback = "an operator drops the open batch"
 )
-
-// leased reports whether sequencers compete in a seed. Eleven has no factor in common with the other kinds of seeds, or with
-// the number of scenes.
-func leased(seed uint64) bool { return seed%11 >= 7 }
 
 // sequencer is one of the two.
 type sequencer struct {
@@ -48,7 +48,7 @@ func (s *simulation) compete(ctx, faulty context.Context, name string) error {
 		if err == nil {
 			err = q.hold(ctx, faulty, g)
 		}
-		if err != nil && !errors.Is(err, fsm.ErrFenced) {
+		if err != nil && !errors.Is(err, rpcclient.ErrSessionLost) {
 			return fmt.Errorf("sequencer %s: %w", name, err)
 		}
 	}
@@ -57,22 +57,25 @@ func (s *simulation) compete(ctx, faulty context.Context, name string) error {
 
 func (q *sequencer) lead(ctx context.Context, epoch uint64) (*grant, error) {
 	q.leads++
-	c := command.Lead{
-		ExpectedEpoch: epoch, TakeOver: q.sim.random.chance(10), Owner: q.name,
-		Nonce: [16]byte{q.name[0], byte(q.leads), byte(q.leads >> 8)},
-		Terms: command.LeaseTerms{Holder: q.name, DurationMs: leaseDuration.Milliseconds(), GraceMs: 10_000},
+	q.lineage = q.sim.lineage.Load()
+	g := &grant{renewed: time.Now(), asked: &pb.LeadRequest{
+		ExpectedEpoch: epoch, TakeOver: q.sim.random.chance(10), Holder: q.name, DurationMs: leaseDuration.Milliseconds(),
+		Nonce: fmt.Appendf(nil, "%.1s%015d", q.name, q.leads), Mode: pb.CoreMode_CORE_MODE_ATTESTED,
+	}}
+	if q.sim.random.chance(q.sim.checked) {
+		g.asked.Mode = checkedMode
 	}
-	if q.sim.random.chance(40) {
-		c.Terms.Mode = command.Checked
-	}
-	called := time.Now()
-	r, err := q.propose(ctx, command.TypeLead, func(nowMs int64) []byte { c.TimeMs = nowMs; return c.Append(nil) })
+	err := q.atLeader(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
+		r, err := pb.NewCoreServiceClient(conn).Lead(ctx, g.asked)
+		g.epoch, g.session, g.granted = r.GetLease().GetEpoch(), r.GetSession(), time.Now()
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	q.session, q.next = r.Lease.Session, 1
-	g := &grant{asked: c, lease: *r.Lease, index: r.Index, granted: time.Now(), renewed: called}
-	q.sim.grants.add(g)
+	began, _ := q.lineage.grants.began.Load(g.epoch)
+	q.session, q.next, g.index = g.session, 1, began.(uint64)
+	q.lineage.grants.add(g)
 	return g, nil
 }
 
@@ -80,7 +83,7 @@ func (q *sequencer) lead(ctx context.Context, epoch uint64) (*grant, error) {
 func (q *sequencer) hold(ctx, faulty context.Context, g *grant) (err error) {
 	s := q.sim
 	var core *state.Native
-	if g.lease.Mode == command.Checked {
+	if g.asked.GetMode() == checkedMode {
 		if core, err = s.loadCore(ctx, g.index); err != nil {
 			return err
 		}
@@ -92,11 +95,11 @@ func (q *sequencer) hold(ctx, faulty context.Context, g *grant) (err error) {
 			time.Sleep(leaseDuration - 100*time.Millisecond + s.random.upTo(leaseDuration))
 		case lot < 8:
 			g.resigned = true
-			err = q.change(ctx, command.LeaseResign)
+			err = q.atLeader(ctx, q.resign)
 		case lot < 10:
 			s.dropOpenBatch(ctx)
 		case lot < 25:
-			if err = q.change(ctx, command.LeaseRenew); err == nil {
+			if err = q.atLeader(ctx, q.renew); err == nil {
 				g.renewed = called
 			}
 		default:
@@ -109,10 +112,13 @@ func (q *sequencer) hold(ctx, faulty context.Context, g *grant) (err error) {
 	return err
 }
 
-func (q *sequencer) change(ctx context.Context, action command.LeaseAction) error {
-	_, err := q.propose(ctx, command.TypeLeaseChange, func(nowMs int64) []byte {
-		return command.LeaseChange{Action: action, Session: q.session, TimeMs: nowMs}.Append(nil)
-	})
+func (q *sequencer) renew(ctx context.Context, conn grpc.ClientConnInterface) error {
+	_, err := pb.NewCoreServiceClient(conn).Renew(ctx, &pb.RenewRequest{Session: q.session})
+	return err
+}
+
+func (q *sequencer) resign(ctx context.Context, conn grpc.ClientConnInterface) error {
+	_, err := pb.NewCoreServiceClient(conn).Resign(ctx, &pb.ResignRequest{Session: q.session})
 	return err
 }
 
@@ -127,24 +133,26 @@ func (q *sequencer) trade(ctx context.Context, core *state.Native) error {
 			break
 		}
 		var r state.Receipt
-		programOf(s.seed).Apply(core, &subs[i].Transition, &r, nil)
+		s.program.Apply(core, &subs[i].transition, &r, nil)
 		sums := core.Checksums()
 		if wrong[i] = s.random.chance(3); wrong[i] {
 			sums.Orders++
 		} else {
-			s.grants.vouch(core.Counters().Sequence)
+			raise(&s.vouched, core.Counters().Sequence)
 		}
-		subs[i].Claim = command.Claim{
+		subs[i].claim = command.Claim{
 			Orders: sums.Orders, Funds: sums.Funds, Covers: command.OrdersAndFunds, Accepted: r.Code == state.Accepted,
 		}
 	}
 	receipts, err := q.send(ctx, subs)
 	for i, r := range receipts {
 		switch {
-		case r.Status == session.Fenced:
-			return fsm.ErrFenced
-		case r.Status != session.Reverted && wrong[i] != (r.Code == state.ClaimDiffers):
-			return fmt.Errorf("invariant 15: a claim is wrong: %t, and its receipt says %s", wrong[i], r.Code)
+		case r.GetStatus() == fenced:
+			return rpcclient.ErrFenced
+		case s.limited && subs[i].transition.Kind == command.Withdraw && state.Code(r.GetCode()) == state.ClaimDiffers:
+			s.count(limitEndedLease) // a known fault: no core can predict that the daily limit rejects a withdrawal
+		case r.GetStatus() != reverted && wrong[i] != (state.Code(r.GetCode()) == state.ClaimDiffers):
+			return fmt.Errorf("invariant 15: a claim is wrong: %t, and its receipt says %s", wrong[i], r.GetCodeName())
 		}
 	}
 	return err
@@ -201,16 +209,6 @@ func (s *simulation) creditLate(ctx context.Context) {
 	}
 }
 
-// countRollbacks counts either the operator's rollbacks, or the others.
-func countRollbacks(rollbacks []cursor.RollbackRecord, byOperator bool) (n int) {
-	for _, r := range rollbacks {
-		if (r.Reason == operatorRollback) == byOperator {
-			n++
-		}
-	}
-	return n
-}
-
 // attest states the checksums of the newest batch, in the name of whichever core counts, until ctx ends. It is slow enough
 // that anchors wait for it.
 func (s *simulation) attest(ctx context.Context) {
@@ -220,16 +218,21 @@ func (s *simulation) attest(ctx context.Context) {
 			continue
 		}
 		b, err := p.machine.SealedHeader(p.machine.Position().Batch)
-		if err != nil {
+		if err != nil || b.Checksums == nil {
 			continue // there is none yet, or a rollback has just removed it
 		}
-		s.grants.vouch(b.Header.LastSequence)
-		e := cursor.Attested{
-			Core: p.machine.Cursor().CountingCore(), Batch: b.Header.Number, Sealed: b.Hash, Stated: *b.Checksums,
-			TimeMs: p.node.TimeMs(),
+		sums := *b.Checksums
+		if s.day.wrongCore.Load() {
+			sums.Orders++
+		} else {
+			raise(&s.vouched, b.Header.LastSequence)
+		}
+		statement := &pb.AttestRequest{
+			Core: p.machine.Cursor().CountingCore(), HeaderHash: b.Hash[:], Checksums: wire.Checksums(sums),
 		}
 		attempt, cancel := context.WithTimeout(ctx, time.Second)
-		_, _ = p.node.Propose(attempt, command.TypeCursor, cursor.Append(nil, e)) // the next one covers this one
+		// If it fails, the next one covers it.
+		_, _ = rpcclient.AskAt(attempt, s.api, p.replica.rpcAddr, pb.NewCoreServiceClient, pb.CoreServiceClient.Attest, statement)
 		cancel()
 	}
 }

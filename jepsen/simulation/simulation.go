@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -15,11 +16,11 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
-	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/chain"
+	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
+	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
+	rpcclient "github.com/holdfast-rollup/holdfast/rpc/client"
 )
-
-// Every goroutine of a run ends before Run returns.
 
 // Summary counts the events of a run, so that a test sees whether they occurred.
 type Summary struct {
@@ -32,87 +33,144 @@ type Summary struct {
 }
 
 const (
-	clientCount = 3
-	runLimit    = 5 * time.Minute // of simulated time
-	// stragglers is how long messages and Raft's timers may outlive a node.
-	stragglers = 30 * time.Second
+	runLimit = 10 * time.Minute // of simulated time
+	// settleLimit is how long everything may take to become final after the faults.
+	settleLimit = 90 * time.Second
 )
 
 type simulation struct {
+	plan
+	day         day
+	watcherAddr string
 	seed        uint64
-	root        string       // holds the data directories
-	disks       atomic.Int64 // made so far
+	root        string // holds the data directories, keys and backups
+	disks       disks
+	outside     *process // clients, provers, the watcher and the operator
+	api         *rpcclient.Client
+	first       *lineage
+	lineage     atomic.Pointer[lineage] // the newest
+	vouched     atomic.Uint64           // the highest accepted sequence whose checksums a core has ever stated correctly
 	random      *random
 	schedule    *random // draws the faults, so that the order of goroutines does not change them
 	net         *network
 	l1          *l1
-	archive     sync.Map                      // content by name
+	archive     sync.Map                      // an object by name
 	archiveHung atomic.Pointer[chan struct{}] // closed at the end of the latest hang of the whole archive
 	anchors     anchorHistory
 	events      eventCounters
 	unreliable  atomic.Bool // L1, archive, executors and provers fail now and then
 	replicas    []*replica
 	acked       acknowledged
-	grants      grants
 	checks      *checks
-	promises    promises
 	summary     Summary
 	log         *slog.Logger
 	trace       *trace
 	flowMu      sync.Mutex // guards flow
 	flow        workload.Flow
-	earlyCredit bool // deposits are credited after one block, not at finality
-	shortLog    bool // replicas compact all but ten entries, so that one that was away needs a snapshot
 	setup       []command.Transition
+	imported    uint64 // the last batch of the import, which no incident removes
 	traders     traders
 	orphaned    atomic.Int64 // deposits that a reorganization took out of the record
 }
 
+// outsideBubbles runs functions outside any testing/synctest bubble.
+var outsideBubbles = func() chan<- func() {
+	functions := make(chan func())
+	go func() {
+		for f := range functions {
+			go f()
+		}
+	}()
+	return functions
+}()
+
 // Run simulates one seed and returns the first broken invariant. It leaves the replicas' data directories in dir.
-func Run(ctx context.Context, seed uint64, dir string, log *slog.Logger) (Summary, error) {
-	return run(ctx, seed, dir, log, new(trace))
+//
+// Unless the process runs under package simtime, the run uses the real clock and has few faults. It then leaves the
+// caller's synctest bubble, if there is one, because real sockets would stop that bubble's clock.
+func Run(ctx context.Context, seed uint64, dir string, log *slog.Logger) (summary Summary, err error) {
+	if simtime.Active() {
+		return run(ctx, seed, dir, log, new(trace))
+	}
+	var cancelled atomic.Bool
+	var running sync.Mutex // unlike a channel, it may cross the bubble's border
+	defer context.AfterFunc(ctx, func() { cancelled.Store(true) })()
+	running.Lock()
+	outsideBubbles <- func() { //nolint:contextcheck // ctx belongs to the bubble
+		defer running.Unlock()
+		detached, cancel := context.WithCancel(context.Background())
+		defer cancel()
+		go func() {
+			await(runLimit, func() bool { return cancelled.Load() || detached.Err() != nil })
+			cancel()
+		}()
+		summary, err = run(detached, seed, dir, log, new(trace))
+	}
+	running.Lock()
+	defer running.Unlock()
+	return summary, err
 }
 
 // run is Run with the caller's trace.
 func run(ctx context.Context, seed uint64, dir string, log *slog.Logger, tr *trace) (Summary, error) {
-	tr.began = time.Now()
+	tr.began, tr.reached = time.Now(), map[string]int{}
 	ctx, cancel := context.WithTimeout(ctx, runLimit)
 	defer cancel()
 	d := newRandom(seed)
-	flow, err := workload.Generator(seed, workload.Options{Accounts: 12, Markets: 2, Live: 40})
-	if err != nil {
-		return Summary{}, err
+	s := &simulation{
+		plan: planOf(seed), seed: seed, root: dir, random: d, schedule: newRandom(^seed), net: newNetwork(d),
+		log: log, trace: tr, first: &lineage{},
 	}
-	s := &simulation{seed: seed, root: dir, random: d, schedule: newRandom(^seed), net: newNetwork(d), log: log, flow: flow, setup: flow.Setup()}
-	s.earlyCredit, s.shortLog = seed%3 == 0, seed%2 == 1
-	s.trace = tr
-	s.checks = newChecks(func() []command.Transition { return s.l1.finalQueue() }, func() {
+	tr.note("setup", "%+v", s.deployment)
+	tr.note("plan", "%s", strings.Join(s.names(), ", "))
+	s.lineage.Store(s.first)
+	s.l1, s.outside = newL1(s), s.newProcess(&replica{id: "outside"})
+	defer s.outside.powerOff()
+	s.checks = newChecks(s.l1.finalQueue, func() {
 		tr.note("FLAGGED", "a check fails, and the run ends")
 		cancel()
 	})
-	s.l1 = newL1(s, s.setup)
-	s.traders = newTraders(s.setup)
-	ids := []string{"a", "b", "c"}
-	if seed%5 == 0 {
-		ids = append(ids, "d", "e")
-	}
-	for _, id := range ids {
-		s.replicas = append(s.replicas, &replica{id: id, addr: id})
-	}
-	tr.note("setup", "%d replicas, program %d, lease %t, proofs %t, early credit %t, short log %t",
-		len(ids), programOf(seed), leased(seed), proved(seed), s.earlyCredit, s.shortLog)
-	d.faulty.Store(true)
-	for _, r := range s.replicas {
-		s.must(s.open(r, s.emptyDisk()))
-	}
-	if s.checks.err() == nil {
+	if s.must(s.install(ctx)); s.checks.err() == nil {
 		s.must(s.play(ctx, cancel))
 	}
 	s.crashAll()
-	time.Sleep(stragglers)
 	s.summary.Events = s.events.load()
 	s.summary.Reorgs = s.summary.Events.counts[reorg]
 	return s.summary, s.checks.err()
+}
+
+// install deploys the contract, and starts the replicas.
+func (s *simulation) install(ctx context.Context) (err error) {
+	if s.flow, err = workload.Generator(s.seed, workload.Options{Accounts: 12, Markets: 2, Live: 40}); err != nil {
+		return err
+	}
+	s.setup = s.flow.Setup()
+	for _, id := range []string{"a", "b", "c", "d", "e"}[:s.replicaCount] {
+		s.replicas = append(s.replicas, &replica{id: id, addr: s.freeAddress(), rpcAddr: s.freeAddress()})
+	}
+	if err = errors.Join(os.MkdirAll(s.root, 0o750), s.writeSecrets(), s.followSyncs(), s.l1.serveEndpoints()); err != nil {
+		return err
+	}
+	if err = s.l1.deploy(ctx, s.setup); err != nil {
+		return err
+	}
+	s.traders = newTraders(s.setup)
+	s.random.faulty.Store(simtime.Active())
+	for _, r := range s.replicas {
+		s.start(r, nil)
+	}
+	s.api, err = s.connect()
+	return err
+}
+
+// freeAddress reserves an address at which a replica can listen in all its lives.
+func (s *simulation) freeAddress() string {
+	l, err := loopback.Listen()
+	if s.must(err); err != nil {
+		return ""
+	}
+	s.must(l.Close())
+	return l.Addr().String()
 }
 
 // must ends the run if there is an error.
@@ -120,24 +178,6 @@ func (s *simulation) must(err error) {
 	if err != nil {
 		s.checks.fail("%w", err)
 	}
-}
-
-func (s *simulation) genesis() command.Genesis {
-	g := command.Genesis{
-		ChainID: chain.ID, Contract: command.Address(s.l1.address), ProgramVersion: uint32(programOf(s.seed)),
-		PayloadKind: 1, Limits: command.DefaultLimits(),
-	}
-	g.Limits.RecentVersions = 4 // few, so that runs release some
-	if s.earlyCredit {
-		g.DepositDepth = 1
-	}
-	if leased(s.seed) {
-		g.MinVersion, g.CoreRequired, g.CoreName = fsm.Cores, true, "follower"
-	}
-	if programOf(s.seed) >= state.Version2 {
-		g.MinVersion = fsm.Version
-	}
-	return g
 }
 
 // play runs clients, chain and faults to the end and checks the end.
@@ -149,52 +189,44 @@ func (s *simulation) play(ctx context.Context, cancel context.CancelFunc) error 
 	defer endFaults()
 	background.Go(func() { s.mine(ctx, faulty) })
 	background.Go(func() { s.watch(ctx) })
-	first := &client{sim: s}
-	if err := errors.Join(first.setup(ctx), s.awaitImportSealed(ctx)); err != nil {
+	defer func() { _ = s.api.Close() }()
+	if err := errors.Join(s.importBook(ctx), s.awaitImportSealed(ctx)); err != nil {
 		return err
 	}
 	background.Go(func() { s.claimWithdrawals(ctx) })
-	if proved(s.seed) {
-		for id := range byte(proverCount) {
-			background.Go(func() { s.prove(ctx, id+1) })
-		}
+	if s.limited {
+		s.limitWithdrawals()
 	}
-	if programOf(s.seed) >= state.Version2 {
+	if s.watched {
+		s.watcherAddr = s.freeAddress()
+		background.Go(func() { s.must(s.runWatcher(ctx, faulty)) })
+	}
+	if s.proved {
+		background.Go(func() { s.must(s.prove(ctx)) })
+	}
+	if s.program >= state.Version2 {
 		clients.Go(func() { s.requestExits(faulty) })
 	}
 	clients.Go(func() { s.disturbL1(faulty) })
 	clients.Go(func() { s.makeDeposits(faulty) })
 	clients.Go(func() { s.read(faulty) })
-	if leased(s.seed) {
+	if s.leased {
 		background.Go(func() { s.attest(ctx) })
-		clients.Go(func() { s.must(s.trade(ctx, faulty, 2, 3*time.Second)) }) // without the lease
+		clients.Go(func() { s.must(s.trade(ctx, faulty, 3*time.Second)) }) // without the lease
 		clients.Go(func() { s.creditLate(faulty) })
 		clients.Go(func() { s.must(s.compete(ctx, faulty, "primary")) })
 		clients.Go(func() { s.must(s.compete(ctx, faulty, "standby")) })
 	} else {
-		for i := range clientCount {
-			clients.Go(func() { s.must(s.trade(ctx, faulty, byte(i+2), 400*time.Millisecond)) })
-		}
+		clients.Go(func() { s.must(s.trade(ctx, faulty, 400*time.Millisecond)) })
+		clients.Go(func() { s.must(s.trade(ctx, faulty, 400*time.Millisecond)) })
+		clients.Go(func() { s.must(s.tradeInSessions(ctx, faulty)) })
 	}
-	s.unreliable.Store(true)
 	s.injectFaults()
-	s.unreliable.Store(false)
 	s.trace.note("calm", "the faults end, and everything must become final")
 	endFaults()
+	defer time.AfterFunc(settleLimit, cancel).Stop()
 	clients.Wait()
 	return s.finish(ctx)
-}
-
-func (c *client) setup(ctx context.Context) error {
-	if err := c.open(ctx, 1); err != nil {
-		return err
-	}
-	for chunk := range slices.Chunk(c.sim.setup, 25) {
-		if _, err := c.send(ctx, c.number(chunk)); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // awaitImportSealed waits until the import is sealed. So no deposit shares a batch with it, and an orphaned deposit does
@@ -207,40 +239,10 @@ func (s *simulation) awaitImportSealed(ctx context.Context) error {
 			return fmt.Errorf("the import is not sealed: %s", s.describe())
 		}
 	}
-	return nil
-}
-
-// trade is one client's life, which lasts as long as the faults. Where the cluster takes keys, every second
-// group has them.
-func (s *simulation) trade(ctx, faulty context.Context, nonce byte, longestPause time.Duration) error {
-	c := &client{sim: s}
-	if err := c.open(ctx, nonce); err != nil {
-		return err
-	}
-	takesKeys := leased(s.seed) || programOf(s.seed) >= state.Version2
-	for group := 0; faulty.Err() == nil; group++ {
-		name := c.number
-		if takesKeys && group%2 == 1 {
-			name = c.withKeys
-		}
-		if _, err := c.send(ctx, name(s.nextTransitions())); err != nil {
-			return err
-		}
-		time.Sleep(s.random.upTo(longestPause))
+	for _, r := range s.replicas {
+		s.imported = max(s.imported, r.current().machine.Position().Batch)
 	}
 	return nil
-}
-
-// nextTransitions returns the next few transitions of the flow.
-func (s *simulation) nextTransitions() []command.Transition {
-	ts := make([]command.Transition, 1+s.random.below(4))
-	s.flowMu.Lock()
-	defer s.flowMu.Unlock()
-	for i := range ts {
-		s.flow.Next(&ts[i])
-		s.withdrawal(&ts[i])
-	}
-	return ts
 }
 
 // mine mines until ctx ends. After the faults it mines faster, because a run then only waits for finality.
@@ -261,8 +263,8 @@ func (s *simulation) watch(ctx context.Context) {
 			s.checks.notAhead(r.id, r.current().machine)
 		}
 		s.checks.chain(s.l1.state())
-		if leased(s.seed) {
-			s.must(s.grants.attested(s.l1.state()))
+		if s.leased {
+			s.must(s.attested(s.l1.state()))
 		}
 	}
 }
@@ -274,7 +276,7 @@ func (s *simulation) finish(ctx context.Context) error {
 			return errors.Join(fmt.Errorf("not settled: %s", s.describe()), s.balanced())
 		}
 	}
-	s.summary.Acknowledged, s.summary.Unknown = len(s.acked.records), s.acked.unknown
+	s.summary.Acknowledged, s.summary.Unknown = len(s.acked.records), int(s.acked.unknown.Load())
 	s.summary.Batches = int(s.replicas[0].current().machine.Position().Batch)
 	s.summary.Seals = s.checks.count()
 	h := s.history()
@@ -284,18 +286,26 @@ func (s *simulation) finish(ctx context.Context) error {
 			s.summary.Deposits++
 		}
 	}
-	s.summary.Orphaned, s.summary.Epochs = int(s.orphaned.Load()), len(s.grants.all)
-	rollbacks := s.replicas[0].current().machine.Cursor().Rollbacks()
-	s.summary.Rollbacks = countRollbacks(rollbacks, false)
+	s.summary.Orphaned = int(s.orphaned.Load())
 	for _, r := range s.acked.records {
-		if s.removed(r.receipt) {
+		if r.removed() {
 			s.summary.Reverted++
 		}
 	}
-	return errors.Join(
-		s.grants.check(s.acked.records, rollbacks), s.retryAll(ctx), s.againstModel(), s.onTime(),
-		s.checks.final(s.l1.state()),
-	)
+	var err error
+	if s.watched {
+		err = s.compareWatcher(ctx)
+	}
+	for l := s.first; l != nil; l = l.next {
+		s.summary.Epochs += len(l.grants.all)
+		for _, r := range l.rollbacks {
+			if strings.Contains(r.Reason, "reorganization") {
+				s.summary.Rollbacks++
+			}
+		}
+		err = errors.Join(err, l.grants.check(s.acked.records, l.rollbacks))
+	}
+	return errors.Join(err, s.retryAll(ctx), s.retryOldKeys(ctx), s.againstModel(), s.onTime(), s.checks.final(s.l1.state()))
 }
 
 // onTime checks the log's time, however wrong one replica's clock is.

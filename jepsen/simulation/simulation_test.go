@@ -3,10 +3,14 @@ package simulation
 import (
 	"cmp"
 	"flag"
+	"log/slog"
 	"math/rand/v2"
 	"os"
-	"slices"
+	"runtime"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/jepsen/seeds"
@@ -15,7 +19,7 @@ import (
 
 // TestMain keeps the tests that start processes in real time.
 func TestMain(m *testing.M) {
-	simtime.Main(m, "TestSeeds", "TestSeedsReplay", "TestSoak", "TestMutants")
+	simtime.Main(m, "TestSeeds", "TestSeedsReplay", "TestSoak", "TestMutants", "TestRunInABubble")
 }
 
 var (
@@ -30,9 +34,9 @@ func chosen(t *testing.T) (first, count uint64) {
 	if *seedFlag != 0 {
 		return *seedFlag, 1
 	}
-	usual := uint64(10)
+	usual := uint64(fewSeeds)
 	if os.Getenv("CI") == "true" {
-		usual = 76
+		usual = gateSeeds
 	} else if testing.Short() {
 		usual = 3
 	}
@@ -43,34 +47,47 @@ func chosen(t *testing.T) (first, count uint64) {
 	return first, count
 }
 
-// rareEvents need not occur within ten seeds.
-var rareEvents = []event{
-	anchorCancelled, anchorFailed, anchorReplaced, l1Refused, failpointCrash, deposedAnchoring,
-	proverGone, proverLate, proverWrongProof, proverCrash, exitCancel, rangeProved, rangeHalved,
-}
-
 // Invariants 1, 2 and 4 to 8, under seeded faults. A deposit that a reorganization orphans is taken back, one that L1 keeps
 // is credited once, and each withdrawal is paid once.
 func TestSeeds(t *testing.T) {
 	first, count := chosen(t)
-	var orphaned, rollbacks int
-	var events [eventCount]int
-	for seed := first; seed < first+count; seed++ {
-		summary := simulate(t, seed)
-		orphaned += summary.Orphaned
-		rollbacks += summary.Rollbacks
-		for e, n := range summary.Counts {
-			events[e] += n
+	if !simtime.Replays() {
+		t.Log("without the overlay of jepsen/simtime, one seed runs on the real clock, with few faults")
+		simulate(t, first)
+		return
+	}
+	simulateFrom(t, first, func(seed uint64) bool { return seed < first+count })
+}
+
+// simulateFrom runs seeds on all CPUs for as long as wanted, and reports what they have reached.
+func simulateFrom(t *testing.T, first uint64, wanted func(seed uint64) bool) {
+	t.Helper()
+	var next atomic.Uint64
+	var workers sync.WaitGroup
+	var all coverage
+	next.Store(first - 1)
+	for range runtime.GOMAXPROCS(0) {
+		workers.Go(func() {
+			for seed := next.Add(1); wanted(seed); seed = next.Add(1) {
+				if o := simulate(t, seed); o.Trace != "" { // otherwise -run has left it out
+					all.add(o)
+				}
+			}
+		})
+	}
+	workers.Wait()
+	all.report(t)
+}
+
+// Programs call Run inside a bubble, and without the overlay.
+func TestRunInABubble(t *testing.T) {
+	t.Parallel() // after the seeds, which leave no CPU for a run on the real clock
+	synctest.Test(t, func(t *testing.T) {
+		summary, err := Run(t.Context(), 1, t.TempDir(), slog.New(slog.DiscardHandler))
+		if err != nil || summary.Acknowledged == 0 || summary.Crashes == 0 {
+			t.Errorf("%+v: %v", summary, err)
 		}
-	}
-	for e := noFault + 1; e < eventCount; e++ {
-		if rare := slices.Contains(rareEvents, e); events[e] == 0 && (count >= 76 || count >= 10 && !rare) {
-			t.Errorf("none of %d seeds had the event %q", count, eventNames[e])
-		}
-	}
-	if count >= 10 && orphaned == 0 || count >= 76 && rollbacks == 0 {
-		t.Errorf("reorganizations of %d seeds took back %d recorded deposits, and %d times such as were credited", count, orphaned, rollbacks)
-	}
+	})
 }
 
 // TestSoak is `make soak`: it runs one seed after another until its time is over.
@@ -78,16 +95,12 @@ func TestSoak(t *testing.T) {
 	if *soakFlag <= 0 {
 		t.Skip("`make soak` runs it")
 	}
-	first := cmp.Or(*seedFlag, 1+rand.Uint64N(1<<31))
-	seed := first
-	for began := time.Now(); time.Since(began) < *soakFlag; seed++ {
-		simulate(t, seed)
-	}
-	t.Logf("ran the seeds %d to %d", first, seed-1)
+	began := time.Now()
+	simulateFrom(t, cmp.Or(*seedFlag, 1+rand.Uint64N(1<<31)), func(uint64) bool { return time.Since(began) < *soakFlag })
 }
 
-// A seed takes the same steps whenever the collector runs, and however many CPUs there are. Between them these seeds have
-// every configuration.
+// A seed takes the same steps whenever the collector runs, and however many CPUs there are. Two of these seeds have
+// the deployment for production.
 func TestSeedsReplay(t *testing.T) {
 	if !simtime.Replays() {
 		t.Skip("it needs the overlay of jepsen/simtime, which `make test` uses where it applies")

@@ -14,9 +14,17 @@ import (
 type trace struct {
 	began time.Time
 
-	mu       sync.Mutex   // guards the fields below
-	steps    bytes.Buffer // every message, disk write, applied entry and answer of L1, and the timeline
-	timeline bytes.Buffer // the faults, and what the cluster decided
+	mu       sync.Mutex     // guards the fields below
+	steps    bytes.Buffer   // every message, disk write, applied entry and answer of L1, and the timeline
+	timeline bytes.Buffer   // the faults, and what the cluster decided
+	reached  map[string]int // how often the run met each halt, path of recovery and duty
+}
+
+// reach counts that the run has met one thing of a kind.
+func (t *trace) reach(kind, name string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.reached[kind+": "+name]++
 }
 
 // step records something that is too frequent for the timeline.

@@ -5,6 +5,7 @@ package mutation
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,10 +16,11 @@ import (
 // of edits must stand once in the file, and is replaced by its value.
 func Overlay(t *testing.T, path string, edits map[string]string) string {
 	t.Helper()
-	path, err := filepath.Abs(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	return write(t, map[string]string{path: edited(t, path, edits)})
+}
+
+func edited(t *testing.T, path string, edits map[string]string) string {
+	t.Helper()
 	raw, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -30,11 +32,24 @@ func Overlay(t *testing.T, path string, edits map[string]string) string {
 		}
 		text = strings.Replace(text, from, to, 1)
 	}
-	dir := t.TempDir()
-	source, overlay := filepath.Join(dir, "mutant.go"), filepath.Join(dir, "overlay.json")
-	replace, err := json.Marshal(map[string]any{"Replace": map[string]string{path: source}})
-	err = errors.Join(err, os.WriteFile(source, []byte(text), 0o600), os.WriteFile(overlay, replace, 0o600))
-	if err != nil {
+	return text
+}
+
+// write returns an overlay that gives each path a text.
+func write(t *testing.T, files map[string]string) string {
+	t.Helper()
+	dir, replace := t.TempDir(), map[string]string{}
+	for path, text := range files {
+		original, err := filepath.Abs(path)
+		replacement := filepath.Join(dir, fmt.Sprint(len(replace), ".go"))
+		if err = errors.Join(err, os.WriteFile(replacement, []byte(text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		replace[original] = replacement
+	}
+	overlay := filepath.Join(dir, "overlay.json")
+	index, err := json.Marshal(map[string]any{"Replace": replace})
+	if err = errors.Join(err, os.WriteFile(overlay, index, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	return overlay

@@ -82,8 +82,8 @@ var deviceEdits = []edit{
 		"net/dial.go", "func (lc *ListenConfig) ListenPacket(", "",
 		"if Simulated != nil { return Simulated.ListenPacket(address) };",
 	},
-	{syscalls, "func Fsync(", "", "if simSync() { return nil };"},
-	{syscalls, "func Fdatasync(", "", "if simSync() { return nil };"},
+	{syscalls, "func Fsync(", "", "if simSync(fd) { return nil };"},
+	{syscalls, "func Fdatasync(", "", "if simSync(fd) { return nil };"},
 }
 
 // apply returns the text of the edit's file with the edit.

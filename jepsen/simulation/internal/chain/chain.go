@@ -12,8 +12,7 @@
 //
 // # Why not sync/layer1/embedded
 //
-// That is a whole go-ethereum node. It listens on sockets, which stop the clock of a testing/synctest bubble, and it
-// computes tries and seals that no check here reads.
+// That is a whole go-ethereum node. It computes tries and seals that no check here reads, and serves only one head.
 package chain
 
 import (
@@ -49,6 +48,7 @@ type Chain struct {
 
 	config *params.ChainConfig
 	head   *Block
+	blocks map[common.Hash]*Block // of all branches
 	pool   []*Tx
 	hashes uint64 // made so far
 	jumps  jumpDests
@@ -87,7 +87,8 @@ func New(accounts ...common.Address) *Chain {
 	for _, a := range accounts {
 		db.AddBalance(a, funds, tracing.BalanceIncreaseGenesisBalance)
 	}
-	c := &Chain{BaseFee: params.GWei, config: &config, jumps: jumpDests{}}
+	c := &Chain{BaseFee: params.GWei, config: &config, jumps: jumpDests{}, blocks: map[common.Hash]*Block{}}
+	c.hashes = uint64(time.Now().UnixNano()) // so that another chain has other blocks
 	c.extend(nil, db)
 	c.finalise(c.head)
 	return c
@@ -106,6 +107,7 @@ func (c *Chain) extend(branch []*Block, db *state.StateDB) {
 		Number: uint64(len(branch)), Hash: c.newHash(),
 		time: uint64(time.Now().Unix()), baseFee: big.NewInt(c.BaseFee), state: db,
 	}
+	c.blocks[c.head.Hash] = c.head
 	c.head.branch = append(slices.Clip(branch), c.head)
 }
 
@@ -172,16 +174,20 @@ var ErrReverted = vm.ErrExecutionReverted
 // Call executes a call on the state after a block, and discards its effects. With ErrReverted it returns the revert
 // data.
 func (c *Chain) Call(b *Block, from, to common.Address, data []byte) ([]byte, error) {
-	return c.call(b, freeMessage(from, &to, data))
+	result, err := c.call(b, freeMessage(from, &to, data))
+	if result == nil {
+		return nil, err
+	}
+	return result.ReturnData, err
 }
 
-func (c *Chain) call(b *Block, msg *core.Message) ([]byte, error) {
+func (c *Chain) call(b *Block, msg *core.Message) (*core.ExecutionResult, error) {
 	defer b.state.RevertToSnapshot(b.state.Snapshot())
 	result, err := c.apply(b, msg)
 	if err != nil {
 		return nil, err
 	}
-	return result.ReturnData, result.Err
+	return result, result.Err
 }
 
 // freeMessage returns a message that needs no nonce and pays no fee.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/ethereum/go-ethereum/core"
 	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/ethereum/go-ethereum/params"
 )
@@ -75,13 +76,15 @@ func (n node) serve(q Request) (any, error) {
 		return hexutil.Uint64(params.GWei), nil
 	case "eth_getBlockByNumber":
 		return n.block(Param[string](q, 0)).header(), nil
+	case "web3_clientVersion":
+		return "Geth/simulated", nil
 	case "eth_getTransactionByHash":
 		return n.transaction(Param[common.Hash](q, 0)), nil
 	case "eth_getTransactionReceipt":
 		return n.receipt(Param[common.Hash](q, 0)).summary(), nil
 	case "eth_getLogs":
 		return n.logs(Param[filter](q, 0))
-	case "eth_getTransactionCount", "eth_getBalance", "eth_call":
+	case "eth_getTransactionCount", "eth_getBalance", "eth_getCode", "eth_call":
 		return n.readState(q)
 	case "eth_estimateGas":
 		return n.estimateGas(q)
@@ -98,7 +101,7 @@ func (n node) serve(q Request) (any, error) {
 // block returns the block of a tag or a number; nil if the node has none.
 func (n node) block(tag string) *Block {
 	switch tag {
-	case "latest":
+	case "latest", "pending":
 		return n.tip
 	case "safe":
 		return n.tip.Ancestor(SafeDepth)
@@ -146,6 +149,7 @@ func (r *Receipt) summary() any {
 	return map[string]any{
 		"status": hexutil.Uint64(status), "gasUsed": hexutil.Uint64(r.UsedGas),
 		"blockNumber": hexutil.Uint64(r.Block.Number), "blockHash": r.Block.Hash,
+		"from": r.From, "contractAddress": r.Created, "effectiveGasPrice": (*hexutil.Big)(r.Block.baseFee), "logs": r.Logs,
 	}
 }
 
@@ -208,46 +212,51 @@ func (n node) logs(f filter) (any, error) {
 
 // readState serves the methods whose second parameter names a block.
 func (n node) readState(q Request) (any, error) {
-	b := n.block(Param[string](q, 1))
+	var b *Block
+	if q.Params[1][0] != '{' {
+		b = n.block(Param[string](q, 1))
+	} else if b = n.blocks[Param[struct{ BlockHash common.Hash }](q, 1).BlockHash]; b != nil && b.Number > n.tip.Number {
+		b = nil // EIP-1898: a node has the blocks of other branches too, but none that it has not reached
+	}
 	switch {
 	case b == nil:
 		return nil, errNoHeader
 	case q.Method == "eth_getTransactionCount":
 		return hexutil.Uint64(b.state.GetNonce(Param[common.Address](q, 0))), nil
+	case q.Method == "eth_getCode":
+		return hexutil.Bytes(b.state.GetCode(Param[common.Address](q, 0))), nil
 	case q.Method == "eth_getBalance":
 		return (*hexutil.Big)(b.state.GetBalance(Param[common.Address](q, 0)).ToBig()), nil
 	}
-	return n.execute(b, q, 0)
-}
-
-// estimateGas overestimates by at most a factor of two. It fails as the call does with all the gas there is.
-func (n node) estimateGas(q Request) (any, error) {
-	b, gas := n.block("latest"), uint64(1<<24)
-	if _, err := n.execute(b, q, gas); err != nil {
+	result, err := n.execute(b, q)
+	if err != nil {
 		return nil, err
 	}
-	enough := func(gas uint64) bool {
-		_, err := n.execute(b, q, gas)
-		return err == nil
-	}
-	for gas > 1<<15 && enough(gas/2) {
-		gas /= 2
-	}
-	return hexutil.Uint64(gas), nil
+	return hexutil.Bytes(result.ReturnData), nil
 }
 
-// execute runs the call in a request's first parameter. gas limits it if the call has no limit of its own.
-func (n node) execute(b *Block, q Request, gas uint64) (any, error) {
-	args := Param[struct {
-		From, To common.Address
-		Input    hexutil.Bytes
-		Gas      hexutil.Uint64
-	}](q, 0)
-	msg := freeMessage(args.From, &args.To, args.Input)
-	msg.GasLimit = cmp.Or(uint64(args.Gas), gas, msg.GasLimit)
-	out, err := n.call(b, msg)
-	if errors.Is(err, ErrReverted) {
-		return nil, &Error{Code: 3, Message: err.Error(), Data: out}
+// estimateGas adds a tenth to the peak of one execution, for the gas that nested calls hold back.
+func (n node) estimateGas(q Request) (any, error) {
+	result, err := n.execute(n.tip, q)
+	if err != nil {
+		return nil, err
 	}
-	return hexutil.Bytes(out), err
+	return hexutil.Uint64(result.MaxUsedGas * 11 / 10), nil
+}
+
+// execute runs the call in a request's first parameter.
+func (n node) execute(b *Block, q Request) (*core.ExecutionResult, error) {
+	args := Param[struct {
+		From  common.Address
+		To    *common.Address
+		Input hexutil.Bytes
+		Gas   hexutil.Uint64
+	}](q, 0)
+	msg := freeMessage(args.From, args.To, args.Input)
+	msg.GasLimit = cmp.Or(uint64(args.Gas), msg.GasLimit)
+	result, err := n.call(b, msg)
+	if errors.Is(err, ErrReverted) {
+		return nil, &Error{Code: 3, Message: err.Error(), Data: result.ReturnData}
+	}
+	return result, err
 }

@@ -1,0 +1,92 @@
+package simulation
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+)
+
+// coverage sums up what some seeds have reached.
+type coverage struct {
+	mu                  sync.Mutex
+	seeds               int
+	reached             map[string]int
+	seconds, cpuSeconds float64
+}
+
+func (c *coverage) add(o outcome) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.reached == nil {
+		c.reached = map[string]int{}
+	}
+	for name, n := range o.Reached {
+		c.reached[name] += n
+	}
+	for e := noFault + 1; e < eventCount; e++ {
+		c.reached["event: "+eventNames[e]] += o.Counts[e]
+	}
+	c.reached[orphanedDeposit] += o.Orphaned
+	c.reached[reorgRollback] += o.Rollbacks
+	c.seeds, c.seconds, c.cpuSeconds = c.seeds+1, c.seconds+o.Seconds, c.cpuSeconds+o.CPUSeconds
+}
+
+const (
+	orphanedDeposit = "event: recorded deposit orphaned"
+	reorgRollback   = "event: rollback after a reorg"
+
+	// Numbers of seeds: outside CI, in CI, and the least that a soak needs to reach everything.
+	fewSeeds, gateSeeds, soakSeeds = 10, 76, 200
+	never                          = math.MaxInt
+)
+
+// due returns the number of seeds within which each thing must be reached.
+func due() map[string]int {
+	within := map[string]int{orphanedDeposit: fewSeeds, reorgRollback: gateSeeds}
+	set := func(seeds int, kind string, names ...string) {
+		for _, name := range names {
+			within[kind+": "+name] = seeds
+		}
+	}
+	set(fewSeeds, "event", eventNames[noFault+1:]...)
+	for _, rare := range []event{
+		anchorCancelled, anchorFailed, anchorReplaced, l1Refused, l1FalseState, failpointCrash, deposedAnchoring,
+		proverGone, proverLate, proverWrongProof, proverCrash, exitCancel, rangeProved, rangeHalved, limitEndedLease,
+	} {
+		set(gateSeeds, "event", eventNames[rare])
+	}
+	set(fewSeeds, "duty", "anchor", "backup", "census", "checkpoint", "credit", "decisions", "execute", "follow",
+		"mark", "publish", "range", "reconcile", "records", "refill", "report", "seal", "trail", "verdict")
+	set(gateSeeds, "path", "damaged snapshot", "member replaced", "quarantine", "snapshot from a peer")
+	set(gateSeeds, "recovery", "l1", "quorum", "restore")
+	set(soakSeeds, "recovery", "automatic", "checkpoint", "da")
+	for _, kind := range cursor.HaltKinds() {
+		set(soakSeeds, "halt", kind.String())
+	}
+	// No incident causes these, so only the tests of sync/manager and sync/recovery have them.
+	set(never, "halt", "other", "wrong_data", "finality_reorg", "orphaned_deposits", "frozen", "thawed", "unknown_decisions")
+	set(never, "duty", "upload")
+	return within
+}
+
+// report prints the table, and fails the test for each thing that these seeds should have reached.
+func (c *coverage) report(t *testing.T) {
+	t.Helper()
+	within := due()
+	for name := range c.reached {
+		within[name] = cmp.Or(within[name], never)
+	}
+	for _, name := range slices.Sorted(maps.Keys(within)) {
+		if c.reached[name] == 0 && c.seeds >= within[name] {
+			t.Errorf("none of %d seeds reached the %s", c.seeds, name)
+		} else if c.seeds > 1 {
+			t.Logf("%8d  %s", c.reached[name], name)
+		}
+	}
+	t.Logf("%d seeds, %.0f simulated seconds, %.1f CPU seconds for a simulated minute", c.seeds, c.seconds, 60*c.cpuSeconds/c.seconds)
+}

@@ -1,0 +1,53 @@
+package simulation
+
+import (
+	"slices"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+)
+
+// decisionMutants each have a fault that shows only where features meet. No scene stages one: the seeds draw the
+// incidents that together reveal it.
+func decisionMutants() []quarry {
+	all := func(tests ...func(uint64) bool) func(uint64) bool {
+		return func(seed uint64) bool {
+			return !slices.ContainsFunc(tests, func(test func(uint64) bool) bool { return !test(seed) })
+		}
+	}
+	production := func(seed uint64) bool { p := planOf(seed); return p.leased && p.limited && p.quorum > 1 }
+	newest := func(seed uint64) bool { return planOf(seed).minVersion == fsm.Version }
+	older := func(seed uint64) bool { return !newest(seed) }
+	m := func(name, finding string, suits func(uint64) bool, what, file, old, replacement string) quarry {
+		edit := mutant{what, "../" + file, map[string]string{old: replacement}}
+		return quarry{coreMutant: coreMutant{mutant: edit}, name: name, suits: suits, finding: finding}
+	}
+	logs := m("quorum-skips-logs", "L1 contract holds|is consumed as", production, "one endpoint's logs are believed",
+		"sync/layer1/queue.go", "!linked || hash != after.Hash", "false && linked && hash != after.Hash")
+	logs.also = mutant{file: "../sync/layer1/quorum.go", edits: map[string]string{
+		"\tif q.key == nil {": `if q.key == nil || q.method == "eth_getLogs" {`,
+	}}
+	return []quarry{
+		logs,
+		m("restore-undoes-revert", "without a decision", all(plays(guardianReverts), plays(restoreBackup)),
+			"a restore holds no batch back", "sync/recovery/internal/decide/begin.go", `b.Hold != "" {`, "false {"),
+		m("recovery-drops-limit", "the daily limit", all(production, plays(loseCluster)),
+			"a recovery drops the limits", "fsm/cursor/decisions.go", "range d.outflows {", "range d.outflows[:0] {"),
+		m("recovery-drops-guards", "only a lease trades", all(production, plays(loseCluster)),
+			"a recovery frees the lease", "fsm/inherit.go", "r.lease = d.Lease", "r.lease = Lease{}"),
+		m("recovery-activates-version", "the minimum version", all(older, plays(loseCluster)),
+			"a recovery raises the minimum version", "fsm/inherit.go", "= d.MinVersion, d.Genesis", "= Version, d.Genesis"),
+		m("key-twice-after-recovery", "a used key", all(newest, plays(loseCluster)),
+			"a request's lineage is ignored", "rpc/server/submit_once.go", "case len(named) == 0:", "case true:"),
+		m("halt-hidden", "no halt says", all(newest, plays(rootsDiffer)), "a scope has one halt",
+			"fsm/cursor/halts.go", "h.Kind == e.Kind && !c.outdates", "h.Kind != e.Kind || !c.outdates"),
+		m("leader-without-l1", "still leads", plays(leaderLosesL1), "a leader without L1 keeps leading",
+			"sync/manager/manager.go", "m.parts.HandOver != nil &&", "false &&"),
+		m("first-endpoint-empty", "members replace", plays(replaceMember), "only the first endpoint is asked for the members",
+			"cmd/holdfast/internal/remote/lists.go", `err != nil || first.GetLeader() != ""`, "true"),
+		m("votes-not-synced", "", plays(powerCutOfAll), "bbolt does not sync",
+			"cluster/storage/stores.go", "NoFreelistSync: true,", "NoFreelistSync: true, NoSync: true,"),
+		// The product has this fault. The mutant takes away the exception that the check makes for it.
+		m("limit-ends-lease", "claim_differs", production, "a withdrawal over the limit ends a checked lease",
+			"jepsen/simulation/sequencers.go", "case s.limited &&", "case false &&"),
+	}
+}

@@ -1,0 +1,145 @@
+package simulation
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/cluster/mtls"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
+)
+
+// deployment is what an operator chooses before the first start.
+type deployment struct {
+	replicaCount int
+	tls          bool
+	logStore     string
+	// shortLog compacts all but ten entries, so that a replica that was away needs a snapshot.
+	//
+	// Raft 1.7.3 can then send in circles. A follower that lacks the entry before the sent ones answers NoRetryBackoff.
+	// The leader goes back until its own log ends, installs its snapshot, and begins again right after it. The follower
+	// refuses again if it compacted that entry away and has others behind it. The leader's next snapshot ends the circle.
+	// A real node keeps 16384 entries, far more than a deposed leader appends.
+	shortLog    bool
+	minVersion  uint32
+	program     state.Rules // and so the contract's version
+	callData    bool        // commits carry the payloads; otherwise L1 names the archive
+	proved      bool        // finality needs proofs
+	ranged      bool        // one proof covers several batches, and commits wait for more batches too
+	leased      bool        // two sequencers compete, and anchors wait for a core's attestations
+	checked     int         // percent of the leases that are in checked mode
+	limited     bool        // an asset has a daily limit on withdrawals
+	endpoints   int
+	quorum      int
+	earlyCredit bool // deposits are credited after one block, not at finality
+	watched     bool // a watcher rebuilds the state from L1
+}
+
+// deploymentOf draws a seed's deployment. Every third seed has the one that the manual advises for production.
+func deploymentOf(seed uint64) deployment {
+	r := newRandom(seed<<32 | 1)
+	d := deployment{
+		replicaCount: pick(r, 3, 3, 3, 3, 5), shortLog: r.chance(50), checked: pick(r, 0, 40, 40, 100),
+		tls: true, logStore: storage.StoreWAL, minVersion: fsm.Version, program: state.Version2, callData: true,
+		proved: true, ranged: true, leased: true, limited: true, endpoints: 3, quorum: 2, watched: true,
+	}
+	if seed%3 == 2 {
+		return d
+	}
+	d.minVersion = pick(r, 1, 2, 3, fsm.Version, fsm.Version)
+	if d.minVersion < fsm.Cores || r.chance(40) {
+		d.program = state.Version1
+	}
+	d.tls, d.logStore = r.chance(20), pick(r, storage.StoreWAL, storage.StoreWAL, storage.StoreBoltDB)
+	d.callData, d.proved, d.earlyCredit, d.watched = r.chance(20), r.chance(25), r.chance(50), r.chance(25)
+	d.ranged = d.proved && d.program == state.Version2 && r.chance(50)
+	d.leased = d.minVersion >= fsm.Cores && r.chance(35)
+	d.limited = d.minVersion >= fsm.Cores && r.chance(30)
+	if r.chance(80) {
+		d.endpoints, d.quorum = pick(r, 1, 2, 2), 1
+	}
+	return d
+}
+
+// configOf returns a replica's configuration. Its intervals fit a chain with a block each second.
+func (s *simulation) configOf(r *replica, dir string, user *process) *config.Config {
+	c := config.Default()
+	c.Node.ID, c.Node.DataDir, c.Raft.LogStore = r.id, dir, s.logStore
+	c.Raft.Bind, c.RPC.Bind, c.HTTP.Bind = r.addr, r.rpcAddr, ""
+	for _, peer := range s.replicas {
+		c.Raft.Peers = append(c.Raft.Peers, config.Peer{ID: peer.id, Address: peer.addr, RPCAddress: peer.rpcAddr})
+	}
+	c.Raft.SnapshotEntries, c.Raft.SnapshotInterval = 240, 500*time.Millisecond
+	if s.shortLog {
+		c.Raft.SnapshotEntries, c.Raft.TrailingEntries = 40, 10
+	}
+	if s.tls {
+		c.TLS.Directory = s.path("tls-" + r.id)
+	}
+	if !simtime.Active() { // a busy machine must not look like a hung disk
+		c.Disk.HangLimit = runLimit
+	}
+	c.Versions.Recent, c.RPC.FillHistory = 4, 256 // few, so that runs release some
+	c.Batches.MaxTransitions, c.Consistency.VerificationInterval = 24, 10*time.Second
+	c.Checkpoints.Batches, c.Checkpoints.Keep = 20, 4
+	if s.leased {
+		c.Core.Required, c.Core.Name = true, "follower"
+	}
+	if s.earlyCredit {
+		c.Risk.ShallowDeposits, c.Risk.DepositDepth = true, 1
+	}
+	s.configureLayers(&c, user)
+	return &c
+}
+
+func (s *simulation) configureLayers(c *config.Config, user *process) {
+	for _, host := range s.l1.hosts {
+		c.L1.Endpoints = append(c.L1.Endpoints, config.Endpoint("http://"+host))
+	}
+	c.L1.Quorum, c.L1.Contract, c.L1.RequestTimeout = s.quorum, s.l1.address.Hex(), l1Timeout
+	c.L1.SubmitterKey.File, c.L1.ProverKey.File = s.keyFile(submitter), s.keyFile(verifier)
+	c.L1.PollInterval, c.L1.Confirmations, c.L1.AnchorsInFlight = blockTime*3/4, anchorDepth, 3
+	c.DA.Archive, c.DA.Codec, c.ZKVM.GenesisVersion = user.archiveURL, "raw", uint32(s.program)
+	if s.callData {
+		c.DA.Primary = "calldata"
+	}
+	if s.proved {
+		c.ZKVM.Proofs, c.ZKVM.Lease = config.ProofsDevelopment, proofLease
+	}
+	if s.ranged { // with space for the inputs of about two ranges
+		c.ZKVM.RangeAge, c.ZKVM.RangeTransitions, c.ZKVM.MaxInputsBytes = 3*time.Second, 80, 64<<10
+		c.L1.CommitWait = time.Second
+	}
+}
+
+func (s *simulation) keyFile(a account) string { return s.path(fmt.Sprint(a.key, ".key")) }
+
+// writeSecrets writes the keys for L1, and the certificates of the replicas and of one client with all roles.
+func (s *simulation) writeSecrets() error {
+	authority, err := mtls.NewAuthority(config.Default().Node.Cluster, time.Now(), 2*year)
+	for _, a := range []account{submitter, verifier, guardian, owner} {
+		err = errors.Join(err, os.WriteFile(s.keyFile(a), fmt.Appendf(nil, "%064x", a.key), 0o600))
+	}
+	if err != nil || !s.tls {
+		return err
+	}
+	issue := func(kind mtls.Kind, name string, roles ...string) {
+		cert, key, failed := authority.Issue(mtls.Request{
+			Identity: mtls.Identity{Cluster: config.Default().Node.Cluster, Kind: kind, Name: name}, Units: roles,
+			NotBefore: time.Now(), NotAfter: time.Now().Add(year),
+		})
+		err = errors.Join(err, failed, mtls.WriteCredentials(s.path("tls-"+name), cert, key, authority.Certificate()))
+	}
+	for _, r := range s.replicas {
+		issue(mtls.Node, r.id)
+	}
+	issue(mtls.Client, "client", "operator", "sequencer", "prover")
+	return err
+}
+
+const year = 365 * 24 * time.Hour

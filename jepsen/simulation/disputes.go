@@ -1,0 +1,114 @@
+package simulation
+
+import (
+	"fmt"
+
+	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+)
+
+// In these incidents a layer contradicts the cluster, or leaves its leader alone. The cluster must notice.
+
+// rootsDiffer has each replica report another root of the next batch, as if the state machine were not deterministic.
+// Only a recovery onto other machines ends that.
+func rootsDiffer(s *simulation) {
+	if !await(reportLimit, func() bool { return s.newest().Status().Open.Transitions > 0 }) {
+		return
+	}
+	next := s.newest().Position().Batch + 1
+	if !s.day.splitSeal.CompareAndSwap(0, next) {
+		return
+	}
+	if s.schedule.chance(50) { // the operator has noticed something, and the open batch is sealed after the halt
+		haltByHand(s)
+	}
+	if !s.expectDispute(cursor.HaltDisputedRoots, func(c *cursor.Cursor) (uint64, bool) {
+		return next, c.Heads().Sealed >= next
+	}) {
+		s.day.splitSeal.Store(0)
+	}
+}
+
+// oneRootDiffers gives one replica faulty memory. It must leave the cluster, and the operator replaces it.
+func oneRootDiffers(s *simulation) {
+	p := pick(s.schedule, s.replicas...).current()
+	if s.day.splitSeal.Load() != 0 {
+		return
+	}
+	next := p.machine.Position().Batch + 1
+	p.wrongRoots.Store(true)
+	if await(reportLimit, func() bool { return p.machine.Position().Batch >= next }) {
+		s.expectAlarm(p, "in the minority")
+		s.trace.reach("path", "quarantine")
+		p.pause(recoveryLimit)
+	}
+	s.replace(p.replica)
+}
+
+// misreport is cluster.Seams.MutateRoot.
+func (p *process) misreport(r *cluster.Root) {
+	if from := p.sim.day.splitSeal.Load(); from != 0 && r.Batch >= from || p.wrongRoots.Load() {
+		r.Root[0] ^= p.replica.id[0]
+	}
+}
+
+func executorsDiffer(s *simulation) {
+	s.day.wrongExecutor.Store(true)
+	s.expectDispute(cursor.HaltExecution, func(c *cursor.Cursor) (uint64, bool) {
+		b, _ := c.Batch(c.Heads().Executed + 1)
+		return b.Number, len(b.Mismatches) > 1
+	})
+}
+
+func coreDiffers(s *simulation) {
+	if s.leased {
+		s.day.wrongCore.Store(true)
+		s.expectDispute(cursor.HaltCoreDispute, func(c *cursor.Cursor) (uint64, bool) {
+			v, disputed := c.Dispute()
+			return v.Batch, disputed
+		})
+	}
+}
+
+// expectDispute reports whether a batch comes to be disputed, which an earlier incident can prevent. The cluster must
+// then show a halt of that kind. Where halts are a set, no other may hide it.
+func (s *simulation) expectDispute(kind cursor.HaltKind, disputed func(*cursor.Cursor) (uint64, bool)) bool {
+	var number uint64
+	if !await(reportLimit, func() (ok bool) { number, ok = disputed(s.newest().Cursor()); return ok }) {
+		return false
+	}
+	return s.within(reportLimit, "report", func() error {
+		cur := s.newest().Cursor()
+		b, exists := cur.Batch(number)
+		if !exists || s.newest().Status().MinVersion < cursor.TypedHalts && cur.Halted(cursor.ScopeAnchoring) {
+			return nil
+		}
+		if cur.HaltedFor(kind) == 0 {
+			return fmt.Errorf("batch %d is disputed, and no halt says %s: %+v", number, kind, cur.Halts())
+		}
+		if next, _ := cur.NextAnchor(cursor.Commit); number >= next {
+			s.holdBack(b.HeaderHash, kind)
+		}
+		return nil
+	})
+}
+
+// anotherChain has the endpoints serve a new chain with the same id for a while, as after the reset of a test network.
+func anotherChain(s *simulation) {
+	s.day.otherChain.Store(s.l1.unrelatedChain())
+	await(2*reportLimit, func() bool { return s.newest().Cursor().HaltedFor(cursor.HaltAnotherChain) != 0 })
+	s.day.otherChain.Store(nil)
+}
+
+// leaderLosesL1 cuts the leader alone off from L1. It must hand over to a replica that can anchor.
+func leaderLosesL1(s *simulation) {
+	leader := s.leaderFirst()[0].current()
+	leader.lacksL1.Store(true)
+	defer leader.lacksL1.Store(false)
+	s.within(settleLimit, "handover", func() error {
+		if leader.node.IsLeader() {
+			return fmt.Errorf("%s cannot reach L1, and still leads", leader.replica.id)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,150 @@
+package simulation
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/jepsen/internal/mutation"
+)
+
+var mutantsFlag = flag.Bool("mutants", false, "run seeds on each mutant until one flags it")
+
+// mutantSeeds is the number of seeds within which a mutant must be flagged.
+const mutantSeeds = 200
+
+// quarry is a mutant with the way to find it.
+type quarry struct {
+	coreMutant
+	also    mutant // the edits of a second file, if any
+	name    string
+	suits   func(seed uint64) bool // reports whether a seed can reach the defect
+	finding string                 // a pattern that the finding must match
+}
+
+func quarries() (all []quarry) {
+	add := func(group string, i int, m coreMutant, suits func(uint64) bool) {
+		all = append(all, quarry{coreMutant: m, name: fmt.Sprint(group, "-", i+1), suits: suits})
+	}
+	for i, m := range mutants {
+		add("fault", i, coreMutant{mutant: m}, plays(scenes[i]))
+	}
+	for group, list := range [][]coreMutant{coreMutants, writerMutants(), keyMutants()} {
+		for i, m := range list {
+			add([]string{"core", "writer", "key"}[group], i, m, func(seed uint64) bool { return planOf(seed).leased })
+		}
+	}
+	for i, m := range anchorMutants() {
+		add("anchor", i, coreMutant{mutant: m}, func(seed uint64) bool {
+			p := planOf(seed) // the probes of the contract name the archive
+			return !strings.HasPrefix(m.what, "contract") || strings.HasPrefix(m.what, fmt.Sprint("contract ", p.program)) && !p.callData
+		})
+	}
+	return append(all, decisionMutants()...)
+}
+
+// plays returns a test whether a seed has a scene, a fault or an incident.
+func plays(function any) func(uint64) bool {
+	return func(seed uint64) bool { return slices.Contains(planOf(seed).names(), nameOf(function)) }
+}
+
+// overlayOfMutants returns the overlay in which the environment selects a mutant.
+func overlayOfMutants(t *testing.T) string {
+	t.Helper()
+	var all []mutation.Mutant
+	for _, q := range quarries() {
+		for _, m := range []mutant{q.mutant, q.also} {
+			if m.file != "" {
+				all = append(all, mutation.Mutant{Name: q.name, Path: filepath.Join("../../cluster", m.file), Edits: m.edits})
+			}
+		}
+	}
+	return mutation.Switchable(t, all)
+}
+
+// Every mutant still fits the source.
+func TestEditsMatchTheSource(t *testing.T) { overlayOfMutants(t) }
+
+// buildMutants builds the tests of each package that a mutant needs, and returns the directory of the programs.
+func buildMutants(t *testing.T) string {
+	t.Helper()
+	dir := cmp.Or(*keepFlag, t.TempDir())
+	build := []string{"test", "-overlay", filepath.Join(dir, "overlay.json"), "-vet=off", "-c", "-o", dir, "."}
+	for _, q := range quarries() {
+		if q.pkg != "" {
+			build = append(build, "../../"+q.pkg)
+		}
+	}
+	for _, args := range [][]string{{"run", "../simtime/overlay", dir, overlayOfMutants(t)}, build} {
+		if out, err := exec.CommandContext(t.Context(), "go", args...).CombinedOutput(); err != nil {
+			t.Fatalf("build the mutants: %v\n%s", err, out)
+		}
+	}
+	return dir
+}
+
+// runMutant runs a test with a mutant, or without one if name is empty.
+func runMutant(t *testing.T, programs, name, pkg, test string, args ...string) (string, error) {
+	t.Helper()
+	program := filepath.Join(programs, filepath.Base(pkg)+".test")
+	c := exec.CommandContext(t.Context(), program, append(args, "-test.timeout=10m", "-test.run=^"+test+"$")...)
+	c.Dir = "../../" + pkg
+	// Without RAPID_NOFAILFILE, a property test that flags the mutant writes into the checkout.
+	c.Env = append(os.Environ(), mutation.Variable+"="+name, "RAPID_NOFAILFILE=true")
+	out, err := c.CombinedOutput()
+	return string(out), err
+}
+
+var flagged = regexp.MustCompile(`seed \d+ is flagged: (.*)`)
+
+// hunt returns the first seed that flags the mutant, or 0 and the name of its test. A panic or a hang is no finding.
+func (q quarry) hunt(t *testing.T, programs string) (seed uint64, finding string) {
+	t.Helper()
+	if q.test != "" {
+		if out, err := runMutant(t, programs, q.name, q.pkg, q.test); !strings.Contains(out, "--- FAIL: "+q.test) {
+			t.Fatalf("%s does not flag %q (%v):\n%s", q.test, q.what, err, out)
+		}
+		return 0, q.test + " fails"
+	}
+	for seed = 1; seed <= mutantSeeds; seed++ {
+		if !q.suits(seed) {
+			continue
+		}
+		out, _ := runMutant(t, programs, q.name, "jepsen/simulation", "TestSeeds", fmt.Sprint("-seed=", seed))
+		if found := flagged.FindStringSubmatch(out); found != nil && regexp.MustCompile(q.finding).MatchString(found[1]) {
+			return seed, found[1]
+		}
+	}
+	t.Fatalf("none of %d seeds flags %q", mutantSeeds, q.what)
+	return 0, ""
+}
+
+// TestMutants is `make mutants`: each mutant is flagged, and the same program without it holds on the same seed.
+func TestMutants(t *testing.T) {
+	if !*mutantsFlag {
+		t.Skip("`make mutants` runs it")
+	}
+	programs := buildMutants(t)
+	var checked sync.Map
+	for _, q := range quarries() {
+		t.Run(q.name, func(t *testing.T) {
+			t.Parallel()
+			seed, finding := q.hunt(t, programs)
+			fmt.Printf("| %s | %s | %d | %.200s |\n", q.name, q.what, seed, finding)
+			if _, again := checked.LoadOrStore(seed, nil); seed == 0 || again {
+				return
+			}
+			if out, err := runMutant(t, programs, "", "jepsen/simulation", "TestSeeds", fmt.Sprint("-seed=", seed)); err != nil {
+				t.Errorf("seed %d fails without the mutant too:\n%s", seed, out)
+			}
+		})
+	}
+}

@@ -1,0 +1,38 @@
+package simulation
+
+import (
+	"slices"
+	"sync/atomic"
+
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+)
+
+// lineage is what the checks know of one cluster, from its founding or recovery until it is lost.
+type lineage struct {
+	promises
+	number int // from 0
+	grants grants
+	acked  atomic.Uint64 // the highest Raft index of a receipt
+
+	// The fields below are guarded by anchorHistory.mu.
+	checked   uint64 // Raft index
+	rollbacks []cursor.RollbackRecord
+
+	// These are set when the cluster is lost.
+	id       [16]byte
+	anchored bool     // it has had the contract
+	next     *lineage // that has recovered this one
+	kept     uint64   // the newest accepted sequence that next began with
+}
+
+// removed reports whether a rollback or a recovery has removed an accepted transition.
+func (r record) removed() bool {
+	index, sequence := r.receipt.GetIndex(), r.receipt.GetAcceptedSequence()
+	removes := func(back cursor.RollbackRecord) bool { return index < back.Index && sequence > back.AppliedTo }
+	for l := r.lineage; l != nil; l, index = l.next, 0 {
+		if slices.ContainsFunc(l.rollbacks, removes) || l.next != nil && sequence > l.kept {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,103 @@
+package simulation
+
+import (
+	"path/filepath"
+	"reflect"
+	"runtime"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
+)
+
+// A run has a few acts. Each begins with losses, stalls and random faults that follow each other whether the cluster has
+// recovered or not (faults.go). Then the run is calm, the cluster must recover, and one scene is played (scenes.go).
+// After one of the scenes the operator has a bad day (operator.go).
+
+const acts = 3
+
+// plan is what a seed decides in advance. It stays the same when the product changes.
+type plan struct {
+	deployment
+	acts [acts]act
+}
+
+type act struct {
+	faults    []fault
+	scene     scene
+	incidents []incident
+}
+
+func planOf(seed uint64) plan {
+	p, d := plan{deployment: deploymentOf(seed)}, newRandom(seed<<32|2)
+	for i := range uint64(acts) {
+		p.acts[i].faults = []fault{pick(d, faults...), pick(d, faults...)}
+		p.acts[i].scene = scenes[((seed-1)*acts+i)%uint64(len(scenes))]
+	}
+	bad := &p.acts[d.below(acts)]
+	for range 1 + d.below(3) {
+		bad.incidents = append(bad.incidents, pick(d, incidents...))
+	}
+	if d.chance(65) {
+		bad.incidents = append(bad.incidents, pick(d, recoveries...))
+	}
+	return p
+}
+
+// names lists the faults, scenes and incidents in their order.
+func (p plan) names() (names []string) {
+	for _, a := range p.acts {
+		for _, f := range a.faults {
+			names = append(names, nameOf(f))
+		}
+		names = append(names, nameOf(a.scene))
+		for _, i := range a.incidents {
+			names = append(names, nameOf(i))
+		}
+	}
+	return names
+}
+
+// nameOf returns the name of a function.
+func nameOf(function any) string {
+	return filepath.Ext(runtime.FuncForPC(reflect.ValueOf(function).Pointer()).Name())[1:]
+}
+
+// injectFaults plays all acts, and leaves the run calm.
+func (s *simulation) injectFaults() {
+	if !simtime.Active() { // the other faults and the scenes depend on exact times
+		s.summary.Faults++
+		time.Sleep(5 * time.Second)
+		powerCutOfAll(s, s.replicas[0])
+		time.Sleep(5 * time.Second)
+		return
+	}
+	s.unreliable.Store(true)
+	defer s.unreliable.Store(false)
+	for _, a := range s.acts {
+		s.playAct(a)
+	}
+}
+
+func (s *simulation) playAct(a act) {
+	for _, f := range a.faults {
+		if s.checks.err() != nil {
+			return
+		}
+		s.random.faulty.Store(true)
+		time.Sleep(s.schedule.upTo(500*time.Millisecond) + 100*time.Millisecond)
+		s.summary.Faults++
+		r := pick(s.schedule, s.replicas...)
+		s.trace.note("fault", "%s, drawn replica %s", nameOf(f), r.id)
+		f(s, r)
+		s.heal()
+	}
+	if !s.stopFaults() {
+		return
+	}
+	cast := s.leaderFirst()
+	s.trace.note("scene", "%s, leader %s, first follower %s", nameOf(a.scene), cast[0].id, cast[1].id)
+	a.scene(s, cast[0], cast[1:])
+	if s.heal(); s.recovers() && len(a.incidents) > 0 {
+		s.badDay(a.incidents)
+	}
+}

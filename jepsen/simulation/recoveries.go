@@ -1,0 +1,274 @@
+package simulation
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/volume"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+// A recovery follows its runbook. Afterwards the decisions are compared with those before, and the report's losses with
+// the clients' receipts.
+
+var recoveries = []incident{
+	loseQuorum, loseQuorum, loseCluster, loseCluster, useCheckpoint, restoreBackup, restoreBackup, restoreBackup,
+	loseClusterAndL1, startEmpty, restoreVolumes,
+}
+
+// decisionsArchived is how long a decision may take to reach an archive that works.
+const decisionsArchived = 4 * time.Second
+
+// loseQuorum leaves one disk. If that is the leader's, no acknowledged transition is lost.
+func loseQuorum(s *simulation) {
+	before, survivor := s.loseAll(), pick(s.schedule, s.replicas...)
+	report := s.recoverBy(before, "recover quorum --survivor "+s.place(survivor.current().left)+withConfig+s.takeOver())
+	if survivor == before.leader {
+		s.must(keepsAll(report, before.records))
+	}
+}
+
+func loseCluster(s *simulation) {
+	before := s.loseAll()
+	s.recoverBy(before, "recover l1"+s.evidence(before)+withConfig+s.takeOver())
+}
+
+// useCheckpoint recovers from a checkpoint that the operator names, if L1 comes to anchor it.
+func useCheckpoint(s *simulation) {
+	var answer struct {
+		Checkpoint struct {
+			Name  string `json:"name"`
+			Batch uint64 `json:"batch"`
+		} `json:"checkpoint"`
+	}
+	s.must(json.Unmarshal(s.insist("backup checkpoint create -o json"), &answer))
+	made := answer.Checkpoint
+	if await(4*reportLimit, func() bool { return s.newest().Cursor().Heads().Proven > made.Batch }) {
+		s.recoverBy(s.loseAll(), "recover checkpoint "+made.Name+withConfig+s.takeOver())
+	}
+}
+
+func restoreBackup(s *simulation) {
+	if s.day.backup == "" {
+		takeBackup(s)
+	}
+	backedUp := s.acked.all()[:s.day.backedUp]
+	before := s.loseAll()
+	backedUp = slices.DeleteFunc(backedUp, record.removed)
+	s.must(keepsAll(s.recoverBy(before, "backup restore backup"+s.evidence(before)+withConfig+s.takeOver()), backedUp))
+}
+
+// loseClusterAndL1 recovers from the archive alone. That cluster only serves reads, until its remedy replaces it.
+func loseClusterAndL1(s *simulation) {
+	before := s.loseAll()
+	cur := before.leader.current().machine.Cursor()
+	newest, _ := cur.Batch(cur.Heads().Published)
+	s.recoverBy(before, fmt.Sprintf("recover da --root 0x%x", newest.Root)+withConfig)
+}
+
+// startEmpty has replicas without data recover by themselves.
+func startEmpty(s *simulation) {
+	before, old := s.loseAll(), s.beginLineage(0)
+	for _, r := range s.replicas {
+		s.start(r, nil, func(c *config.Config) { c.Recovery.Automatic = true })
+	}
+	await(settleLimit, func() bool {
+		for _, r := range s.replicas {
+			old.kept = max(old.kept, r.current().machine.Cursor().Heads().Applied)
+		}
+		return old.kept > 0
+	})
+	s.compareDecisions(before, "automatic")
+}
+
+// markWritten is how long it takes until the archive's high-water mark covers a transition.
+const markWritten = 3 * time.Second
+
+// restoreVolumes puts an older snapshot of each replica's volume back. Only the archive and L1 can tell, so they work
+// meanwhile. The cluster must halt before it accepts anything.
+func restoreVolumes(s *simulation) {
+	older, newest := map[*replica]volume.Image{}, s.newest().Position().Batch
+	for _, r := range s.replicas {
+		older[r] = r.current().snapshot()
+	}
+	if !await(2*reportLimit, func() bool { return s.newest().Cursor().Heads().Committed > newest+1 }) {
+		return
+	}
+	time.Sleep(markWritten)
+	s.loseAll()
+	s.beginLineage(math.MaxUint64) // the remedy decides what is lost
+	defer s.unreliable.Store(s.unreliable.Swap(false))
+	for _, r := range s.replicas {
+		s.start(r, older[r])
+	}
+	s.within(recoveryLimit, "report", func() error {
+		if !s.newest().Cursor().Halted(cursor.ScopeIntake) {
+			return errors.New("all replicas are older copies, and intake is not halted")
+		}
+		return nil
+	})
+}
+
+// takeOver returns the flag with which a recovery hands the contract over. Sometimes the guardian is not at hand.
+func (s *simulation) takeOver() string { return pick(s.schedule, "", asGuardian, asGuardian) }
+
+// evidence returns the flag that names the old leader's directory, in half of the cases.
+func (s *simulation) evidence(before lostCluster) string {
+	if s.schedule.chance(50) {
+		return ""
+	}
+	return " --evidence " + s.place(before.leader.current().left)
+}
+
+// lostCluster is the truth about a cluster at its end.
+type lostCluster struct {
+	leader    *replica
+	decisions map[string]string
+	records   []record // acknowledged, and not rolled back
+}
+
+// loseAll cuts the power of all replicas, once their decisions have had time to reach the archive.
+func (s *simulation) loseAll() (lost lostCluster) {
+	lost.decisions = decisionsOf(s.newest())
+	wasHalted := s.newest().Cursor().Halted(cursor.ScopeAnchoring)
+	s.unreliable.Store(false)
+	time.Sleep(decisionsArchived)
+	s.unreliable.Store(true)
+	lost.leader = s.leaderFirst()[0]
+	s.crashAll()
+	time.Sleep(probeLimit) // the last answers arrive
+	if cur := lost.leader.current().machine.Cursor(); wasHalted && cur.Halted(cursor.ScopeAnchoring) {
+		for n, _ := cur.NextAnchor(cursor.Commit); n <= cur.Heads().Sealed; n++ {
+			b, _ := cur.Batch(n)
+			s.holdBack(b.HeaderHash, cursor.HaltOperator)
+		}
+	}
+	s.day.removeCauses() // the new cluster has other machines
+	s.day.splitSeal.Store(0)
+	s.day.meddled.Store(true)
+	lost.records = slices.DeleteFunc(s.acked.all(), record.removed)
+	return lost
+}
+
+// decisionsOf returns what only an operator may change, by its name.
+func decisionsOf(m *fsm.Machine) map[string]string {
+	at, cur := m.Status(), m.Cursor()
+	d := map[string]string{
+		"the minimum version": fmt.Sprint(at.MinVersion), "the program version": fmt.Sprint(at.ProgramVersion),
+		"that the core must attest": fmt.Sprint(cur.CoreRequired()),
+	}
+	if at.Lease.State != fsm.LeaseFree {
+		d["that only a lease trades"] = "true"
+	}
+	for _, setting := range cursor.Settings() {
+		if value, given := cur.Setting(setting, 0); given {
+			d[setting.Key()] = fmt.Sprint(value)
+		}
+	}
+	for _, o := range cur.Outflows(at.ClockMs) {
+		d[fmt.Sprint("the daily limit of asset ", o.Asset)] = fmt.Sprint(o.Daily)
+	}
+	return d
+}
+
+// recoverBy runs a command that recovers, and starts each replica on a copy of the result.
+func (s *simulation) recoverBy(before lostCluster, line string) *recovery.Report {
+	dir, report := s.place(nil), new(recovery.Report)
+	line = strings.Replace(line, "restore backup", "restore "+s.day.backup, 1)
+	s.insist("%s --dir %s --accept-data-loss", line, dir) // the later --dir counts
+	raw, err := os.ReadFile(filepath.Join(dir, "recovery.json"))
+	if s.must(cmp.Or(err, json.Unmarshal(raw, report), checkLoss(report, before.records))); s.checks.err() != nil {
+		return report
+	}
+	s.trace.note("recovery", "up to transition %d of batch %d; lost: %s", report.Sequence, report.Batch, report.Lost.Text)
+	s.beginLineage(report.Sequence)
+	disk := s.imageOf(dir)
+	for i, r := range s.replicas {
+		if s.start(r, disk.Copied()); i == 0 {
+			s.must(s.checks.inherit(r.current().machine))
+		}
+	}
+	s.compareDecisions(before, report.Way)
+	return report
+}
+
+// beginLineage tells the checks and the clients that a new cluster begins, and returns the old one.
+func (s *simulation) beginLineage(kept uint64) *lineage {
+	old := s.lineage.Load()
+	old.id, old.anchored = s.newest().Status().Lineage, s.newest().Cursor().Epoch().Counter > 0
+	for l := s.first; l != old; l = l.next {
+		if !l.next.anchored { // it accepted nothing, and this recovery may reach further
+			l.kept = max(l.kept, kept)
+		}
+	}
+	old.next, old.kept = &lineage{number: old.number + 1}, kept
+	s.lineage.Store(old.next)
+	return old
+}
+
+func (s *simulation) compareDecisions(before lostCluster, way string) {
+	s.trace.reach("recovery", way)
+	s.recovers()
+	after := decisionsOf(s.newest())
+	for _, name := range slices.Sorted(maps.Keys(before.decisions)) {
+		if was := before.decisions[name]; after[name] != was {
+			s.checks.fail("a recovery (%s) changes a decision, %s, from %q to %q", way, name, was, after[name])
+		}
+	}
+}
+
+// checkLoss checks that a report counts each lost transition that its basis must know of.
+func checkLoss(report *recovery.Report, acked []record) error {
+	lost := report.Lost
+	for _, r := range acked {
+		at := r.receipt.GetTimeMs()
+		known := lost.Basis == "evidence" || lost.Basis == "mark" && at != 0 && at < lost.AsOfMs-probeLimit.Milliseconds()
+		if n := r.receipt.GetAcceptedSequence(); known && n > report.Sequence+lost.Transitions {
+			return fmt.Errorf("transition %d is lost, and the report says: %+v", n, lost)
+		}
+	}
+	return nil
+}
+
+// keepsAll checks that a recovery loses none of the transitions.
+func keepsAll(report *recovery.Report, acked []record) error {
+	for _, r := range acked {
+		if n := r.receipt.GetAcceptedSequence(); n > report.Sequence {
+			return fmt.Errorf("a recovery by %s ends at transition %d, although its source has %d", report.Way, report.Sequence, n)
+		}
+	}
+	return nil
+}
+
+// inherit learns a recovered machine's batches. Nobody may have seen the newest ones sealed.
+func (c *checks) inherit(m *fsm.Machine) error {
+	for _, info := range m.Unfinalized() {
+		c.mu.Lock()
+		c.batches[info.Batch] = info
+		known := c.funds[info.HeaderHash] != nil
+		c.mu.Unlock()
+		if known {
+			continue
+		}
+		sealed, err := m.Sealed(info.Batch)
+		if err == nil {
+			_, err = c.readFunds(sealed)
+		}
+		if err != nil {
+			return fmt.Errorf("recovered batch %d: %w", info.Batch, err)
+		}
+	}
+	return nil
+}

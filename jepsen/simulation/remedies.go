@@ -1,0 +1,145 @@
+package simulation
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	rpcclient "github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+// The operator ends a halt only with a remedy that the cluster prints, and takes any of those that it offers.
+
+// remedyRounds is how many remedies a bad day may need.
+const remedyRounds = 12
+
+// mend follows remedies until nothing is halted, and the batches so far are on L1.
+func (s *simulation) mend() {
+	s.day.removeCauses()
+	s.setPaused(false)
+	var failed error
+	for range remedyRounds {
+		halts := s.awaitHalts()
+		if len(halts) == 0 {
+			return
+		}
+		for _, h := range halts {
+			s.trace.reach("halt", h.GetCause())
+		}
+		halt := pick(s.schedule, halts...)
+		failed = cmp.Or(s.follow(halt, s.chooseRemedy(halt)), fmt.Errorf("the last halt was %v", halt))
+		time.Sleep(blockTime)
+	}
+	s.checks.fail("%d remedies do not end the halts: %w", remedyRounds, failed)
+}
+
+// awaitHalts returns the halts that the leader shows; none once L1 has all that is sealed now.
+func (s *simulation) awaitHalts() (halts []*pb.ActiveHalt) {
+	sealed := s.newest().Position().Batch
+	if !s.within(settleLimit, "halt or progress", func() error {
+		s.restartEnded()
+		return s.atLeader(func(p *process) error {
+			if cur := p.machine.Cursor(); len(cur.Halts()) == 0 {
+				if uint64(len(s.l1.state().committed)) < sealed || cur.Heads().Committed < sealed {
+					return fmt.Errorf("batch %d is not on L1: %s", sealed, s.describe())
+				}
+				return nil
+			}
+			r, err := statusAt(s.outside.power, s.api, p.replica.rpcAddr)
+			halts = r.GetActiveHalts()
+			return err
+		})
+	}) {
+		return nil
+	}
+	return halts
+}
+
+func statusAt(ctx context.Context, c *rpcclient.Client, addr string) (*pb.StatusResponse, error) {
+	return rpcclient.AskAt(ctx, c, addr, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
+}
+
+// chooseRemedy leaves out those that give up the contract, and those whose outcome the checks cannot predict.
+func (s *simulation) chooseRemedy(halt *pb.ActiveHalt) (commands []string) {
+	for _, r := range halt.GetRemedies() {
+		text := strings.Join(r.GetCommands(), "\n")
+		unfit := strings.Contains(text, "book export") || strings.Contains(text, "--accept-foreign") ||
+			strings.Contains(text, "backup restore") && s.day.backup == ""
+		if !unfit && (commands == nil || s.schedule.chance(40)) {
+			commands = r.GetCommands()
+		}
+	}
+	return commands
+}
+
+var recovering = regexp.MustCompile(`^(recover (l1|quorum)|backup restore) `)
+
+// follow runs the commands of a remedy until one fails. The state may have changed since it was printed.
+func (s *simulation) follow(halt *pb.ActiveHalt, commands []string) (err error) {
+	s.trace.note("remedy", "for the halt %s: %s", halt.GetCause(), halt.GetReason())
+	s.release(halt, strings.Contains(strings.Join(commands, " "), "--batch"))
+	for _, line := range commands {
+		if line = strings.TrimPrefix(line, "holdfast "); recovering.MatchString(line) {
+			lost := s.loseAll()
+			s.recoverBy(lost, strings.Replace(line, "cluster/node1/data", s.place(lost.leader.current().left), 1))
+			s.release(halt, false)
+			continue
+		}
+		if strings.HasPrefix(line, "contract ") {
+			line += asGuardian // a replica does not know how the guardian signs
+			s.day.meddled.Store(true)
+		}
+		if _, err = s.command("%s", line); err != nil {
+			break
+		}
+		s.awaitFinal()
+	}
+	return err
+}
+
+// release notes which batches may go to L1 now that the operator has read a halt and chosen a remedy: those that only
+// waited behind a halt, and those that this halt is about, unless the remedy removes them.
+func (s *simulation) release(halt *pb.ActiveHalt, removes bool) {
+	m, cause := s.newest(), halt.GetCause()
+	namesAll := cause == cursor.HaltHeldBack.String() || m.Status().MinVersion < cursor.TypedHalts
+	for key := range s.day.heldBack.Range {
+		if h := key.(held); h.why == cursor.HaltOperator || !removes && (namesAll || h.why.String() == cause) {
+			s.day.heldBack.Delete(key)
+		}
+	}
+	if dispute, disputed := m.Cursor().Dispute(); disputed && !removes { // the operator vouches in the core's place
+		b, _ := m.Cursor().Batch(dispute.Batch)
+		raise(&s.vouched, b.LastSequence)
+	}
+}
+
+// held is a batch that must not be committed before the operator says so. HaltOperator stands for any halt that it
+// merely waits behind.
+type held struct {
+	root    cursor.Hash // a restore may give it another header
+	firstMs int64
+	why     cursor.HaltKind
+}
+
+// holdBack notes that the batch with a header hash waits for the operator.
+func (s *simulation) holdBack(hash cursor.Hash, why cursor.HaltKind) {
+	if h, ok := s.checks.headerOf(hash); ok {
+		s.day.heldBack.Store(held{h.PostRoot, h.FirstTimeMs, why}, nil)
+	}
+}
+
+// checkDecided returns an error if a batch is held back.
+func (d *day) checkDecided(header batch.Header) error {
+	for key := range d.heldBack.Range {
+		if h := key.(held); h.root == header.PostRoot && h.firstMs == header.FirstTimeMs {
+			return fmt.Errorf("batch %d is committed without a decision about its halt (%s)", header.Number, h.why)
+		}
+	}
+	return nil
+}
