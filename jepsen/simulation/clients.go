@@ -80,11 +80,18 @@ func (a *acknowledged) abandon(subs ...submission) {
 	a.abandoned = append(a.abandoned, subs...)
 }
 
+func (s *simulation) rpcAddresses() (all []string) {
+	for _, r := range s.replicas {
+		all = append(all, r.rpcAddr)
+	}
+	return all
+}
+
 // connect returns a Go client of the cluster.
 func (s *simulation) connect() (*rpcclient.Client, error) {
-	c := rpcclient.Config{TryTimeout: time.Second, DialOptions: []grpc.DialOption{grpc.WithContextDialer(s.outside.dial)}}
-	for _, r := range s.replicas {
-		c.Endpoints = append(c.Endpoints, r.rpcAddr)
+	c := rpcclient.Config{
+		Endpoints: s.rpcAddresses(), TryTimeout: time.Second,
+		DialOptions: []grpc.DialOption{grpc.WithContextDialer(s.outside.dial)},
 	}
 	if s.tls {
 		credentials, err := mtls.Open(s.path("tls-client"))

@@ -70,10 +70,7 @@ func (s *simulation) configFile() string { return s.path("holdfast.yaml") }
 
 // writeContext writes the context, and the configuration that it names.
 func (s *simulation) writeContext() error {
-	text := "config: holdfast.yaml\nendpoints:\n"
-	for _, r := range s.replicas {
-		text += "- " + r.rpcAddr + "\n" //nolint:perfsprint // five at most
-	}
+	text := "config: holdfast.yaml\nendpoints: [" + strings.Join(s.rpcAddresses(), ", ") + "]\n"
 	if s.tls {
 		text += "credentials: tls-client\n"
 	}

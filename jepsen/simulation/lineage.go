@@ -34,5 +34,5 @@ func (r record) removed() bool {
 			return true
 		}
 	}
-	return false
+	return r.lineage.next != nil && !r.lineage.anchored // it was replaced before it had the contract
 }

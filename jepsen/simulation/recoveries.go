@@ -209,7 +209,7 @@ func (s *simulation) beginLineage(kept uint64) *lineage {
 	old := s.lineage.Load()
 	old.id, old.anchored = s.newest().Status().Lineage, s.newest().Cursor().Epoch().Counter > 0
 	for l := s.first; l != old; l = l.next {
-		if !l.next.anchored { // it accepted nothing, and this recovery may reach further
+		if !l.next.anchored { // L1 may have moved on since, so this recovery may reach further
 			l.kept = max(l.kept, kept)
 		}
 	}
