@@ -11,7 +11,7 @@ import (
 func (r *replica) logAuditAfter(n uint64) {
 	for _, e := range r.cursor.AuditAfter(n) {
 		log := r.config.Logger.With("audit", e.Number, "batch", e.Batch)
-		switch e.Kind { //nolint:exhaustive // the other kinds share one message
+		switch e.Kind {
 		case cursor.AuditHalt:
 			h := r.haltOf(e)
 			log.Error("halted", "intake", h.Scope == cursor.ScopeIntake, "anchoring", h.Scope == cursor.ScopeAnchoring,

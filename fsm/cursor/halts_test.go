@@ -107,6 +107,7 @@ func TestHaltsOutlastAFreezeAndAReconciliation(t *testing.T) {
 
 func TestRemedyOfADisputeFollowsTheState(t *testing.T) {
 	underBothForms(t, func(t *testing.T, w *world) {
+		t.Helper()
 		w.dispute()
 		w.wantRemedy(cursor.HaltCoreDispute, "recover reconcile --batch 2, cluster resume --scope anchoring")
 		w.at.Index++
@@ -167,6 +168,7 @@ func TestRemediesOfADifferenceFromL1(t *testing.T) {
 
 func TestRecoveryLosesNoHalt(t *testing.T) {
 	underBothForms(t, func(t *testing.T, w *world) {
+		t.Helper()
 		w.halt(maintenance())
 		w.c.BeginHalted(cursor.UnknownDecisions(), w.at)
 		w.c.BeginHalted(cursor.HeldBack(3), w.at)
@@ -188,6 +190,7 @@ func TestRecoveryLosesNoHalt(t *testing.T) {
 // An operator who accepts one older copy has not accepted the next.
 func TestResumeWaivesOneMark(t *testing.T) {
 	underBothForms(t, func(t *testing.T, w *world) {
+		t.Helper()
 		for _, ms := range []int64{1_709_164_800_000, 1_767_225_599_120, 1_772_323_200_007} {
 			w.halt(cursor.Halting{
 				Scope: everything, Kind: cursor.HaltOlderCopy, HaltDetails: cursor.HaltDetails{MarkMs: ms},

@@ -56,7 +56,7 @@ func FieldLimits() map[protoreflect.FullName]FieldLimit {
 		"StreamMark.lineage":       one(idBytes),
 
 		"SubmitOnceRequest.lineage": one(idBytes),
-		"StreamMark.header_hash":   one(hashBytes),
+		"StreamMark.header_hash":    one(hashBytes),
 
 		"LeadRequest.nonce":         one(idBytes),
 		"AttestRequest.header_hash": one(hashBytes),

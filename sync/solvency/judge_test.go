@@ -24,11 +24,13 @@ func TestJudge(t *testing.T) {
 		"covered":  {Asset{Owed: 5, Held: 5, Payable: 5}, registries{reserve: plain, twin: 2}, Solvent, ""},
 		"unfunded": {Asset{Owed: 5, Held: 4, Payable: 4}, registries{reserve: plain}, Shortfall, missing + unfunded},
 		"not verified": {
-			Asset{Owed: 5, Held: 4, Payable: 4, OwedVerified: new(uint64(4))}, registries{reserve: plain},
+			Asset{Owed: 5, Held: 4, Payable: 4, OwedVerified: new(uint64(4))},
+			registries{reserve: plain},
 			Shortfall, missing + "L1 has not verified the cause yet; " + unfunded,
 		},
 		"lost": {
-			Asset{Owed: 5, Held: 5, Payable: 4}, registries{reserve: plain},
+			Asset{Owed: 5, Held: 5, Payable: 4},
+			registries{reserve: plain},
 			Shortfall, missing + "the token's balance is 1 units below the contract's count",
 		},
 		"unreadable":         {Asset{Owed: 5, Held: 5, Payable: 5}, registries{reserve: mute}, Unknown, "mute"},

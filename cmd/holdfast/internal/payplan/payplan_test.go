@@ -146,7 +146,8 @@ func TestRequests(t *testing.T) {
 
 func TestFreezeAndRefunds(t *testing.T) {
 	queue := []cursor.Deposit{
-		{Address: alice, Amount: 1}, {Address: bob, Amount: 1},
+		{Address: alice, Amount: 1},
+		{Address: bob, Amount: 1},
 		exit(alice, 7, 1, 9), exit(bob, 8, 1, 5), exit(bob, 8, 2, 5),
 	}
 	first, _ := FirstDue(queue)
