@@ -97,8 +97,7 @@ fn main() -> ExitCode {
         }
         Err(error) => {
             eprintln!("prover-sp1: {error:#}");
-            // With 75, EX_TEMPFAIL, the worker gives the job back and the leader counts no failure.
-            if error.is::<network::Unavailable>() { ExitCode::from(75) } else { ExitCode::FAILURE }
+            ExitCode::FAILURE
         }
     }
 }
@@ -218,9 +217,7 @@ impl Program {
         let (public, report) = self.execute(input.clone()).await?;
         let key = self.key().await?;
         let proof = match route {
-            Route::Network(network) => {
-                network.prove(&key, input, &public, &report, &self.progress).await.context(network::Unavailable)?
-            }
+            Route::Network(network) => network.prove(&key, input, &public, &report, &self.progress).await?,
             Route::Cpu => {
                 let node = self.start().await?;
                 node.prove_with_mode(&self.elf, input, SP1Context::default(), mode).await.context("prove")?.into()

@@ -28,19 +28,6 @@ const PAGE_SIZE: u32 = 100;
 const WAIT_ATTEMPTS: u32 = 5;
 const WAIT_PAUSE: Duration = Duration::from_secs(2);
 
-/// How long a request waits for a bid. SP1's default of 30 s relies on a second auction, which `wait_proof` does not hold.
-const AUCTION_TIME: Duration = Duration::from_secs(300);
-
-/// Marks an error of the network or the account. The input was executed here before, so the job is not at fault.
-#[derive(Debug)]
-pub struct Unavailable;
-
-impl std::fmt::Display for Unavailable {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("no proof for now")
-    }
-}
-
 pub struct Network {
     signer: NetworkSigner,
     url: String,
@@ -174,7 +161,7 @@ async fn collect(
     record.save(id);
     progress.stage(&format!("waiting for request {id}"));
     for _ in 0..WAIT_ATTEMPTS {
-        match prover.wait_proof(id, None, Some(AUCTION_TIME)).await {
+        match prover.wait_proof(id, None, None).await {
             Ok(proof) => return Ok((proof.public_values.as_slice() == public.as_slice()).then_some(proof)),
             Err(error) if has_ended(&error) => {
                 progress.stage(&format!("{error:#}"));
