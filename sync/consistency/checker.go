@@ -46,6 +46,8 @@ type Config struct {
 	// View, if set, returns L1 as of one block, the newest one after the followed block. The comparison with the contract
 	// then reads that alone.
 	View func(ctx context.Context, followed cursor.BlockRef) (L1, error)
+	// Forget, if set, drops the cached answers of L1. A new verdict that stops anchoring is read again after it.
+	Forget func()
 	// Headers gives the headers of batches that this replica does not keep any more; nil: old batches are not sampled.
 	Headers Headers
 	// Pruned gives the batch up to which payloads may have been removed on purpose; nil: none were.
@@ -93,6 +95,7 @@ type Checker struct {
 	blocks uint64                // L1 blocks so far, the measure of time for moved
 	began  time.Time
 	old    sample
+	lastL1 cursor.Verdict // of the last comparison with the contract
 
 	readTo, namedTo frontier  // of read and of named
 	forgotten       [2]uint64 // the finalized head and the number of rollbacks at the last forget

@@ -487,3 +487,24 @@ func TestFirstDifference(t *testing.T) {
 		t.Errorf("nothing to compare: %d %v", n, err)
 	}
 }
+
+// A verdict that stops anchoring rests on no cached answer. While it stands, the cache is left alone.
+func TestStoppingVerdictIsReadAgain(t *testing.T) {
+	for held, want := range []cursor.Finding{cursor.Reverted, cursor.Consistent} {
+		w, forgotten := newWorld(1), 0
+		committed(t, w)
+		c := consistency.New(consistency.Config{
+			Local: w, L1: w,
+			View: func(context.Context, cursor.BlockRef) (consistency.L1, error) { return w, nil },
+			Forget: func() {
+				forgotten++
+				w.anchor(uint64(held))
+			},
+		})
+		for range 2 {
+			if got := c.Check(t.Context()).Worst(); got.Finding != want || forgotten != 1 {
+				t.Errorf("L1 holds %d batches: %+v, forgotten %d times", held, got, forgotten)
+			}
+		}
+	}
+}

@@ -43,8 +43,19 @@ type L1 interface {
 // reorganization, or one came during the reading.
 var ErrMoved = errors.New("the chain has moved, the follower has yet to follow")
 
-// checkL1 compares local headers with the contract's.
+// checkL1 compares with the contract, and confirms a new verdict that stops anchoring without cached answers.
 func (c *Checker) checkL1(ctx context.Context, cur *cursor.Cursor) cursor.Verdict {
+	v := c.compareL1(ctx, cur)
+	if v.Finding.Stops() && c.config.Forget != nil && (v.Finding != c.lastL1.Finding || v.Batch != c.lastL1.Batch) {
+		c.config.Forget()
+		v = c.compareL1(ctx, cur)
+	}
+	c.lastL1 = v
+	return v
+}
+
+// compareL1 compares local headers with the contract's.
+func (c *Checker) compareL1(ctx context.Context, cur *cursor.Cursor) cursor.Verdict {
 	l1 := c.config.L1
 	if c.config.View != nil {
 		var err error

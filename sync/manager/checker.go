@@ -78,6 +78,7 @@ func (c *Checker) comparisons() consistency.Config {
 	}
 	if c.l1 != nil {
 		config.L1, config.View, config.Pruned = c.l1, c.l1.view, c.pruned
+		config.Forget = c.l1.config.Client.Forget
 	}
 	return config
 }
