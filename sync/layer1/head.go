@@ -43,6 +43,9 @@ type heads struct {
 	asked   time.Time // when the endpoints last showed newest
 	due     time.Time // no further block is expected before; zero on a chain without slots
 	doubted time.Time // when an old head last made the client wait for all endpoints
+
+	overtaken   cursor.BlockRef // the preferred endpoint's head when another branch was last ahead of it
+	overtakenAt time.Time       // when that head was first found so
 }
 
 // older reports whether a block was made before another one. A reorganization never leads to an older head.
@@ -64,10 +67,12 @@ func (c *Client) Head(ctx context.Context, after cursor.BlockRef) (head Block, e
 	} else if resting && c.checkSuccessor(ctx, last, after) == nil {
 		return last, nil
 	}
+	var source *endpoint
 	for range backendTries {
 		if head, err = c.tagged(ctx, Latest, floor); err != nil {
 			return Block{}, err
 		}
+		source = c.router.ranked()[0]
 		c.blocks.Add(head.Hash, head)
 		if err = c.checkSuccessor(ctx, head, after); err == nil && last.Ref() != after {
 			err = c.checkSuccessor(ctx, head, last.Ref())
@@ -75,6 +80,9 @@ func (c *Client) Head(ctx context.Context, after cursor.BlockRef) (head Block, e
 		if !errors.Is(err, ErrBehind) {
 			break
 		}
+	}
+	if errors.Is(err, ErrBehind) && c.router.quorum == 1 && !older(head.Ref(), floor) {
+		c.router.demote(func(e *endpoint) bool { return e == source }) // its own blocks do not support its head
 	}
 	if err != nil {
 		return Block{}, err
@@ -137,6 +145,11 @@ func (c *Client) checkSuccessor(ctx context.Context, head Block, was cursor.Bloc
 		if sure = b.Hash == was.Hash; !sure && (err == nil || refusal(err)) {
 			sure, err = c.replaced(ctx, was, head.Number < was.Number)
 		}
+		if !sure && b.Hash != ([32]byte{}) { // a false parent hash may have led to an orphan
+			for up, ok := head, true; ok && up.Number > was.Number; up, ok = c.blocks.Peek(up.ParentHash) {
+				c.blocks.Remove(up.Hash)
+			}
+		}
 	}
 	if !sure && (err == nil || refusal(err)) {
 		return behind
@@ -198,10 +211,11 @@ func (c *Client) tagged(ctx context.Context, at Tag, floor cursor.BlockRef) (blo
 	if at != Latest && r.quorum == 1 { // finality is the word of the endpoint that is trusted about the head
 		return agreed(ctx, r, q)
 	}
+	var b *ballot[Block]
 	var votes []vote[Block]
 	q.keepVotes()
 	_ = r.withBackoff(ctx, func() (unheard error) { // err has the outcome
-		b := newBallot(r, q.ask)
+		b = newBallot(r, q.ask)
 		b.askAll(ctx, func() bool {
 			v := since(b.votes, floor)
 			return len(v) >= r.quorum && v[r.quorum-1].value.Number+1 >= v[0].value.Number
@@ -221,6 +235,9 @@ func (c *Client) tagged(ctx context.Context, at Tag, floor cursor.BlockRef) (blo
 	})
 	if err != nil {
 		return Block{}, err
+	}
+	if r.quorum == 1 {
+		return c.trusted(ctx, b.votes, floor), nil
 	}
 	return r.choose(ctx, at, votes)
 }
@@ -256,17 +273,23 @@ func (r *router) choose(ctx context.Context, at Tag, votes []vote[Block]) (block
 	if at == Latest {
 		r.demote(trails)
 	}
-	if r.quorum == 1 {
-		return votes[voteOf(slices.DeleteFunc(slices.Clone(r.ranked()), trails)[0])].value, nil
-	}
 	for _, reached := range votes[r.quorum-1:] { // a liar's height may leave the others without a quorum at theirs
 		q := r.blockAt(AtNumber(reached.value.Number))
 		ask := q.ask
 		q.ask = func(ctx context.Context, e *endpoint) (Block, error) {
+			var own vote[Block]
 			switch i := voteOf(e); {
-			case i >= 0 && votes[i].value.Number == reached.value.Number:
-				return votes[i].value, nil
-			case at != Latest && (i < 0 || votes[i].value.Number < reached.value.Number):
+			case i >= 0:
+				own = votes[i]
+			case at == Latest:
+				return ask(ctx, e)
+			default: // it may only have been late
+				own.value, own.err = r.blockAt(at).ask(ctx, e)
+			}
+			switch {
+			case own.err != nil || own.value.Number == reached.value.Number:
+				return own.value, own.err
+			case at != Latest && own.value.Number < reached.value.Number:
 				return Block{}, ErrNoFinality // its block of that number may still change
 			}
 			return ask(ctx, e)

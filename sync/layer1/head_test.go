@@ -1,6 +1,7 @@
 package layer1_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -24,7 +25,9 @@ const slot = 12 * time.Second
 // backend is a node of a scripted chain, as it answers one request.
 type backend struct {
 	head    uint64
-	fork    uint64 // its blocks above this one are of another branch; 0 for none
+	fork    uint64   // its blocks above this one are of another branch; 0 for none
+	boast   uint64   // its latest block is so far above those that it serves by number
+	parent  [32]byte // if set, the false parent hash of its blocks
 	silent  bool
 	slow    bool
 	limited bool
@@ -79,6 +82,7 @@ func (s *slotChain) RoundTrip(r *http.Request) (*http.Response, error) {
 	s.mu.Unlock()
 	n, err := hexutil.DecodeUint64(q.Param(0))
 	if err != nil {
+		b.head += b.boast
 		n = b.head
 	}
 	if b.slow {
@@ -91,11 +95,15 @@ func (s *slotChain) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, r.Context().Err()
 	case b.limited:
 		w.WriteHeader(http.StatusTooManyRequests)
+	case q.Method == "eth_getLogs" && b.slow:
+		result = `null,"error":{"code":-32602,"message":"block range is too wide"}`
+	case q.Method == "eth_getLogs":
+		result = "[]"
 	case q.Method == "eth_chainId":
 		result = fmt.Sprintf(`"%#x"`, s.id)
 	case q.Method == "eth_getBlockByNumber" && n <= b.head:
 		result = fmt.Sprintf(`{"number":"%#x","hash":"%#x","parentHash":"%#x","timestamp":"%#x"}`,
-			n, b.hash(n), b.hash(n-1), s.genesis.Add(time.Duration(n)*slot).Unix())
+			n, b.hash(n), cmp.Or(b.parent, b.hash(n-1)), s.genesis.Add(time.Duration(n)*slot).Unix())
 	}
 	_, err = fmt.Fprintf(w, `{"jsonrpc":"2.0","id":1,"result":%s}`, result)
 	return w.Result(), err
@@ -220,5 +228,97 @@ func TestReadersShareARateLimit(t *testing.T) {
 			})
 		}
 		readers.Wait()
+	})
+}
+
+// A slow endpoint decides between two quick ones that finalize different blocks of one number.
+func TestFinalityWaitsForASlowQuorum(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, client := newSlotChain(t, 1, 2, 3)
+		s.route(func(host string, _ backend) backend {
+			return map[string]backend{"a": {head: 900, fork: 1}, "b": {head: 900}, "c": {head: 900, slow: true}}[host]
+		})
+		for _, tag := range []layer1.Tag{layer1.Safe, layer1.Finalized} {
+			if b, err := client.Block(t.Context(), tag); err != nil || b.Hash != word(900) {
+				t.Errorf("%s: block %x, %v", tag, b.Hash, err)
+			}
+		}
+		time.Sleep(slot) // for the slow one's requests to end
+	})
+}
+
+// Without a quorum, a higher head alone is no reason to leave the preferred endpoint. Faults begin after block 1000.
+func TestHeadLeavesOnlyAStuckEndpoint(t *testing.T) {
+	for _, c := range []struct {
+		name, host string
+		fault      func(height uint64) backend
+		from       uint64 // the height from which the head must be the true one
+	}{
+		{"the fallback is ahead on a fork", "b", func(n uint64) backend { return backend{head: n + 2, fork: 995} }, 0},
+		{"it is far ahead", "b", func(n uint64) backend { return backend{head: n + 100, fork: 995} }, 0},
+		{"it cannot serve its head", "b", func(n uint64) backend { return backend{head: n, boast: 5} }, 0},
+		{"the first one cannot", "a", func(n uint64) backend { return backend{head: n, boast: 100} }, 1002},
+		{"it stands still", "a", func(uint64) backend { return backend{head: 1000} }, 1002},
+		{"it stands on an old orphan", "a", func(uint64) backend { return backend{head: 999, fork: 998} }, 0},
+		{"it stands on a new orphan", "a", func(uint64) backend { return backend{head: 1001, fork: 1000} }, 1007},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, client := newSlotChain(t, 1, 1, 2)
+				for range 20 {
+					head, err := client.Head(t.Context(), cursor.BlockRef{})
+					if s.height() >= c.from && head.Hash != word(s.height()) {
+						t.Fatalf("at height %d: block %d %x, %v", s.height(), head.Number, head.Hash, err)
+					}
+					s.route(func(host string, b backend) backend {
+						if host == c.host {
+							return c.fault(b.head)
+						}
+						return b
+					})
+					time.Sleep(slot)
+				}
+			})
+		})
+	}
+}
+
+// A false parent hash is not kept, whether it names no block or a known orphan.
+func TestHeadOutlivesAFalseParent(t *testing.T) {
+	orphan := backend{head: 1000, fork: 999}
+	for _, parent := range [][32]byte{{1}, orphan.hash(1000)} {
+		synctest.Test(t, func(t *testing.T) {
+			s, client := newSlotChain(t, 1, 1, 1)
+			var head layer1.Block
+			var err error
+			for _, b := range []backend{orphan, {head: 1000}, {head: 1001, parent: parent}, {head: 1002}} {
+				s.route(func(string, backend) backend { return b })
+				head, err = client.Head(t.Context(), cursor.BlockRef{})
+				time.Sleep(slot)
+			}
+			if head.Number != 1002 {
+				t.Errorf("parent %x: block %d, %v", parent, head.Number, err)
+			}
+		})
+	}
+}
+
+// Once the others have answered a query of logs, a slow endpoint gets no further part of it.
+func TestLogsEndWithTheirBallot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, client := newSlotChain(t, 1, 2, 3)
+		s.route(func(host string, b backend) backend { return backend{head: b.head, slow: host == "a"} })
+		if _, err := layer1.NewContract(client, [20]byte{1}).Commits(t.Context(), 1, 100); err != nil {
+			t.Error(err)
+		}
+		synctest.Wait()
+		late := 0
+		s.route(func(string, backend) backend {
+			if late++; late > 1 { // the request in flight may still have been waiting for the chain id
+				t.Errorf("request %d after the answer", late)
+			}
+			return backend{slow: true}
+		})
+		time.Sleep(slot)
 	})
 }

@@ -166,13 +166,18 @@ func (f *Follower) recordDeposits(ctx context.Context, head Block) error {
 	cur := f.cursors()
 	in := cur.Inbox()
 	held, err := f.contract.InboxAt(ctx, in.To, head.View())
+	differs := func() bool { return held.Length < in.To || held.Hash != in.ToHash }
+	if err == nil && differs() { // a cached answer may be that of a sibling block
+		f.client.Forget()
+		held, err = f.contract.InboxAt(ctx, in.To, head.View())
+	}
 	if errors.Is(err, ErrNoContract) && in.To == 0 && cur.Heads().Committed == 0 {
 		return nil // not deployed yet at this block
 	}
 	if err != nil {
 		return err
 	}
-	if held.Length < in.To || held.Hash != in.ToHash {
+	if differs() {
 		// The next poll must ask again.
 		f.client.Forget()
 		if last, waits := cur.Deposit(in.To - 1); waits && head.Number < last.Block.Number+f.cfg.Depth { // perhaps another branch's backend

@@ -63,14 +63,17 @@ func newBallot[T any](r *router, ask func(context.Context, *endpoint) (T, error)
 	return &ballot[T]{router: r, ask: ask, unasked: r.ranked(), arrived: make(chan vote[T], len(r.endpoints))}
 }
 
-// send asks the next n endpoints. A request outlives its ballot, because only its end shows whether the endpoint is
-// silent or has recovered.
+// wantedKey is the key of a context's value: another context, after whose end no further request may begin.
+type wantedKey struct{}
+
+// send asks the next n endpoints. The request in flight outlives ctx, because only its end shows whether the endpoint
+// is silent or has recovered.
 func (b *ballot[T]) send(ctx context.Context, n int) {
 	for ; n > 0 && len(b.unasked) > 0 && ctx.Err() == nil; n-- {
 		e := b.unasked[0]
 		b.unasked, b.pending = b.unasked[1:], append(b.pending, e)
 		go func() {
-			own, cancel := context.WithCancel(context.WithoutCancel(ctx))
+			own, cancel := context.WithCancel(context.WithValue(context.WithoutCancel(ctx), wantedKey{}, ctx))
 			defer cancel()
 			defer context.AfterFunc(b.router.open, cancel)()
 			value, err := b.ask(own, e)
@@ -179,6 +182,8 @@ func agreed[T any](ctx context.Context, r *router, q question[T]) (value T, err 
 // put asks as few endpoints as can make a quorum, and a further one for each that fails, differs or is late. Without a
 // quorum, unheard has the errors of the endpoints that may answer later.
 func (q *question[T]) put(ctx context.Context, r *router) (value T, unheard, err error) {
+	ctx, end := context.WithCancel(ctx)
+	defer end()
 	need := r.quorum
 	if q.key == nil {
 		need = 1

@@ -111,6 +111,9 @@ func pauseAfter(err error, next time.Duration) time.Duration {
 
 // ask sends one request to one endpoint.
 func (r *router) ask(ctx context.Context, e *endpoint, result any, method string, args ...any) error {
+	if wanted, ok := ctx.Value(wantedKey{}).(context.Context); ok && wanted.Err() != nil {
+		return &notSentError{wanted.Err()}
+	}
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()

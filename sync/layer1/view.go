@@ -113,7 +113,10 @@ func (c *Client) Ancestor(ctx context.Context, of cursor.BlockRef, number uint64
 	}
 	b, err := c.Block(ctx, ViewOf(of))
 	for err == nil && b.Number > number {
-		b, err = c.Block(ctx, ViewOf(cursor.BlockRef{Number: b.Number - 1, Hash: b.ParentHash}))
+		child := b.Hash
+		if b, err = c.Block(ctx, ViewOf(cursor.BlockRef{Number: b.Number - 1, Hash: b.ParentHash})); refusal(err) {
+			c.blocks.Remove(child) // its parent hash may be the false part
+		}
 	}
 	return b, err
 }
@@ -178,8 +181,9 @@ func stated[T any](ctx context.Context, c *Client, method string, subject any, a
 // cannot parse that.
 //
 // ethrex turns the hash into a number, so after a reorganization it answers for another block. That is why the block's
-// hash is checked afterwards. The check is left out if the answer is the same as at the parent block: such an answer
-// has nothing of another branch, and an idle contract then costs one request instead of two.
+// hash is checked afterwards. The check is left out if an answer by hash is the same as at the parent block, so that an
+// idle contract costs one request instead of two. Such an answer adds nothing of another branch, but it may lack a
+// change of this block. So a caller must call Forget and read again before it halts anything.
 func (c *Client) askState(
 	ctx context.Context, e *endpoint, method string, subject any, at Tag, key stateKey,
 ) (text string, err error) {
@@ -188,16 +192,18 @@ func (c *Client) askState(
 		err = ask(&text, method, subject, at)
 		return text, err
 	}
+	byNumber := false
 	if err = ask(&text, method, subject, map[string]common.Hash{"blockHash": key.block}); err == nil {
 		e.byHash.Store(true)
 	} else if answer, ok := errors.AsType[*AnswerError](err); ok && answer.malformedRequest() && !e.byHash.Load() {
-		err = ask(&text, method, subject, at.plain())
+		byNumber, err = true, ask(&text, method, subject, at.plain())
 	}
 	if err != nil && !failedInEVM(err) {
 		return "", err
 	}
 	block, _ := c.blocks.Peek(key.block)
-	if before, known := c.states.Peek(stateKey{block.ParentHash, key.request}); !known || before.text != text {
+	before, known := c.states.Peek(stateKey{block.ParentHash, key.request})
+	if byNumber || !known || before.text != text {
 		// If the check did not wait for a rate limit by itself, a limit of one request at a time would never pass it.
 		err = cmp.Or(c.router.withBackoff(ctx, func() error { _, failed := readBlock(at, ask); return failed }), err)
 	}

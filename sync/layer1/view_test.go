@@ -272,3 +272,44 @@ func TestFinalCommitsAreCached(t *testing.T) {
 		}
 	}
 }
+
+// An answer by number may be a sibling's, even if it equals the parent's.
+func TestViewsByNumberAreAlwaysChecked(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	node := r.fronts(1, 1)[0]
+	node.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
+		if strings.HasPrefix(q.Param(1), "{") {
+			return quirk.Error(-32000, "Invalid params: invalid type: map, expected a string")
+		}
+		return nil
+	}))
+	r.inspect(0)
+	r.mine(1)
+	head, err := r.client.Block(t.Context(), layer1.Latest)
+	if err != nil {
+		t.Fatal(err)
+	}
+	node.With(otherHashes(1))
+	_, err = layer1.NewContract(r.client, r.contract).Inspect(t.Context(), 0, head.View())
+	if !errors.Is(err, layer1.ErrReorged) {
+		t.Errorf("a read at an orphan: %v", err)
+	}
+}
+
+// A cached state that lacks a deposit is read again before it counts as a fork of the queue.
+func TestCachedStateForksNoQueue(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	c := r.listEther()
+	before := r.chain.Head().Number
+	r.deposit(c, 5)
+	r.poll()
+	r.mine(depth)
+	r.proxy.With(stateAt("{", before))
+	r.inspect(0)
+	r.proxy.Mend()
+	if err := r.follower.Poll(t.Context()); err != nil {
+		t.Error(err)
+	}
+}
