@@ -20,7 +20,7 @@ var (
 	}
 	// needMetrics look at one moment, but at metrics that are not among the facts.
 	needMetrics = []string{
-		"AnchorPending", "CertificateExpiring", "CertificateReloadFailing", "CheckpointOld",
+		"AnchorPending", "BackupOld", "CertificateExpiring", "CertificateReloadFailing", "CheckpointOld",
 		"ClockSkewed", "DepositsWaiting", "DiskSlow",
 		"DutyHangs", "ExecutionFailing", "IntakeSlowed", "L1AnotherChain", "L1BudgetLow", "L1FeeCapReached", "L1FundsLow",
 		"L1Stalled", "MemoryHigh", "ProofStuck", "ProofsWaiting", "ReplicaForgot", "ReplicaQuarantined", "SessionsFull", "SingleCopy", "StateFilling",
