@@ -39,7 +39,8 @@ func (s *simulation) command(format string, args ...any) ([]byte, error) {
 	s.log.Info("command", "line", line, "status", exit, "stdout", stdout.String(), "stderr", stderr.String())
 	if exit != 0 {
 		text := strings.TrimSpace(stderr.String())
-		return stdout.Bytes(), fmt.Errorf("`holdfast %s` exits with %d: %s", line, exit, text[max(0, strings.Index(text, "holdfast: ")):])
+		return stdout.Bytes(), fmt.Errorf("`holdfast %s` exits with %d: %s",
+			line, exit, text[max(0, strings.Index(text, "holdfast: ")):])
 	}
 	return stdout.Bytes(), nil
 }

@@ -120,7 +120,8 @@ func (l *l1) judgeFailure(r *chain.Receipt) error {
 		return nil
 	case reason == nil && !l.sim.carriesValidRange(r.Data):
 		return fmt.Errorf("the verifier on L1 refuses the proofs at nonce %d: %x", r.Nonce, r.Revert())
-	case !errors.Is(r.Err, chain.ErrReverted), r.From == submitter.Address() && !l.sim.earlyCredit && !l.sim.day.meddled.Load():
+	case !errors.Is(r.Err, chain.ErrReverted), r.From == submitter.Address() && !l.sim.earlyCredit &&
+		!l.sim.day.meddled.Load():
 		return fmt.Errorf("invariant 5: the anchor at nonce %d was sent for nothing or twice: %T%+[2]v", r.Nonce, reason)
 	}
 	l.sim.count(anchorFailed)

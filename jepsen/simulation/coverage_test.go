@@ -69,7 +69,8 @@ func due() map[string]int {
 		set(soakSeeds, "halt", kind.String())
 	}
 	// No incident causes these, so only the tests of sync/manager and sync/recovery have them.
-	set(never, "halt", "other", "wrong_data", "finality_reorg", "orphaned_deposits", "frozen", "thawed", "unknown_decisions")
+	set(never, "halt", "other", "wrong_data", "finality_reorg", "orphaned_deposits", "frozen", "thawed",
+		"unknown_decisions")
 	set(never, "duty", "upload")
 	return within
 }
@@ -88,5 +89,6 @@ func (c *coverage) report(t *testing.T) {
 			t.Logf("%8d  %s", c.reached[name], name)
 		}
 	}
-	t.Logf("%d seeds, %.0f simulated seconds, %.1f CPU seconds for a simulated minute", c.seeds, c.seconds, 60*c.cpuSeconds/c.seconds)
+	t.Logf("%d seeds, %.0f simulated seconds, %.1f CPU seconds for a simulated minute",
+		c.seeds, c.seconds, 60*c.cpuSeconds/c.seconds)
 }

@@ -83,7 +83,7 @@ func (s *simulation) expectDispute(kind cursor.HaltKind, disputed func(*cursor.C
 		if !exists || s.newest().Status().MinVersion < cursor.TypedHalts && cur.Halted(cursor.ScopeAnchoring) {
 			return nil
 		}
-		if cur.HaltedFor(kind) == 0 {
+		if cur.HaltedFor(kind)&cursor.ScopeAnchoring == 0 {
 			return fmt.Errorf("batch %d is disputed, and no halt says %s: %+v", number, kind, cur.Halts())
 		}
 		if next, _ := cur.NextAnchor(cursor.Commit); number >= next {

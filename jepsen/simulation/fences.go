@@ -93,7 +93,8 @@ func (p *process) checkSend(ctx context.Context, q chain.Request) error {
 	}
 	last := p.observed.Load()
 	if last.term > last.led {
-		return fmt.Errorf("fence 2: %s, leader of term %d, sends after term %d began", p.replica.id, last.led, last.term)
+		return fmt.Errorf("fence 2: %s, leader of term %d, sends after term %d began",
+			p.replica.id, last.led, last.term)
 	}
 	var tx types.Transaction
 	if err := tx.UnmarshalBinary(raw); err != nil {

@@ -25,6 +25,7 @@ type grant struct {
 	granted        time.Time // when the answer came
 	renewed        time.Time // when the newest call began that renewed it
 	resigned       bool
+	afterLie       bool // a wrong attestation may have ended the lease before this one
 }
 
 // grants collects the leases of a lineage.
@@ -67,7 +68,8 @@ func (g *grants) check(records []record, rollbacks []cursor.RollbackRecord) (err
 		epochs[i] = models.Epoch{Number: x.epoch, Holder: x.asked.GetHolder(), Began: x.index}
 		bySession[x.session] = &epochs[i]
 		if x.epoch != x.asked.GetExpectedEpoch()+1 {
-			err = cmp.Or(err, fmt.Errorf("a Lead that expected epoch %d got epoch %d", x.asked.GetExpectedEpoch(), x.epoch))
+			err = cmp.Or(err, fmt.Errorf("a Lead that expected epoch %d got epoch %d",
+				x.asked.GetExpectedEpoch(), x.epoch))
 		}
 		if i > 0 {
 			err = cmp.Or(err, g.all[i-1].lasted(x, rollbacks))
@@ -94,7 +96,7 @@ func (g *grants) check(records []record, rollbacks []cursor.RollbackRecord) (err
 // lasted checks that a lease lasted for its duration after its newest renewal, unless something else could end it.
 func (g *grant) lasted(next *grant, rollbacks []cursor.RollbackRecord) error {
 	if next.epoch != g.epoch+1 || next.asked.GetTakeOver() || g.resigned || g.asked.GetMode() == checkedMode ||
-		rolledBack(rollbacks, g.index, next.index) {
+		next.afterLie || rolledBack(rollbacks, g.index, next.index) {
 		return nil
 	}
 	if after := next.granted.Sub(g.renewed); after < leaseDuration {

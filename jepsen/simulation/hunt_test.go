@@ -45,7 +45,8 @@ func quarries() (all []quarry) {
 	for i, m := range anchorMutants() {
 		add("anchor", i, coreMutant{mutant: m}, func(seed uint64) bool {
 			p := planOf(seed) // the probes of the contract name the archive
-			return !strings.HasPrefix(m.what, "contract") || strings.HasPrefix(m.what, fmt.Sprint("contract ", p.program)) && !p.callData
+			return !strings.HasPrefix(m.what, "contract") ||
+				strings.HasPrefix(m.what, fmt.Sprint("contract ", p.program)) && !p.callData
 		})
 	}
 	return append(all, decisionMutants()...)
@@ -143,7 +144,7 @@ func TestMutants(t *testing.T) {
 				return
 			}
 			if out, err := runMutant(t, programs, "", "jepsen/simulation", "TestSeeds", fmt.Sprint("-seed=", seed)); err != nil {
-				t.Errorf("seed %d fails without the mutant too:\n%s", seed, out)
+				t.Errorf("seed %d fails without the mutant too: %s", seed, cmp.Or(flagged.FindString(out), out))
 			}
 		})
 	}

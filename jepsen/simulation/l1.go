@@ -133,7 +133,8 @@ func (l *l1) deployContract(ctx context.Context) error {
 	}
 	defer client.Close()
 	terms := layer1.DeployParams{
-		Owner: owner.Address(), Submitter: submitter.Address(), Prover: verifier.Address(), Guardian: guardian.Address(),
+		Owner: owner.Address(), Submitter: submitter.Address(), Prover: verifier.Address(),
+		Guardian:       guardian.Address(),
 		ProgramVersion: uint32(s.program), ContractVersion: uint32(s.program),
 	}
 	if s.program >= state.Version2 {

@@ -34,9 +34,10 @@ type day struct {
 	heldBack sync.Map    // a set of held
 
 	otherChain    atomic.Pointer[chain.Chain] // that the endpoints serve
-	splitSeal     atomic.Uint64               // replicas report different roots for the batches from this one on; 0 for none
+	splitSeal     atomic.Uint64               // the first batch of which replicas report different roots, or 0
 	wrongExecutor atomic.Bool                 // every execution gives a wrong root
 	wrongCore     atomic.Bool                 // the core attests wrong checksums
+	coreLiedMs    atomic.Int64                // when it last did
 
 	backup   string // the newest
 	backedUp int    // how many records the clients had when it began

@@ -60,9 +60,11 @@ func (s *simulation) retryOldKeys(ctx context.Context) error {
 			return err
 		}
 		request := &pb.SubmitOnceRequest{Transition: t, Key: r.key, Lineage: r.lineage.id[:]}
-		again, err := rpcclient.Ask(ctx, s.api, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce, request)
+		again, err := rpcclient.Ask(ctx, s.api, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce,
+			request)
 		if again.GetReceipt().GetStatus() != duplicate && wire.ErrorDetails(err).Reason != wire.ReasonLineageChanged {
-			return errors.Join(fmt.Errorf("invariant 8: after a recovery, a used key is answered with %v", again.GetReceipt()), err)
+			return errors.Join(fmt.Errorf("invariant 8: after a recovery, a used key is answered with %v",
+				again.GetReceipt()), err)
 		}
 	}
 	return nil
@@ -116,7 +118,8 @@ func (s *simulation) againstModel() error {
 		funds.receipt = got
 		o := x.Apply(&t)
 		if !o.Accepted() || x.Sequence() != got.GetAcceptedSequence() {
-			return fmt.Errorf("invariant 8: transition %d (%v) is number %d of the model: %q", got.GetAcceptedSequence(), t.Kind, x.Sequence(), o.Reason)
+			return fmt.Errorf("invariant 8: transition %d (%v) is number %d of the model: %q",
+				got.GetAcceptedSequence(), t.Kind, x.Sequence(), o.Reason)
 		}
 		if t.Kind == command.Place || t.Kind == command.Amend {
 			if err := bookFills(ledger, o, got); err != nil {
@@ -167,13 +170,16 @@ func (s *simulation) unanswered(history []command.Transition, answered []record)
 
 // bookFills compares an order's receipt with the model's outcome, and books its fills.
 func bookFills(ledger *models.Ledger, o models.Outcome, got *pb.Receipt) error {
-	if o.Order != got.GetOrderId() || o.Filled != got.GetFilled() || o.Remaining != got.GetRemaining() || len(o.Fills) != len(got.GetFills()) {
+	if o.Order != got.GetOrderId() || o.Filled != got.GetFilled() || o.Remaining != got.GetRemaining() ||
+		len(o.Fills) != len(got.GetFills()) {
 		return fmt.Errorf("invariant 7: transition %d: receipt %+v, model %+v", got.GetAcceptedSequence(), got, o)
 	}
 	for i, f := range o.Fills {
 		g := got.GetFills()[i]
-		if f.Maker != g.GetMakerOrderId() || f.Taker != g.GetTakerOrderId() || f.Price != g.GetPrice() || f.Size != g.GetSize() {
-			return fmt.Errorf("invariant 7: transition %d, fill %d: receipt %+v, model %+v", got.GetAcceptedSequence(), i, g, f)
+		if f.Maker != g.GetMakerOrderId() || f.Taker != g.GetTakerOrderId() || f.Price != g.GetPrice() ||
+			f.Size != g.GetSize() {
+			return fmt.Errorf("invariant 7: transition %d, fill %d: receipt %+v, model %+v",
+				got.GetAcceptedSequence(), i, g, f)
 		}
 		side := command.Bid
 		if g.GetTakerSide() == wire.SideProto(command.Ask) {

@@ -234,7 +234,8 @@ func checkLoss(report *recovery.Report, acked []record) error {
 	lost := report.Lost
 	for _, r := range acked {
 		at := r.receipt.GetTimeMs()
-		known := lost.Basis == "evidence" || lost.Basis == "mark" && at != 0 && at < lost.AsOfMs-probeLimit.Milliseconds()
+		known := lost.Basis == "evidence" || lost.Basis == "mark" && at != 0 &&
+			at < lost.AsOfMs-probeLimit.Milliseconds()
 		if n := r.receipt.GetAcceptedSequence(); known && n > report.Sequence+lost.Transitions {
 			return fmt.Errorf("transition %d is lost, and the report says: %+v", n, lost)
 		}
@@ -246,7 +247,8 @@ func checkLoss(report *recovery.Report, acked []record) error {
 func keepsAll(report *recovery.Report, acked []record) error {
 	for _, r := range acked {
 		if n := r.receipt.GetAcceptedSequence(); n > report.Sequence {
-			return fmt.Errorf("a recovery by %s ends at transition %d, although its source has %d", report.Way, report.Sequence, n)
+			return fmt.Errorf("a recovery by %s ends at transition %d, although its source has %d",
+				report.Way, report.Sequence, n)
 		}
 	}
 	return nil

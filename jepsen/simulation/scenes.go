@@ -69,7 +69,7 @@ func returningLeader(s *simulation, leader *replica, followers []*replica) {
 		if from != leader && isHeartbeat(request) { // the successor is known, and its followers are quick
 			to.current().stores.setFaults(func(a *diskFaults) { a.slowStart = 0 })
 		}
-		return true
+		return to != leader // the successor's calls fail and are repeated, instead of waiting in TCP
 	})
 	writeUncommitted(leader)
 	await(2*election, anyLeads(followers))

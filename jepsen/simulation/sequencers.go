@@ -59,8 +59,9 @@ func (q *sequencer) lead(ctx context.Context, epoch uint64) (*grant, error) {
 	q.leads++
 	q.lineage = q.sim.lineage.Load()
 	g := &grant{renewed: time.Now(), asked: &pb.LeadRequest{
-		ExpectedEpoch: epoch, TakeOver: q.sim.random.chance(10), Holder: q.name, DurationMs: leaseDuration.Milliseconds(),
-		Nonce: fmt.Appendf(nil, "%.1s%015d", q.name, q.leads), Mode: pb.CoreMode_CORE_MODE_ATTESTED,
+		ExpectedEpoch: epoch, TakeOver: q.sim.random.chance(10), Holder: q.name,
+		DurationMs: leaseDuration.Milliseconds(),
+		Nonce:      fmt.Appendf(nil, "%.1s%015d", q.name, q.leads), Mode: pb.CoreMode_CORE_MODE_ATTESTED,
 	}}
 	if q.sim.random.chance(q.sim.checked) {
 		g.asked.Mode = checkedMode
@@ -75,6 +76,7 @@ func (q *sequencer) lead(ctx context.Context, epoch uint64) (*grant, error) {
 	}
 	began, _ := q.lineage.grants.began.Load(g.epoch)
 	q.session, q.next, g.index = g.session, 1, began.(uint64)
+	g.afterLie = time.Since(time.UnixMilli(q.sim.day.coreLiedMs.Load())) < 2*leaseDuration
 	q.lineage.grants.add(g)
 	return g, nil
 }
@@ -224,6 +226,7 @@ func (s *simulation) attest(ctx context.Context) {
 		sums := *b.Checksums
 		if s.day.wrongCore.Load() {
 			sums.Orders++
+			s.day.coreLiedMs.Store(time.Now().UnixMilli())
 		} else {
 			raise(&s.vouched, b.Header.LastSequence)
 		}
@@ -232,7 +235,8 @@ func (s *simulation) attest(ctx context.Context) {
 		}
 		attempt, cancel := context.WithTimeout(ctx, time.Second)
 		// If it fails, the next one covers it.
-		_, _ = rpcclient.AskAt(attempt, s.api, p.replica.rpcAddr, pb.NewCoreServiceClient, pb.CoreServiceClient.Attest, statement)
+		_, _ = rpcclient.AskAt(attempt, s.api, p.replica.rpcAddr, pb.NewCoreServiceClient,
+			pb.CoreServiceClient.Attest, statement)
 		cancel()
 	}
 }

@@ -305,7 +305,8 @@ func (s *simulation) finish(ctx context.Context) error {
 		}
 		err = errors.Join(err, l.grants.check(s.acked.records, l.rollbacks))
 	}
-	return errors.Join(err, s.retryAll(ctx), s.retryOldKeys(ctx), s.againstModel(), s.onTime(), s.checks.final(s.l1.state()))
+	return errors.Join(err, s.retryAll(ctx), s.retryOldKeys(ctx), s.againstModel(), s.onTime(),
+		s.checks.final(s.l1.state()))
 }
 
 // onTime checks the log's time, however wrong one replica's clock is.

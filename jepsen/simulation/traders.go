@@ -85,7 +85,8 @@ func (s *simulation) read(ctx context.Context) {
 	for harness.Sleep(ctx, s.random.upTo(400*time.Millisecond)) {
 		p := pick(s.random, s.replicas...).current()
 		if acked := p.lineage.acked.Load(); p.probeRead() == nil && p.machine.AppliedIndex() < acked {
-			s.checks.fail("a linearizable read at %s lacks entry %d, which was acknowledged before", p.replica.id, acked)
+			s.checks.fail("a linearizable read at %s lacks entry %d, which was acknowledged before",
+				p.replica.id, acked)
 		}
 	}
 }

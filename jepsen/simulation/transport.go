@@ -88,7 +88,8 @@ func (t transport) TimeoutNow(
 }
 
 func (t transport) InstallSnapshot(
-	id raft.ServerID, a raft.ServerAddress, q *raft.InstallSnapshotRequest, p *raft.InstallSnapshotResponse, r io.Reader,
+	id raft.ServerID, a raft.ServerAddress, q *raft.InstallSnapshotRequest, p *raft.InstallSnapshotResponse,
+	r io.Reader,
 ) error {
 	t.process.sim.trace.reach("path", "snapshot from a peer")
 	return t.call(a, q, func() error { return t.Wire.InstallSnapshot(id, a, q, p, r) })

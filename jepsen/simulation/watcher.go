@@ -43,7 +43,8 @@ func (s *simulation) compareWatcher(ctx context.Context) error {
 	s.within(recoveryLimit, "agreement of the watcher", func() error {
 		r, failed := statusAt(ctx, c, s.watcherAddr)
 		if at := r.GetPosition(); failed == nil && !bytes.Equal(at.GetRoot(), want.Root[:]) {
-			return fmt.Errorf("it has root %x at batch %d, the cluster %x at %d", at.GetRoot(), at.GetBatch(), want.Root, want.Batch)
+			return fmt.Errorf("it has root %x at batch %d, the cluster %x at %d",
+				at.GetRoot(), at.GetBatch(), want.Root, want.Batch)
 		}
 		return failed
 	})

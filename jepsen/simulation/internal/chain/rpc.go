@@ -149,7 +149,8 @@ func (r *Receipt) summary() any {
 	return map[string]any{
 		"status": hexutil.Uint64(status), "gasUsed": hexutil.Uint64(r.UsedGas),
 		"blockNumber": hexutil.Uint64(r.Block.Number), "blockHash": r.Block.Hash,
-		"from": r.From, "contractAddress": r.Created, "effectiveGasPrice": (*hexutil.Big)(r.Block.baseFee), "logs": r.Logs,
+		"from": r.From, "contractAddress": r.Created, "effectiveGasPrice": (*hexutil.Big)(r.Block.baseFee),
+		"logs": r.Logs,
 	}
 }
 
