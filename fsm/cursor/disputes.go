@@ -27,7 +27,13 @@ func (c *Cursor) asHalt(pair Pair) HaltRecord {
 
 // Disputes reports whether a halt says that its batch may be wrong, and that batch is still part of the history.
 func (c *Cursor) Disputes(h HaltRecord) bool {
-	return h.Kind.row().disputes && h.Batch != 0 && !c.removedSince(h)
+	return h.Kind.row().disputes && h.Batch != 0 && (!c.removedSince(h) || c.disputedAgain(h))
+}
+
+// disputedAgain reports whether the core disputes a batch after a rollback removed the halt's. Below TypedHalts, the
+// halt and the verdict still name the removed one.
+func (c *Cursor) disputedAgain(h HaltRecord) bool {
+	return h.Kind == HaltCoreDispute && c.core.differs != 0 && c.removedSince(h)
 }
 
 // Divergences returns the contradictions between this history and every layer but L1, sorted by batch. Each has the

@@ -118,9 +118,10 @@ func TestRemedyOfADisputeFollowsTheState(t *testing.T) {
 		if left := w.c.Divergences(); len(left) != 1 || w.c.Disputes(left[0]) {
 			t.Errorf("divergences after the rollback: %+v", left)
 		}
-		if w.at.MinVersion >= cursor.TypedHalts {
-			w.dispute()
-			w.wantRemedy(cursor.HaltCoreDispute, "recover reconcile --batch 2, cluster resume --scope anchoring")
+		w.dispute()
+		w.wantRemedy(cursor.HaltCoreDispute, "recover reconcile --batch 2, cluster resume --scope anchoring")
+		if !w.c.Disputes(w.c.Causes()[0]) {
+			t.Error("the replacement is not disputed")
 		}
 	})
 }
@@ -181,6 +182,23 @@ func TestRecoveryLosesNoHalt(t *testing.T) {
 			if !strings.Contains(fmt.Sprint(w.c.Halts()), reason) {
 				t.Errorf("%q is lost", reason)
 			}
+			for _, r := range w.c.Remedies(w.c.Halts()[0]) {
+				if strings.Contains(r.Text, reason) != (w.at.MinVersion < cursor.TypedHalts) {
+					t.Errorf("%q in the remedy %q", reason, r.Text)
+				}
+			}
+		}
+	})
+}
+
+func TestRecoveryEndsNoSharedRecord(t *testing.T) {
+	underBothForms(t, func(t *testing.T, w *world) {
+		w.c.Halt(cursor.ScopeAnchoring, maintenance().Reason, "", w.at)
+		w.c.BeginHalted(cursor.HeldBack(3), w.at)
+		next := cursor.New()
+		next.Inherit(w.c, []cursor.HaltKind{cursor.HaltHeldBack}, 2, w.at)
+		if left := next.Halts(); len(left) != 1 || !strings.Contains(left[0].Reason, maintenance().Reason) {
+			t.Errorf("halts: %+v", left)
 		}
 	})
 }

@@ -158,7 +158,7 @@ func (h HaltRecord) reread() HaltRecord {
 // exitToStore returns the exit that replicas of earlier releases show for a halt.
 func (c *Cursor) exitToStore(e Halting) string {
 	now := Context{TimeMs: 1<<63 - 1} // later than every rollback and recovery
-	return Clip(Advice(c.Remedies(e.record(e.Scope, "", now))), command.MaxReason)
+	return Clip(Advice(c.ownRemedies(e.record(e.Scope, "", now))), command.MaxReason)
 }
 
 // Halt applies a [command.Halt]. Its kind is read from the reason.
@@ -200,6 +200,22 @@ const alsoMark = "; also "
 
 // NamesOthers reports whether further halts share this record, so that ending it would end them too.
 func (h HaltRecord) NamesOthers() bool { return strings.Contains(h.Reason, alsoMark) }
+
+// sharedReasons returns the reasons of the other halts in the records that the resume of h ends.
+func (c *Cursor) sharedReasons(h HaltRecord) (reasons []string) {
+	for _, o := range c.halts {
+		ends := o.Scope == h.Scope && !c.typed || o.Kind == h.Kind && (o.Scope == h.Scope || h.Kind != HaltOperator)
+		if !ends || !o.NamesOthers() {
+			continue
+		}
+		for reason := range strings.SplitSeq(o.Reason, alsoMark) {
+			if readOldHalt(reason, "").Kind != h.Kind && !slices.Contains(reasons, reason) {
+				reasons = append(reasons, reason)
+			}
+		}
+	}
+	return reasons
+}
 
 // nameInOldHalt adds a reason to that of a scope's one halt.
 func (c *Cursor) nameInOldHalt(scope command.Scope, reason string) {

@@ -55,7 +55,7 @@ func (c *Cursor) fitHalts(minVersion uint32) {
 			c.nameInOldHalt(h.Scope, Clip(h.Reason, MaxText/4))
 			continue
 		}
-		h.Exit = cmp.Or(h.Exit, Advice(c.Remedies(h)))
+		h.Exit = cmp.Or(h.Exit, Advice(c.ownRemedies(h)))
 		c.insertHalt(h.reread())
 	}
 }

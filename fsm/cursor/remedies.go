@@ -28,6 +28,18 @@ func Advice(remedies []Remedy) string {
 
 // Remedies returns the ways to end a halt, the safe choice first. There is at least one.
 func (c *Cursor) Remedies(h HaltRecord) []Remedy {
+	remedies, others := c.ownRemedies(h), c.sharedReasons(h)
+	resumes := func(line string) bool { return strings.HasPrefix(line, resumeScope) }
+	for i, r := range remedies {
+		if len(others) > 0 && slices.ContainsFunc(r.Commands, resumes) {
+			remedies[i].Text = strings.TrimSpace(fmt.Sprintf("%s (the resume also ends the halts %q)", r.Text, others))
+		}
+	}
+	return remedies
+}
+
+// ownRemedies is Remedies without the warning about halts that share a record.
+func (c *Cursor) ownRemedies(h HaltRecord) []Remedy {
 	f := remedyFacts{c: c, HaltRecord: h}
 	if c.contract.Frozen {
 		return f.frozen()
@@ -36,7 +48,7 @@ func (c *Cursor) Remedies(h HaltRecord) []Remedy {
 		if h.Kind == HaltOperator { // an operator halts each scope for a reason of its own
 			scopes = h.Scope
 		}
-		f.resume = "holdfast cluster resume --scope " + scopeName(scopes)
+		f.resume = resumeScope + scopeName(scopes)
 		other := func(o HaltRecord) bool { return o.Scope&scopes != 0 && o.Kind != h.Kind }
 		if c.typed && slices.ContainsFunc(c.halts, other) {
 			f.resume += " --cause " + h.Kind.String()
@@ -46,9 +58,11 @@ func (c *Cursor) Remedies(h HaltRecord) []Remedy {
 	if dispute, _ := c.Dispute(); c.HaltsOn(dispute) && c.HaltedFor(HaltCoreDispute) == 0 &&
 		h.Scope == ScopeAnchoring && h.Kind != HaltCoreDispute {
 		// The dispute shares this halt's record, so a resume would accept the disputed batch.
-		return c.Remedies(c.asHalt(LocalCore))
+		return c.ownRemedies(c.asHalt(LocalCore))
 	}
-	if h.Kind.row().disputes && c.removedSince(h) {
+	if c.disputedAgain(h) {
+		f.Batch = min(h.Batch, c.core.differs)
+	} else if h.Kind.row().disputes && c.removedSince(h) {
 		return []Remedy{remedy(fmt.Sprintf("batch %d has been rolled back", h.Batch), f.resume)}
 	}
 	return h.Kind.row().remedies(f)
@@ -64,6 +78,7 @@ type remedyFacts struct {
 // Parts of commands. A replica cannot know where the operator keeps files, so the paths are those of the runbooks.
 // Nor can it know how the guardian signs, so the guardian adds those flags.
 const (
+	resumeScope   = "holdfast cluster resume --scope "
 	withReason    = " --reason WHY"
 	withConfig    = " --config cluster/node1/holdfast.yaml"
 	reconcile     = "holdfast recover reconcile"

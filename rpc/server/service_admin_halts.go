@@ -116,6 +116,9 @@ func haltsToEnd(cur *cursor.Cursor, scope command.Scope, cause string, version u
 	for _, h := range cur.Causes() {
 		switch {
 		case h.Scope != scope:
+		case cause != "" && version < cursor.TypedHalts && h.NamesOthers():
+			return nil, fail(wire.ReasonRefused, "below minimum version %d, these halts can only end together: %s",
+				cursor.TypedHalts, h.Reason)
 		case named(h.Kind):
 			ending = append(ending, h)
 		case version < cursor.TypedHalts:

@@ -8,10 +8,6 @@ import (
 )
 
 func TestResumeEndsOnlyTheNamedCause(t *testing.T) {
-	cur := cursor.New()
-	for _, h := range []cursor.Halting{cursor.HeldBack(3), cursor.UnknownDecisions()} {
-		cur.BeginHalted(h, cursor.Context{MinVersion: cursor.TypedHalts})
-	}
 	for _, c := range []struct {
 		cause   string
 		version uint32
@@ -22,7 +18,13 @@ func TestResumeEndsOnlyTheNamedCause(t *testing.T) {
 		{"operator", 4, ""},
 		{"misspelt", 4, "refused"},
 		{"unknown_decisions", 3, "refused"},
+		{"held_back", 3, "refused"},
+		{"", 3, "held_back true;"},
 	} {
+		cur := cursor.New()
+		for _, h := range []cursor.Halting{cursor.HeldBack(3), cursor.UnknownDecisions()} {
+			cur.BeginHalted(h, cursor.Context{MinVersion: c.version})
+		}
 		ending, err := haltsToEnd(cur, cursor.ScopeAnchoring, c.cause, c.version)
 		var got []byte
 		if err != nil {

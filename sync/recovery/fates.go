@@ -140,7 +140,9 @@ func (r *DecisionsReport) text(line func(format string, args ...any)) {
 	}
 }
 
-func (o outcome) keeps(h cursor.HaltRecord) bool { return !slices.Contains(o.begins.Ended, h.Kind) }
+func (o outcome) keeps(h cursor.HaltRecord) bool {
+	return h.NamesOthers() || !slices.Contains(o.begins.Ended, h.Kind)
+}
 
 func (o outcome) halts() (out []string) {
 	for _, h := range o.Decisions.Cursor.Halts() {
