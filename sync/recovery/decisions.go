@@ -72,7 +72,7 @@ func (p *Plan) recovered(whole *fsm.Remains) decide.Recovered {
 	later := p.unanchored
 	if whole != nil {
 		later, r.Newest, r.Own, r.Missed = whole.Batches, 0, d == whole.Decisions, l.rollbacksAfter(whole.Decisions)
-		r.Found = r.Found || p.backup == nil // a survivor needs no archive
+		r.Found = r.Found || p.backup == nil && !l.unreadRecord // a survivor needs no archive
 	}
 	if n := len(later); n > 0 {
 		r.Newest, r.Outdated = later[n-1].Number, whole == nil && later[n-1].LastSequence > l.covered

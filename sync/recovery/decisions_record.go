@@ -70,8 +70,8 @@ func decisionsNames(ctx context.Context, archive *da.Archive, lineage [16]byte) 
 }
 
 // readDecisions reads a record. If the plan has read L1, the contract's submitter must have signed it.
-func (p *Plan) readDecisions(ctx context.Context, name string) (*fsm.Decisions, error) {
-	raw, err := p.config.Set.Archive().Get(ctx, name, maxDecisions)
+func (p *Plan) readDecisions(ctx context.Context, name string, l *learned) (*fsm.Decisions, error) {
+	raw, err := reread(ctx, p, l, func() ([]byte, error) { return p.config.Set.Archive().Get(ctx, name, maxDecisions) })
 	if err != nil {
 		return nil, err
 	}

@@ -8,9 +8,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
 
@@ -25,8 +27,33 @@ type learned struct {
 	newest origin // zero if no source has decisions
 	keys   origin // zero if none is a whole state
 	// covered is the newest accepted sequence at which the newest decisions are known to have been in effect.
-	covered uint64
-	unread  bool // a source that may be newer could not be used
+	covered      uint64
+	unread       bool // a source that may be newer could not be used
+	unreadRecord bool // that source is a record which the archive lists
+	down         bool // the archive stayed unreachable, so reads are no longer repeated
+}
+
+// mayPass reports whether an error may be the store's, and not one of what it holds.
+func mayPass(err error) bool {
+	lasting := []error{ErrDamaged, ErrNoCheckpoint, da.ErrAbsent, da.ErrTooLarge, fsm.ErrMinVersion}
+	return err != nil && !slices.ContainsFunc(lasting, func(e error) bool { return errors.Is(err, e) })
+}
+
+// reread repeats a failed read of the archive up to three times, but only once if it keeps reaching its deadline.
+func reread[T any](ctx context.Context, p *Plan, l *learned, read func() (T, error)) (T, error) {
+	value, err := read()
+	for try := 0; try < 3 && !l.down && mayPass(err); try++ {
+		p.config.Logger.WarnContext(ctx, "a source of decisions failed; reading it again", "error", err)
+		select {
+		case <-ctx.Done():
+			return value, err
+		case <-time.After(100 * time.Millisecond << try):
+		}
+		value, err = read()
+		l.down = errors.Is(err, context.DeadlineExceeded)
+	}
+	l.down = l.down || errors.Is(err, da.ErrUnreachable)
+	return value, err
 }
 
 func newestOrigin(origins []origin, lineages [][16]byte) origin {
@@ -64,7 +91,7 @@ func (p *Plan) learn(ctx context.Context, loaded origin) error {
 		}
 	}
 	l := &learned{}
-	states, lostCheckpoint := p.withNewestCheckpoint(ctx, states, lineages)
+	states, lostCheckpoint := p.withNewestCheckpoint(ctx, states, lineages, l)
 	l.keys = newestOrigin(states, lineages)
 	for _, lineage := range lineages {
 		records, lastUnread, failed := p.readRecords(ctx, lineage, l)
@@ -121,10 +148,18 @@ func (p *Plan) lineagesOf(ctx context.Context, loaded origin) (lineages [][16]by
 // withNewestCheckpoint adds the newest intact checkpoint to the states, unless one of them is as new. It need not be
 // one that the book can start from. unread says that a newer one could not be read.
 func (p *Plan) withNewestCheckpoint(
-	ctx context.Context, states []origin, lineages [][16]byte,
+	ctx context.Context, states []origin, lineages [][16]byte, known *learned,
 ) (_ []origin, unread bool) {
 	checkpoints := NewCheckpoints(p.config.Set.Archive())
-	list, err := checkpoints.List(ctx)
+	list, err := reread(ctx, p, known, func() ([]Listed, error) {
+		all, failed := checkpoints.List(ctx)
+		for _, l := range all {
+			if mayPass(l.Err) {
+				failed = l.Err
+			}
+		}
+		return all, failed
+	})
 	unread = err != nil
 	sources := make([]decide.Source, len(list))
 	for i, l := range list {
@@ -143,7 +178,9 @@ func (p *Plan) withNewestCheckpoint(
 			return states, unread
 		}
 		name := "checkpoint " + list[i].Name
-		machine, err := checkpoints.machine(ctx, list[i].Manifest, p.config.Machine)
+		machine, err := reread(ctx, p, known, func() (*fsm.Machine, error) {
+			return checkpoints.machine(ctx, list[i].Manifest, p.config.Machine)
+		})
 		if err == nil {
 			remains := machine.Remains()
 			machine.Close()
@@ -175,14 +212,16 @@ func (c *Checkpoints) machine(ctx context.Context, m *Manifest, config fsm.Confi
 func (p *Plan) readRecords(
 	ctx context.Context, lineage [16]byte, l *learned,
 ) (records []origin, lastUnread bool, _ error) {
-	names, err := decisionsNames(ctx, p.config.Set.Archive(), lineage)
+	names, err := reread(ctx, p, l, func() ([]string, error) {
+		return decisionsNames(ctx, p.config.Set.Archive(), lineage)
+	})
 	if err != nil {
 		p.Report.refuse("the records of decisions", err)
 		return nil, true, nil
 	}
 	marks, _ := p.readMarks(ctx, lineage) // estimateLoss reports a failure
 	for _, name := range names {
-		d, err := p.readDecisions(ctx, name)
+		d, err := p.readDecisions(ctx, name, l)
 		if errors.Is(err, fsm.ErrMinVersion) {
 			return nil, true, err
 		}
@@ -195,5 +234,6 @@ func (p *Plan) readRecords(
 			l.covered = marks.Latest.Sequence
 		}
 	}
+	l.unreadRecord = l.unreadRecord || lastUnread
 	return records, lastUnread, nil
 }

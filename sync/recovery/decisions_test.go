@@ -2,7 +2,10 @@ package recovery_test
 
 import (
 	"context"
+	"errors"
 	"io"
+	"log/slog"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -250,4 +253,62 @@ func TestKeysAndOutflowFollowTheRecoveredHistory(t *testing.T) {
 	expect(got, "lost", session.Executed)
 	got, _ = w.recoverBy("restore", old)
 	expect(got, "lost", session.Duplicate)
+}
+
+func TestASurvivorDoesNotMakeUpForAnUnusableRecord(t *testing.T) {
+	t.Parallel()
+	w := newDecidingWorld(t, fsm.Version)
+	old := w.copies()
+	for _, want := range []bool{false, true} {
+		if _, report := w.recoverBy("quorum", old); report.Decisions.Unknown != want {
+			t.Errorf("with such a record: %t, report %+v", want, report.Decisions)
+		}
+		w.record(prover)
+	}
+}
+
+// onRepeat is a log that calls itself when a read is about to be repeated.
+type onRepeat func()
+
+func (f onRepeat) Write(line []byte) (int, error) {
+	if strings.Contains(string(line), "reading it again") {
+		f()
+	}
+	return len(line), nil
+}
+
+func TestAFailedReadOfDecisionsIsRepeated(t *testing.T) {
+	t.Parallel()
+	w := newDecidingWorld(t, fsm.Version)
+	w.batch(3) // ahead of L1, so the book cannot start at the checkpoint
+	w.checkpoint()
+	for _, c := range []struct {
+		broken, source string
+		heals          bool
+	}{
+		{"chunks", "checkpoint", true},
+		{"decisions", "record", true},
+		{"decisions", "checkpoint", false},
+	} {
+		path, aside := filepath.Join(w.archive, c.broken), filepath.Join(t.TempDir(), "aside")
+		w.check(errors.Join(os.Rename(path, aside), os.Symlink(path, path)))
+		config := w.config(filepath.Join(t.TempDir(), "data"))
+		config.TakeOver = nil
+		config.Logger = slog.New(slog.NewTextHandler(onRepeat(func() {
+			if c.heals {
+				w.check(errors.Join(os.Remove(path), os.Rename(aside, path)))
+			}
+		}), nil))
+		plan, err := recovery.PlanL1(t.Context(), config, recovery.Target{Kind: recovery.ToLatest}, "")
+		w.check(err)
+		report, err := plan.Run(t.Context())
+		w.check(err)
+		if d := report.Decisions; d.Unknown == c.heals || !strings.Contains(d.Source, c.source) {
+			t.Fatalf("%+v: %+v", c, d)
+		}
+		if c.heals {
+			w.halt(cursor.ScopeIntake)
+			w.record(submitter)
+		}
+	}
 }

@@ -79,6 +79,7 @@ const (
 	HoldReverted   Hold = "the guardian reverted it"
 	HoldRolledBack Hold = "a rollback removed it"
 	HoldHalted     Hold = "a halt or a dispute kept it from L1"
+	HoldForeign    Hold = "L1 has it, but the lost cluster did not accept it"
 )
 
 // Beginning is how a recovered cluster begins.
@@ -134,11 +135,21 @@ func Begin(r Recovered) (b Beginning) {
 	return b
 }
 
+// rejectedBy reports whether a halt says that L1's batch x was not the lost cluster's, and that nothing vouched for it.
+func (x Batch) rejectedBy(h cursor.HaltRecord) bool {
+	return h.Kind == cursor.HaltL1Differs && h.Batch != 0 && h.Batch <= x.Number && slices.Contains([]cursor.Obstacle{
+		0, cursor.ObstacleUnvouched, cursor.ObstacleUnreadable, cursor.ObstacleRefused, cursor.ObstacleNetDiffs,
+	}, h.Obstacle)
+}
+
 func (r Recovered) hold(x Batch) Hold {
 	if x.Hash != ([32]byte{}) && removed(r.Rollbacks, x.Hash) {
 		return HoldRolledBack
 	}
 	if x.Number <= r.Committed {
+		if !r.Own && slices.ContainsFunc(r.Halts, x.rejectedBy) {
+			return HoldForeign
+		}
 		return ""
 	}
 	if slices.ContainsFunc(r.Missed, func(m cursor.RollbackRecord) bool { return m.To < x.Number }) {

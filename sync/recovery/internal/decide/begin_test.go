@@ -52,6 +52,11 @@ func TestBegin(t *testing.T) {
 		h := cursor.HaltRecord{Scope: cursor.ScopeAnchoring, Kind: kind, HaltDetails: cursor.HaltDetails{Batch: n}}
 		return func(r *Recovered) { r.Halts = append(r.Halts, h) }
 	}
+	foreign := func(n uint64, why cursor.Obstacle) edit { // L1 has all batches
+		h := cursor.HaltRecord{Scope: cursor.ScopeIntake, Kind: cursor.HaltL1Differs}
+		h.Batch, h.Obstacle = n, why
+		return func(r *Recovered) { r.Committed, r.Halts = 3, append(r.Halts, h) }
+	}
 	revert := func(b Batch) edit { return func(r *Recovered) { r.Reverted = []Batch{b} } }
 	remove := func(hash byte) edit {
 		return func(r *Recovered) { r.Rollbacks = []cursor.RollbackRecord{{RemovedHashes: []cursor.Hash{{hash}}}} }
@@ -66,6 +71,7 @@ func TestBegin(t *testing.T) {
 		return Beginning{HeldBack: n, Hold: why, Halts: []cursor.Halting{cursor.HeldBack(n)}, Ended: ended}
 	}
 	ends := func(kind cursor.HaltKind) Beginning { return Beginning{Ended: []cursor.HaltKind{kind}} }
+	suspect := held(2, HoldForeign, cursor.HaltL1Differs)
 	waits := Beginning{Unknown: true, Halts: []cursor.Halting{cursor.UnknownDecisions()}}
 	for name, c := range map[string]struct {
 		edits edits
@@ -86,6 +92,12 @@ func TestBegin(t *testing.T) {
 		"disputed and lost":     {edits{halt(cursor.HaltExecution, 2), anchored}, ends(cursor.HaltExecution)},
 		"a shared record":       {edits{halt(cursor.HaltHeldBack, 2), merged, anchored}, Beginning{}},
 		"L1 differed":           {edits{halt(cursor.HaltL1Differs, 2)}, held(2, HoldHalted, cursor.HaltL1Differs)},
+		"unvouched":             {edits{foreign(2, cursor.ObstacleUnvouched)}, suspect},
+		"unreadable":            {edits{foreign(2, cursor.ObstacleUnreadable)}, suspect},
+		"not surveyed":          {edits{foreign(2, 0)}, suspect},
+		"no batch named":        {edits{foreign(0, 0)}, ends(cursor.HaltL1Differs)},
+		"vouched":               {edits{foreign(2, cursor.ObstacleConsent)}, ends(cursor.HaltL1Differs)},
+		"unvouched, own halt":   {edits{foreign(2, cursor.ObstacleUnvouched), own}, Beginning{}},
 		"superseded":            {edits{halt(cursor.HaltSuperseded, 0)}, ends(cursor.HaltSuperseded)},
 		"a survivor's own halt": {edits{halt(cursor.HaltOlderCopy, 0), own}, Beginning{}},
 		"no source":             {edits{none}, Beginning{Unknown: true}},
