@@ -60,16 +60,18 @@ func whileKeyKept[S, Q, A any](key string, method Method[S, Q, A]) Method[S, Q, 
 }
 
 // withinLineage returns a method that names the lineage in each try, because a recovery may keep a transition and lose
-// its key. The client learns the lineage from a refusal, and follows it only while no try may have taken effect.
+// its key. The client learns the lineage from answers, and follows it only while no try may have taken effect.
 func withinLineage[S, Q, A any](c *Client, once *pb.SubmitOnceRequest, method Method[S, Q, A]) Method[S, Q, A] {
 	once = proto.CloneOf(once)
 	once.Lineage = *cmp.Or(c.lineage.Load(), new(make([]byte, 16)))
 	named, _ := any(once).(*Q)
-	sent := false
+	sent, began := false, time.Now().Round(0)
 	return func(service S, ctx context.Context, _ *Q, opts ...grpc.CallOption) (*A, error) {
 		resp, err := method(service, ctx, named, opts...)
 		if d := wire.ErrorDetails(err); d.Reason == wire.ReasonLineageChanged {
-			if sent && [16]byte(once.GetLineage()) != [16]byte{} { // no lineage executes a request for zeros
+			// A leader of 0.3.0 executes even a request for zeros. Its key is lost only by a recovery during this call.
+			ago, absent := time.ParseDuration(d.Metadata[wire.MetaRecoveredAgo] + "ms")
+			if sent && ([16]byte(once.GetLineage()) != [16]byte{} || absent == nil && ago <= time.Since(began)) {
 				return nil, fmt.Errorf("%w: %s", ErrUnknownOutcome, tryError{err}.Error())
 			}
 			lineage, malformed := hex.DecodeString(d.Metadata[wire.MetaLineage])
@@ -77,8 +79,12 @@ func withinLineage[S, Q, A any](c *Client, once *pb.SubmitOnceRequest, method Me
 				return nil, err
 			}
 			c.lineage.Store(&lineage)
-			once.Lineage, sent = lineage, false
+			once.Lineage = lineage
 			resp, err = method(service, ctx, named, opts...)
+		}
+		answer, _ := any(resp).(*pb.SubmitOnceResponse)
+		if lineage := answer.GetPosition().GetLineage(); len(lineage) == len(once.GetLineage()) {
+			c.lineage.Store(new(bytes.Clone(lineage)))
 		}
 		sent = sent || err != nil && perhapsApplied(err)
 		return resp, err

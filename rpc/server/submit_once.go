@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
+	"strconv"
 	"time"
 
 	"google.golang.org/grpc/metadata"
@@ -14,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -62,7 +64,7 @@ func (q *sequencerService) onceOnLeader(
 	if err := cmp.Or(q.cfg.authorizeKind(callerOf(ctx), t.Kind), checkActive(&status, t.Kind)); err != nil {
 		return nil, err // before it takes a session
 	}
-	if err := checkFirstLineage(lineage, status.Lineage); err != nil {
+	if err := q.checkFirstLineage(lineage, status.Lineage); err != nil {
 		return nil, err
 	}
 	var reference uint64
@@ -102,7 +104,7 @@ func (q *sequencerService) onceOnLeader(
 
 // checkFirstLineage refuses a request that was first sent to another lineage. Its transition may be part of the
 // recovered history although its key was lost.
-func checkFirstLineage(named []byte, own [16]byte) error {
+func (q *sequencerService) checkFirstLineage(named []byte, own [16]byte) error {
 	switch {
 	case len(named) == 0:
 		return nil
@@ -113,8 +115,15 @@ func checkFirstLineage(named []byte, own [16]byte) error {
 	case [16]byte(named) == own:
 		return nil
 	}
+	meta := map[string]string{wire.MetaLineage: hex.EncodeToString(own[:])}
+	trail, _, _ := q.cfg.Machine.Cursor().Audit()
+	for _, e := range trail {
+		if e.Kind == cursor.AuditGenesis && e.Detail != "" { // a first genesis has no detail
+			meta[wire.MetaRecoveredAgo] = strconv.FormatInt(q.cfg.Cluster.TimeMs()-e.TimeMs, 10)
+		}
+	}
 	return &failure{
-		reason: wire.ReasonLineageChanged, meta: map[string]string{wire.MetaLineage: hex.EncodeToString(own[:])},
+		reason: wire.ReasonLineageChanged, meta: meta,
 		message: fmt.Sprintf("the request is for lineage %x, and the cluster has %x; "+
 			"if it was sent before, look at the account to see whether it was executed", named, own),
 	}

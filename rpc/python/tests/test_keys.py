@@ -22,11 +22,15 @@ class Replica:
         self.now, self.keys = time.time(), list[str]()
         self.answers: list[pb.FinalityResponse] = []  # about the submission
         self.recovers = False  # after the first transition
+        self.old = False  # until then it ignores the lineage, as 0.3.0 does
 
     async def submit_once(self, request: bytes, context: grpc.aio.ServicerContext[Any, Any]) -> bytes:
         lineage = bytes([2 if self.recovers and self.keys else 1] * 16)
-        if pb.SubmitOnceRequest.FromString(request).lineage not in (b"", lineage):
+        checks = self.keys or not self.old
+        if checks and pb.SubmitOnceRequest.FromString(request).lineage not in (b"", lineage):
             info = ErrorInfo(domain="holdfast", reason="LINEAGE_CHANGED", metadata={"lineage": lineage.hex()})
+            if self.old and self.recovers:
+                info.metadata["recovered_ago_ms"] = "0"
             status = Status()
             status.details.add().Pack(info)
             details = (("grpc-status-details-bin", status.SerializeToString()),)
@@ -75,10 +79,18 @@ async def test_a_key_is_resent_for_two_minutes(
     assert replica.keys[0] in str(unknown.value)
 
 
-async def test_a_key_is_not_resent_to_a_recovered_cluster(client: Client, replica: Replica) -> None:
-    replica.recovers = True
-    with pytest.raises(UnknownOutcome):
+async def test_a_first_call_outlasts_a_failover(client: Client, replica: Replica) -> None:
+    replica.old = True
+    assert (await client.submit_once(bid())).status == pb.RECEIPT_STATUS_EXECUTED
+
+
+@pytest.mark.parametrize("old", [False, True])
+async def test_a_key_is_not_resent_to_a_recovered_cluster(client: Client, replica: Replica, old: bool) -> None:
+    replica.recovers, replica.old = True, old
+    with pytest.raises(UnknownOutcome) as unknown:
         await client.submit_once(bid(), "a")
+    with pytest.raises(UnknownOutcome):
+        await client.submit_once(bid(), "a", lineage=unknown.value.lineage)
     await client.submit_once(bid(), "b")
     assert replica.keys.count("a") == 1
 

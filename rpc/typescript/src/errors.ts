@@ -60,11 +60,11 @@ function detail(error: unknown, type: string, number: number): Uint8Array[] {
   return error.details.flatMap(found => 'desc' in found || found.type !== type ? [] : fields(found.value, number))
 }
 
-/** The lineage that a replica names when it refuses a request for another one. */
-export function lineageOf(error: unknown): Uint8Array | undefined {
+/** A value in the metadata of a replica's error; empty if there is none. */
+export function metadataOf(error: unknown, key: string): string {
   const text = (entry: Uint8Array, number: number) => new TextDecoder().decode(fields(entry, number)[0])
-  const entry = detail(error, 'google.rpc.ErrorInfo', 3).find(metadata => text(metadata, 1) === 'lineage')
-  return entry && Uint8Array.from(text(entry, 2).match(/../g) ?? [], digits => parseInt(digits, 16))
+  const entry = detail(error, 'google.rpc.ErrorInfo', 3).find(metadata => text(metadata, 1) === key)
+  return entry ? text(entry, 2) : ''
 }
 
 /** The reason that a replica gave for an error, such as `NOT_FOUND`; empty if the error is not a replica's answer. */

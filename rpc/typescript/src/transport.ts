@@ -4,7 +4,7 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
 import type { Transport } from '@connectrpc/connect'
 import { Code, ConnectError } from '@connectrpc/connect'
 import type { Cluster } from './cluster.js'
-import { lineageOf, messageOf, perhapsApplied, reasonOf, UnknownOutcome } from './errors.js'
+import { messageOf, metadataOf, perhapsApplied, reasonOf, UnknownOutcome } from './errors.js'
 import type { SubmitOnceRequest } from './gen/index.js'
 import { SequencerService } from './gen/index.js'
 import { submitThenWait } from './once.js'
@@ -43,6 +43,8 @@ export function failover(cluster: Cluster): Transport {
       if (method.parent.typeName !== SequencerService.typeName || method.name !== 'SubmitOnce') return call(input)
       const request = frozen(method.input, input) as unknown as SubmitOnceRequest
       const response = await submitThenWait(plain, request, cluster.tryTimeoutMs, { signal, timeoutMs, header, values })
+      const lineage = response.message.position?.lineage
+      if (lineage?.length) lineages.set(cluster, Uint8Array.from(lineage))
       return response as unknown as Awaited<ReturnType<typeof call>>
     },
   }
@@ -53,18 +55,21 @@ const lineages = new WeakMap<Cluster, Uint8Array>()
 
 /**
  * Names the lineage in each try of a request with a key, because a recovery may keep a transition and lose its key. The
- * client learns the lineage from a refusal, and follows it only while no try may have taken effect.
+ * client learns the lineage from answers, and follows it only while no try may have taken effect.
  */
 function withinLineage(cluster: Cluster, request: SubmitOnceRequest) {
   if (request.key === '' || request.lineage.length > 0) return undefined
   request.lineage = lineages.get(cluster) ?? new Uint8Array(16)
+  const began = Date.now()
   return async <T>(send: () => Promise<T>, sentBefore: boolean) => {
     try {
       return await send()
     } catch (error) {
-      const lineage = lineageOf(error)
-      if (!lineage || (sentBefore && request.lineage.some(Boolean))) throw error // none executes a request for zeros
-      lineages.set(cluster, request.lineage = lineage)
+      const lineage = metadataOf(error, 'lineage').match(/../g)?.map(digits => parseInt(digits, 16))
+      // A leader of 0.3.0 executes even a request for zeros. Its key is lost only by a recovery during this call.
+      const recovered = parseInt(metadataOf(error, 'recovered_ago_ms')) <= Date.now() - began
+      if (!lineage || (sentBefore && (recovered || request.lineage.some(Boolean)))) throw error
+      lineages.set(cluster, request.lineage = Uint8Array.from(lineage))
       return await send()
     }
   }

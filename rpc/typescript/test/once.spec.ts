@@ -61,10 +61,11 @@ test('a wait that fails returns the receipt', async () => {
   expect([receipt?.acceptedSequence, finality?.outcome]).toEqual([7n, FinalityOutcome.PENDING])
 })
 
-function otherLineage(own: string) {
+function otherLineage(own: string, recoveredAgo = '') {
   const error = new ConnectError('another lineage', Code.FailedPrecondition), bytes = WireType.LengthDelimited
   const value = new BinaryWriter().tag(1, bytes).string('LINEAGE_CHANGED')
-    .tag(3, bytes).fork().tag(1, bytes).string('lineage').tag(2, bytes).string(own).join().finish()
+    .tag(3, bytes).fork().tag(1, bytes).string('lineage').tag(2, bytes).string(own).join()
+    .tag(3, bytes).fork().tag(1, bytes).string('recovered_ago_ms').tag(2, bytes).string(recoveredAgo).join().finish()
   error.details = [{ type: 'google.rpc.ErrorInfo', value }]
   return error
 }
@@ -80,3 +81,19 @@ test('a key is not resent to a recovered cluster', async () => {
   await replica.submitOnce({ key: 'b' })
   expect(keys).toBe('ab')
 })
+
+for (const [name, later, recoveredAgo, resent] of [
+  ['a later call', true, '', false], ['a recovery', false, '0', false],
+  ['a failover', false, '', true], ['an earlier recovery', false, '3600000', true],
+] as const) {
+  test(`a key that a leader of 0.3.0 may have executed: ${name}`, async () => {
+    let sent = 0
+    const replica = sequencer(({ key, lineage }) => {
+      if (sent > 0 && lineage[0] !== 2) throw otherLineage('02'.repeat(16), recoveredAgo)
+      return key === 'lost' && ++sent === 1 ? restartAfter(0) : executed
+    })
+    if (later) await replica.submitOnce({ key: 'a' })
+    const outcome = await replica.submitOnce({ key: 'lost' }).catch((error: unknown) => error)
+    expect([outcome instanceof UnknownOutcome, sent]).toEqual([!resent, resent ? 2 : 1])
+  })
+}

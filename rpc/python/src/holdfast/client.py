@@ -3,6 +3,7 @@
 import math
 import os
 import re
+import time
 import uuid
 from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
 from contextlib import aclosing
@@ -61,7 +62,7 @@ class Client:
         if not (timeout > 0 and 0 < try_timeout < math.inf):
             raise ValueError("timeout and try_timeout must be positive, and try_timeout finite")
         self._cluster = Cluster(addresses, None if credentials is None else Path(credentials), timeout, try_timeout)
-        self._lineage = bytes(16)  # as submit_once last learned it; no cluster executes a request for zeros
+        self._lineage = bytes(16)  # as submit_once last learned it
 
     async def __aenter__(self) -> Self:
         return self
@@ -112,21 +113,25 @@ class Client:
             raise StaleState(f"session {state.id} continues at {resumed.next_sequence}, not at {state.next}")
         return Session(self._cluster, SessionState(state.id, state.next or resumed.next_sequence), resumed)
 
-    async def submit_once(self, transition: pb.Transition, key: str | None = None) -> pb.Receipt:
+    async def submit_once(
+        self, transition: pb.Transition, key: str | None = None, *, lineage: bytes | None = None
+    ) -> pb.Receipt:
         """Submits a transition without a session. Under one key it runs once; the default is a random key.
 
         The cluster may forget a key after five minutes. So whatever the timeout, resending ends after two.
-        It also ends if the cluster was recovered meanwhile. An UnknownOutcome has the key in `key`.
+        It also ends if the cluster was recovered meanwhile. To repeat the call, pass the `key` and the `lineage` of
+        its UnknownOutcome: a cluster of another lineage then executes nothing, and the outcome stays unknown.
         """
-        request = pb.SubmitOnceRequest(transition=transition, key=key or str(uuid.uuid4()), lineage=self._lineage)
+        request = pb.SubmitOnceRequest(transition=transition, key=key or str(uuid.uuid4()))
+        request.lineage, began = lineage or self._lineage, time.time()
         sent = False  # an attempt may have taken effect
 
         async def send(channel: Channel) -> pb.Receipt:
             nonlocal sent
             while True:
-                earlier, sent = sent, any(request.lineage)
+                earlier, sent = sent, True
                 try:
-                    return (await pb.SequencerServiceStub(channel).SubmitOnce(request)).receipt
+                    answer = await pb.SequencerServiceStub(channel).SubmitOnce(request)
                 except AioRpcError as failure:
                     error = CallError.from_grpc(failure)
                     if error.reason and error.reason not in PERHAPS_APPLIED:
@@ -134,9 +139,14 @@ class Client:
                     if error.reason != "LINEAGE_CHANGED":
                         raise
                     self._lineage = bytes.fromhex(error.metadata["lineage"])
-                    if earlier:  # a recovery may keep a transition and lose its key
+                    # A recovery may keep a transition and lose its key, and 0.3.0 executes even a request for zeros.
+                    ago = float(error.metadata.get("recovered_ago_ms", "inf")) / 1000
+                    if lineage or (earlier and (any(request.lineage) or ago <= time.time() - began)):
                         raise UnknownOutcome(f"the outcome is unknown: {error}") from error
-                    request.lineage = self._lineage
+                    request.lineage, sent = self._lineage, earlier
+                else:
+                    self._lineage = answer.position.lineage or self._lineage
+                    return answer.receipt
 
         async def attempt(channel: Channel) -> pb.Receipt:
             receipt = await send(channel)
@@ -148,7 +158,7 @@ class Client:
         try:
             return await self._cluster.call(attempt, submits=True, resend_for=KEY_RESEND)
         except UnknownOutcome as error:
-            raise UnknownOutcome(f"{error}; the key is {request.key!r}", request.key) from error
+            raise UnknownOutcome(f"{error}; the key is {request.key!r}", request.key, request.lineage) from error
 
     async def wait_for(self, receipt: pb.Receipt, head: pb.Head.ValueType) -> pb.Finality:
         """Waits until a submission has reached a head, or never will: the result's outcome says which.

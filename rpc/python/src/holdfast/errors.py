@@ -38,9 +38,9 @@ class CallError(HoldfastError):
 class UnknownOutcome(HoldfastError):
     """The transition may or may not have run. Repeat it in the resumed session, or under its key while that lasts."""
 
-    def __init__(self, message: str, key: str | None = None) -> None:
+    def __init__(self, message: str, key: str | None = None, lineage: bytes | None = None) -> None:
         super().__init__(message)
-        self.key = key  # of submit_once
+        self.key, self.lineage = key, lineage  # of submit_once
 
 
 class SessionLost(HoldfastError):
