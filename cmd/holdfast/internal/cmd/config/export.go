@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -15,6 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
+	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -62,19 +62,29 @@ func newConfigApply(a *app.App) *cobra.Command {
 	}
 }
 
-func readExported(file string) (values map[string]string, _ error) {
-	raw, err := os.ReadFile(file)
+func readExported(file string) (map[string]string, error) {
+	const maxFile = 16 << 20
+	var written map[string]json.RawMessage
+	raw, err := textfile.Read(file, maxFile)
 	if err == nil {
-		err = json.Unmarshal(raw, &values)
+		err = json.Unmarshal(raw, &written)
 	}
 	if err != nil {
 		return nil, exitcode.Usagef("read the output of `holdfast config export`: %v", err)
 	}
-	for _, key := range slices.Sorted(maps.Keys(values)) {
+	values := map[string]string{}
+	for _, key := range slices.Sorted(maps.Keys(written)) {
 		if err = checkLiveKey(key); err != nil {
 			return nil, err
 		}
-		if values[key] == "" {
+		var text string
+		if value := written[key]; json.Unmarshal(value, &text) != nil {
+			if value[0] == '[' || value[0] == '{' {
+				return nil, exitcode.Usagef("the value of %s must be a string, a number or a boolean", key)
+			}
+			text = string(value)
+		}
+		if values[key] = text; text == "" {
 			return nil, exitcode.Usagef("the value of %s is empty", key)
 		}
 	}
