@@ -212,7 +212,7 @@ func (e Resuming) apply(c *Cursor, at Context) error {
 		case at.MinVersion < TypedHalts:
 			c.addAudit(at, AuditResume, 0, scopeName(h.Scope), e.Reason)
 		default:
-			c.addAudit(at, AuditResume, h.Batch, scopeName(h.Scope), e.Reason+" (cause "+h.Kind.String()+")")
+			c.addAudit(at, AuditResume, h.Batch, scopeName(h.Scope), e.Reason)
 			if h.Kind == HaltOlderCopy && h.Scope == ScopeIntake {
 				c.waivedMark = h.MarkMs
 			}

@@ -195,6 +195,7 @@ func TestRecoveryLosesNoHalt(t *testing.T) {
 
 func TestRecoveryEndsNoSharedRecord(t *testing.T) {
 	underBothForms(t, func(t *testing.T, w *world) {
+		t.Helper()
 		w.c.Halt(cursor.ScopeAnchoring, maintenance().Reason, "", w.at)
 		w.c.BeginHalted(cursor.HeldBack(3), w.at)
 		next := cursor.New()
