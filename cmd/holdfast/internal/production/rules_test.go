@@ -56,6 +56,7 @@ func TestRules(t *testing.T) {
 		{"l1.confirmations", false, func(d *Deployment) { d.Config.L1.Confirmations = 2 }},
 		{"consistency.tolerance_threshold", false, func(d *Deployment) { d.Config.Consistency.ToleranceThreshold.Blocks = 349 }},
 		{"consistency.tolerance_threshold", false, func(d *Deployment) { d.Config.Consistency.ToleranceThreshold.Batches = 69 }},
+		{"recovery.confirm_decisions", true, func(d *Deployment) { d.Config.Recovery.ConfirmDecisions = false }},
 		{"raft.peers", true, func(d *Deployment) { d.Config.Raft.Peers[2].Address = "a:2" }},
 		{"l1.quorum", true, func(d *Deployment) { d.Config.L1.Quorum = 1 }},
 	} {
