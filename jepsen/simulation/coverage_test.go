@@ -69,7 +69,7 @@ func due() map[string]int {
 		set(soakSeeds, "halt", kind.String())
 	}
 	// No incident causes these, so only the tests of sync/manager and sync/recovery have them.
-	set(never, "halt", "other", "wrong_data", "finality_reorg", "orphaned_deposits", "frozen", "thawed",
+	set(never, "halt", "other", "older_copy", "wrong_data", "finality_reorg", "orphaned_deposits", "frozen", "thawed",
 		"unknown_decisions")
 	set(never, "duty", "upload")
 	return within

@@ -89,5 +89,6 @@
 //
 // The tests of sync/manager, sync/layer1 and sync/recovery cover these: blobs, whose commitments alone would take more
 // CPU time than a run has; alt-DA; the WebAssembly runtime; an archive that loses objects; a reorg below finality; a
-// freeze; a new program version; and batches of a foreign submitter. Keys are plain files, and no replica serves HTTP.
+// freeze; older copies of all replicas; a new program version; and batches of a foreign submitter.
+// Keys are plain files, and no replica serves HTTP.
 package simulation

@@ -3,10 +3,8 @@ package simulation
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,7 +14,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/volume"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
@@ -25,7 +22,7 @@ import (
 
 var recoveries = []incident{
 	loseQuorum, loseQuorum, loseCluster, loseCluster, useCheckpoint, restoreBackup, restoreBackup, restoreBackup,
-	loseClusterAndL1, startEmpty, restoreVolumes,
+	loseClusterAndL1, startEmpty, loseQuorum,
 }
 
 // decisionsArchived is how long a decision may take to reach an archive that works.
@@ -33,10 +30,14 @@ const decisionsArchived = 4 * time.Second
 
 // loseQuorum leaves one disk. If that is the leader's, no acknowledged transition is lost.
 func loseQuorum(s *simulation) {
-	before, survivor := s.loseAll(), pick(s.schedule, s.replicas...)
+	before, survivor, old := s.loseAll(), pick(s.schedule, s.replicas...), s.lineage.Load()
 	report := s.recoverBy(before, "recover quorum --survivor "+s.place(survivor.current().left)+withConfig+s.takeOver())
-	if survivor == before.leader {
-		s.must(keepsAll(report, before.records))
+	unseen := func(back cursor.RollbackRecord) bool { // it was in the log, and nobody had applied it
+		return back.Index > old.checked && back.AppliedFrom > report.Sequence && back.AppliedTo <= report.Sequence
+	}
+	if err := keepsAll(report, before.records); err != nil && survivor == before.leader &&
+		!slices.ContainsFunc(s.newest().Cursor().Rollbacks(), unseen) {
+		s.must(err)
 	}
 }
 
@@ -91,34 +92,6 @@ func startEmpty(s *simulation) {
 		return old.kept > 0
 	})
 	s.compareDecisions(before, "automatic")
-}
-
-// markWritten is how long it takes until the archive's high-water mark covers a transition.
-const markWritten = 3 * time.Second
-
-// restoreVolumes puts an older snapshot of each replica's volume back. Only the archive and L1 can tell, so they work
-// meanwhile. The cluster must halt before it accepts anything.
-func restoreVolumes(s *simulation) {
-	older, newest := map[*replica]volume.Image{}, s.newest().Position().Batch
-	for _, r := range s.replicas {
-		older[r] = r.current().snapshot()
-	}
-	if !await(2*reportLimit, func() bool { return s.newest().Cursor().Heads().Committed > newest+1 }) {
-		return
-	}
-	time.Sleep(markWritten)
-	s.loseAll()
-	s.beginLineage(math.MaxUint64) // the remedy decides what is lost
-	defer s.unreliable.Store(s.unreliable.Swap(false))
-	for _, r := range s.replicas {
-		s.start(r, older[r])
-	}
-	s.within(recoveryLimit, "report", func() error {
-		if !s.newest().Cursor().Halted(cursor.ScopeIntake) {
-			return errors.New("all replicas are older copies, and intake is not halted")
-		}
-		return nil
-	})
 }
 
 // takeOver returns the flag with which a recovery hands the contract over. Sometimes the guardian is not at hand.

@@ -274,7 +274,9 @@ func deletedDirectory(s *simulation, _ *replica, _ []*replica) {
 	p := s.replicas[s.schedule.below(len(s.replicas))].current()
 	s.must(errors.Join(os.Rename(p.dir, p.dir+".deleted"), p.volume.Synced(s.root)))
 	s.listsUnhealthy(p.replica, "it acknowledges entries into a deleted directory")
-	s.expectAlarm(p, "was deleted or replaced")
+	if !p.alarms.contain("this process must end") { // the log may have needed a new segment first
+		s.expectAlarm(p, "was deleted or replaced")
+	}
 }
 
 // transferToTheDead tells the leader to hand over to a replica that is gone. It must refuse, and take writes meanwhile.

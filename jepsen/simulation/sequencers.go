@@ -164,8 +164,9 @@ func (q *sequencer) trade(ctx context.Context, core *state.Native) error {
 // lease, the lease has ended.
 func (s *simulation) loadCore(ctx context.Context, index uint64) (*state.Native, error) {
 	for ; ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
-		m := s.replicas[s.random.below(len(s.replicas))].current().machine
-		if m.AppliedIndex() < index {
+		p := pick(s.random, s.replicas...).current()
+		m := p.machine
+		if m.AppliedIndex() < index || p.lineage != s.lineage.Load() {
 			continue
 		}
 		loader := state.NewNativeLoader(s.seed, nil)
