@@ -23,7 +23,8 @@ const replicas = (one: string, many: string) => (ids: string[]) => `${listed(ids
 /** A halt's subject is "SCOPE halted: REASON; exit: COMMANDS". The reason is a user's text, so it gets no markup. */
 const halts = (subjects: string[]) => subjects.map(text => {
   const [, reason = text, exit = 'see the runbook'] = /^\w+ halted: (.*); exit: (.*)$/s.exec(text) ?? []
-  return <>{haltCause(reason)} To end the halt: <Prose text={exit} />. </>
+  const ways = exit.split('; or ').map((way, i) => <>{i ? <><br />Or</> : 'To end the halt:'} <Prose text={way} />. </>)
+  return <>{haltCause(reason)} {ways}</>
 })
 
 /** Has a row for each rule of rpc/internal/alert; a test there checks that. */
