@@ -107,6 +107,7 @@ says where.`,
 	f.StringVar(&book, "book", "", "file with the order book to begin with, whose markets and accounts the flow trades on")
 	f.StringVar(&speed, "speed", "", "transitions per second, or max (default: "+strconv.Itoa(defaultSpeed)+" for the generator, max for a recording)")
 	f.StringVar(&logLevel, "log-level", "", "show the replicas' log lines from this level on: debug, info, warn or error (default: none)")
+	c.AddCommand(newConformance(a))
 	return cli.EndsOnHangup(c)
 }
 
