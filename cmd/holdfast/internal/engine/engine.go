@@ -96,6 +96,9 @@ func (e *Engine) prepare(t *command.Transition) bool {
 	case command.CreateMarket:
 		return e.createMarket(t)
 	case command.UpdateMarket:
+		if m := e.ledger.markets[t.Market]; m != nil && t.Status&command.KeepFees != 0 {
+			t.MakerFee, t.TakerFee, t.Status = uint16(m.makerFee), uint16(m.takerFee), t.Status&^command.KeepFees
+		}
 		return e.updateMarket(t)
 	case command.ImportAccount:
 		return !known && e.open(t.Account, t.Address)
