@@ -1,7 +1,7 @@
 package devnet
 
-// A devnet for the conformance kit has one replica, which executes no batch in the zkVM. So nothing is anchored, and any
-// batch can be rolled back.
+// A devnet for the conformance kit has one replica, which executes no batch in the zkVM. So nothing is anchored, and
+// any batch can be rolled back.
 
 import (
 	"context"

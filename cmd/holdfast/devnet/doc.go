@@ -4,6 +4,7 @@
 //	holdfast devnet --duration 20s        Run: an order flow, then the audit
 //	holdfast debug drill leader-kill            Drill: the same under a repeated fault
 //	holdfast debug bench submit --replicas 3    StartCluster: only the replicas, for a load of the caller's
+//	holdfast devnet conformance a         Conformance: the conformance kit against the caller's trading core
 //
 // The replicas are those of production (package node), in this process or in processes of their own, with real TCP and real
 // disks. The flow uses rpc/client, so the client handles failover and retries. The L1 is an Ethereum chain in this process

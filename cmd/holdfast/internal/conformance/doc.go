@@ -2,7 +2,8 @@
 // against a core that is connected to a new cluster.
 //
 //	file, err := conformance.Read(nil)
-//	verdict, err := conformance.Play(ctx, file, conformance.Options{Client: c, Core: "a", Queue: send, Wait: time.Minute})
+//	options := conformance.Options{Client: c, Core: "a", Queue: send, Wait: time.Minute}
+//	verdict, err := conformance.Play(ctx, file, options)
 //	verdict.Difference // nil, or the first rule that the core gets wrong
 //
 // deploy/manual/integrate/conformance.md has the format of rules.jsonl, and what a core must do.
@@ -13,7 +14,8 @@
 //     checksums come from fsm/state. A follower is seen only through its checksums, so make a wrong core end with other
 //     orders or balances. Locks are in no checksum: drain shows them.
 //  2. If the file was released, raise its version in generator_test.go. Then run `go generate` in this directory.
-//  3. Plant the defect that the rule finds in planted_test.go, and state the rule in deploy/manual/integrate/api.md.
+//  3. State the rule in deploy/manual/integrate/api.md, and implement it in rpc/examples/core. Add the defect that it
+//     finds to cmd/holdfast/devnet/testdata/defects.txt.
 package conformance
 
 //go:generate go test -count=1 -run TestFileIsCurrent . -update

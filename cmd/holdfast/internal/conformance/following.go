@@ -92,7 +92,8 @@ func (p *player) awaitAttestation(ctx context.Context, done []sealedStep) error 
 	}
 	last := done[len(done)-1]
 	attested, err := await(ctx, p.Wait, func() (bool, error) {
-		now, err := client.Ask(ctx, p.Client, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
+		now, err := client.Ask(ctx, p.Client, pb.NewAdminServiceClient, pb.AdminServiceClient.Status,
+			&pb.StatusRequest{})
 		for _, h := range now.GetActiveHalts() {
 			if h.GetCause() == "core_dispute" {
 				i := slices.IndexFunc(done, func(s sealedStep) bool { return s.batch >= h.GetBatch() })

@@ -28,23 +28,25 @@ const (
 )
 
 var notCovered = map[string]string{
-	"malformed":               "depends on the cluster's versions and the lease's mode",
-	"state_full":              "depends on a setting",
-	"withdrawal_limit":        "depends on a setting and the time",
-	"lease_required":          "depends on the session",
-	"rollback_unacknowledged": "depends on the session",
-	"claim_differs":           "is what a wrong core gets",
-	"refused used ids":        "depends on an option of the session",
-	"the contract's address":  "is invalid_address, and differs between clusters",
+	"malformed":                "depends on the cluster's versions and the lease's mode",
+	"state_full":               "depends on a setting",
+	"withdrawal_limit":         "depends on a setting and the time",
+	"lease_required":           "depends on the session",
+	"rollback_unacknowledged":  "depends on the session",
+	"claim_differs":            "is what a wrong core gets",
+	"refused used ids":         "depends on an option of the session",
+	"the contract's address":   "is invalid_address, and differs between clusters",
 	"an order ends the import": "a history has one import, and endImport ends this one",
 }
 
 func TestFileIsCurrent(t *testing.T) {
 	g := &generator{t: t, store: state.NewNative(1)}
 	g.write(File{Version: fileVersion, Program: uint32(state.Version2), NotCovered: notCovered})
+	// A rule comes after those that it builds on, so that the first rule that differs names the defect.
 	for _, part := range []func(*generator){
-		genesisRules, queueRules, snapshotRules, adminRules, invalidRules, fundsRules, feeRules, numberRules,
-		matchingRules, marketBidRules, selfTradeRules, amendRules, cancelRules, statusRules, mixedRules, limitRules,
+		genesisRules, roundingRules, matchingRules, adminRules, amendRules, fundsRules, feeRules, cancelRules,
+		statusRules, marketBidRules, selfTradeRules, numberRules, invalidRules, queueRules, snapshotRules,
+		mixedRules, limitRules,
 	} {
 		part(g)
 	}

@@ -44,8 +44,10 @@ func worse(taker command.Side, n int) int {
 	return n
 }
 
-func owner(account uint64) command.Address { return command.Address{0xac, 18: byte(account >> 8), byte(account)} }
-func token(asset uint32) command.Address   { return command.Address{0x70, 19: byte(asset)} }
+func owner(account uint64) command.Address {
+	return command.Address{0xac, 18: byte(account >> 8), byte(account)}
+}
+func token(asset uint32) command.Address { return command.Address{0x70, 19: byte(asset)} }
 
 func (t tx) tif(tif command.TIF) tx { t.TIF = tif; return t }
 func (t tx) stp(stp command.STP) tx { t.STP = stp; return t }
@@ -82,10 +84,13 @@ func (g *generator) setFees(maker, taker uint16) tx {
 	return tx{Kind: command.UpdateMarket, Market: g.market}.fees(maker, taker)
 }
 
-func (g *generator) setStatus(s command.MarketStatus) tx { return g.setFees(makerFee, takerFee).status(s) }
+func (g *generator) setStatus(s command.MarketStatus) tx {
+	return g.setFees(makerFee, takerFee).status(s)
+}
 
 func (g *generator) limit(account uint64, side command.Side, level int, lots uint64) tx {
-	return tx{Kind: command.Place, Market: g.market, Account: account, Side: side, Price: price(level), Size: lots * lot}
+	return tx{Kind: command.Place, Account: account, Side: side, Price: price(level)}.in(g.market).
+		sized(lots * lot)
 }
 
 func (g *generator) atMarket(account uint64, side command.Side, lots uint64) tx {
@@ -98,8 +103,10 @@ func amend(account, order, lots uint64) tx {
 	return tx{Kind: command.Amend, Account: account, Order: order, Size: lots * lot}
 }
 
-func cancel(account, order uint64) tx { return tx{Kind: command.Cancel, Account: account, Order: order} }
-func cancelAll(account uint64) tx     { return tx{Kind: command.CancelAll, Account: account} }
+func cancel(account, order uint64) tx {
+	return tx{Kind: command.Cancel, Account: account, Order: order}
+}
+func cancelAll(account uint64) tx { return tx{Kind: command.CancelAll, Account: account} }
 
 func register(asset uint32, decimals uint8) tx {
 	return tx{Kind: command.RegisterAsset, Asset: asset, Decimals: decimals, Address: token(asset)}

@@ -15,12 +15,13 @@ import (
 func adminRules(g *generator) {
 	g.rule("create-market", "A market has an unused id, two known assets, and a whole quote amount for tick and lot.")
 	g.no(state.MarketExists, create(1))
-	g.no(state.UnknownAsset, create(absent).terms(absent, usd, tick, lot), create(absent).terms(gold, absent, tick, lot))
+	g.no(state.UnknownAsset, create(absent).terms(absent, usd, tick, lot),
+		create(absent).terms(gold, absent, tick, lot))
 	g.no(state.InvalidMarket, create(absent).terms(gold, usd, tick, lot+10), create(absent).terms(gold, shares, 1, 99))
 	g.ok(g.newMarket().status(command.CancelOnly))
 	g.no(state.MarketCancelOnly, g.limit(ann, bid, 0, 1))
 
-	g.book("update-market", "An update without a change is accepted. Fees that are left out are 0, unless it keeps them.")
+	g.book("update-market", "An update without a change is accepted. Fees that it leaves out are 0, or are kept.")
 	g.no(state.UnknownMarket, g.setStatus(command.Open).in(absent))
 	g.ok(g.setStatus(command.Open), g.limit(ann, ask, 0, 2))
 	g.ok(g.setFees(0, 0).status(command.Open|command.KeepFees), g.limit(ben, bid, 0, 1))
@@ -40,7 +41,7 @@ func adminRules(g *generator) {
 }
 
 func invalidRules(g *generator) {
-	g.book("invalid", "An invalid transition gets no receipt, and refuses its whole request. A core must not submit it.")
+	g.book("invalid", "An invalid transition gets no receipt, and refuses its whole request.")
 	client := g.newClient()
 	order := g.ok(g.limit(ann, ask, 0, 2).named(client))
 	for _, t := range []tx{
@@ -48,7 +49,7 @@ func invalidRules(g *generator) {
 		g.atMarket(ben, bid, 1).at(price(0)), g.atMarket(ben, bid, 1).tif(command.PostOnly),
 		amend(ann, order, 0), amend(ann, order, 1).named(client), cancel(ann, 0), cancel(ann, order).named(client),
 		cancelAll(0), transfer(ann, ann, usd, 1), transfer(ann, ben, usd, 0), withdraw(ann, usd, 0),
-		transfer(ann, 0, usd, 1).status(0), withdraw(0, usd, 1).status(0), importBalance(ann, usd, 0), open(0),
+		transfer(ann, 0, usd, 1).status(0), withdraw(0, usd, 1).status(0), deposit(0, usd, 1), open(0),
 		register(absent, 19), register(0, 6), create(0), create(absent).terms(usd, usd, 1000, 1000),
 		create(absent).terms(gold, usd, 0, lot), create(absent).terms(gold, usd, tick, 0),
 		g.setStatus(command.Open | command.KeepFees),
@@ -117,12 +118,17 @@ func fundsRules(g *generator) {
 	g.drain(account, usd)
 }
 
-func feeRules(g *generator) {
+func roundingRules(g *generator) {
+	g.book("trade", "The buyer pays the amount and a fee, the seller gets it less a fee, and account 0 gets both.")
+	g.ok(g.limit(ann, ask, 0, 2000), g.limit(ben, bid, 0, 2000), g.limit(ann, bid, 0, 4000), g.limit(ben, ask, 0, 4000))
+
 	g.rule("fee-rounding", "Each side's fee is rounded up for each fill, and a whole fee is not.")
 	g.ok(g.newMarket().fees(1, 1000), g.limit(ann, ask, 0, 1), g.limit(ann, ask, 0, 3), g.limit(ben, bid, 0, 4))
 	g.ok(g.limit(ann, ask, 0, 50).at(100_000), g.limit(ben, bid, 0, 50))
 	g.ok(g.limit(ann, bid, 0, 1).at(tick), g.atMarket(ben, ask, 1))
+}
 
+func feeRules(g *generator) {
 	g.rule("fee-highest", "Rates go up to 65,535 millionths.")
 	g.ok(g.newMarket().fees(math.MaxUint16, math.MaxUint16), g.limit(ann, bid, 0, 3), g.limit(ben, ask, 0, 2))
 

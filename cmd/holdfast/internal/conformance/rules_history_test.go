@@ -35,6 +35,7 @@ func genesisRules(g *generator) {
 		g.ok(importBalance(account, usd, 1e13), importBalance(account, gold, 1e9))
 	}
 	g.ok(importBalance(ann, usd, 7), importBalance(ann, shares, 1e15), importBalance(ann, wei, 1e19))
+	g.want(Step{Code: invalid}, importBalance(ann, usd, 0))
 	g.no(state.UnknownAsset, importBalance(ann, absent, 1))
 	g.no(state.UnknownAccount, importBalance(absent, usd, 1))
 	g.ok(importBalance(ben, vast, math.MaxUint64-1))
@@ -43,7 +44,7 @@ func genesisRules(g *generator) {
 
 	g.book("import-orders", "An imported order is funded and does not cross. The market's status does not matter.")
 	client := g.newClient()
-	g.no(state.NoLiquidity, g.atMarket(ann, bid, 1)) // a rejection does not end the import
+	g.no(state.UnknownAccount, g.limit(absent, bid, 0, 1)) // a rejection does not end the import
 	moved := g.ok(g.limit(ann, bid, 0, 3).named(client).imported())
 	g.ok(g.setStatus(command.Halted), g.limit(ben, ask, 1, 2).imported(), g.setStatus(command.Open))
 	g.no(state.WouldCross, g.limit(ben, ask, 0, 1).imported(), g.limit(ben, bid, 1, 1).imported())
@@ -57,7 +58,7 @@ func genesisRules(g *generator) {
 	g.ok(tx{Kind: command.EndImport})
 	g.no(state.ImportClosed, importAccount(absent), importBalance(ann, usd, 1), g.limit(ann, bid, -1, 1).imported(),
 		tx{Kind: command.EndImport})
-	g.ok(amend(ann, moved, 3).at(price(1)))
+	g.ok(g.setFees(0, 0), amend(ann, moved, 3).at(price(1)))
 }
 
 // entry adds the next entry of the L1 queue.

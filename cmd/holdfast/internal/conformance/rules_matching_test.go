@@ -129,8 +129,9 @@ func selfTradeRules(g *generator) {
 	g.ok(amend(ann, g.ok(g.limit(ann, bid, -1, 1).stp(command.STPCancelOldest)), 1).at(price(0)))
 
 	g.book("self-by-account", "Self-trade prevention compares accounts, not addresses, and only orders that cross.")
-	g.ok(transfer(bank, 60, gold, lot), g.limit(60, ask, 0, 1), transfer(bank, 50, gold, lot), g.limit(50, ask, 2, 1))
-	g.ok(g.limit(50, bid, 1, 2).stp(command.STPCancelBoth))
+	const sibling = 40
+	g.ok(open(sibling).to(owner(ann)), transfer(bank, sibling, gold, lot), g.limit(sibling, ask, 0, 1))
+	g.ok(g.limit(ann, ask, 2, 1), g.limit(ann, bid, 1, 2).stp(command.STPCancelBoth))
 
 	g.book("self-before-funds", "A market bid without funds still meets its own order.")
 	account := g.trader(gold, 3*lot)

@@ -49,7 +49,7 @@ func amendRules(g *generator) {
 	g.no(state.Overflow, amend(ann, order, 1<<50))
 
 	for _, side := range []command.Side{bid, ask} {
-		g.book("amend-funds-"+side.String(), "An amend may use the old order's lock. Without enough, the old one stays.")
+		g.book("amend-funds-"+side.String(), "An amend may use the old order's lock. If it fails, the order stays.")
 		asset, lock := g.lock(side, 0, 3)
 		account := g.trader(asset, lock-1)
 		order = g.ok(g.limit(account, side, 0, 2))

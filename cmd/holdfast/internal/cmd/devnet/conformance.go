@@ -31,7 +31,8 @@ transition is then posted there as JSON. The core matches and submits it, and an
 it is accepted, 400 or 422 if it is not, and 503 while the core does not lead.
 
 The exit status is 5 if a rule differs.`,
-		Example: "  holdfast devnet conformance a\n  holdfast devnet conformance a --orders http://127.0.0.1:8001/orders",
+		Example: "  holdfast devnet conformance a\n" +
+			"  holdfast devnet conformance a --orders http://127.0.0.1:8001/orders",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			play.Core = args[0]
 			if err := checkConformance(&play, basePort); err != nil {
@@ -52,7 +53,8 @@ The exit status is 5 if a rule differs.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&play.Orders, "orders", "", "URL at which a core in checked mode takes transitions (default: it follows)")
+	f.StringVar(&play.Orders, "orders", "",
+		"URL at which a core in checked mode takes transitions (default: it follows)")
 	f.DurationVar(&play.Wait, "wait", time.Minute, "how long to wait for the core to connect, and for each answer")
 	f.IntVar(&basePort, "base-port", devnet.DefaultBasePort,
 		"the replica uses this +1 (Raft), +101 (RPC) and +201 (HTTP); 0 for free ports")
