@@ -26,7 +26,7 @@ import (
 // New returns `holdfast market`.
 func New(a *app.App) *cobra.Command {
 	return cli.Group("market", "Manage markets and assets; show books, trades and candles",
-		newMarketCreate(a), newMarketUpdate(a), newName(a, true),
+		newMarketCreate(a), newMarketUpdate(a), newDelist(a), newName(a, true),
 		newMarketList(a), newMarketShow(a), newMarketCandles(a),
 		newAsset(a), newBook(a), newTrades(a))
 }
