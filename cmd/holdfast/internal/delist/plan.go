@@ -89,6 +89,8 @@ func planReplacement(g Goal, f Facts) ([]Step, error) {
 		return nil, fmt.Errorf("market %d exists, and trades other assets: choose an unused id", m.GetId())
 	case m.GetTick() != t.Tick || m.GetLot() != t.Lot:
 		return nil, fmt.Errorf("market %d exists with another tick or lot: choose an unused id", m.GetId())
+	case m.GetStatus() != pb.MarketStatus_MARKET_STATUS_OPEN:
+		return nil, fmt.Errorf("market %d exists, and is not open: open it, or choose an unused id", m.GetId())
 	}
 	return nil, nil
 }
@@ -121,6 +123,10 @@ func planSymbol(g Goal, f Facts) (steps []Step, err error) {
 	}
 	suffix := fmt.Sprint(".", g.Market)
 	symbol, renamed := strings.CutSuffix(f.Market.GetSymbol(), suffix)
+	if renamed && f.Replacement == nil { // no run has renamed it, and a later one could not tell
+		return nil, fmt.Errorf("the symbol of market %d already ends in %s; `holdfast market name` changes it",
+			g.Market, suffix)
+	}
 	if !renamed {
 		if err = cursor.CheckSymbol(symbol + suffix); err != nil {
 			return nil, fmt.Errorf("market %d would keep the symbol %s, which %w; `holdfast market name` changes it",

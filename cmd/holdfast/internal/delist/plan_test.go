@@ -22,7 +22,7 @@ func old(status pb.MarketStatus, symbol string) *pb.Market {
 }
 
 func replacement(symbol string) *pb.Market {
-	return &pb.Market{Id: 9, Base: 2, Quote: 3, Tick: 50, Lot: 20, Symbol: symbol}
+	return &pb.Market{Id: 9, Base: 2, Quote: 3, Tick: 50, Lot: 20, Status: open, Symbol: symbol}
 }
 
 func describe(s Step) string {
@@ -92,6 +92,12 @@ func TestPlan(t *testing.T) {
 			Facts{old(open, ""), replacement(""), nil},
 			"!another tick or lot",
 		},
+		{
+			"closed replacement", replace,
+			Facts{old(open, ""), &pb.Market{Base: 2, Quote: 3, Tick: 50, Lot: 20, Status: halted}, nil},
+			"!is not open",
+		},
+		{"symbol that looks renamed", replace, Facts{old(open, "A-B.1"), nil, nil}, "!already ends in .1"},
 		{"long symbol", replace, Facts{old(open, strings.Repeat("A", 31)), nil, nil}, "!would keep the symbol"},
 	} {
 		steps, err := Plan(c.goal, c.facts)

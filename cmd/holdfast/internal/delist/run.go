@@ -85,6 +85,9 @@ func checkLease(ctx context.Context, c *client.Client, g Goal, steps []Step) err
 	now, err := c.GetLease(ctx)
 	l := now.GetLease()
 	if l.GetState() == pb.LeaseState_LEASE_STATE_HELD && l.GetMode() == pb.CoreMode_CORE_MODE_CHECKED {
+		if steps[0].Action != Halt { // an order may still come, and a halt would lock its funds
+			steps = slices.DeleteFunc(slices.Clone(steps), func(s Step) bool { return s.Action == Halt })
+		}
 		return &LeaseError{Holder: l.GetHolder(), Transitions: transitions(steps)}
 	}
 	return err

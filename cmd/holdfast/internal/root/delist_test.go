@@ -66,7 +66,7 @@ func TestDelistLeavesNoFundsLocked(t *testing.T) {
 
 	lead(1, pb.CoreMode_CORE_MODE_CHECKED)
 	lines := strings.Split(strings.TrimSpace(expect("market delist 2", exitcode.Failed, "--end-lease")), "\n")
-	if cancel := (&pb.Transition{}); len(lines) != 4 || protojson.Unmarshal([]byte(lines[2]), cancel) != nil ||
+	if cancel := (&pb.Transition{}); len(lines) != 3 || protojson.Unmarshal([]byte(lines[2]), cancel) != nil ||
 		cancel.GetCancelAll().GetAccount() != 2 {
 		t.Fatalf("the sequencer is to submit %q", lines)
 	}
