@@ -72,12 +72,10 @@ then has the proofs and the gas of a day.
 The exit status is 5 if an invariant broke. It is 7 if nothing broke but the run is not
 final yet: a longer --drain gives it more time. A run that fails keeps its logs and
 says where.`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			perSecond, err := parseSpeed(speed, o.Flow)
-			if err != nil {
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if o.Speed, err = parseSpeed(speed, o.Flow); err != nil {
 				return err
 			}
-			o.Speed = perSecond
 			if o.Program, err = deploy.ParseProgramVersion(program); err != nil {
 				return err
 			}
