@@ -133,7 +133,7 @@ func (in *Input) aboutL1() Decision {
 		return Decision{Finding: cursor.Consistent}.advise(cursor.ErrFrozen.Error(), remedies)
 	case len(in.L1.Above) > 0:
 		return in.adopt(heads)
-	case in.L1.Last < in.landed():
+	case in.L1.Last < in.landed(), in.L1.Passed && in.settled(): // or a reorg took them, and they cannot be sent again
 		return in.takenBack(heads)
 	case !in.settled():
 		return Decision{Finding: cursor.Consistent}.unsettled("L1 holds what this history holds, as of the block at depth")
@@ -219,7 +219,7 @@ func (in *Input) takenBack(heads cursor.Heads) Decision {
 	if in.Strategy == consistency.Halt {
 		d.Halts |= command.ScopeIntake
 	}
-	where := fmt.Sprintf("batches %d to %d had landed on L1 and are taken back", in.L1.Last+1, in.landed())
+	where := fmt.Sprintf("batches %d to %d had landed on L1 and are taken back", d.First, max(d.First, in.landed()))
 	switch {
 	case in.L1.Last < heads.Finalized:
 		return d.blocked(where+fmt.Sprintf(", and %d is finalized", heads.Finalized),

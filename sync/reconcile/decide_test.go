@@ -258,6 +258,17 @@ func TestRevertsAboveTheBlockAtDepth(t *testing.T) {
 	}
 }
 
+// After a reorg, batches of the old lineage no longer count as landed. They still cannot be sent again.
+func TestReorgOfTheLineageBefore(t *testing.T) {
+	d := reconcile.Decide(reconcile.Input{
+		Cursor: world(t, 2, 1), Kind: batch.PayloadTransitions, Strategy: consistency.L1Wins,
+		L1: reconcile.L1{Last: 2, Block: block(1000), Same: true, Passed: true},
+	})
+	if d.Verb != reconcile.Stop || d.L1Agrees || !strings.Contains(d.Exit, "--batch 2 --reason WHY`") {
+		t.Errorf("%s, exit %q", d.Verb, d.Exit)
+	}
+}
+
 // A reverted batch of the old lineage cannot be sent again, and neither can later batches. The decision offers only the
 // rollback.
 func TestRevertsOfTheLineageBefore(t *testing.T) {
