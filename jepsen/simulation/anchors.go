@@ -32,12 +32,13 @@ func (p *process) checkApplied(before *cursor.Cursor, entries int) error {
 		return nil
 	}
 	for _, back := range after.Rollbacks()[len(before.Rollbacks()):] {
+		if back.Index <= p.lineage.checked { // a replica that has restarted applies it again
+			continue
+		}
 		if back.Reason != operatorRollback && !s.earlyCredit && !s.day.halting.Load() {
 			return fmt.Errorf("the cluster rolls back, although it has credited only final deposits: %s", back.Reason)
 		}
-		if back.Index > p.lineage.checked {
-			p.lineage.rollbacks = append(p.lineage.rollbacks, back)
-		}
+		p.lineage.rollbacks = append(p.lineage.rollbacks, back)
 	}
 	p.lineage.checked = index
 	s.trace.noteDecisions(before, after)

@@ -93,7 +93,9 @@ func (c *checks) heads(id string, m *fsm.Machine) {
 		c.fail("invariant 2: %s has heads out of order: %+v", id, h)
 	}
 	c.mu.Lock()
-	c.finalized = max(c.finalized, h.Finalized)
+	if cur.HaltedFor(cursor.HaltRecoveredWithoutL1) == 0 { // that halt says that L1 has confirmed none of the heads
+		c.finalized = max(c.finalized, h.Finalized)
+	}
 	before := c.lives[m]
 	c.lives[m] = seen{h, rollbacks}
 	c.mu.Unlock()
