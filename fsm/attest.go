@@ -20,7 +20,7 @@ import (
 type Attestation struct {
 	Own     state.Checksums // of the batch
 	Equal   bool
-	Counted bool // the core is the one that moves the attested head
+	Counted bool // the core is the one that moves the attested head, or it disputes a batch that it wrote
 }
 
 // ownChecksums returns this replica's checksums of the batch that an attestation names.
@@ -48,10 +48,13 @@ func (a *applier) applyAttested(e cursor.Attested, result *Result) {
 		return
 	}
 	difference := e.Difference()
-	result.Attestation = &Attestation{Own: e.Own, Equal: difference == "", Counted: e.Core == r.cursor.CountingCore()}
-	if difference != "" && result.Attestation.Counted {
-		r.endLease(EndAttestationDiffers, difference) // while the lease is held, only its holder counts
-		r.lease.Confirmed = 0                         // claims from before the dispute must not settle it
+	counts, disputes := r.cursor.Counts(&e), r.cursor.Contests(&e)
+	result.Attestation = &Attestation{Own: e.Own, Equal: difference == "", Counted: counts || disputes}
+	if disputes {
+		r.lease.Confirmed = 0 // claims from before the dispute must not settle it
+	}
+	if disputes && counts { // an earlier holder's difference says nothing against the present one
+		r.endLease(EndAttestationDiffers, difference)
 	}
 }
 

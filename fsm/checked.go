@@ -15,11 +15,15 @@ import (
 //
 // The core's later claims assume that nobody else writes. So a transition of another session stands, and ends the
 // lease. For the same reason the holder submits the deposits, and chooses the ids of their accounts; the leader's
-// Credit is refused. If the holder ignores a deposit for too long, one command credits it and ends the lease. Exits
-// and returns must not depend on the holder at all: the leader applies them at once, which ends the lease too.
+// Credit is refused. If the holder ignores a deposit for too long, one command credits it and ends the lease. Under
+// protocol 2 the holder also chooses where exits and returns fall, under the same timer (consumeForHolder). A holder of
+// the first protocol cannot, so the leader applies them at once, which ends the lease. policy.go deals with the
+// rejections that a core cannot derive from its state.
 
 // ErrHolderCredits refuses a Credit while the lease is held in checked mode.
 var ErrHolderCredits = fmt.Errorf("%w: the holder of the lease submits the deposits", ErrStaleCredit)
+
+var errLeaderCredits = errors.New("fsm: only a holder in checked mode under protocol 2 consumes the L1 queue")
 
 var errClaimCount = errors.New("claims and submissions differ in number")
 
@@ -60,19 +64,31 @@ func (r *replica) undoPoint() undoPoint {
 	return undoPoint{transitions: len(r.open.transitions), changes: len(r.recorder.changed)}
 }
 
-// enforceChecked applies the rules of checked mode to a submission that was just executed or rejected.
-func (r *replica) enforceChecked(s *command.Submission, receipt *session.Receipt, before undoPoint) error {
-	accepted := receipt.Code == state.Accepted
+// enforceChecked applies the rules of checked mode to a submission that was just executed or rejected. refusal is
+// the code with which the machine kept it from package state, if it did.
+func (r *replica) enforceChecked(
+	s *command.Submission, receipt *session.Receipt, refusal state.Code, before undoPoint,
+) error {
+	accepted, byPolicy := receipt.Code == state.Accepted, s.Claim.Accepted && isPolicy(refusal)
 	switch {
 	case !r.lease.checks(s.Session):
 		if accepted {
 			detail := fmt.Sprintf("session %d changed the state (%s)", receipt.Session, s.Transition.Kind)
 			r.endLease(EndOtherSession, detail)
 		}
+	case r.lease.declines(s):
+	case byPolicy && r.lease.Cooperates():
+		r.endLease(EndPolicy, fmt.Sprintf("its core accepted submission %d (%s), which a policy rejects with code %d",
+			s.Sequence, s.Transition.Kind, refusal))
 	case agrees(&s.Claim, accepted, r.store.Checksums()):
 		r.lease.Confirmed = r.store.Counters().Sequence
 	default:
-		r.endLease(EndClaimDiffers, describeDispute(s, receipt.Code, r.store.Checksums()))
+		dispute := describeDispute(s, receipt.Code, r.store.Checksums())
+		if l := &r.lease; !byPolicy {
+			detail := fmt.Sprintf("core %s, epoch %d, %s: %s", l.Holder, l.Epoch, EndClaimDiffers, dispute)
+			r.cursor.NoteDifference(l.Holder, r.openNumber(), detail, r.at())
+		}
+		r.endLease(EndClaimDiffers, dispute)
 		// The trades stay in the receipt, so that the core's authors can compare them. They never took place.
 		receipt.Receipt = state.Receipt{
 			Code: state.ClaimDiffers, Filled: receipt.Filled, QuoteFilled: receipt.QuoteFilled, Fills: receipt.Fills,
@@ -85,7 +101,7 @@ func (r *replica) enforceChecked(s *command.Submission, receipt *session.Receipt
 }
 
 func agrees(c *command.Claim, accepted bool, sums state.Checksums) bool {
-	return c.Stated() && c.Accepted == accepted && c.Orders == sums.Orders &&
+	return c.Stated() && c.Covers != command.Declined && c.Accepted == accepted && c.Orders == sums.Orders &&
 		(c.Covers == command.OrdersOnly || c.Funds == sums.Funds)
 }
 
@@ -125,10 +141,11 @@ func (r *replica) maySubmitDeposit(s *command.Submission) bool {
 		next[0].Address == t.Address && next[0].Asset == t.Asset && next[0].Amount == t.Amount
 }
 
-// creditForced applies a Credit in checked mode, which must begin with an entry that the holder cannot submit. Even one
-// without effect takes a sequence number, from which the holder's core derives order ids. So the lease always ends.
+// creditForced applies the leader's Credit in checked mode. It must begin with an entry that the holder cannot take, and
+// only a holder of the first protocol has such entries. Even one without effect takes a sequence number, from which the
+// holder's core derives order ids. So the lease always ends.
 func (a *applier) creditForced(c command.Credit, result *Result) error {
-	if !a.r.creditable().Forced {
+	if a.r.lease.Cooperates() || !a.r.creditable().Forced {
 		result.Err = ErrHolderCredits
 		return nil
 	}
@@ -136,6 +153,35 @@ func (a *applier) creditForced(c command.Credit, result *Result) error {
 		return err
 	}
 	a.r.endLease(EndInboxEntry, fmt.Sprintf("entry %d of the L1 queue was an exit request or was returned", c.From))
+	return nil
+}
+
+// consumeForHolder consumes the entries that are due, for a holder that has paused and will execute the resulting
+// transitions from the stream. A repetition finds the queue advanced and changes nothing, so the lease remembers where
+// the transitions began.
+func (a *applier) consumeForHolder(c command.LeaseChange, result *Result) error {
+	r, l := a.r, &a.r.lease
+	switch {
+	case !l.heldBy(c.Session):
+		result.Err = l.fenced()
+		return nil
+	case !l.Cooperates():
+		result.Err = errLeaderCredits
+		return nil
+	}
+	r.clamp(c.TimeMs)
+	l.Renewed = r.index
+	due := r.creditable()
+	if c.Seen >= due.From {
+		l.ConsumedAfter = r.store.Counters().Sequence
+	}
+	if c.Seen == due.From && due.From < due.To {
+		// During a halt the credit is refused. The holder sees that there are no transitions, and calls again later.
+		if err := a.creditAll(command.Credit{From: due.From, To: due.To, TimeMs: c.TimeMs}, &Result{}); err != nil {
+			return err
+		}
+	}
+	result.Lease, result.End = new(*l), new(r.streamEnd())
 	return nil
 }
 

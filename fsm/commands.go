@@ -181,7 +181,7 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 	if r.lease.heldBy(s.Session) {
 		r.lease.Renewed = r.index
 	}
-	answer, execute := r.sessions.Check(s, r.clockMs)
+	answer, execute := r.checkSession(s)
 	if !execute {
 		if answer.Status == session.Duplicate {
 			a.stats.Duplicates.Add(1)
@@ -210,7 +210,8 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 	if receipt.Receipt = answer.Receipt; receipt.Code == state.Accepted {
 		receipt.Code = r.admit(s)
 	}
-	if receipt.Code == state.Accepted {
+	refusal := receipt.Code
+	if refusal == state.Accepted {
 		a.memory.lend(&receipt.Receipt)
 		t := r.withFees(&s.Transition)
 		r.open.transitions = r.openRules().Apply(&r.recorder, t, &receipt.Receipt, r.open.transitions)
@@ -218,7 +219,7 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 	}
 	err := r.store.Err()
 	if err == nil && r.lease.Checked() {
-		err = r.enforceChecked(s, receipt, before)
+		err = r.enforceChecked(s, receipt, refusal, before)
 	}
 	if err != nil {
 		return fmt.Errorf("apply session %d, sequence %d: %w", answer.Session, answer.Sequence, err)
@@ -244,9 +245,13 @@ func (r *replica) admit(s *command.Submission) state.Code {
 	switch t := &s.Transition; {
 	case !r.openRules().Allows(t.Kind): // first, so that the receipt is that of a replica that does not know the kind
 		return state.Malformed
+	case r.lease.declines(s):
+		return state.Code(s.Claim.Code)
 	case r.lease.excludes(s):
 		return state.LeaseRequired
 	case s.Claim.Stated() && !r.lease.checks(s.Session): // its sender would believe that it was compared
+		return state.Malformed
+	case s.Claim.Covers == command.Declined:
 		return state.Malformed
 	case t.Kind.FromInbox() && (t.Kind != command.Deposit || !r.maySubmitDeposit(s)):
 		return state.NotSubmittable
@@ -256,7 +261,7 @@ func (r *replica) admit(s *command.Submission) state.Code {
 		return state.InvalidAddress
 	case t.Kind == command.Withdraw && !r.cursor.MayWithdraw(t.Asset, t.Amount, r.clockMs):
 		return state.WithdrawalLimit
-	case addsRecord(t) && r.leaves >= r.maxRecords():
+	case addsRecord(t) && r.fullFor(s.Session):
 		return state.StateFull
 	}
 	return state.Accepted
@@ -312,6 +317,8 @@ func (a *applier) applyCursor(ev cursor.Event, result *Result) error {
 	switch ev := ev.(type) {
 	case cursor.Attested:
 		a.applyAttested(ev, result)
+	case cursor.AttestedBy:
+		a.applyAttested(cursor.Attested(ev), result)
 	case cursor.Halting:
 		r.clamp(ev.TimeMs)
 		result.Err = r.cursor.Apply(ev, r.at())

@@ -43,7 +43,7 @@ func (r *replica) decisions() *Decisions {
 		Genesis: r.genesis, MinVersion: r.minVersion, Program: r.programVersion(r.openNumber()),
 		Lease: r.lease, Cursor: r.cursor.Decisions(),
 	}
-	d.Lease.Renewed, d.Lease.Confirmed, d.Lease.nonce = 0, 0, [16]byte{}
+	d.Lease.Renewed, d.Lease.Confirmed, d.Lease.ConsumedAfter, d.Lease.nonce = 0, 0, 0, [16]byte{}
 	for _, a := range r.activations {
 		if a.AtBatch > r.openNumber() {
 			d.Pending = append(d.Pending, a)

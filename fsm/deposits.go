@@ -44,7 +44,7 @@ type Creditable struct {
 	// enough on L1; nil if there is no such entry.
 	Blocked error
 	// Forced says that the entry at From is an exit request, or a deposit that will be returned. The holder of a lease
-	// never submits these, so the leader proposes the Credit even in checked mode.
+	// never submits these. Unless it cooperates, the leader proposes the Credit even in checked mode.
 	Forced bool
 }
 

@@ -60,7 +60,16 @@ const (
 	EndOtherSession       EndCause = "other_session"
 	EndDepositIgnored     EndCause = "deposit_ignored"
 	EndInboxEntry         EndCause = "inbox_entry"
+	EndPolicy             EndCause = "policy"
 )
+
+// EndCauses lists the causes.
+func EndCauses() []EndCause {
+	return []EndCause{
+		EndExpired, EndResigned, EndReleased, EndTakenOver, EndRollback, EndAdoption, EndRecovery, EndClaimDiffers,
+		EndAttestationDiffers, EndOtherSession, EndDepositIgnored, EndInboxEntry, EndPolicy,
+	}
+}
 
 // Lease is the right to trade. All fields but Confirmed describe the newest lease, even after its end.
 type Lease struct {
@@ -79,6 +88,8 @@ type Lease struct {
 	// Confirmed is the accepted sequence of the newest state whose checksums a holder in checked mode has claimed
 	// correctly. That holder's core agrees with every batch that ends at or before it.
 	Confirmed uint64
+	// ConsumedAfter is the accepted sequence before the transitions of the holder's newest command.LeaseConsume.
+	ConsumedAfter uint64
 
 	nonce [16]byte // of the Lead
 }
@@ -140,7 +151,11 @@ func (l *Lease) fenced() error {
 
 func (a *applier) applyLead(c command.Lead, result *Result) error {
 	r, l := a.r, &a.r.lease
-	switch result.Err = r.requireVersion(Cores); {
+	needed := Cores
+	if c.Terms.Protocol == command.Protocol2 {
+		needed = SecondProtocol
+	}
+	switch result.Err = r.requireVersion(needed); {
 	case result.Err != nil:
 	case r.repeatsLead(&c):
 		l.Renewed = r.index
@@ -175,6 +190,7 @@ func (r *replica) beginLease(c *command.Lead) {
 		Confirmed: r.lease.Confirmed,
 	}
 	r.sessions.RefuseUsed(r.lease.Session, min(max(c.RefuseUsedMs, 0), session.MaxRefuseMs))
+	r.cursor.BeginTenure(c.Terms.Holder, c.Owner, r.openNumber(), r.at())
 	r.auditLease(fmt.Sprintf("taken by %s in %s mode, at sequence %d", c.Owner, c.Terms.Mode, r.lease.Start.Sequence))
 }
 
@@ -209,6 +225,8 @@ func (a *applier) applyLeaseChange(c command.LeaseChange, result *Result) error 
 		r.endLease(EndExpired, fmt.Sprintf("no renewal came for %d ms", l.DurationMs))
 	case command.LeaseCredit:
 		return a.creditIgnored(c, result)
+	case command.LeaseConsume:
+		return a.consumeForHolder(c, result)
 	case command.LeaseSwitch:
 		return a.stepSwitch(c, result)
 	}
@@ -224,6 +242,7 @@ func (r *replica) endLease(cause EndCause, detail string) {
 	}
 	r.sessions.EndLease(l.Session, r.clockMs)
 	l.State, l.SinceMs, l.Cause, l.Detail = LeaseEnded, r.clockMs, cause, cursor.Clip(detail, command.MaxReason)
+	r.cursor.EndTenure(string(cause), r.firstEmptyBatch()-1, r.at())
 	r.auditLease(fmt.Sprintf("ended, %s: %s", cause, l.Detail))
 }
 
@@ -252,8 +271,8 @@ func (r *replica) auditLease(what string) {
 
 // write appends the lease to the meta of a snapshot or a digest, unless nobody has ever led.
 //
-//	epoch u64 | state u8 | terms | session, start (5), renewed, confirmed u64 | since i64 | cause, detail string |
-//	switch phase u8 | nonce 16
+//	epoch u64 | state u8 | terms | session, start (5), renewed, confirmed u64 |
+//	consumed after u64 (under protocol 2) | since i64 | cause, detail string | switch phase u8 | nonce 16
 func (l *Lease) write(w *command.Writer) {
 	if l.Epoch == 0 {
 		return
@@ -291,8 +310,12 @@ func readLease(in *command.Reader) (l Lease) {
 
 func (l *Lease) numbers() []*uint64 {
 	s := &l.Start
-	return []*uint64{
+	all := []*uint64{
 		&l.Session, &s.Rollbacks, &s.Sequence, &s.Batch, &s.Checksums.Orders, &s.Checksums.Funds, &l.Renewed,
 		&l.Confirmed,
 	}
+	if l.Protocol == command.Protocol2 {
+		return append(all, &l.ConsumedAfter)
+	}
+	return all
 }

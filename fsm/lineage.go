@@ -107,6 +107,10 @@ func (r *replica) renew(s Standing) error {
 	if r.minVersion < Cores { // the new cluster's, which may be lower than that of a checkpoint
 		r.lease = Lease{}
 	}
+	if r.minVersion < SecondProtocol {
+		r.lease.Protocol, r.lease.ConsumedAfter = 0, 0
+		r.cursor.ForgetHolders()
+	}
 	r.keepSymbols(r.cursor)
 	r.historyReplaced(0, EndRecovery, "the cluster was recovered under a new lineage")
 	r.followLease()

@@ -75,6 +75,9 @@ type Result struct {
 	Lease       *Lease            // from a command that takes or releases the lease: the lease afterwards
 	Attestation *Attestation      // from a cursor.Attested event
 	Err         error             // the typed refusal of a command, or ErrPoisoned
+
+	// End is the end of the stream after a command.LeaseConsume.
+	End *StreamEnd
 }
 
 // PoisonError says why the machine is poisoned. It wraps ErrPoisoned and the cause.

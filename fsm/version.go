@@ -39,6 +39,10 @@ const ParkedDeposits uint32 = 3
 // TrimmedRollbacks is the minimum version from which only the newest rollbacks keep their details.
 const TrimmedRollbacks uint32 = 3
 
+// SecondProtocol is the minimum version from which a lease may have command.Protocol2, and the quota of used ids rejects
+// an order of the lease's session (policy.go).
+const SecondProtocol uint32 = 4
+
 // MaxReceipts is how many unacknowledged receipts, and fills and reductions in them, all sessions keep together. It
 // holds from SessionOwners on.
 const MaxReceipts = 1 << 20

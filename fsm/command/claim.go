@@ -5,7 +5,8 @@ package command
 type Claim struct {
 	Orders, Funds uint64 // the core's checksums after the transition (fsm/FORMATS.md)
 	Covers        Coverage
-	Accepted      bool // false if the transition changed nothing in the core
+	Accepted      bool   // false if the core's rules rejected the transition
+	Code          uint16 // with Declined: the rejection, a state.Code
 }
 
 // Coverage says which checksums a claim states. Its values never change their meaning.
@@ -16,6 +17,9 @@ const (
 	NoClaim Coverage = iota
 	OrdersOnly
 	OrdersAndFunds
+	// Declined states no checksums: the holder has rejected the transition before its core saw it. Replicas accept it
+	// from minimum version 4 on.
+	Declined
 	coverages
 )
 
@@ -25,14 +29,17 @@ func (c *Claim) Stated() bool { return c.Covers != NoClaim }
 // AppendClaims appends the claims of submissions. The body of a TypeClaimedEntry is these bytes, followed by the entry
 // as fsm/batch encodes it. Checksums do not compress, so they need no columns.
 //
-//	count uv | per submission: covers u8 | accepted bool, orders u64 (unless covers is 0) | funds u64 (if covers is 2)
+//	count uv | per submission: covers u8 | accepted bool, orders u64 (if covers is 1 or 2) | funds u64 (if 2) |
+//	code u16 (if 3)
 func AppendClaims(dst []byte, subs []Submission) []byte {
 	w := Writer{Buf: dst}
 	w.Uvarint(uint64(len(subs)))
 	for i := range subs {
 		c := &subs[i].Claim
 		w.U8(uint8(c.Covers))
-		if c.Stated() {
+		if c.Covers == Declined {
+			w.U16(c.Code)
+		} else if c.Stated() {
 			w.Bool(c.Accepted)
 			w.U64(c.Orders)
 		}
@@ -51,7 +58,9 @@ func CutClaims(dst []Claim, body []byte) (claims []Claim, entry []byte, err erro
 		if c.Covers >= coverages {
 			r.Fail(ErrValue)
 		}
-		if c.Stated() {
+		if c.Covers == Declined {
+			c.Code = r.U16()
+		} else if c.Stated() {
 			c.Accepted, c.Orders = r.Bool(), r.U64()
 		}
 		if c.Covers == OrdersAndFunds {

@@ -48,21 +48,27 @@ func (s DeadMansSwitch) String() string {
 	return [...]string{"off", "cancel_only", "cancel_all"}[s]
 }
 
-// LeaseTerms are what the holder of a lease chooses.
+// Protocol2 is the second protocol between Holdfast and the holder of a lease, in which no trader can end the lease.
+// Replicas accept it from minimum version 4 on. The first protocol has the number 0.
+const Protocol2 = 2
+
+// LeaseTerms are what the holder of a lease chooses. The protocol shares a byte with the mode, so the terms of the first
+// protocol have the encoding that older replicas know.
 //
-//	holder string | mode u8 | duration i64 | switch u8 | grace i64
+//	holder string | protocol << 4 + mode u8 | duration i64 | switch u8 | grace i64
 type LeaseTerms struct {
 	Holder     string // name of the core
 	Mode       CoreMode
 	DurationMs int64 // how long the lease lasts without a renewal
 	Switch     DeadMansSwitch
 	GraceMs    int64 // from the lease's end to the dead man's switch
+	Protocol   uint8 // 0 or Protocol2
 }
 
 // WriteLeaseTerms appends the encoding of t.
 func WriteLeaseTerms(w *Writer, t LeaseTerms) {
 	w.String(t.Holder, MaxHolder)
-	w.U8(uint8(t.Mode))
+	w.U8(t.Protocol<<4 | uint8(t.Mode))
 	w.I64(t.DurationMs)
 	w.U8(uint8(t.Switch))
 	w.I64(t.GraceMs)
@@ -70,12 +76,14 @@ func WriteLeaseTerms(w *Writer, t LeaseTerms) {
 
 // ReadLeaseTerms reads what WriteLeaseTerms wrote, and refuses values beyond their limits.
 func ReadLeaseTerms(r *Reader) LeaseTerms {
+	holder, mode := r.String(MaxHolder), r.U8()
 	t := LeaseTerms{
-		Holder: r.String(MaxHolder), Mode: CoreMode(r.U8()), DurationMs: r.I64(),
+		Holder: holder, Mode: CoreMode(mode & 0xf), Protocol: mode >> 4, DurationMs: r.I64(),
 		Switch: DeadMansSwitch(r.U8()), GraceMs: r.I64(),
 	}
 	if t.Holder == "" || t.Mode >= coreModes || t.DurationMs < MinLeaseMs || t.DurationMs > MaxLeaseMs ||
-		t.Switch >= deadMansSwitches || t.GraceMs < 0 || t.GraceMs > MaxGraceMs {
+		t.Switch >= deadMansSwitches || t.GraceMs < 0 || t.GraceMs > MaxGraceMs ||
+		t.Protocol != 0 && t.Protocol != Protocol2 {
 		r.Fail(ErrValue)
 	}
 	return t
@@ -119,7 +127,8 @@ func DecodeLead(body []byte) (Lead, error) {
 // LeaseAction is what a LeaseChange does. Its values never change their meaning.
 type LeaseAction uint8
 
-// The holder asks for the first two actions and an operator for the third. The leader's timers propose the others.
+// The holder asks for the first two actions and the last, and an operator for the third. The leader's timers propose the
+// others.
 const (
 	LeaseRenew LeaseAction = iota
 	LeaseResign
@@ -127,6 +136,7 @@ const (
 	LeaseExpire  // unless a renewal came after the one at Raft index Seen
 	LeaseCredit  // ends a checked lease and credits deposits, unless those below index Seen are credited by now
 	LeaseSwitch  // one step of the dead man's switch
+	LeaseConsume // consumes the due entries of the L1 queue, if the next one has index Seen; from minimum version 4 on
 	leaseActions
 )
 

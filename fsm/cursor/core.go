@@ -13,8 +13,9 @@ import (
 // A trading core states the checksums of its own state at the end of a batch. One core counts, and its statements move
 // the attested head. The others are standbys, whose newest statements are only kept for operators.
 //
-// A statement of the counting core that differs begins a dispute, which is the verdict Divergent about LocalCore. The
-// attested head stalls during a dispute. The core then reloads Holdfast's state, so its next statement agrees whether
+// A statement that differs begins a dispute if its core counts or wrote the batch (holders.go). A dispute is the verdict
+// Divergent about LocalCore, and the attested head stalls during it.
+// The core then reloads Holdfast's state, so its next statement agrees whether
 // or not the order flow was right. That ends the dispute only if the core is not required. Otherwise the dispute halts
 // anchoring, and lasts until an operator ends the halt.
 
@@ -46,6 +47,8 @@ type Attestation struct {
 	Batch  uint64
 	Equal  bool
 	TimeMs int64
+
+	caller string
 }
 
 // Attested states a trading core's checksums at the end of a batch. It covers the earlier batches too.
@@ -57,6 +60,8 @@ type Attested struct {
 	OrdersOnly bool // the core has no ledger, and Stated.Funds is 0
 	TimeMs     int64
 
+	// Caller is the identity that TLS has proven, or empty. Only an [AttestedBy] has it in the log.
+	Caller string
 	// Own is not in the log. Each replica fills in its own checksums of the batch before it applies the event.
 	Own state.Checksums
 }
@@ -96,8 +101,15 @@ func (e Attested) apply(c *Cursor, at Context) error {
 		return ErrHeaderMismatch
 	}
 	difference := e.Difference()
-	c.keepStatement(Attestation{Core: e.Core, Batch: e.Batch, Equal: difference == "", TimeMs: at.TimeMs})
-	if difference != "" && e.Core == c.CountingCore() {
+	if !c.borrowsName(&e) {
+		c.keepStatement(Attestation{
+			Core: e.Core, Batch: e.Batch, Equal: difference == "", TimeMs: at.TimeMs, caller: e.Caller,
+		})
+	}
+	if difference != "" {
+		c.NoteDifference(e.Core, e.Batch, difference+fromCaller(e.Caller), at)
+	}
+	if c.Contests(&e) {
 		c.core.differs = max(c.core.differs, e.Batch)
 		_, disputed := c.Dispute()
 		if disputed && at.MinVersion >= TypedHalts && c.removedSince(c.asHalt(LocalCore)) {
@@ -113,6 +125,13 @@ func (e Attested) apply(c *Cursor, at Context) error {
 	}
 	c.settleCore(at)
 	return nil
+}
+
+func fromCaller(caller string) string {
+	if caller == "" {
+		return ""
+	}
+	return "; sent by " + caller
 }
 
 func (c *Cursor) keepStatement(a Attestation) {
@@ -173,6 +192,7 @@ func (c *Cursor) haltForDispute(v Verdict, at Context) {
 // rollBackCore forgets what cores stated about the batches above n.
 func (c *Cursor) rollBackCore(n uint64, at Context) {
 	r := &c.core
+	c.holders.limitTenures(n)
 	c.heads.Attested, r.agreed, r.differs = min(c.heads.Attested, n), min(r.agreed, n), min(r.differs, n)
 	if v, disputed := c.Dispute(); disputed && v.Batch > n {
 		r.differs = 0

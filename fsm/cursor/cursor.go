@@ -73,6 +73,7 @@ type Cursor struct {
 	reconciliation *Reconciliation // the newest one; replaced, never written
 	settings       []Configured    // sorted by setting; replaced, never written
 	core           coreRecord
+	holders        holderRecord
 	outflows       []outflow // sorted by asset
 	contract       Contract
 	payloadLimit   PayloadLimit

@@ -57,6 +57,7 @@ var eventTypes = []eventType{
 	row(85, "range_proved", 3, func(e RangeProved) (batch, nonce uint64) { return e.Batch, 0 }),
 	row[Halting](haltingNumber, "halt", TypedHalts, nil),
 	row[Resuming](91, "resume", TypedHalts, nil),
+	row(92, "attested_by", Holders, func(e AttestedBy) (batch, nonce uint64) { return e.Batch, 0 }),
 }
 
 const haltingNumber = 90

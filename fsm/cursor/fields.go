@@ -184,6 +184,7 @@ func (c *codec) additions(x *Cursor) {
 		{func() bool { return x.auditHeld == 0 }, func() { c.uint(&x.auditHeld) }},
 		{func() bool { return len(x.symbols) == 0 }, func() { c.symbols(&x.symbols) }},
 		{func() bool { return !x.typed && x.waivedMark == 0 }, func() { c.typedHalts(&x.haltSet) }},
+		{x.noHolders, func() { c.holderRecord(x) }},
 	}
 	if c.w != nil {
 		for len(sections) > 0 && sections[len(sections)-1].empty() {

@@ -11,7 +11,8 @@ import (
 
 // The order book frees a client id when its order is filled or cancelled. A session may ask the table to refuse used ids
 // for longer. Then an order that its client sends again after a timeout is not executed twice, whichever session the
-// client sends it in. The table never forgets an id early: at its bounds, orders of these sessions must wait.
+// client sends it in. The table never forgets an id early: at its bounds, orders of these sessions must wait,
+// or are rejected if the session is shared.
 
 const (
 	// MaxRefuseMs is the longest time for which a session can ask the table to keep its client ids.
@@ -24,6 +25,10 @@ const (
 	usedStepMs = 1000    // ids become free at whole seconds, so up to a second late
 	usedChunk  = 1 << 16 // ids in one record of a snapshot
 )
+
+// ClientIDQuota rejects an order whose client id the table has no space for. No zkVM program knows this code, so its
+// number leaves those that follow the codes of package state free.
+const ClientIDQuota state.Code = 64
 
 type clientID struct{ account, id uint64 }
 
@@ -55,7 +60,7 @@ func (t *Table) RefuseUsed(reference uint64, refuseMs int64) {
 }
 
 // checkID fills in the answer for an order whose client id was used. It returns false if there is no room for another id.
-func (t *Table) checkID(place *command.Transition, nowMs int64, answer *Receipt) bool {
+func (t *Table) checkID(place *command.Transition, nowMs int64, shared bool, answer *Receipt) bool {
 	if place.Kind != command.Place || place.ClientID == 0 {
 		return true
 	}
@@ -64,7 +69,50 @@ func (t *Table) checkID(place *command.Transition, nowMs int64, answer *Receipt)
 		answer.Code, answer.Order = state.DuplicateClientID, first
 		return true
 	}
-	return len(t.used.orders) < MaxUsed && t.used.accounts[place.Account] < MaxUsedOfAccount
+	total, own := len(t.used.orders), t.used.accounts[place.Account]
+	fits := func(q IDQuota) bool { return total < q.Total && own < q.OfAccount }
+	quotas := IDQuotas()
+	if !shared {
+		return fits(quotas[0])
+	}
+	if !slices.ContainsFunc(quotas[:], fits) {
+		answer.Code = ClientIDQuota
+	}
+	return true
+}
+
+// IDQuota has space for another used id while both counts are below its bounds.
+type IDQuota struct{ Total, OfAccount int }
+
+// IDQuotas returns the quotas of a shared session, of which one must have space. Sixteen busy accounts can fill the
+// first, so the second keeps a few ids for each of the others.
+func IDQuotas() [2]IDQuota {
+	return [2]IDQuota{{Total: MaxUsed, OfAccount: MaxUsedOfAccount}, {Total: 2 * MaxUsed, OfAccount: 256}}
+}
+
+// UsedID is the client id of an accepted order, and the log time at which it becomes free.
+type UsedID struct {
+	Account, ClientID, Order uint64
+	UntilMs                  int64
+}
+
+// UsedIDs returns at most limit of the ids that follow another, by UntilMs and then by Order.
+func (t *Table) UsedIDs(after UsedID, limit int) (ids []UsedID, more bool) {
+	for _, g := range t.used.groups {
+		if g.untilMs < after.UntilMs {
+			continue
+		}
+		for _, x := range g.ids {
+			if g.untilMs == after.UntilMs && x.order <= after.Order {
+				continue
+			}
+			if len(ids) == limit {
+				return ids, true
+			}
+			ids = append(ids, UsedID{Account: x.account, ClientID: x.id, Order: x.order, UntilMs: g.untilMs})
+		}
+	}
+	return ids, false
 }
 
 // useID keeps the client id of an accepted order of r.

@@ -50,3 +50,9 @@ func (t *Table) EndLease(reference uint64, nowMs int64) {
 		r.lease, r.lastMs = leaseEnded, nowMs
 	}
 }
+
+// Leased reports whether a session belongs to a lease, held or ended.
+func (t *Table) Leased(id uint64) bool {
+	i, ok := t.find(id)
+	return ok && t.sessions[i].lease != notLeased
+}

@@ -261,6 +261,16 @@ func (t *Table) Close(reference uint64, nowMs int64) error {
 // Record: with the answer if that has a code, which rejects the submission, or else after it has applied the submission.
 // Otherwise the receipt is the answer. In all cases the answer has the session's id.
 func (t *Table) Check(s *command.Submission, nowMs int64) (answer Receipt, execute bool) {
+	return t.check(s, nowMs, false)
+}
+
+// CheckShared is Check for a session that carries the orders of all accounts. An order beyond [IDQuotas] does not make
+// it wait, but is rejected with ClientIDQuota.
+func (t *Table) CheckShared(s *command.Submission, nowMs int64) (answer Receipt, execute bool) {
+	return t.check(s, nowMs, true)
+}
+
+func (t *Table) check(s *command.Submission, nowMs int64, shared bool) (answer Receipt, execute bool) {
 	if s.Key.Stated() {
 		return t.checkKey(s, nowMs)
 	}
@@ -294,7 +304,7 @@ func (t *Table) Check(s *command.Submission, nowMs int64) (answer Receipt, execu
 		answer.Code = state.RollbackUnacknowledged
 		return answer, true
 	case sequence == r.next:
-		if t.full(r) || r.refuseMs > 0 && !t.checkID(&s.Transition, nowMs, &answer) {
+		if t.full(r) || r.refuseMs > 0 && !t.checkID(&s.Transition, nowMs, shared, &answer) {
 			answer.Status = WindowFull
 			return answer, false
 		}

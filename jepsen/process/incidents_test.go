@@ -216,7 +216,7 @@ func coreIncidents() []incident {
 		},
 	}, {
 		name:  "required core drifts",
-		fires: []string{"HoldfastDivergence layers=local_core", "HoldfastAnchoringHalted"},
+		fires: []string{"HoldfastDivergence layers=local_core", "HoldfastAnchoringHalted", "HoldfastCoreDiffers"},
 		cause: func(w *watched) func() {
 			w.operate("config set core.name engine")
 			w.operate("config set core.required true")

@@ -56,7 +56,7 @@ func due() map[string]int {
 	set(fewSeeds, "event", eventNames[noFault+1:]...)
 	for _, rare := range []event{
 		anchorCancelled, anchorFailed, anchorReplaced, l1Refused, l1FalseState, failpointCrash, deposedAnchoring,
-		proverGone, proverLate, proverWrongProof, proverCrash, exitCancel, rangeProved, rangeHalved, limitEndedLease,
+		proverGone, proverLate, proverWrongProof, proverCrash, exitCancel, rangeProved, rangeHalved, limitDeclined,
 	} {
 		set(gateSeeds, "event", eventNames[rare])
 	}

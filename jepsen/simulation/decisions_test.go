@@ -48,8 +48,7 @@ func decisionMutants() []quarry {
 			"cmd/holdfast/internal/remote/lists.go", `err != nil || first.GetLeader() != ""`, "true"),
 		m("votes-not-synced", "", plays(powerCutOfAll), "bbolt does not sync",
 			"cluster/storage/stores.go", "BoltOptions:", "NoSync: true, BoltOptions:"),
-		// The product has this fault. The mutant takes away the exception that the check makes for it.
 		m("limit-ends-lease", "claim_differs", production, "a withdrawal over the limit ends a checked lease",
-			"jepsen/simulation/sequencers.go", "case s.limited &&", "case false &&"),
+			"fsm/checked.go", "case r.lease.declines(s):", "case false:"),
 	}
 }

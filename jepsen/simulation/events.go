@@ -49,7 +49,7 @@ const (
 	deposedAnchoring
 	cursorProbed
 	contractProbed
-	limitEndedLease
+	limitDeclined
 	eventCount
 )
 
@@ -67,7 +67,7 @@ var eventNames = [eventCount]string{
 	proofRecorded: "proof recorded", failpointCrash: "crash at a failpoint", deposedAnchoring: "deposed leader anchoring",
 	proverCrash: "prover crash", rangeProved: "range proved", rangeHalved: "range halved",
 	exitPaid: "exit paid", exitCancel: "order cancelled for an exit",
-	cursorProbed: "cursor probed", contractProbed: "contract probed", limitEndedLease: "limit ended a lease",
+	cursorProbed: "cursor probed", contractProbed: "contract probed", limitDeclined: "holder declined a withdrawal",
 }
 
 // Events counts the faults of L1, archive, executors and provers in a run, and their consequences.

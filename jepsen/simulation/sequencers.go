@@ -39,12 +39,12 @@ type sequencer struct {
 func (s *simulation) compete(ctx, faulty context.Context, name string) error {
 	q := &sequencer{client: client{sim: s, leased: true}, name: name}
 	for faulty.Err() == nil {
-		seen := s.replicas[s.random.below(len(s.replicas))].current().machine.Status().Lease
+		seen := s.replicas[s.random.below(len(s.replicas))].current().machine.Status()
 		time.Sleep(s.random.upTo(300 * time.Millisecond))
-		if seen.State == fsm.LeaseHeld && s.random.chance(70) {
+		if seen.Lease.State == fsm.LeaseHeld && s.random.chance(70) {
 			continue
 		}
-		g, err := q.lead(ctx, seen.Epoch)
+		g, err := q.lead(ctx, seen.Lease.Epoch, seen.MinVersion)
 		if err == nil {
 			err = q.hold(ctx, faulty, g)
 		}
@@ -55,7 +55,7 @@ func (s *simulation) compete(ctx, faulty context.Context, name string) error {
 	return nil
 }
 
-func (q *sequencer) lead(ctx context.Context, epoch uint64) (*grant, error) {
+func (q *sequencer) lead(ctx context.Context, epoch uint64, minVersion uint32) (*grant, error) {
 	q.leads++
 	q.lineage = q.sim.lineage.Load()
 	g := &grant{renewed: time.Now(), asked: &pb.LeadRequest{
@@ -63,8 +63,12 @@ func (q *sequencer) lead(ctx context.Context, epoch uint64) (*grant, error) {
 		DurationMs: leaseDuration.Milliseconds(),
 		Nonce:      fmt.Appendf(nil, "%.1s%015d", q.name, q.leads), Mode: pb.CoreMode_CORE_MODE_ATTESTED,
 	}}
-	if q.sim.random.chance(q.sim.checked) {
+	// Only protocol 2 lets a core in checked mode keep to a withdrawal limit.
+	if q.sim.random.chance(q.sim.checked) && (!q.sim.limited || minVersion >= fsm.SecondProtocol) {
 		g.asked.Mode = checkedMode
+	}
+	if q.sim.limited {
+		g.asked.Protocol = command.Protocol2
 	}
 	err := q.atLeader(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		r, err := pb.NewCoreServiceClient(conn).Lead(ctx, g.asked)
@@ -84,7 +88,7 @@ func (q *sequencer) lead(ctx context.Context, epoch uint64) (*grant, error) {
 // hold trades under a lease until it is fenced.
 func (q *sequencer) hold(ctx, faulty context.Context, g *grant) (err error) {
 	s := q.sim
-	var core *state.Native
+	var core *checkedCore
 	if g.asked.GetMode() == checkedMode {
 		if core, err = s.loadCore(ctx, g.index); err != nil {
 			return err
@@ -126,7 +130,7 @@ func (q *sequencer) resign(ctx context.Context, conn grpc.ClientConnInterface) e
 
 // trade submits a group of transitions. With a core it executes them there first, and claims the results. A right claim
 // that the cluster disputes shows that the state has changed behind the holder's back.
-func (q *sequencer) trade(ctx context.Context, core *state.Native) error {
+func (q *sequencer) trade(ctx context.Context, core *checkedCore) error {
 	s := q.sim
 	subs := q.number(s.nextTransitions())
 	wrong := make([]bool, len(subs))
@@ -134,8 +138,17 @@ func (q *sequencer) trade(ctx context.Context, core *state.Native) error {
 		if core == nil {
 			break
 		}
+		t := &subs[i].transition
+		left, limited := core.allowances[t.Asset]
+		if limited = limited && t.Kind == command.Withdraw; limited && t.Amount > left {
+			subs[i].claim = command.Claim{Covers: command.Declined, Code: uint16(state.WithdrawalLimit)}
+			s.count(limitDeclined)
+			continue
+		}
 		var r state.Receipt
-		s.program.Apply(core, &subs[i].transition, &r, nil)
+		if s.program.Apply(core.Native, t, &r, nil); limited && r.Code == state.Accepted {
+			core.allowances[t.Asset] -= t.Amount
+		}
 		sums := core.Checksums()
 		if wrong[i] = s.random.chance(3); wrong[i] {
 			sums.Orders++
@@ -151,8 +164,8 @@ func (q *sequencer) trade(ctx context.Context, core *state.Native) error {
 		switch {
 		case r.GetStatus() == fenced:
 			return rpcclient.ErrFenced
-		case s.limited && subs[i].transition.Kind == command.Withdraw && state.Code(r.GetCode()) == state.ClaimDiffers:
-			s.count(limitEndedLease) // a known fault: no core can predict that the daily limit rejects a withdrawal
+		case subs[i].claim.Accepted && state.Code(r.GetCode()) == state.WithdrawalLimit:
+			return rpcclient.ErrFenced // an operator has lowered the limit since the core read it
 		case r.GetStatus() != reverted && wrong[i] != (state.Code(r.GetCode()) == state.ClaimDiffers):
 			return fmt.Errorf("invariant 15: a claim is wrong: %t, and its receipt says %s", wrong[i], r.GetCodeName())
 		}
@@ -160,17 +173,26 @@ func (q *sequencer) trade(ctx context.Context, core *state.Native) error {
 	return err
 }
 
+// checkedCore is a core's state, and what is left of each asset's daily withdrawal limit.
+type checkedCore struct {
+	*state.Native
+	allowances map[uint32]uint64
+}
+
 // loadCore copies the state of a replica that has applied an index. If that state is later than the beginning of a checked
 // lease, the lease has ended.
-func (s *simulation) loadCore(ctx context.Context, index uint64) (*state.Native, error) {
+func (s *simulation) loadCore(ctx context.Context, index uint64) (*checkedCore, error) {
 	for ; ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
 		p := pick(s.random, s.replicas...).current()
 		m := p.machine
 		if m.AppliedIndex() < index || p.lineage != s.lineage.Load() {
 			continue
 		}
-		loader := state.NewNativeLoader(s.seed, nil)
+		loader, core := state.NewNativeLoader(s.seed, nil), &checkedCore{allowances: map[uint32]uint64{}}
 		err := m.Read(func(r *fsm.Reader) (err error) {
+			for _, o := range r.Policy().Outflows {
+				core.allowances[o.Asset] = o.Daily - min(o.Withdrawn, o.Daily)
+			}
 			add := func(key, value []byte) bool { return loader.Add(key, value) == nil }
 			for _, prefix := range []byte{1, 2, 3, 4, 5, 7, 8} { // all records but withdrawals
 				err = errors.Join(err, r.Records().Ascend([]byte{prefix}, nil, add))
@@ -180,7 +202,8 @@ func (s *simulation) loadCore(ctx context.Context, index uint64) (*state.Native,
 		if err != nil {
 			return nil, err
 		}
-		return loader.Finish()
+		core.Native, err = loader.Finish()
+		return core, err
 	}
 	return nil, context.Cause(ctx)
 }

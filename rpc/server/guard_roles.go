@@ -151,6 +151,9 @@ func rules() map[string]rule {
 		pb.CoreService_Attest_FullMethodName:  {role: RoleSequencer},
 		pb.CoreService_Release_FullMethodName: {role: RoleOperator, audited: true},
 
+		pb.HolderService_Credit_FullMethodName:      {role: RoleSequencer},
+		pb.HolderService_ListUsedIds_FullMethodName: {role: RoleSequencer},
+
 		pb.AdminService_TransferLeadership_FullMethodName: {role: RoleOperator, audited: true},
 		pb.AdminService_Halt_FullMethodName:               {role: RoleGuardian, audited: true},
 		pb.AdminService_Resume_FullMethodName:             {role: RoleGuardian, audited: true},

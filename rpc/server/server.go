@@ -180,6 +180,7 @@ func (s *Server) registerServices(g registrar) []string {
 	q := &sequencerService{Server: s}
 	g.RegisterService(q.serviceDesc(), q)
 	pb.RegisterCoreServiceServer(g, &coreService{Server: s})
+	pb.RegisterHolderServiceServer(g, &holderService{core: &coreService{Server: s}})
 	pb.RegisterStreamServiceServer(g, s.stream)
 	pb.RegisterStateServiceServer(g, &stateService{Server: s})
 	pb.RegisterMarketServiceServer(g, &marketService{Server: s})

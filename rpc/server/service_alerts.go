@@ -32,7 +32,8 @@ func (a *alertService) ListAlerts(ctx context.Context, _ *pb.ListAlertsRequest) 
 	}
 	facts := &alert.Facts{Status: status, Layers: layers, Consistency: verdicts}
 	if a.cfg.Follower == nil { // a watcher has neither members nor limits
-		facts.Members, facts.Outflows = a.members(ctx), a.cfg.Machine.Cursor().Outflows(a.cfg.Cluster.TimeMs())
+		facts.NowMs = a.cfg.Cluster.TimeMs()
+		facts.Members, facts.Outflows = a.members(ctx), a.cfg.Machine.Cursor().Outflows(facts.NowMs)
 	}
 	return &pb.ListAlertsResponse{Alerts: alert.Evaluate(facts)}, nil
 }

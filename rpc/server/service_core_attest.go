@@ -31,7 +31,12 @@ func (c *coreService) Attest(ctx context.Context, req *pb.AttestRequest) (*pb.At
 		return nil, err
 	}
 	ev.TimeMs = c.cfg.Cluster.TimeMs()
-	r, err := c.cfg.Cluster.Propose(ctx, command.TypeCursor, cursor.Append(nil, ev))
+	var event cursor.Event = ev
+	if from := callerOf(ctx); from.proven && c.cfg.Machine.Status().MinVersion >= cursor.Holders {
+		ev.Caller = from.who
+		event = cursor.AttestedBy(ev)
+	}
+	r, err := c.cfg.Cluster.Propose(ctx, command.TypeCursor, cursor.Append(nil, event))
 	switch {
 	case err != nil:
 		return nil, err
@@ -115,10 +120,14 @@ func (c *coreService) noSuchBatch(hash cursor.Hash) error {
 // coreProto describes the trading cores; it is nil if the cluster uses none and none has attested.
 func coreProto(c *cursor.Cursor) *pb.Cores {
 	statements := c.Attestations()
-	if !c.UsesCore() && len(statements) == 0 {
+	d, differed := c.LastDifference()
+	if !c.UsesCore() && len(statements) == 0 && !differed {
 		return nil
 	}
 	out := &pb.Cores{Required: c.CoreRequired(), Counted: c.CountingCore()}
+	if differed {
+		out.LastDifference = &pb.CoreDifference{Core: d.Core, Batch: d.Batch, Detail: d.Detail, TimeMs: d.TimeMs}
+	}
 	for _, a := range statements {
 		out.Attestations = append(out.Attestations, &pb.Attestation{
 			Core: a.Core, Batch: a.Batch, Equal: a.Equal, TimeMs: a.TimeMs,

@@ -29,6 +29,9 @@ func (c *coreService) Lead(ctx context.Context, req *pb.LeadRequest) (*pb.LeadRe
 	if !c.cfg.Cluster.IsLeader() {
 		return forward(ctx, c.forwarder, pb.NewCoreServiceClient, pb.CoreServiceClient.Lead, req)
 	}
+	if req.GetProtocol() >= command.Protocol2 && c.cfg.Machine.Status().MinVersion >= fsm.SecondProtocol {
+		terms.Protocol = command.Protocol2
+	}
 	lead := command.Lead{
 		ExpectedEpoch: req.GetExpectedEpoch(), TakeOver: req.GetTakeOver(), Nonce: [16]byte(req.GetNonce()),
 		Owner: terms.Holder, Terms: terms, RefuseUsedMs: req.GetRefuseUsedIdsMs(), TimeMs: c.cfg.Cluster.TimeMs(),
@@ -78,7 +81,8 @@ func (c *coreService) Renew(ctx context.Context, req *pb.RenewRequest) (*pb.Rene
 	if !c.cfg.Cluster.IsLeader() {
 		return forward(ctx, c.forwarder, pb.NewCoreServiceClient, pb.CoreServiceClient.Renew, req)
 	}
-	if err := c.changeOwnLease(ctx, command.LeaseRenew, req.GetSession()); err != nil {
+	change := command.LeaseChange{Action: command.LeaseRenew, Session: req.GetSession()}
+	if _, err := c.changeOwnLease(ctx, change); err != nil {
 		return nil, err
 	}
 	return &pb.RenewResponse{Leader: c.cfg.NodeID}, nil
@@ -88,23 +92,23 @@ func (c *coreService) Resign(ctx context.Context, req *pb.ResignRequest) (*pb.Re
 	if !c.cfg.Cluster.IsLeader() {
 		return forward(ctx, c.forwarder, pb.NewCoreServiceClient, pb.CoreServiceClient.Resign, req)
 	}
-	if err := c.changeOwnLease(ctx, command.LeaseResign, req.GetSession()); err != nil {
+	change := command.LeaseChange{Action: command.LeaseResign, Session: req.GetSession()}
+	if _, err := c.changeOwnLease(ctx, change); err != nil {
 		return nil, err
 	}
 	return &pb.ResignResponse{Leader: c.cfg.NodeID}, nil
 }
 
 // changeOwnLease proposes an action of a lease's holder.
-func (c *coreService) changeOwnLease(ctx context.Context, action command.LeaseAction, reference uint64) error {
-	if _, owner := session.Split(reference); owner == 0 {
-		return &wire.FieldError{Field: "session", Problem: "must be the value that Lead returned"}
+func (c *coreService) changeOwnLease(ctx context.Context, change command.LeaseChange) (*fsm.Result, error) {
+	if _, owner := session.Split(change.Session); owner == 0 {
+		return nil, &wire.FieldError{Field: "session", Problem: "must be the value that Lead returned"}
 	}
-	if err := c.checkOwner(ctx, reference); err != nil {
-		return err
+	if err := c.checkOwner(ctx, change.Session); err != nil {
+		return nil, err
 	}
-	change := command.LeaseChange{Action: action, Session: reference, TimeMs: c.cfg.Cluster.TimeMs()}
-	_, err := c.proposeLease(ctx, command.TypeLeaseChange, change.Append(nil))
-	return err
+	change.TimeMs = c.cfg.Cluster.TimeMs()
+	return c.proposeLease(ctx, command.TypeLeaseChange, change.Append(nil))
 }
 
 func (c *coreService) Release(ctx context.Context, req *pb.ReleaseRequest) (*pb.ReleaseResponse, error) {
@@ -156,7 +160,7 @@ func leaseProto(l *fsm.Lease) *pb.Lease {
 	m := &pb.Lease{
 		Epoch: l.Epoch, State: pb.LeaseState(l.State + 1), Holder: l.Holder, DurationMs: l.DurationMs,
 		DeadMansSwitch: pb.DeadMansSwitch(l.Switch), GraceMs: l.GraceMs,
-		EndCause: string(l.Cause), EndDetail: l.Detail, SinceMs: l.SinceMs,
+		EndCause: string(l.Cause), EndDetail: l.Detail, SinceMs: l.SinceMs, Protocol: uint32(l.Protocol),
 	}
 	if l.Epoch > 0 {
 		m.Mode = pb.CoreMode(l.Mode + 1)

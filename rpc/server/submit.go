@@ -54,7 +54,7 @@ func (q *sequencerService) serviceDesc() *grpc.ServiceDesc {
 // submitOne serves SubmitOne: it checks the request, and submits it on the leader or forwards it there.
 func (q *sequencerService) submitOne(ctx context.Context, raw *wire.Raw) (*wire.Raw, error) {
 	req, err := wire.DecodeSubmitOne(*raw)
-	if err != nil {
+	if err = q.declineInvalid(&req, err); err != nil {
 		return nil, err
 	}
 	g, err := newGroup(req)
@@ -152,6 +152,15 @@ func (q *sequencerService) checkOnLeader(req wire.Request) error {
 	status := q.cfg.Machine.Status()
 	lease := &status.Lease
 	for i := range req.Submissions {
+		if req.Submissions[i].Claim.Covers == command.Declined {
+			if req.Session == lease.Session && lease.Protocol != command.Protocol2 ||
+				status.MinVersion < fsm.SecondProtocol {
+				return &wire.FieldError{
+					Field: fmt.Sprintf("submissions[%d].claim.rejection", i), Problem: "needs a lease with protocol 2",
+				}
+			}
+			continue
+		}
 		if err := checkActive(&status, req.Submissions[i].Transition.Kind); err != nil {
 			return err
 		}

@@ -43,7 +43,7 @@ type sessionStream struct {
 
 func (s *sessionStream) read(ctx context.Context, raw wire.Raw) (*group, error) {
 	req, err := wire.DecodeSubmit(raw)
-	if err != nil {
+	if err = s.declineInvalid(&req, err); err != nil {
 		return nil, err
 	}
 	g, err := newGroup(req)

@@ -2,8 +2,12 @@ package wire
 
 import (
 	"encoding/binary"
+	"math"
+	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/session"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
@@ -14,6 +18,7 @@ const (
 	tagClaim     = 3<<3 | 2 // Submission
 	tagChecksums = 1<<3 | 2 // Claim
 	tagAccepted  = 2 << 3
+	tagRejection = 3 << 3
 	tagOrders    = 1<<3 | 1 // Checksums
 	tagFunds     = 2<<3 | 1
 )
@@ -21,6 +26,9 @@ const (
 func (c *checker) claim(m *pb.Claim) command.Claim {
 	if m == nil {
 		return command.Claim{}
+	}
+	if m.GetRejection() != 0 {
+		return c.declined(m)
 	}
 	sums := m.GetChecksums()
 	if sums == nil {
@@ -34,10 +42,30 @@ func (c *checker) claim(m *pb.Claim) command.Claim {
 	return claim
 }
 
+func (c *checker) declined(m *pb.Claim) command.Claim {
+	code := state.Code(m.GetRejection() & math.MaxUint16)
+	if uint32(code) != m.GetRejection() || !slices.Contains(declinable, code) {
+		c.fail("claim.rejection", "is %d; must be one of %d", m.GetRejection(), declinable)
+	}
+	if m.GetAccepted() || m.GetChecksums() != nil {
+		c.fail("claim.rejection", "must not be given with accepted or checksums")
+	}
+	return command.Claim{Covers: command.Declined, Code: uint16(code)}
+}
+
+// declinable are the rejections that a holder decides without its core.
+var declinable = []state.Code{
+	state.Malformed, state.DuplicateClientID, state.InvalidAddress, state.StateFull, state.WithdrawalLimit,
+	session.ClientIDQuota,
+}
+
 // claimProto returns nil for no claim.
 func claimProto(c command.Claim) *pb.Claim {
 	if !c.Stated() {
 		return nil
+	}
+	if c.Covers == command.Declined {
+		return &pb.Claim{Rejection: uint32(c.Code)}
 	}
 	m := &pb.Claim{Accepted: c.Accepted, Checksums: &pb.Checksums{Orders: c.Orders}}
 	if c.Covers == command.OrdersAndFunds {
@@ -69,6 +97,9 @@ func appendClaim(dst []byte, c *command.Claim) []byte {
 		return dst
 	}
 	dst, claim := Open(dst, tagClaim)
+	if c.Covers == command.Declined {
+		return Close(AppendUvarint(dst, tagRejection, uint64(c.Code)), claim)
+	}
 	dst, sums := Open(dst, tagChecksums)
 	if c.Orders != 0 {
 		dst = binary.LittleEndian.AppendUint64(append(dst, tagOrders), c.Orders)

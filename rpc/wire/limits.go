@@ -62,13 +62,15 @@ func FieldLimits() map[protoreflect.FullName]FieldLimit {
 		"AttestRequest.header_hash": one(hashBytes),
 
 		"Deposit.address":       one(addressBytes),
-		"Withdraw.address":      one(addressBytes),
 		"RegisterAsset.token":   one(addressBytes),
 		"ImportAccount.address": one(addressBytes),
-		"OpenAccount.address":   one(addressBytes),
 		"ReturnDeposit.token":   one(addressBytes),
 		"ReturnDeposit.address": one(addressBytes),
 		"InboxExit.address":     one(addressBytes),
+
+		// Traders choose these, so a wrong length must be a fault of one submission, not of the whole request.
+		"Withdraw.address":    one(MaxText),
+		"OpenAccount.address": one(MaxText),
 
 		"ProveRequest.keys": {Count: MaxProofKeys},
 		"RecordKey.raw":     one(tree.MaxKey),

@@ -1,9 +1,18 @@
 package wire
 
 import (
+	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
+
+// CodeName returns the code_name of a receipt.
+func CodeName(code state.Code) string {
+	if code == session.ClientIDQuota {
+		return "client_id_quota"
+	}
+	return code.String()
+}
 
 // ReceiptProto returns the message of a transition that was executed in a batch at a time; timeMs is 0 if that is not
 // known. The message has the status EXECUTED, and no session, sequence or index.
@@ -12,7 +21,7 @@ func ReceiptProto(r *state.Receipt, batch uint64, timeMs int64) *pb.Receipt {
 		batch = 0
 	}
 	m := &pb.Receipt{
-		Status: pb.ReceiptStatus_RECEIPT_STATUS_EXECUTED, Code: uint32(r.Code), CodeName: r.Code.String(),
+		Status: pb.ReceiptStatus_RECEIPT_STATUS_EXECUTED, Code: uint32(r.Code), CodeName: CodeName(r.Code),
 		OrderId: r.Order, AcceptedSequence: r.Sequence, Batch: batch, TimeMs: timeMs,
 		Remaining: r.Remaining, Filled: r.Filled, QuoteFilled: r.QuoteFilled,
 		Dropped: r.Dropped, DropCause: pb.Cause(r.DropCause),

@@ -5,6 +5,7 @@ package wire
 // and every invalid one, to the generated code and to Submission. These alone decide whether a message is valid.
 
 import (
+	"cmp"
 	"fmt"
 
 	"google.golang.org/protobuf/proto"
@@ -32,6 +33,10 @@ type Request struct {
 	Acknowledged uint64
 	WaitFor      pb.Head // head that the answer waits for; UNSPECIFIED for none
 	WaitMs       int64   // longest wait; 0: as long as the call may take
+
+	// OnlyTransitionsInvalid is set together with a decoder's error if nothing but transitions is wrong. The request is
+	// complete then, and each invalid transition is the zero value.
+	OnlyTransitionsInvalid bool
 }
 
 // DecodeSubmit decodes and checks a SubmitRequest. The error is a *FieldError, or says that b is no such message.
@@ -87,14 +92,21 @@ func request(session uint64, subs []*pb.Submission, o options) (Request, error) 
 	if err := r.SetWait(o.GetWaitFor(), o.GetWaitMs()); err != nil {
 		return r, err
 	}
+	var first error
 	for i, m := range subs {
 		s, fault := submission(session, m)
 		if fault != nil {
-			return r, fault.Under(fmt.Sprintf("submissions[%d]", i))
+			first = cmp.Or(first, error(fault.Under(fmt.Sprintf("submissions[%d]", i))))
+			var rest checker
+			if rest.claim(m.GetClaim()); rest.err != nil || s.Sequence == 0 {
+				return r, first
+			}
+			s.Transition = command.Transition{}
 		}
 		r.Submissions = append(r.Submissions, s)
 	}
-	return r, nil
+	r.OnlyTransitionsInvalid = first != nil
+	return r, first
 }
 
 // scanRequest decodes the known shape.

@@ -178,7 +178,8 @@ func (a *Anchorer) creditStep(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	c := a.parts.Machine.Creditable()
-	if lease := a.parts.Machine.Status().Lease; c.To == c.From || lease.Checked() && !c.Forced { // the holder submits the deposits
+	lease := a.parts.Machine.Status().Lease
+	if leftToHolder := lease.Cooperates() || lease.Checked() && !c.Forced; leftToHolder || c.To == c.From {
 		return false, c.Blocked
 	}
 	credit := command.Credit{From: c.From, To: c.To, TimeMs: a.parts.Cluster.TimeMs()}

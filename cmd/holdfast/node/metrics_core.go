@@ -3,13 +3,20 @@ package node
 import (
 	"strconv"
 	"strings"
+	"time"
 
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 // cores reports the newest attestation of each trading core. The cursor keeps at most cursor.MaxCores of them.
 func (w writer) cores(c *cursor.Cursor) {
 	w.flag("core_required", "Whether a batch is anchored only once the trading core has attested it.", c.CoreRequired())
+	if d, differed := c.LastDifference(); differed {
+		w.gauge("core_difference_age_seconds", "Time since an attestation or a claim of any trading core last differed.",
+			max(0, time.Since(time.UnixMilli(d.TimeMs)).Seconds()))
+	}
+	w.leaseEnds(c)
 	for _, a := range c.Attestations() {
 		// Callers choose the names. Escaping keeps two names from becoming one label value, which would fail the
 		// scrape.
@@ -19,5 +26,17 @@ func (w writer) cores(c *cursor.Cursor) {
 			a.Equal, "core", name)
 		w.flag("core_counts", "Whether a trading core's attestations move the attested head; 0 for a standby.",
 			a.Core == c.CountingCore(), "core", name)
+	}
+}
+
+// leaseEnds reports every cause, so that the first end by a cause shows as an increase.
+func (w writer) leaseEnds(c *cursor.Cursor) {
+	counts := map[fsm.EndCause]uint64{}
+	for _, e := range c.LeaseEnds() {
+		counts[fsm.EndCause(e.Cause)] = e.Count
+	}
+	for _, cause := range fsm.EndCauses() {
+		w.counter("lease_ends_total", "Leases of the sequencer that have ended, by cause; from minimum version 4 on.",
+			counts[cause], "cause", string(cause))
 	}
 }

@@ -162,6 +162,14 @@ groups:
             endpoint is wrong or on another chain. `holdfast verify consistency` names the replica. Do not trust what the
             cluster recorded from L1 until you have found that endpoint.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastAuditDisagreement.md
+      - alert: HoldfastCoreDiffers
+        expr: min by (job) (holdfast_core_difference_age_seconds) < 900
+        labels: {severity: warning}
+        annotations:
+          summary: "a trading core of {{ $labels.job }} has stated other checksums than Holdfast"
+          description: >-
+            An attestation or a claim differed within the last 15 minutes. The log and the audit trail name the core.
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastCoreDiffers.md
       - alert: HoldfastCoreMissing
         # The attested head also stalls while the core's checksums differ. That is HoldfastDivergence.
         expr: >-

@@ -951,3 +951,19 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="HoldfastWithdrawalsHigh",alertstate="firing",job="a",asset="1",severity="critical"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastWithdrawalsHigh",alertstate="firing",job="a",asset="3",severity="critical"}', value: 1}
+
+  - name: a difference of a core is reported for 15 minutes
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_core_difference_age_seconds{job="holdfast",instance="n1"}', values: '0+60x20'}
+    alert_rule_test:
+      - eval_time: 14m
+        alertname: HoldfastCoreDiffers
+        exp_alerts:
+          - exp_labels: {job: holdfast, severity: warning}
+            exp_annotations:
+              summary: a trading core of holdfast has stated other checksums than Holdfast
+              description: >-
+                An attestation or a claim differed within the last 15 minutes. The log and the audit trail name the core.
+              runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastCoreDiffers.md
+      - {eval_time: 16m, alertname: HoldfastCoreDiffers, exp_alerts: []}

@@ -17,6 +17,8 @@ type Facts struct {
 	Members *pb.ListMembersResponse
 	// Outflows are those of the assets with a daily withdrawal limit.
 	Outflows []cursor.Outflow
+	// NowMs is the time by the log's clock.
+	NowMs int64
 }
 
 // Evaluate returns the alerts that fire, in the order of the table.

@@ -77,6 +77,12 @@ func changes(c *pb.ContractChanges) fault {
 	return func(f *Facts) { f.Consistency.ContractChanges = c }
 }
 
+func differed(ago time.Duration) fault {
+	return func(f *Facts) {
+		f.NowMs, f.Layers.Cores = 5+ago.Milliseconds(), &pb.Cores{LastDifference: &pb.CoreDifference{Core: "a", TimeMs: 5}}
+	}
+}
+
 func leaderless(f *Facts)   { f.Status.Leader, f.Members.Leader = "", "" }
 func coreRequired(f *Facts) { f.Layers.Cores = &pb.Cores{Required: true} }
 func leaseOver(f *Facts)    { f.Status.Lease = &pb.Lease{State: pb.LeaseState_LEASE_STATE_ENDED} }
@@ -101,6 +107,8 @@ func TestEvaluate(t *testing.T) {
 		{"", contract(9, false)},
 		{"ContractFrozen/", contract(101, true)},
 		{"LeaseEnded/", leaseOver},
+		{"CoreDiffers/a", differed(899 * time.Second)},
+		{"", differed(900 * time.Second)},
 		{"NoLeader/", all(leaseOver, leaderless)},
 		{"DiskFull/node2", func(f *Facts) { f.Status.Disk = &pb.Disk{Refuses: "1 GB is left"} }},
 		{"", func(f *Facts) { f.Status.BacklogPercent = 49 }},

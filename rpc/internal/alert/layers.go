@@ -19,6 +19,8 @@ var (
 	provenLag       = threshold{`holdfast_head_lag_seconds{head="proven"}`, ">", 180}
 	finalizedLag    = threshold{`holdfast_head_lag_seconds{head="finalized"}`, ">", 3600}
 
+	recentDifference = threshold{"holdfast_core_difference_age_seconds", "<", 900}
+
 	// Where finality needs proofs, commits and ranges wait for more batches. These lags are then in order.
 	committedPace = threshold{committedLag.series, "<=", 600}
 	finalizedPace = threshold{finalizedLag.series, "<=", 9000}
@@ -94,6 +96,14 @@ func coreMissing(f *Facts, fire fireFunc) {
 				"and so do withdrawals and exit requests. To anchor without it:", age(lag).Round(time.Second))
 			a.Command = "holdfast config set core.required false"
 		}
+	}
+}
+
+// coreDiffers outlasts the core's reload and the next lease, after which nothing else shows the difference.
+func coreDiffers(f *Facts, fire fireFunc) {
+	d := f.Layers.GetCores().GetLastDifference()
+	if d != nil && recentDifference.crossedBy(float64(f.NowMs-d.GetTimeMs())/1000) {
+		fire(d.GetCore(), "%s", d.GetDetail())
 	}
 }
 

@@ -17,6 +17,7 @@ var rules = []rule{
 	{name: "HoldfastWithdrawalsHigh", check: withdrawalsHigh, thresholds: []threshold{outflowShare}},
 	{name: "HoldfastLeaseEnded", check: leaseEnded},
 	{name: "HoldfastCoreMissing", check: coreMissing, thresholds: []threshold{requiredCoreLag}},
+	{name: "HoldfastCoreDiffers", check: coreDiffers, thresholds: []threshold{recentDifference}},
 	{name: "HoldfastDiskFull", check: diskFull, local: true},
 	{name: "HoldfastBacklogFull", check: backlogBetween(backlogFull), thresholds: []threshold{backlogFull}},
 	{name: "HoldfastQuorumAtRisk", check: quorumAtRisk, thresholds: []threshold{severalVoters}},

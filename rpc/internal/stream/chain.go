@@ -44,9 +44,7 @@ func (r *reader) batchAfter(ctx context.Context, n uint64) (span, error) {
 	if n == h.Batch {
 		b.start.sequence, b.root, b.last = h.SealedSequence, h.Root, h.SealedSequence+uint64(len(h.Next.Transitions))
 		b.rules, b.firstTimeMs = h.Next.Rules, h.Next.FirstTimeMs
-		if newest := r.retained(n); newest != nil {
-			b.start.headerHash = newest.Hash
-		}
+		b.start.headerHash = r.newest
 		return b, nil
 	}
 	header, err := r.header(ctx, n+1)
@@ -59,18 +57,29 @@ func (r *reader) batchAfter(ctx context.Context, n uint64) (span, error) {
 	return b, nil
 }
 
-// retained returns batch n if the replica retains its header, otherwise nil.
-func (r *reader) retained(n uint64) *fsm.SealedBatch {
-	all := r.history.Retained
-	if len(all) == 0 || n < all[0].Header.Number || n > r.history.Batch {
-		return nil
+// retained returns batch n if the replica retained its header at the capture, otherwise nil. The error is errMoved if
+// the batch was released or rolled back since.
+func (r *reader) retained(n uint64) (b *fsm.SealedBatch, err error) {
+	if r.oldest.Number == 0 || n < r.oldest.Number || n > r.history.Batch {
+		return nil, nil
 	}
-	return all[n-all[0].Header.Number]
+	err = r.Machine.Read(func(state *fsm.Reader) error {
+		now := state.History()
+		replaced := now.Lineage != r.history.Lineage || len(now.Rollbacks) != len(r.history.Rollbacks)
+		if replaced || len(now.Retained) == 0 || n < now.Retained[0].Header.Number || n > now.Batch {
+			return errMoved
+		}
+		b = now.Retained[n-now.Retained[0].Header.Number]
+		return nil
+	})
+	return b, err
 }
 
 // header returns the header of the sealed batch n.
 func (r *reader) header(ctx context.Context, n uint64) (batch.Header, error) {
-	if b := r.retained(n); b != nil {
+	if b, err := r.retained(n); err != nil {
+		return batch.Header{}, err
+	} else if b != nil {
 		return b.Header, nil
 	}
 	for {
@@ -111,7 +120,7 @@ func (r *reader) knownHash(ctx context.Context, n uint64) (uint64, [32]byte) {
 	if child, ok := r.segment[n+1]; ok {
 		return n, child.ParentHash
 	}
-	oldest := &r.history.Retained[0].Header
+	oldest := &r.oldest
 	nearest := (n + segmentBatches - 1) / segmentBatches * segmentBatches
 	for k := nearest; k < oldest.Number; k += segmentBatches {
 		if hash, ok := r.waypoints.Load(waypoint{r.history.Lineage, k}); ok {

@@ -24,7 +24,7 @@
 //	chain.go         finds old batches in the archive, by number, sequence or time
 //	released.go      the error for a batch that is gone, with the oldest mark that works
 //	replay.go        receipts
-//	news.go          Creditable and CaughtUp
+//	news.go          Creditable, Policy and CaughtUp
 //
 // # Why not a buffer of recent items
 //

@@ -18,7 +18,9 @@ type load struct {
 // payload returns the encoded transitions of a sealed batch. If they come from the archive, it also starts to load the
 // next batch: unpacking a payload takes about as long as sending it does within the readers' share.
 func (r *reader) payload(ctx context.Context, h *batch.Header) ([]byte, error) {
-	if b := r.retained(h.Number); b != nil && b.Payload != nil {
+	if b, err := r.retained(h.Number); err != nil {
+		return nil, err
+	} else if b != nil && b.Payload != nil {
 		return b.Payload, nil
 	}
 	if h.PayloadKind != batch.PayloadTransitions {

@@ -21,9 +21,11 @@ type reader struct {
 	send         func(*wire.Raw) error
 	withReceipts bool
 
-	at      mark        // zero until the reader has a state
-	history fsm.History // as of this step
-	replay  *replay     // nil without receipts, and while it is not loaded
+	at      mark         // zero until the reader has a state
+	history fsm.History  // as of this step, without Retained
+	oldest  batch.Header // of the batches that were retained then; zero if there were none
+	newest  [32]byte     // header hash of the newest of them
+	replay  *replay      // nil without receipts, and while it is not loaded
 	news    news
 
 	segment map[uint64]batch.Header // the headers that were last read from the archive, by number
@@ -56,10 +58,21 @@ func (r *reader) capture() error {
 		if state.Position().Lineage == ([16]byte{}) {
 			return fsm.ErrNoLineage
 		}
-		r.history = state.History()
+		r.history, r.news.policy = state.History(), state.Policy()
+		r.dropRetained()
 		r.news.readDeposits(state, &r.history)
 		return nil
 	})
+}
+
+// dropRetained takes the retained batches out of the capture. A reader may be blocked in a send for long, and would keep
+// all their payloads in memory after the replica has released them.
+func (r *reader) dropRetained() {
+	r.oldest, r.newest = batch.Header{}, [32]byte{}
+	if all := r.history.Retained; len(all) > 0 {
+		r.oldest, r.newest = all[0].Header, all[len(all)-1].Hash
+	}
+	r.history.Retained = nil
 }
 
 // begin sets the mark from the request.
@@ -145,7 +158,7 @@ func (r *reader) sendBatch(ctx context.Context, b span) error {
 func (r *reader) sealedProto(h *batch.Header) *pb.Sealed {
 	hash := h.Hash()
 	m := &pb.Sealed{Batch: h.Number, HeaderHash: hash[:], Root: h.PostRoot[:], TimeMs: h.SealTimeMs}
-	if b := r.retained(h.Number); b != nil && b.Checksums != nil {
+	if b, _ := r.retained(h.Number); b != nil && b.Checksums != nil {
 		m.Checksums = wire.Checksums(*b.Checksums)
 	}
 	return m

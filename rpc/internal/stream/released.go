@@ -91,8 +91,10 @@ func (r *reader) oldestMark(ctx context.Context, missing uint64, needsState bool
 // still be there, because pruning keeps the batches with withdrawals, but no stream can cross the gaps between them.
 func (r *reader) newestRemoved(ctx context.Context) (uint64, error) {
 	released := r.history.Batch
-	for b := r.retained(released); b != nil && b.Payload != nil; b = r.retained(released) {
-		released--
+	for ; ; released-- {
+		if b, _ := r.retained(released); b == nil || b.Payload == nil { // one that has just gone counts as released
+			break
+		}
 	}
 	if r.Archive == nil || r.archivesDiffs() {
 		return released, nil

@@ -202,12 +202,14 @@ type Lease struct {
 	// How long after the lease's end a successor may take.
 	GraceMs int64 `protobuf:"varint,7,opt,name=grace_ms,json=graceMs,proto3" json:"grace_ms,omitempty"`
 	// Why it ended, for programs: "expired", "resigned", "released", "rollback", "adoption", "recovery", "claim_differs",
-	// "attestation_differs", "other_session", "deposit_ignored" or "inbox_entry". Empty while it is held.
+	// "attestation_differs", "other_session", "deposit_ignored", "inbox_entry" or "policy". Empty while it is held.
 	EndCause string `protobuf:"bytes,8,opt,name=end_cause,json=endCause,proto3" json:"end_cause,omitempty"`
 	// Why it ended, for people.
 	EndDetail string `protobuf:"bytes,9,opt,name=end_detail,json=endDetail,proto3" json:"end_detail,omitempty"`
 	// When it was taken or, if it has ended, when it ended; by the log's clock.
-	SinceMs       int64 `protobuf:"varint,10,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	SinceMs int64 `protobuf:"varint,10,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	// The protocol that the cluster granted to the holder: 2, or 0 for the first one.
+	Protocol      uint32 `protobuf:"varint,11,opt,name=protocol,proto3" json:"protocol,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -312,6 +314,13 @@ func (x *Lease) GetSinceMs() int64 {
 	return 0
 }
 
+func (x *Lease) GetProtocol() uint32 {
+	if x != nil {
+		return x.Protocol
+	}
+	return 0
+}
+
 // LeadRequest asks for the lease. The call fails with FENCED if the epoch is not the current one, or if the lease is held
 // and take_over is not set.
 type LeadRequest struct {
@@ -334,8 +343,12 @@ type LeadRequest struct {
 	GraceMs int64 `protobuf:"varint,8,opt,name=grace_ms,json=graceMs,proto3" json:"grace_ms,omitempty"`
 	// As in OpenSessionRequest, for the lease's session.
 	RefuseUsedIdsMs int64 `protobuf:"varint,9,opt,name=refuse_used_ids_ms,json=refuseUsedIdsMs,proto3" json:"refuse_used_ids_ms,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The newest protocol that the caller implements; 0 for the first one. Under protocol 2 an invalid submission is
+	// rejected alone, and a holder in checked mode applies the stream's Policy and calls Credit. It needs minimum version
+	// 4. Below that the call succeeds too, so read the lease's protocol in the response.
+	Protocol      uint32 `protobuf:"varint,10,opt,name=protocol,proto3" json:"protocol,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LeadRequest) Reset() {
@@ -427,6 +440,13 @@ func (x *LeadRequest) GetGraceMs() int64 {
 func (x *LeadRequest) GetRefuseUsedIdsMs() int64 {
 	if x != nil {
 		return x.RefuseUsedIdsMs
+	}
+	return 0
+}
+
+func (x *LeadRequest) GetProtocol() uint32 {
+	if x != nil {
+		return x.Protocol
 	}
 	return 0
 }
@@ -808,6 +828,312 @@ func (x *ReleaseResponse) GetLeader() string {
 	return ""
 }
 
+// CreditRequest names the entry that the stream's Creditable gave as forced_inbox. The holder must have the receipts of
+// all its submissions, and must submit nothing until its core has followed the stream up to the response's mark. The
+// call fails with FENCED if the lease has ended. It is safe to repeat: it has an effect only while the entry is the next.
+type CreditRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The session that Lead returned.
+	Session uint64 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	// Index of the next entry of the L1 inbox.
+	Inbox         uint64 `protobuf:"varint,2,opt,name=inbox,proto3" json:"inbox,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreditRequest) Reset() {
+	*x = CreditRequest{}
+	mi := &file_holdfast_v1_core_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreditRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreditRequest) ProtoMessage() {}
+
+func (x *CreditRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_core_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreditRequest.ProtoReflect.Descriptor instead.
+func (*CreditRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_core_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *CreditRequest) GetSession() uint64 {
+	if x != nil {
+		return x.Session
+	}
+	return 0
+}
+
+func (x *CreditRequest) GetInbox() uint64 {
+	if x != nil {
+		return x.Inbox
+	}
+	return 0
+}
+
+// CreditResponse names the transitions that consumed the entries. There are none if nothing was due, or while intake is
+// halted; call again after the next CaughtUp then.
+type CreditResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Newest accepted sequence before them.
+	AfterSequence uint64 `protobuf:"varint,1,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
+	// The end of the stream after them.
+	Mark *StreamMark `protobuf:"bytes,2,opt,name=mark,proto3" json:"mark,omitempty"`
+	// Checksums of the state at the mark.
+	Checksums *Checksums `protobuf:"bytes,3,opt,name=checksums,proto3" json:"checksums,omitempty"`
+	// Name of the leader that handled the call.
+	Leader        string `protobuf:"bytes,4,opt,name=leader,proto3" json:"leader,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreditResponse) Reset() {
+	*x = CreditResponse{}
+	mi := &file_holdfast_v1_core_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreditResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreditResponse) ProtoMessage() {}
+
+func (x *CreditResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_core_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreditResponse.ProtoReflect.Descriptor instead.
+func (*CreditResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_core_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *CreditResponse) GetAfterSequence() uint64 {
+	if x != nil {
+		return x.AfterSequence
+	}
+	return 0
+}
+
+func (x *CreditResponse) GetMark() *StreamMark {
+	if x != nil {
+		return x.Mark
+	}
+	return nil
+}
+
+func (x *CreditResponse) GetChecksums() *Checksums {
+	if x != nil {
+		return x.Checksums
+	}
+	return nil
+}
+
+func (x *CreditResponse) GetLeader() string {
+	if x != nil {
+		return x.Leader
+	}
+	return ""
+}
+
+// ListUsedIdsRequest asks for a page of the used ids. The read is linearizable. The pages agree with each other if no
+// order is accepted between them, as is the case after Lead and before the holder's first submission.
+type ListUsedIdsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The last id of the page before; not set for the first page.
+	After         *UsedId `protobuf:"bytes,1,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListUsedIdsRequest) Reset() {
+	*x = ListUsedIdsRequest{}
+	mi := &file_holdfast_v1_core_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListUsedIdsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListUsedIdsRequest) ProtoMessage() {}
+
+func (x *ListUsedIdsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_core_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListUsedIdsRequest.ProtoReflect.Descriptor instead.
+func (*ListUsedIdsRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_core_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ListUsedIdsRequest) GetAfter() *UsedId {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
+// ListUsedIdsResponse is a page of the used ids.
+type ListUsedIdsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// At most 16,384 ids, by until_ms and then by order_id.
+	Ids []*UsedId `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
+	// Whether more pages follow.
+	More          bool `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListUsedIdsResponse) Reset() {
+	*x = ListUsedIdsResponse{}
+	mi := &file_holdfast_v1_core_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListUsedIdsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListUsedIdsResponse) ProtoMessage() {}
+
+func (x *ListUsedIdsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_core_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListUsedIdsResponse.ProtoReflect.Descriptor instead.
+func (*ListUsedIdsResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_core_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *ListUsedIdsResponse) GetIds() []*UsedId {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
+}
+
+func (x *ListUsedIdsResponse) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+// UsedId is the client order id of an accepted order.
+type UsedId struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Account that placed the order.
+	Account uint64 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"`
+	// The caller's own order id.
+	ClientOrderId uint64 `protobuf:"varint,2,opt,name=client_order_id,json=clientOrderId,proto3" json:"client_order_id,omitempty"`
+	// The order's id.
+	OrderId uint64 `protobuf:"varint,3,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	// When the client order id becomes free, by the log's clock.
+	UntilMs       int64 `protobuf:"varint,4,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UsedId) Reset() {
+	*x = UsedId{}
+	mi := &file_holdfast_v1_core_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UsedId) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UsedId) ProtoMessage() {}
+
+func (x *UsedId) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_core_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UsedId.ProtoReflect.Descriptor instead.
+func (*UsedId) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_core_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *UsedId) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
+}
+
+func (x *UsedId) GetClientOrderId() uint64 {
+	if x != nil {
+		return x.ClientOrderId
+	}
+	return 0
+}
+
+func (x *UsedId) GetOrderId() uint64 {
+	if x != nil {
+		return x.OrderId
+	}
+	return 0
+}
+
+func (x *UsedId) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
 // GetLeaseRequest says how fresh the answer must be.
 type GetLeaseRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -819,7 +1145,7 @@ type GetLeaseRequest struct {
 
 func (x *GetLeaseRequest) Reset() {
 	*x = GetLeaseRequest{}
-	mi := &file_holdfast_v1_core_proto_msgTypes[9]
+	mi := &file_holdfast_v1_core_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -831,7 +1157,7 @@ func (x *GetLeaseRequest) String() string {
 func (*GetLeaseRequest) ProtoMessage() {}
 
 func (x *GetLeaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_core_proto_msgTypes[9]
+	mi := &file_holdfast_v1_core_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -844,7 +1170,7 @@ func (x *GetLeaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLeaseRequest.ProtoReflect.Descriptor instead.
 func (*GetLeaseRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_core_proto_rawDescGZIP(), []int{9}
+	return file_holdfast_v1_core_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetLeaseRequest) GetRead() *ReadOptions {
@@ -871,7 +1197,7 @@ type GetLeaseResponse struct {
 
 func (x *GetLeaseResponse) Reset() {
 	*x = GetLeaseResponse{}
-	mi := &file_holdfast_v1_core_proto_msgTypes[10]
+	mi := &file_holdfast_v1_core_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -883,7 +1209,7 @@ func (x *GetLeaseResponse) String() string {
 func (*GetLeaseResponse) ProtoMessage() {}
 
 func (x *GetLeaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_core_proto_msgTypes[10]
+	mi := &file_holdfast_v1_core_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -896,7 +1222,7 @@ func (x *GetLeaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLeaseResponse.ProtoReflect.Descriptor instead.
 func (*GetLeaseResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_core_proto_rawDescGZIP(), []int{10}
+	return file_holdfast_v1_core_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetLeaseResponse) GetLease() *Lease {
@@ -944,7 +1270,7 @@ type AttestRequest struct {
 
 func (x *AttestRequest) Reset() {
 	*x = AttestRequest{}
-	mi := &file_holdfast_v1_core_proto_msgTypes[11]
+	mi := &file_holdfast_v1_core_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -956,7 +1282,7 @@ func (x *AttestRequest) String() string {
 func (*AttestRequest) ProtoMessage() {}
 
 func (x *AttestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_core_proto_msgTypes[11]
+	mi := &file_holdfast_v1_core_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -969,7 +1295,7 @@ func (x *AttestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttestRequest.ProtoReflect.Descriptor instead.
 func (*AttestRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_core_proto_rawDescGZIP(), []int{11}
+	return file_holdfast_v1_core_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AttestRequest) GetCore() string {
@@ -1001,7 +1327,9 @@ type AttestResponse struct {
 	// Holdfast's checksums at the end of the batch.
 	Checksums *Checksums `protobuf:"bytes,2,opt,name=checksums,proto3" json:"checksums,omitempty"`
 	// Whether the statement counts for the head attested. One core counts: the holder of the lease, or else the core that
-	// the setting core.name names, or else the last holder of a lease that has ended. Other cores are only reported.
+	// the setting core.name names, or else the last holder of a lease that has ended. With TLS, a holder's name counts
+	// only from the identity that called Lead. A difference of an earlier holder counts too, if the batch was open during
+	// its lease. Other cores are only reported.
 	Counted bool `protobuf:"varint,3,opt,name=counted,proto3" json:"counted,omitempty"`
 	// Name of the leader that handled the call.
 	Leader        string `protobuf:"bytes,4,opt,name=leader,proto3" json:"leader,omitempty"`
@@ -1011,7 +1339,7 @@ type AttestResponse struct {
 
 func (x *AttestResponse) Reset() {
 	*x = AttestResponse{}
-	mi := &file_holdfast_v1_core_proto_msgTypes[12]
+	mi := &file_holdfast_v1_core_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1023,7 +1351,7 @@ func (x *AttestResponse) String() string {
 func (*AttestResponse) ProtoMessage() {}
 
 func (x *AttestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_core_proto_msgTypes[12]
+	mi := &file_holdfast_v1_core_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1036,7 +1364,7 @@ func (x *AttestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttestResponse.ProtoReflect.Descriptor instead.
 func (*AttestResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_core_proto_rawDescGZIP(), []int{12}
+	return file_holdfast_v1_core_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AttestResponse) GetEqual() bool {
@@ -1071,7 +1399,7 @@ var File_holdfast_v1_core_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_core_proto_rawDesc = "" +
 	"\n" +
-	"\x16holdfast/v1/core.proto\x12\vholdfast.v1\x1a\x17holdfast/v1/types.proto\"\xe9\x02\n" +
+	"\x16holdfast/v1/core.proto\x12\vholdfast.v1\x1a\x17holdfast/v1/types.proto\"\x85\x03\n" +
 	"\x05Lease\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.holdfast.v1.LeaseStateR\x05state\x12\x16\n" +
@@ -1085,7 +1413,8 @@ const file_holdfast_v1_core_proto_rawDesc = "" +
 	"\n" +
 	"end_detail\x18\t \x01(\tR\tendDetail\x12\x19\n" +
 	"\bsince_ms\x18\n" +
-	" \x01(\x03R\asinceMs\"\xda\x02\n" +
+	" \x01(\x03R\asinceMs\x12\x1a\n" +
+	"\bprotocol\x18\v \x01(\rR\bprotocol\"\xf6\x02\n" +
 	"\vLeadRequest\x12%\n" +
 	"\x0eexpected_epoch\x18\x01 \x01(\x04R\rexpectedEpoch\x12\x1b\n" +
 	"\ttake_over\x18\x02 \x01(\bR\btakeOver\x12\x14\n" +
@@ -1096,7 +1425,9 @@ const file_holdfast_v1_core_proto_rawDesc = "" +
 	"durationMs\x12E\n" +
 	"\x10dead_mans_switch\x18\a \x01(\x0e2\x1b.holdfast.v1.DeadMansSwitchR\x0edeadMansSwitch\x12\x19\n" +
 	"\bgrace_ms\x18\b \x01(\x03R\agraceMs\x12+\n" +
-	"\x12refuse_used_ids_ms\x18\t \x01(\x03R\x0frefuseUsedIdsMs\"\xf1\x01\n" +
+	"\x12refuse_used_ids_ms\x18\t \x01(\x03R\x0frefuseUsedIdsMs\x12\x1a\n" +
+	"\bprotocol\x18\n" +
+	" \x01(\rR\bprotocol\"\xf1\x01\n" +
 	"\fLeadResponse\x12(\n" +
 	"\x05lease\x18\x01 \x01(\v2\x12.holdfast.v1.LeaseR\x05lease\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12\"\n" +
@@ -1117,6 +1448,24 @@ const file_holdfast_v1_core_proto_rawDesc = "" +
 	"\x0fReleaseResponse\x12(\n" +
 	"\x05lease\x18\x01 \x01(\v2\x12.holdfast.v1.LeaseR\x05lease\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\"?\n" +
+	"\rCreditRequest\x12\x18\n" +
+	"\asession\x18\x01 \x01(\x04R\asession\x12\x14\n" +
+	"\x05inbox\x18\x02 \x01(\x04R\x05inbox\"\xb2\x01\n" +
+	"\x0eCreditResponse\x12%\n" +
+	"\x0eafter_sequence\x18\x01 \x01(\x04R\rafterSequence\x12+\n" +
+	"\x04mark\x18\x02 \x01(\v2\x17.holdfast.v1.StreamMarkR\x04mark\x124\n" +
+	"\tchecksums\x18\x03 \x01(\v2\x16.holdfast.v1.ChecksumsR\tchecksums\x12\x16\n" +
+	"\x06leader\x18\x04 \x01(\tR\x06leader\"?\n" +
+	"\x12ListUsedIdsRequest\x12)\n" +
+	"\x05after\x18\x01 \x01(\v2\x13.holdfast.v1.UsedIdR\x05after\"P\n" +
+	"\x13ListUsedIdsResponse\x12%\n" +
+	"\x03ids\x18\x01 \x03(\v2\x13.holdfast.v1.UsedIdR\x03ids\x12\x12\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\x80\x01\n" +
+	"\x06UsedId\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12&\n" +
+	"\x0fclient_order_id\x18\x02 \x01(\x04R\rclientOrderId\x12\x19\n" +
+	"\border_id\x18\x03 \x01(\x04R\aorderId\x12\x19\n" +
+	"\buntil_ms\x18\x04 \x01(\x03R\auntilMs\"?\n" +
 	"\x0fGetLeaseRequest\x12,\n" +
 	"\x04read\x18\x01 \x01(\v2\x18.holdfast.v1.ReadOptionsR\x04read\"\xd2\x01\n" +
 	"\x10GetLeaseResponse\x12(\n" +
@@ -1154,7 +1503,10 @@ const file_holdfast_v1_core_proto_rawDesc = "" +
 	"\x06Resign\x12\x1a.holdfast.v1.ResignRequest\x1a\x1b.holdfast.v1.ResignResponse\x12D\n" +
 	"\aRelease\x12\x1b.holdfast.v1.ReleaseRequest\x1a\x1c.holdfast.v1.ReleaseResponse\x12G\n" +
 	"\bGetLease\x12\x1c.holdfast.v1.GetLeaseRequest\x1a\x1d.holdfast.v1.GetLeaseResponse\x12A\n" +
-	"\x06Attest\x12\x1a.holdfast.v1.AttestRequest\x1a\x1b.holdfast.v1.AttestResponseBFZDgithub.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1;holdfastv1b\x06proto3"
+	"\x06Attest\x12\x1a.holdfast.v1.AttestRequest\x1a\x1b.holdfast.v1.AttestResponse2\xa4\x01\n" +
+	"\rHolderService\x12A\n" +
+	"\x06Credit\x12\x1a.holdfast.v1.CreditRequest\x1a\x1b.holdfast.v1.CreditResponse\x12P\n" +
+	"\vListUsedIds\x12\x1f.holdfast.v1.ListUsedIdsRequest\x1a .holdfast.v1.ListUsedIdsResponseBFZDgithub.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1;holdfastv1b\x06proto3"
 
 var (
 	file_holdfast_v1_core_proto_rawDescOnce sync.Once
@@ -1169,28 +1521,33 @@ func file_holdfast_v1_core_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_v1_core_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_holdfast_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_holdfast_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_holdfast_v1_core_proto_goTypes = []any{
-	(CoreMode)(0),            // 0: holdfast.v1.CoreMode
-	(DeadMansSwitch)(0),      // 1: holdfast.v1.DeadMansSwitch
-	(LeaseState)(0),          // 2: holdfast.v1.LeaseState
-	(*Lease)(nil),            // 3: holdfast.v1.Lease
-	(*LeadRequest)(nil),      // 4: holdfast.v1.LeadRequest
-	(*LeadResponse)(nil),     // 5: holdfast.v1.LeadResponse
-	(*RenewRequest)(nil),     // 6: holdfast.v1.RenewRequest
-	(*RenewResponse)(nil),    // 7: holdfast.v1.RenewResponse
-	(*ResignRequest)(nil),    // 8: holdfast.v1.ResignRequest
-	(*ResignResponse)(nil),   // 9: holdfast.v1.ResignResponse
-	(*ReleaseRequest)(nil),   // 10: holdfast.v1.ReleaseRequest
-	(*ReleaseResponse)(nil),  // 11: holdfast.v1.ReleaseResponse
-	(*GetLeaseRequest)(nil),  // 12: holdfast.v1.GetLeaseRequest
-	(*GetLeaseResponse)(nil), // 13: holdfast.v1.GetLeaseResponse
-	(*AttestRequest)(nil),    // 14: holdfast.v1.AttestRequest
-	(*AttestResponse)(nil),   // 15: holdfast.v1.AttestResponse
-	(*StreamMark)(nil),       // 16: holdfast.v1.StreamMark
-	(*Checksums)(nil),        // 17: holdfast.v1.Checksums
-	(*ReadOptions)(nil),      // 18: holdfast.v1.ReadOptions
-	(*Position)(nil),         // 19: holdfast.v1.Position
+	(CoreMode)(0),               // 0: holdfast.v1.CoreMode
+	(DeadMansSwitch)(0),         // 1: holdfast.v1.DeadMansSwitch
+	(LeaseState)(0),             // 2: holdfast.v1.LeaseState
+	(*Lease)(nil),               // 3: holdfast.v1.Lease
+	(*LeadRequest)(nil),         // 4: holdfast.v1.LeadRequest
+	(*LeadResponse)(nil),        // 5: holdfast.v1.LeadResponse
+	(*RenewRequest)(nil),        // 6: holdfast.v1.RenewRequest
+	(*RenewResponse)(nil),       // 7: holdfast.v1.RenewResponse
+	(*ResignRequest)(nil),       // 8: holdfast.v1.ResignRequest
+	(*ResignResponse)(nil),      // 9: holdfast.v1.ResignResponse
+	(*ReleaseRequest)(nil),      // 10: holdfast.v1.ReleaseRequest
+	(*ReleaseResponse)(nil),     // 11: holdfast.v1.ReleaseResponse
+	(*CreditRequest)(nil),       // 12: holdfast.v1.CreditRequest
+	(*CreditResponse)(nil),      // 13: holdfast.v1.CreditResponse
+	(*ListUsedIdsRequest)(nil),  // 14: holdfast.v1.ListUsedIdsRequest
+	(*ListUsedIdsResponse)(nil), // 15: holdfast.v1.ListUsedIdsResponse
+	(*UsedId)(nil),              // 16: holdfast.v1.UsedId
+	(*GetLeaseRequest)(nil),     // 17: holdfast.v1.GetLeaseRequest
+	(*GetLeaseResponse)(nil),    // 18: holdfast.v1.GetLeaseResponse
+	(*AttestRequest)(nil),       // 19: holdfast.v1.AttestRequest
+	(*AttestResponse)(nil),      // 20: holdfast.v1.AttestResponse
+	(*StreamMark)(nil),          // 21: holdfast.v1.StreamMark
+	(*Checksums)(nil),           // 22: holdfast.v1.Checksums
+	(*ReadOptions)(nil),         // 23: holdfast.v1.ReadOptions
+	(*Position)(nil),            // 24: holdfast.v1.Position
 }
 var file_holdfast_v1_core_proto_depIdxs = []int32{
 	2,  // 0: holdfast.v1.Lease.state:type_name -> holdfast.v1.LeaseState
@@ -1199,33 +1556,41 @@ var file_holdfast_v1_core_proto_depIdxs = []int32{
 	0,  // 3: holdfast.v1.LeadRequest.mode:type_name -> holdfast.v1.CoreMode
 	1,  // 4: holdfast.v1.LeadRequest.dead_mans_switch:type_name -> holdfast.v1.DeadMansSwitch
 	3,  // 5: holdfast.v1.LeadResponse.lease:type_name -> holdfast.v1.Lease
-	16, // 6: holdfast.v1.LeadResponse.mark:type_name -> holdfast.v1.StreamMark
-	17, // 7: holdfast.v1.LeadResponse.checksums:type_name -> holdfast.v1.Checksums
+	21, // 6: holdfast.v1.LeadResponse.mark:type_name -> holdfast.v1.StreamMark
+	22, // 7: holdfast.v1.LeadResponse.checksums:type_name -> holdfast.v1.Checksums
 	3,  // 8: holdfast.v1.ReleaseResponse.lease:type_name -> holdfast.v1.Lease
-	18, // 9: holdfast.v1.GetLeaseRequest.read:type_name -> holdfast.v1.ReadOptions
-	3,  // 10: holdfast.v1.GetLeaseResponse.lease:type_name -> holdfast.v1.Lease
-	16, // 11: holdfast.v1.GetLeaseResponse.mark:type_name -> holdfast.v1.StreamMark
-	17, // 12: holdfast.v1.GetLeaseResponse.checksums:type_name -> holdfast.v1.Checksums
-	19, // 13: holdfast.v1.GetLeaseResponse.position:type_name -> holdfast.v1.Position
-	17, // 14: holdfast.v1.AttestRequest.checksums:type_name -> holdfast.v1.Checksums
-	17, // 15: holdfast.v1.AttestResponse.checksums:type_name -> holdfast.v1.Checksums
-	4,  // 16: holdfast.v1.CoreService.Lead:input_type -> holdfast.v1.LeadRequest
-	6,  // 17: holdfast.v1.CoreService.Renew:input_type -> holdfast.v1.RenewRequest
-	8,  // 18: holdfast.v1.CoreService.Resign:input_type -> holdfast.v1.ResignRequest
-	10, // 19: holdfast.v1.CoreService.Release:input_type -> holdfast.v1.ReleaseRequest
-	12, // 20: holdfast.v1.CoreService.GetLease:input_type -> holdfast.v1.GetLeaseRequest
-	14, // 21: holdfast.v1.CoreService.Attest:input_type -> holdfast.v1.AttestRequest
-	5,  // 22: holdfast.v1.CoreService.Lead:output_type -> holdfast.v1.LeadResponse
-	7,  // 23: holdfast.v1.CoreService.Renew:output_type -> holdfast.v1.RenewResponse
-	9,  // 24: holdfast.v1.CoreService.Resign:output_type -> holdfast.v1.ResignResponse
-	11, // 25: holdfast.v1.CoreService.Release:output_type -> holdfast.v1.ReleaseResponse
-	13, // 26: holdfast.v1.CoreService.GetLease:output_type -> holdfast.v1.GetLeaseResponse
-	15, // 27: holdfast.v1.CoreService.Attest:output_type -> holdfast.v1.AttestResponse
-	22, // [22:28] is the sub-list for method output_type
-	16, // [16:22] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	21, // 9: holdfast.v1.CreditResponse.mark:type_name -> holdfast.v1.StreamMark
+	22, // 10: holdfast.v1.CreditResponse.checksums:type_name -> holdfast.v1.Checksums
+	16, // 11: holdfast.v1.ListUsedIdsRequest.after:type_name -> holdfast.v1.UsedId
+	16, // 12: holdfast.v1.ListUsedIdsResponse.ids:type_name -> holdfast.v1.UsedId
+	23, // 13: holdfast.v1.GetLeaseRequest.read:type_name -> holdfast.v1.ReadOptions
+	3,  // 14: holdfast.v1.GetLeaseResponse.lease:type_name -> holdfast.v1.Lease
+	21, // 15: holdfast.v1.GetLeaseResponse.mark:type_name -> holdfast.v1.StreamMark
+	22, // 16: holdfast.v1.GetLeaseResponse.checksums:type_name -> holdfast.v1.Checksums
+	24, // 17: holdfast.v1.GetLeaseResponse.position:type_name -> holdfast.v1.Position
+	22, // 18: holdfast.v1.AttestRequest.checksums:type_name -> holdfast.v1.Checksums
+	22, // 19: holdfast.v1.AttestResponse.checksums:type_name -> holdfast.v1.Checksums
+	4,  // 20: holdfast.v1.CoreService.Lead:input_type -> holdfast.v1.LeadRequest
+	6,  // 21: holdfast.v1.CoreService.Renew:input_type -> holdfast.v1.RenewRequest
+	8,  // 22: holdfast.v1.CoreService.Resign:input_type -> holdfast.v1.ResignRequest
+	10, // 23: holdfast.v1.CoreService.Release:input_type -> holdfast.v1.ReleaseRequest
+	17, // 24: holdfast.v1.CoreService.GetLease:input_type -> holdfast.v1.GetLeaseRequest
+	19, // 25: holdfast.v1.CoreService.Attest:input_type -> holdfast.v1.AttestRequest
+	12, // 26: holdfast.v1.HolderService.Credit:input_type -> holdfast.v1.CreditRequest
+	14, // 27: holdfast.v1.HolderService.ListUsedIds:input_type -> holdfast.v1.ListUsedIdsRequest
+	5,  // 28: holdfast.v1.CoreService.Lead:output_type -> holdfast.v1.LeadResponse
+	7,  // 29: holdfast.v1.CoreService.Renew:output_type -> holdfast.v1.RenewResponse
+	9,  // 30: holdfast.v1.CoreService.Resign:output_type -> holdfast.v1.ResignResponse
+	11, // 31: holdfast.v1.CoreService.Release:output_type -> holdfast.v1.ReleaseResponse
+	18, // 32: holdfast.v1.CoreService.GetLease:output_type -> holdfast.v1.GetLeaseResponse
+	20, // 33: holdfast.v1.CoreService.Attest:output_type -> holdfast.v1.AttestResponse
+	13, // 34: holdfast.v1.HolderService.Credit:output_type -> holdfast.v1.CreditResponse
+	15, // 35: holdfast.v1.HolderService.ListUsedIds:output_type -> holdfast.v1.ListUsedIdsResponse
+	28, // [28:36] is the sub-list for method output_type
+	20, // [20:28] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_core_proto_init() }
@@ -1240,9 +1605,9 @@ func file_holdfast_v1_core_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_core_proto_rawDesc), len(file_holdfast_v1_core_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   13,
+			NumMessages:   18,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_holdfast_v1_core_proto_goTypes,
 		DependencyIndexes: file_holdfast_v1_core_proto_depIdxs,

@@ -327,3 +327,151 @@ var CoreService_ServiceDesc = grpc.ServiceDesc{
 	Streams:  []grpc.StreamDesc{},
 	Metadata: "holdfast/v1/core.proto",
 }
+
+const (
+	HolderService_Credit_FullMethodName      = "/holdfast.v1.HolderService/Credit"
+	HolderService_ListUsedIds_FullMethodName = "/holdfast.v1.HolderService/ListUsedIds"
+)
+
+// HolderServiceClient is the client API for HolderService service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// HolderService has the calls that the lease's holder makes in checked mode under protocol 2. Any replica accepts them.
+type HolderServiceClient interface {
+	// Credit has Holdfast consume the entries of the L1 inbox that are due, at a place that the holder chooses.
+	Credit(ctx context.Context, in *CreditRequest, opts ...grpc.CallOption) (*CreditResponse, error)
+	// ListUsedIds lists the client order ids that refuse_used_ids_ms refuses, so that a new holder can refuse them too.
+	ListUsedIds(ctx context.Context, in *ListUsedIdsRequest, opts ...grpc.CallOption) (*ListUsedIdsResponse, error)
+}
+
+type holderServiceClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewHolderServiceClient(cc grpc.ClientConnInterface) HolderServiceClient {
+	return &holderServiceClient{cc}
+}
+
+func (c *holderServiceClient) Credit(ctx context.Context, in *CreditRequest, opts ...grpc.CallOption) (*CreditResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CreditResponse)
+	err := c.cc.Invoke(ctx, HolderService_Credit_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *holderServiceClient) ListUsedIds(ctx context.Context, in *ListUsedIdsRequest, opts ...grpc.CallOption) (*ListUsedIdsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListUsedIdsResponse)
+	err := c.cc.Invoke(ctx, HolderService_ListUsedIds_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// HolderServiceServer is the server API for HolderService service.
+// All implementations must embed UnimplementedHolderServiceServer
+// for forward compatibility.
+//
+// HolderService has the calls that the lease's holder makes in checked mode under protocol 2. Any replica accepts them.
+type HolderServiceServer interface {
+	// Credit has Holdfast consume the entries of the L1 inbox that are due, at a place that the holder chooses.
+	Credit(context.Context, *CreditRequest) (*CreditResponse, error)
+	// ListUsedIds lists the client order ids that refuse_used_ids_ms refuses, so that a new holder can refuse them too.
+	ListUsedIds(context.Context, *ListUsedIdsRequest) (*ListUsedIdsResponse, error)
+	mustEmbedUnimplementedHolderServiceServer()
+}
+
+// UnimplementedHolderServiceServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedHolderServiceServer struct{}
+
+func (UnimplementedHolderServiceServer) Credit(context.Context, *CreditRequest) (*CreditResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Credit not implemented")
+}
+func (UnimplementedHolderServiceServer) ListUsedIds(context.Context, *ListUsedIdsRequest) (*ListUsedIdsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListUsedIds not implemented")
+}
+func (UnimplementedHolderServiceServer) mustEmbedUnimplementedHolderServiceServer() {}
+func (UnimplementedHolderServiceServer) testEmbeddedByValue()                       {}
+
+// UnsafeHolderServiceServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to HolderServiceServer will
+// result in compilation errors.
+type UnsafeHolderServiceServer interface {
+	mustEmbedUnimplementedHolderServiceServer()
+}
+
+func RegisterHolderServiceServer(s grpc.ServiceRegistrar, srv HolderServiceServer) {
+	// If the following call panics, it indicates UnimplementedHolderServiceServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&HolderService_ServiceDesc, srv)
+}
+
+func _HolderService_Credit_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CreditRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(HolderServiceServer).Credit(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: HolderService_Credit_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(HolderServiceServer).Credit(ctx, req.(*CreditRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _HolderService_ListUsedIds_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListUsedIdsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(HolderServiceServer).ListUsedIds(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: HolderService_ListUsedIds_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(HolderServiceServer).ListUsedIds(ctx, req.(*ListUsedIdsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// HolderService_ServiceDesc is the grpc.ServiceDesc for HolderService service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var HolderService_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "holdfast.v1.HolderService",
+	HandlerType: (*HolderServiceServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "Credit",
+			Handler:    _HolderService_Credit_Handler,
+		},
+		{
+			MethodName: "ListUsedIds",
+			Handler:    _HolderService_ListUsedIds_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "holdfast/v1/core.proto",
+}

@@ -120,6 +120,7 @@ type FollowResponse struct {
 	//	*FollowResponse_RolledBack
 	//	*FollowResponse_Creditable
 	//	*FollowResponse_CaughtUp
+	//	*FollowResponse_Policy
 	Item          isFollowResponse_Item `protobuf_oneof:"item"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -223,6 +224,15 @@ func (x *FollowResponse) GetCaughtUp() *CaughtUp {
 	return nil
 }
 
+func (x *FollowResponse) GetPolicy() *Policy {
+	if x != nil {
+		if x, ok := x.Item.(*FollowResponse_Policy); ok {
+			return x.Policy
+		}
+	}
+	return nil
+}
+
 type isFollowResponse_Item interface {
 	isFollowResponse_Item()
 }
@@ -257,6 +267,11 @@ type FollowResponse_CaughtUp struct {
 	CaughtUp *CaughtUp `protobuf:"bytes,7,opt,name=caught_up,json=caughtUp,proto3,oneof"`
 }
 
+type FollowResponse_Policy struct {
+	// What Holdfast rejects beyond the matching rules.
+	Policy *Policy `protobuf:"bytes,8,opt,name=policy,proto3,oneof"`
+}
+
 func (*FollowResponse_Records) isFollowResponse_Item() {}
 
 func (*FollowResponse_Transitions) isFollowResponse_Item() {}
@@ -268,6 +283,8 @@ func (*FollowResponse_RolledBack) isFollowResponse_Item() {}
 func (*FollowResponse_Creditable) isFollowResponse_Item() {}
 
 func (*FollowResponse_CaughtUp) isFollowResponse_Item() {}
+
+func (*FollowResponse_Policy) isFollowResponse_Item() {}
 
 // Records is a page of the state at the end of a sealed batch. Within a snapshot, a record follows those it refers to.
 type Records struct {
@@ -771,7 +788,10 @@ func (x *RolledBack) GetReason() string {
 type Creditable struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The entries, by rising index. The account is the one that has the address, or 0 if there is none yet.
-	Deposits      []*Deposit `protobuf:"bytes,1,rep,name=deposits,proto3" json:"deposits,omitempty"`
+	Deposits []*Deposit `protobuf:"bytes,1,rep,name=deposits,proto3" json:"deposits,omitempty"`
+	// Index of the entry after them, if it is an exit request or a deposit that is returned, and is due. A holder in
+	// checked mode under protocol 2 passes it to HolderService.Credit.
+	ForcedInbox   *uint64 `protobuf:"varint,2,opt,name=forced_inbox,json=forcedInbox,proto3,oneof" json:"forced_inbox,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -813,8 +833,227 @@ func (x *Creditable) GetDeposits() []*Deposit {
 	return nil
 }
 
-// CaughtUp comes when a reader first reaches the replica's newest state, whenever the lease changes, and every second
-// after that. The first one covers everything that was acknowledged before the call.
+func (x *Creditable) GetForcedInbox() uint64 {
+	if x != nil && x.ForcedInbox != nil {
+		return *x.ForcedInbox
+	}
+	return 0
+}
+
+// Policy has what decides the rejections that a core's own state does not. It comes before each CaughtUp, describes the
+// state at the mark, and replaces the one before it. A holder in checked mode applies it before its core sees a
+// transition; other readers may ignore the item.
+type Policy struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The log's clock.
+	TimeMs int64 `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	// Program version of the open batch. Below 2, transfer and open_account are malformed.
+	ProgramVersion uint32 `protobuf:"varint,2,opt,name=program_version,json=programVersion,proto3" json:"program_version,omitempty"`
+	// Address of the contract, 20 bytes. A withdrawal to it, or an account for it, is an invalid_address.
+	Contract []byte `protobuf:"bytes,3,opt,name=contract,proto3" json:"contract,omitempty"`
+	// Whether the state has its most records, so that a transition that exists to add one is rejected as state_full.
+	StateFull bool `protobuf:"varint,4,opt,name=state_full,json=stateFull,proto3" json:"state_full,omitempty"`
+	// The assets that have a daily withdrawal limit, by id.
+	Withdrawals []*WithdrawalAllowance `protobuf:"bytes,5,rep,name=withdrawals,proto3" json:"withdrawals,omitempty"`
+	// With refuse_used_ids_ms, an order with a client id needs one of these quotas to have space for it.
+	UsedIdQuotas  []*UsedIdQuota `protobuf:"bytes,6,rep,name=used_id_quotas,json=usedIdQuotas,proto3" json:"used_id_quotas,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Policy) Reset() {
+	*x = Policy{}
+	mi := &file_holdfast_v1_stream_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Policy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Policy) ProtoMessage() {}
+
+func (x *Policy) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_stream_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Policy.ProtoReflect.Descriptor instead.
+func (*Policy) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_stream_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Policy) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *Policy) GetProgramVersion() uint32 {
+	if x != nil {
+		return x.ProgramVersion
+	}
+	return 0
+}
+
+func (x *Policy) GetContract() []byte {
+	if x != nil {
+		return x.Contract
+	}
+	return nil
+}
+
+func (x *Policy) GetStateFull() bool {
+	if x != nil {
+		return x.StateFull
+	}
+	return false
+}
+
+func (x *Policy) GetWithdrawals() []*WithdrawalAllowance {
+	if x != nil {
+		return x.Withdrawals
+	}
+	return nil
+}
+
+func (x *Policy) GetUsedIdQuotas() []*UsedIdQuota {
+	if x != nil {
+		return x.UsedIdQuotas
+	}
+	return nil
+}
+
+// WithdrawalAllowance is what is left of an asset's daily withdrawal limit.
+type WithdrawalAllowance struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The asset.
+	Asset uint32 `protobuf:"varint,1,opt,name=asset,proto3" json:"asset,omitempty"`
+	// The limit.
+	Daily uint64 `protobuf:"varint,2,opt,name=daily,proto3" json:"daily,omitempty"`
+	// How much may be withdrawn after the mark. Only withdrawals and an operator reduce it.
+	Available     uint64 `protobuf:"varint,3,opt,name=available,proto3" json:"available,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WithdrawalAllowance) Reset() {
+	*x = WithdrawalAllowance{}
+	mi := &file_holdfast_v1_stream_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WithdrawalAllowance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WithdrawalAllowance) ProtoMessage() {}
+
+func (x *WithdrawalAllowance) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_stream_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WithdrawalAllowance.ProtoReflect.Descriptor instead.
+func (*WithdrawalAllowance) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_stream_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *WithdrawalAllowance) GetAsset() uint32 {
+	if x != nil {
+		return x.Asset
+	}
+	return 0
+}
+
+func (x *WithdrawalAllowance) GetDaily() uint64 {
+	if x != nil {
+		return x.Daily
+	}
+	return 0
+}
+
+func (x *WithdrawalAllowance) GetAvailable() uint64 {
+	if x != nil {
+		return x.Available
+	}
+	return 0
+}
+
+// UsedIdQuota has space for another id while both counts of used ids are below its bounds.
+type UsedIdQuota struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Bound on the ids of all accounts together.
+	Total uint32 `protobuf:"varint,1,opt,name=total,proto3" json:"total,omitempty"`
+	// Bound on the ids of the order's account.
+	OfAccount     uint32 `protobuf:"varint,2,opt,name=of_account,json=ofAccount,proto3" json:"of_account,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UsedIdQuota) Reset() {
+	*x = UsedIdQuota{}
+	mi := &file_holdfast_v1_stream_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UsedIdQuota) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UsedIdQuota) ProtoMessage() {}
+
+func (x *UsedIdQuota) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_stream_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UsedIdQuota.ProtoReflect.Descriptor instead.
+func (*UsedIdQuota) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_stream_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *UsedIdQuota) GetTotal() uint32 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *UsedIdQuota) GetOfAccount() uint32 {
+	if x != nil {
+		return x.OfAccount
+	}
+	return 0
+}
+
+// CaughtUp comes when a reader first reaches the replica's newest state, whenever the lease or a limit changes, and every
+// second after that. The first one covers everything that was acknowledged before the call.
 type CaughtUp struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Checksums of the state at the mark.
@@ -827,7 +1066,7 @@ type CaughtUp struct {
 
 func (x *CaughtUp) Reset() {
 	*x = CaughtUp{}
-	mi := &file_holdfast_v1_stream_proto_msgTypes[10]
+	mi := &file_holdfast_v1_stream_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -839,7 +1078,7 @@ func (x *CaughtUp) String() string {
 func (*CaughtUp) ProtoMessage() {}
 
 func (x *CaughtUp) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_stream_proto_msgTypes[10]
+	mi := &file_holdfast_v1_stream_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -852,7 +1091,7 @@ func (x *CaughtUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaughtUp.ProtoReflect.Descriptor instead.
 func (*CaughtUp) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_stream_proto_rawDescGZIP(), []int{10}
+	return file_holdfast_v1_stream_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CaughtUp) GetChecksums() *Checksums {
@@ -880,7 +1119,7 @@ const file_holdfast_v1_stream_proto_rawDesc = "" +
 	"\ffrom_time_ms\x18\x03 \x01(\x03R\n" +
 	"fromTimeMs\x12#\n" +
 	"\rwith_receipts\x18\x04 \x01(\bR\fwithReceipts\x12%\n" +
-	"\x0esnapshot_batch\x18\x05 \x01(\x04R\rsnapshotBatch\"\x99\x03\n" +
+	"\x0esnapshot_batch\x18\x05 \x01(\x04R\rsnapshotBatch\"\xc8\x03\n" +
 	"\x0eFollowResponse\x12+\n" +
 	"\x04mark\x18\x01 \x01(\v2\x17.holdfast.v1.StreamMarkR\x04mark\x120\n" +
 	"\arecords\x18\x02 \x01(\v2\x14.holdfast.v1.RecordsH\x00R\arecords\x12D\n" +
@@ -891,7 +1130,8 @@ const file_holdfast_v1_stream_proto_rawDesc = "" +
 	"\n" +
 	"creditable\x18\x06 \x01(\v2\x17.holdfast.v1.CreditableH\x00R\n" +
 	"creditable\x124\n" +
-	"\tcaught_up\x18\a \x01(\v2\x15.holdfast.v1.CaughtUpH\x00R\bcaughtUpB\x06\n" +
+	"\tcaught_up\x18\a \x01(\v2\x15.holdfast.v1.CaughtUpH\x00R\bcaughtUp\x12-\n" +
+	"\x06policy\x18\b \x01(\v2\x13.holdfast.v1.PolicyH\x00R\x06policyB\x06\n" +
 	"\x04item\"\xf8\x02\n" +
 	"\aRecords\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\bR\x05first\x12\x12\n" +
@@ -931,10 +1171,28 @@ const file_holdfast_v1_stream_proto_rawDesc = "" +
 	"\vto_sequence\x18\x01 \x01(\x04R\n" +
 	"toSequence\x12\x19\n" +
 	"\bto_batch\x18\x02 \x01(\x04R\atoBatch\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\">\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"w\n" +
 	"\n" +
 	"Creditable\x120\n" +
-	"\bdeposits\x18\x01 \x03(\v2\x14.holdfast.v1.DepositR\bdeposits\"j\n" +
+	"\bdeposits\x18\x01 \x03(\v2\x14.holdfast.v1.DepositR\bdeposits\x12&\n" +
+	"\fforced_inbox\x18\x02 \x01(\x04H\x00R\vforcedInbox\x88\x01\x01B\x0f\n" +
+	"\r_forced_inbox\"\x89\x02\n" +
+	"\x06Policy\x12\x17\n" +
+	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12'\n" +
+	"\x0fprogram_version\x18\x02 \x01(\rR\x0eprogramVersion\x12\x1a\n" +
+	"\bcontract\x18\x03 \x01(\fR\bcontract\x12\x1d\n" +
+	"\n" +
+	"state_full\x18\x04 \x01(\bR\tstateFull\x12B\n" +
+	"\vwithdrawals\x18\x05 \x03(\v2 .holdfast.v1.WithdrawalAllowanceR\vwithdrawals\x12>\n" +
+	"\x0eused_id_quotas\x18\x06 \x03(\v2\x18.holdfast.v1.UsedIdQuotaR\fusedIdQuotas\"_\n" +
+	"\x13WithdrawalAllowance\x12\x14\n" +
+	"\x05asset\x18\x01 \x01(\rR\x05asset\x12\x14\n" +
+	"\x05daily\x18\x02 \x01(\x04R\x05daily\x12\x1c\n" +
+	"\tavailable\x18\x03 \x01(\x04R\tavailable\"B\n" +
+	"\vUsedIdQuota\x12\x14\n" +
+	"\x05total\x18\x01 \x01(\rR\x05total\x12\x1d\n" +
+	"\n" +
+	"of_account\x18\x02 \x01(\rR\tofAccount\"j\n" +
 	"\bCaughtUp\x124\n" +
 	"\tchecksums\x18\x01 \x01(\v2\x16.holdfast.v1.ChecksumsR\tchecksums\x12(\n" +
 	"\x05lease\x18\x02 \x01(\v2\x12.holdfast.v1.LeaseR\x05lease2T\n" +
@@ -953,7 +1211,7 @@ func file_holdfast_v1_stream_proto_rawDescGZIP() []byte {
 	return file_holdfast_v1_stream_proto_rawDescData
 }
 
-var file_holdfast_v1_stream_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_holdfast_v1_stream_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_holdfast_v1_stream_proto_goTypes = []any{
 	(*FollowRequest)(nil),       // 0: holdfast.v1.FollowRequest
 	(*FollowResponse)(nil),      // 1: holdfast.v1.FollowResponse
@@ -965,50 +1223,56 @@ var file_holdfast_v1_stream_proto_goTypes = []any{
 	(*Sealed)(nil),              // 7: holdfast.v1.Sealed
 	(*RolledBack)(nil),          // 8: holdfast.v1.RolledBack
 	(*Creditable)(nil),          // 9: holdfast.v1.Creditable
-	(*CaughtUp)(nil),            // 10: holdfast.v1.CaughtUp
-	(*StreamMark)(nil),          // 11: holdfast.v1.StreamMark
-	(*Asset)(nil),               // 12: holdfast.v1.Asset
-	(*Market)(nil),              // 13: holdfast.v1.Market
-	(*Account)(nil),             // 14: holdfast.v1.Account
-	(*Balance)(nil),             // 15: holdfast.v1.Balance
-	(*Order)(nil),               // 16: holdfast.v1.Order
-	(*Transition)(nil),          // 17: holdfast.v1.Transition
-	(*Receipt)(nil),             // 18: holdfast.v1.Receipt
-	(*Checksums)(nil),           // 19: holdfast.v1.Checksums
-	(*Deposit)(nil),             // 20: holdfast.v1.Deposit
-	(*Lease)(nil),               // 21: holdfast.v1.Lease
+	(*Policy)(nil),              // 10: holdfast.v1.Policy
+	(*WithdrawalAllowance)(nil), // 11: holdfast.v1.WithdrawalAllowance
+	(*UsedIdQuota)(nil),         // 12: holdfast.v1.UsedIdQuota
+	(*CaughtUp)(nil),            // 13: holdfast.v1.CaughtUp
+	(*StreamMark)(nil),          // 14: holdfast.v1.StreamMark
+	(*Asset)(nil),               // 15: holdfast.v1.Asset
+	(*Market)(nil),              // 16: holdfast.v1.Market
+	(*Account)(nil),             // 17: holdfast.v1.Account
+	(*Balance)(nil),             // 18: holdfast.v1.Balance
+	(*Order)(nil),               // 19: holdfast.v1.Order
+	(*Transition)(nil),          // 20: holdfast.v1.Transition
+	(*Receipt)(nil),             // 21: holdfast.v1.Receipt
+	(*Checksums)(nil),           // 22: holdfast.v1.Checksums
+	(*Deposit)(nil),             // 23: holdfast.v1.Deposit
+	(*Lease)(nil),               // 24: holdfast.v1.Lease
 }
 var file_holdfast_v1_stream_proto_depIdxs = []int32{
-	11, // 0: holdfast.v1.FollowRequest.after:type_name -> holdfast.v1.StreamMark
-	11, // 1: holdfast.v1.FollowResponse.mark:type_name -> holdfast.v1.StreamMark
+	14, // 0: holdfast.v1.FollowRequest.after:type_name -> holdfast.v1.StreamMark
+	14, // 1: holdfast.v1.FollowResponse.mark:type_name -> holdfast.v1.StreamMark
 	2,  // 2: holdfast.v1.FollowResponse.records:type_name -> holdfast.v1.Records
 	5,  // 3: holdfast.v1.FollowResponse.transitions:type_name -> holdfast.v1.AcceptedTransitions
 	7,  // 4: holdfast.v1.FollowResponse.sealed:type_name -> holdfast.v1.Sealed
 	8,  // 5: holdfast.v1.FollowResponse.rolled_back:type_name -> holdfast.v1.RolledBack
 	9,  // 6: holdfast.v1.FollowResponse.creditable:type_name -> holdfast.v1.Creditable
-	10, // 7: holdfast.v1.FollowResponse.caught_up:type_name -> holdfast.v1.CaughtUp
-	12, // 8: holdfast.v1.Records.assets:type_name -> holdfast.v1.Asset
-	13, // 9: holdfast.v1.Records.markets:type_name -> holdfast.v1.Market
-	14, // 10: holdfast.v1.Records.accounts:type_name -> holdfast.v1.Account
-	3,  // 11: holdfast.v1.Records.balances:type_name -> holdfast.v1.AccountBalance
-	4,  // 12: holdfast.v1.Records.orders:type_name -> holdfast.v1.RestingOrder
-	7,  // 13: holdfast.v1.Records.sealed:type_name -> holdfast.v1.Sealed
-	15, // 14: holdfast.v1.AccountBalance.balance:type_name -> holdfast.v1.Balance
-	16, // 15: holdfast.v1.RestingOrder.order:type_name -> holdfast.v1.Order
-	6,  // 16: holdfast.v1.AcceptedTransitions.accepted:type_name -> holdfast.v1.AcceptedTransition
-	17, // 17: holdfast.v1.AcceptedTransition.transition:type_name -> holdfast.v1.Transition
-	18, // 18: holdfast.v1.AcceptedTransition.receipt:type_name -> holdfast.v1.Receipt
-	19, // 19: holdfast.v1.Sealed.checksums:type_name -> holdfast.v1.Checksums
-	20, // 20: holdfast.v1.Creditable.deposits:type_name -> holdfast.v1.Deposit
-	19, // 21: holdfast.v1.CaughtUp.checksums:type_name -> holdfast.v1.Checksums
-	21, // 22: holdfast.v1.CaughtUp.lease:type_name -> holdfast.v1.Lease
-	0,  // 23: holdfast.v1.StreamService.Follow:input_type -> holdfast.v1.FollowRequest
-	1,  // 24: holdfast.v1.StreamService.Follow:output_type -> holdfast.v1.FollowResponse
-	24, // [24:25] is the sub-list for method output_type
-	23, // [23:24] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	13, // 7: holdfast.v1.FollowResponse.caught_up:type_name -> holdfast.v1.CaughtUp
+	10, // 8: holdfast.v1.FollowResponse.policy:type_name -> holdfast.v1.Policy
+	15, // 9: holdfast.v1.Records.assets:type_name -> holdfast.v1.Asset
+	16, // 10: holdfast.v1.Records.markets:type_name -> holdfast.v1.Market
+	17, // 11: holdfast.v1.Records.accounts:type_name -> holdfast.v1.Account
+	3,  // 12: holdfast.v1.Records.balances:type_name -> holdfast.v1.AccountBalance
+	4,  // 13: holdfast.v1.Records.orders:type_name -> holdfast.v1.RestingOrder
+	7,  // 14: holdfast.v1.Records.sealed:type_name -> holdfast.v1.Sealed
+	18, // 15: holdfast.v1.AccountBalance.balance:type_name -> holdfast.v1.Balance
+	19, // 16: holdfast.v1.RestingOrder.order:type_name -> holdfast.v1.Order
+	6,  // 17: holdfast.v1.AcceptedTransitions.accepted:type_name -> holdfast.v1.AcceptedTransition
+	20, // 18: holdfast.v1.AcceptedTransition.transition:type_name -> holdfast.v1.Transition
+	21, // 19: holdfast.v1.AcceptedTransition.receipt:type_name -> holdfast.v1.Receipt
+	22, // 20: holdfast.v1.Sealed.checksums:type_name -> holdfast.v1.Checksums
+	23, // 21: holdfast.v1.Creditable.deposits:type_name -> holdfast.v1.Deposit
+	11, // 22: holdfast.v1.Policy.withdrawals:type_name -> holdfast.v1.WithdrawalAllowance
+	12, // 23: holdfast.v1.Policy.used_id_quotas:type_name -> holdfast.v1.UsedIdQuota
+	22, // 24: holdfast.v1.CaughtUp.checksums:type_name -> holdfast.v1.Checksums
+	24, // 25: holdfast.v1.CaughtUp.lease:type_name -> holdfast.v1.Lease
+	0,  // 26: holdfast.v1.StreamService.Follow:input_type -> holdfast.v1.FollowRequest
+	1,  // 27: holdfast.v1.StreamService.Follow:output_type -> holdfast.v1.FollowResponse
+	27, // [27:28] is the sub-list for method output_type
+	26, // [26:27] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_stream_proto_init() }
@@ -1026,14 +1290,16 @@ func file_holdfast_v1_stream_proto_init() {
 		(*FollowResponse_RolledBack)(nil),
 		(*FollowResponse_Creditable)(nil),
 		(*FollowResponse_CaughtUp)(nil),
+		(*FollowResponse_Policy)(nil),
 	}
+	file_holdfast_v1_stream_proto_msgTypes[9].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_stream_proto_rawDesc), len(file_holdfast_v1_stream_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

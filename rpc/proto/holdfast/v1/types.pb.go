@@ -2484,8 +2484,12 @@ type Claim struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Checksums of the core's state after the transition.
 	Checksums *Checksums `protobuf:"bytes,1,opt,name=checksums,proto3" json:"checksums,omitempty"`
-	// Whether the core accepted the transition. A transition that changed nothing counts as rejected.
-	Accepted      bool `protobuf:"varint,2,opt,name=accepted,proto3" json:"accepted,omitempty"`
+	// Whether the core accepted the transition by the matching rules, so that it takes an accepted sequence.
+	Accepted bool `protobuf:"varint,2,opt,name=accepted,proto3" json:"accepted,omitempty"`
+	// Under protocol 2, in place of the other fields: the holder has rejected the transition before its core saw it.
+	// Holdfast does not execute it, and gives it a receipt with this code: malformed (1), duplicate_client_id (14),
+	// invalid_address (27), state_full (32), withdrawal_limit (36) or client_id_quota (64).
+	Rejection     uint32 `protobuf:"varint,3,opt,name=rejection,proto3" json:"rejection,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2532,6 +2536,13 @@ func (x *Claim) GetAccepted() bool {
 		return x.Accepted
 	}
 	return false
+}
+
+func (x *Claim) GetRejection() uint32 {
+	if x != nil {
+		return x.Rejection
+	}
+	return 0
 }
 
 // Checksums summarize a state in a form that any trading core can compute. deploy/manual/reference/formats.md specifies them.
@@ -3610,10 +3621,11 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\n" +
 	"transition\x18\x02 \x01(\v2\x17.holdfast.v1.TransitionR\n" +
 	"transition\x12(\n" +
-	"\x05claim\x18\x03 \x01(\v2\x12.holdfast.v1.ClaimR\x05claim\"Y\n" +
+	"\x05claim\x18\x03 \x01(\v2\x12.holdfast.v1.ClaimR\x05claim\"w\n" +
 	"\x05Claim\x124\n" +
 	"\tchecksums\x18\x01 \x01(\v2\x16.holdfast.v1.ChecksumsR\tchecksums\x12\x1a\n" +
-	"\baccepted\x18\x02 \x01(\bR\baccepted\"H\n" +
+	"\baccepted\x18\x02 \x01(\bR\baccepted\x12\x1c\n" +
+	"\trejection\x18\x03 \x01(\rR\trejection\"H\n" +
 	"\tChecksums\x12\x16\n" +
 	"\x06orders\x18\x01 \x01(\x06R\x06orders\x12\x19\n" +
 	"\x05funds\x18\x02 \x01(\x06H\x00R\x05funds\x88\x01\x01B\b\n" +

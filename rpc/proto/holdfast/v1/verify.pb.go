@@ -1605,9 +1605,11 @@ type Cores struct {
 	// Name of the core whose attestations move the attested head; empty if there is none.
 	Counted string `protobuf:"bytes,2,opt,name=counted,proto3" json:"counted,omitempty"`
 	// The newest attestation of each core, standbys included, sorted by name. At most 16 are kept.
-	Attestations  []*Attestation `protobuf:"bytes,3,rep,name=attestations,proto3" json:"attestations,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Attestations []*Attestation `protobuf:"bytes,3,rep,name=attestations,proto3" json:"attestations,omitempty"`
+	// The newest attestation or claim of any core that differed; not set if none has. The audit trail has the earlier ones.
+	LastDifference *CoreDifference `protobuf:"bytes,4,opt,name=last_difference,json=lastDifference,proto3" json:"last_difference,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Cores) Reset() {
@@ -1661,6 +1663,86 @@ func (x *Cores) GetAttestations() []*Attestation {
 	return nil
 }
 
+func (x *Cores) GetLastDifference() *CoreDifference {
+	if x != nil {
+		return x.LastDifference
+	}
+	return nil
+}
+
+// CoreDifference is an attestation or a claim that differed from Holdfast's result.
+type CoreDifference struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Name of the core.
+	Core string `protobuf:"bytes,1,opt,name=core,proto3" json:"core,omitempty"`
+	// The batch that it attested, or that was open.
+	Batch uint64 `protobuf:"varint,2,opt,name=batch,proto3" json:"batch,omitempty"`
+	// Both results, for people.
+	Detail string `protobuf:"bytes,3,opt,name=detail,proto3" json:"detail,omitempty"`
+	// When it was recorded, by the log's clock.
+	TimeMs        int64 `protobuf:"varint,4,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CoreDifference) Reset() {
+	*x = CoreDifference{}
+	mi := &file_holdfast_v1_verify_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CoreDifference) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CoreDifference) ProtoMessage() {}
+
+func (x *CoreDifference) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_verify_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CoreDifference.ProtoReflect.Descriptor instead.
+func (*CoreDifference) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *CoreDifference) GetCore() string {
+	if x != nil {
+		return x.Core
+	}
+	return ""
+}
+
+func (x *CoreDifference) GetBatch() uint64 {
+	if x != nil {
+		return x.Batch
+	}
+	return 0
+}
+
+func (x *CoreDifference) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
+func (x *CoreDifference) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
 // Attestation is the result of a core's newest call of Attest.
 type Attestation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1678,7 +1760,7 @@ type Attestation struct {
 
 func (x *Attestation) Reset() {
 	*x = Attestation{}
-	mi := &file_holdfast_v1_verify_proto_msgTypes[20]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1690,7 +1772,7 @@ func (x *Attestation) String() string {
 func (*Attestation) ProtoMessage() {}
 
 func (x *Attestation) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_verify_proto_msgTypes[20]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1703,7 +1785,7 @@ func (x *Attestation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attestation.ProtoReflect.Descriptor instead.
 func (*Attestation) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{20}
+	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Attestation) GetCore() string {
@@ -1757,7 +1839,7 @@ type Withdrawal struct {
 
 func (x *Withdrawal) Reset() {
 	*x = Withdrawal{}
-	mi := &file_holdfast_v1_verify_proto_msgTypes[21]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1769,7 +1851,7 @@ func (x *Withdrawal) String() string {
 func (*Withdrawal) ProtoMessage() {}
 
 func (x *Withdrawal) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_verify_proto_msgTypes[21]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1782,7 +1864,7 @@ func (x *Withdrawal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Withdrawal.ProtoReflect.Descriptor instead.
 func (*Withdrawal) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{21}
+	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Withdrawal) GetIndex() uint64 {
@@ -1851,7 +1933,7 @@ type ListWithdrawalsRequest struct {
 
 func (x *ListWithdrawalsRequest) Reset() {
 	*x = ListWithdrawalsRequest{}
-	mi := &file_holdfast_v1_verify_proto_msgTypes[22]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1863,7 +1945,7 @@ func (x *ListWithdrawalsRequest) String() string {
 func (*ListWithdrawalsRequest) ProtoMessage() {}
 
 func (x *ListWithdrawalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_verify_proto_msgTypes[22]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1876,7 +1958,7 @@ func (x *ListWithdrawalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWithdrawalsRequest.ProtoReflect.Descriptor instead.
 func (*ListWithdrawalsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{22}
+	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListWithdrawalsRequest) GetAddress() []byte {
@@ -1922,7 +2004,7 @@ type ListWithdrawalsResponse struct {
 
 func (x *ListWithdrawalsResponse) Reset() {
 	*x = ListWithdrawalsResponse{}
-	mi := &file_holdfast_v1_verify_proto_msgTypes[23]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1934,7 +2016,7 @@ func (x *ListWithdrawalsResponse) String() string {
 func (*ListWithdrawalsResponse) ProtoMessage() {}
 
 func (x *ListWithdrawalsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_verify_proto_msgTypes[23]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1947,7 +2029,7 @@ func (x *ListWithdrawalsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWithdrawalsResponse.ProtoReflect.Descriptor instead.
 func (*ListWithdrawalsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{23}
+	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListWithdrawalsResponse) GetWithdrawals() []*Withdrawal {
@@ -1984,7 +2066,7 @@ type ProveWithdrawalRequest struct {
 
 func (x *ProveWithdrawalRequest) Reset() {
 	*x = ProveWithdrawalRequest{}
-	mi := &file_holdfast_v1_verify_proto_msgTypes[24]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1996,7 +2078,7 @@ func (x *ProveWithdrawalRequest) String() string {
 func (*ProveWithdrawalRequest) ProtoMessage() {}
 
 func (x *ProveWithdrawalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_verify_proto_msgTypes[24]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2009,7 +2091,7 @@ func (x *ProveWithdrawalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProveWithdrawalRequest.ProtoReflect.Descriptor instead.
 func (*ProveWithdrawalRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{24}
+	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ProveWithdrawalRequest) GetIndex() uint64 {
@@ -2044,7 +2126,7 @@ type ProveWithdrawalResponse struct {
 
 func (x *ProveWithdrawalResponse) Reset() {
 	*x = ProveWithdrawalResponse{}
-	mi := &file_holdfast_v1_verify_proto_msgTypes[25]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2056,7 +2138,7 @@ func (x *ProveWithdrawalResponse) String() string {
 func (*ProveWithdrawalResponse) ProtoMessage() {}
 
 func (x *ProveWithdrawalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_verify_proto_msgTypes[25]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2069,7 +2151,7 @@ func (x *ProveWithdrawalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProveWithdrawalResponse.ProtoReflect.Descriptor instead.
 func (*ProveWithdrawalResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{25}
+	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ProveWithdrawalResponse) GetWithdrawal() *Withdrawal {
@@ -2218,11 +2300,17 @@ const file_holdfast_v1_verify_proto_rawDesc = "" +
 	"\bposition\x18\b \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12#\n" +
 	"\rl1_configured\x18\t \x01(\bR\fl1Configured\x12(\n" +
 	"\x05cores\x18\n" +
-	" \x01(\v2\x12.holdfast.v1.CoresR\x05cores\"{\n" +
+	" \x01(\v2\x12.holdfast.v1.CoresR\x05cores\"\xc1\x01\n" +
 	"\x05Cores\x12\x1a\n" +
 	"\brequired\x18\x01 \x01(\bR\brequired\x12\x18\n" +
 	"\acounted\x18\x02 \x01(\tR\acounted\x12<\n" +
-	"\fattestations\x18\x03 \x03(\v2\x18.holdfast.v1.AttestationR\fattestations\"f\n" +
+	"\fattestations\x18\x03 \x03(\v2\x18.holdfast.v1.AttestationR\fattestations\x12D\n" +
+	"\x0flast_difference\x18\x04 \x01(\v2\x1b.holdfast.v1.CoreDifferenceR\x0elastDifference\"k\n" +
+	"\x0eCoreDifference\x12\x12\n" +
+	"\x04core\x18\x01 \x01(\tR\x04core\x12\x14\n" +
+	"\x05batch\x18\x02 \x01(\x04R\x05batch\x12\x16\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\x12\x17\n" +
+	"\atime_ms\x18\x04 \x01(\x03R\x06timeMs\"f\n" +
 	"\vAttestation\x12\x12\n" +
 	"\x04core\x18\x01 \x01(\tR\x04core\x12\x14\n" +
 	"\x05batch\x18\x02 \x01(\x04R\x05batch\x12\x14\n" +
@@ -2292,7 +2380,7 @@ func file_holdfast_v1_verify_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_v1_verify_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_holdfast_v1_verify_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_holdfast_v1_verify_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_holdfast_v1_verify_proto_goTypes = []any{
 	(VerdictKind)(0),                // 0: holdfast.v1.VerdictKind
 	(*RecordKey)(nil),               // 1: holdfast.v1.RecordKey
@@ -2315,76 +2403,78 @@ var file_holdfast_v1_verify_proto_goTypes = []any{
 	(*Anchor)(nil),                  // 18: holdfast.v1.Anchor
 	(*LayersResponse)(nil),          // 19: holdfast.v1.LayersResponse
 	(*Cores)(nil),                   // 20: holdfast.v1.Cores
-	(*Attestation)(nil),             // 21: holdfast.v1.Attestation
-	(*Withdrawal)(nil),              // 22: holdfast.v1.Withdrawal
-	(*ListWithdrawalsRequest)(nil),  // 23: holdfast.v1.ListWithdrawalsRequest
-	(*ListWithdrawalsResponse)(nil), // 24: holdfast.v1.ListWithdrawalsResponse
-	(*ProveWithdrawalRequest)(nil),  // 25: holdfast.v1.ProveWithdrawalRequest
-	(*ProveWithdrawalResponse)(nil), // 26: holdfast.v1.ProveWithdrawalResponse
-	(Side)(0),                       // 27: holdfast.v1.Side
-	(Head)(0),                       // 28: holdfast.v1.Head
-	(*Proof)(nil),                   // 29: holdfast.v1.Proof
-	(*Position)(nil),                // 30: holdfast.v1.Position
-	(*Solvency)(nil),                // 31: holdfast.v1.Solvency
-	(*ContractChanges)(nil),         // 32: holdfast.v1.ContractChanges
-	(*Heads)(nil),                   // 33: holdfast.v1.Heads
-	(*CheckAssetRequest)(nil),       // 34: holdfast.v1.CheckAssetRequest
-	(*CheckAssetResponse)(nil),      // 35: holdfast.v1.CheckAssetResponse
+	(*CoreDifference)(nil),          // 21: holdfast.v1.CoreDifference
+	(*Attestation)(nil),             // 22: holdfast.v1.Attestation
+	(*Withdrawal)(nil),              // 23: holdfast.v1.Withdrawal
+	(*ListWithdrawalsRequest)(nil),  // 24: holdfast.v1.ListWithdrawalsRequest
+	(*ListWithdrawalsResponse)(nil), // 25: holdfast.v1.ListWithdrawalsResponse
+	(*ProveWithdrawalRequest)(nil),  // 26: holdfast.v1.ProveWithdrawalRequest
+	(*ProveWithdrawalResponse)(nil), // 27: holdfast.v1.ProveWithdrawalResponse
+	(Side)(0),                       // 28: holdfast.v1.Side
+	(Head)(0),                       // 29: holdfast.v1.Head
+	(*Proof)(nil),                   // 30: holdfast.v1.Proof
+	(*Position)(nil),                // 31: holdfast.v1.Position
+	(*Solvency)(nil),                // 32: holdfast.v1.Solvency
+	(*ContractChanges)(nil),         // 33: holdfast.v1.ContractChanges
+	(*Heads)(nil),                   // 34: holdfast.v1.Heads
+	(*CheckAssetRequest)(nil),       // 35: holdfast.v1.CheckAssetRequest
+	(*CheckAssetResponse)(nil),      // 36: holdfast.v1.CheckAssetResponse
 }
 var file_holdfast_v1_verify_proto_depIdxs = []int32{
 	2,  // 0: holdfast.v1.RecordKey.balance:type_name -> holdfast.v1.BalanceKey
 	3,  // 1: holdfast.v1.RecordKey.order:type_name -> holdfast.v1.OrderKey
-	27, // 2: holdfast.v1.OrderKey.side:type_name -> holdfast.v1.Side
-	28, // 3: holdfast.v1.ProveRequest.head:type_name -> holdfast.v1.Head
+	28, // 2: holdfast.v1.OrderKey.side:type_name -> holdfast.v1.Side
+	29, // 3: holdfast.v1.ProveRequest.head:type_name -> holdfast.v1.Head
 	1,  // 4: holdfast.v1.ProveRequest.keys:type_name -> holdfast.v1.RecordKey
 	4,  // 5: holdfast.v1.ProveRequest.range:type_name -> holdfast.v1.KeyRange
-	29, // 6: holdfast.v1.ProveResponse.proof:type_name -> holdfast.v1.Proof
-	30, // 7: holdfast.v1.ProveResponse.position:type_name -> holdfast.v1.Position
-	29, // 8: holdfast.v1.VerifyProofRequest.proof:type_name -> holdfast.v1.Proof
+	30, // 6: holdfast.v1.ProveResponse.proof:type_name -> holdfast.v1.Proof
+	31, // 7: holdfast.v1.ProveResponse.position:type_name -> holdfast.v1.Position
+	30, // 8: holdfast.v1.VerifyProofRequest.proof:type_name -> holdfast.v1.Proof
 	8,  // 9: holdfast.v1.VerifyProofResponse.records:type_name -> holdfast.v1.ProvenRecord
-	30, // 10: holdfast.v1.VerifyProofResponse.position:type_name -> holdfast.v1.Position
-	30, // 11: holdfast.v1.VerifyAnchorResponse.position:type_name -> holdfast.v1.Position
+	31, // 10: holdfast.v1.VerifyProofResponse.position:type_name -> holdfast.v1.Position
+	31, // 11: holdfast.v1.VerifyAnchorResponse.position:type_name -> holdfast.v1.Position
 	0,  // 12: holdfast.v1.Verdict.kind:type_name -> holdfast.v1.VerdictKind
 	13, // 13: holdfast.v1.ConsistencyResponse.verdicts:type_name -> holdfast.v1.Verdict
-	30, // 14: holdfast.v1.ConsistencyResponse.position:type_name -> holdfast.v1.Position
-	31, // 15: holdfast.v1.ConsistencyResponse.solvency:type_name -> holdfast.v1.Solvency
-	32, // 16: holdfast.v1.ConsistencyResponse.contract_changes:type_name -> holdfast.v1.ContractChanges
-	28, // 17: holdfast.v1.Lag.head:type_name -> holdfast.v1.Head
-	33, // 18: holdfast.v1.LayersResponse.heads:type_name -> holdfast.v1.Heads
+	31, // 14: holdfast.v1.ConsistencyResponse.position:type_name -> holdfast.v1.Position
+	32, // 15: holdfast.v1.ConsistencyResponse.solvency:type_name -> holdfast.v1.Solvency
+	33, // 16: holdfast.v1.ConsistencyResponse.contract_changes:type_name -> holdfast.v1.ContractChanges
+	29, // 17: holdfast.v1.Lag.head:type_name -> holdfast.v1.Head
+	34, // 18: holdfast.v1.LayersResponse.heads:type_name -> holdfast.v1.Heads
 	17, // 19: holdfast.v1.LayersResponse.lags:type_name -> holdfast.v1.Lag
 	16, // 20: holdfast.v1.LayersResponse.l1_latest:type_name -> holdfast.v1.BlockRef
 	16, // 21: holdfast.v1.LayersResponse.l1_safe:type_name -> holdfast.v1.BlockRef
 	16, // 22: holdfast.v1.LayersResponse.l1_finalized:type_name -> holdfast.v1.BlockRef
 	18, // 23: holdfast.v1.LayersResponse.anchors:type_name -> holdfast.v1.Anchor
-	30, // 24: holdfast.v1.LayersResponse.position:type_name -> holdfast.v1.Position
+	31, // 24: holdfast.v1.LayersResponse.position:type_name -> holdfast.v1.Position
 	20, // 25: holdfast.v1.LayersResponse.cores:type_name -> holdfast.v1.Cores
-	21, // 26: holdfast.v1.Cores.attestations:type_name -> holdfast.v1.Attestation
-	28, // 27: holdfast.v1.Withdrawal.head:type_name -> holdfast.v1.Head
-	22, // 28: holdfast.v1.ListWithdrawalsResponse.withdrawals:type_name -> holdfast.v1.Withdrawal
-	30, // 29: holdfast.v1.ListWithdrawalsResponse.position:type_name -> holdfast.v1.Position
-	22, // 30: holdfast.v1.ProveWithdrawalResponse.withdrawal:type_name -> holdfast.v1.Withdrawal
-	30, // 31: holdfast.v1.ProveWithdrawalResponse.position:type_name -> holdfast.v1.Position
-	5,  // 32: holdfast.v1.VerifyService.Prove:input_type -> holdfast.v1.ProveRequest
-	7,  // 33: holdfast.v1.VerifyService.VerifyProof:input_type -> holdfast.v1.VerifyProofRequest
-	10, // 34: holdfast.v1.VerifyService.VerifyAnchor:input_type -> holdfast.v1.VerifyAnchorRequest
-	12, // 35: holdfast.v1.VerifyService.Consistency:input_type -> holdfast.v1.ConsistencyRequest
-	15, // 36: holdfast.v1.VerifyService.Layers:input_type -> holdfast.v1.LayersRequest
-	23, // 37: holdfast.v1.VerifyService.ListWithdrawals:input_type -> holdfast.v1.ListWithdrawalsRequest
-	25, // 38: holdfast.v1.VerifyService.ProveWithdrawal:input_type -> holdfast.v1.ProveWithdrawalRequest
-	34, // 39: holdfast.v1.VerifyService.CheckAsset:input_type -> holdfast.v1.CheckAssetRequest
-	6,  // 40: holdfast.v1.VerifyService.Prove:output_type -> holdfast.v1.ProveResponse
-	9,  // 41: holdfast.v1.VerifyService.VerifyProof:output_type -> holdfast.v1.VerifyProofResponse
-	11, // 42: holdfast.v1.VerifyService.VerifyAnchor:output_type -> holdfast.v1.VerifyAnchorResponse
-	14, // 43: holdfast.v1.VerifyService.Consistency:output_type -> holdfast.v1.ConsistencyResponse
-	19, // 44: holdfast.v1.VerifyService.Layers:output_type -> holdfast.v1.LayersResponse
-	24, // 45: holdfast.v1.VerifyService.ListWithdrawals:output_type -> holdfast.v1.ListWithdrawalsResponse
-	26, // 46: holdfast.v1.VerifyService.ProveWithdrawal:output_type -> holdfast.v1.ProveWithdrawalResponse
-	35, // 47: holdfast.v1.VerifyService.CheckAsset:output_type -> holdfast.v1.CheckAssetResponse
-	40, // [40:48] is the sub-list for method output_type
-	32, // [32:40] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	22, // 26: holdfast.v1.Cores.attestations:type_name -> holdfast.v1.Attestation
+	21, // 27: holdfast.v1.Cores.last_difference:type_name -> holdfast.v1.CoreDifference
+	29, // 28: holdfast.v1.Withdrawal.head:type_name -> holdfast.v1.Head
+	23, // 29: holdfast.v1.ListWithdrawalsResponse.withdrawals:type_name -> holdfast.v1.Withdrawal
+	31, // 30: holdfast.v1.ListWithdrawalsResponse.position:type_name -> holdfast.v1.Position
+	23, // 31: holdfast.v1.ProveWithdrawalResponse.withdrawal:type_name -> holdfast.v1.Withdrawal
+	31, // 32: holdfast.v1.ProveWithdrawalResponse.position:type_name -> holdfast.v1.Position
+	5,  // 33: holdfast.v1.VerifyService.Prove:input_type -> holdfast.v1.ProveRequest
+	7,  // 34: holdfast.v1.VerifyService.VerifyProof:input_type -> holdfast.v1.VerifyProofRequest
+	10, // 35: holdfast.v1.VerifyService.VerifyAnchor:input_type -> holdfast.v1.VerifyAnchorRequest
+	12, // 36: holdfast.v1.VerifyService.Consistency:input_type -> holdfast.v1.ConsistencyRequest
+	15, // 37: holdfast.v1.VerifyService.Layers:input_type -> holdfast.v1.LayersRequest
+	24, // 38: holdfast.v1.VerifyService.ListWithdrawals:input_type -> holdfast.v1.ListWithdrawalsRequest
+	26, // 39: holdfast.v1.VerifyService.ProveWithdrawal:input_type -> holdfast.v1.ProveWithdrawalRequest
+	35, // 40: holdfast.v1.VerifyService.CheckAsset:input_type -> holdfast.v1.CheckAssetRequest
+	6,  // 41: holdfast.v1.VerifyService.Prove:output_type -> holdfast.v1.ProveResponse
+	9,  // 42: holdfast.v1.VerifyService.VerifyProof:output_type -> holdfast.v1.VerifyProofResponse
+	11, // 43: holdfast.v1.VerifyService.VerifyAnchor:output_type -> holdfast.v1.VerifyAnchorResponse
+	14, // 44: holdfast.v1.VerifyService.Consistency:output_type -> holdfast.v1.ConsistencyResponse
+	19, // 45: holdfast.v1.VerifyService.Layers:output_type -> holdfast.v1.LayersResponse
+	25, // 46: holdfast.v1.VerifyService.ListWithdrawals:output_type -> holdfast.v1.ListWithdrawalsResponse
+	27, // 47: holdfast.v1.VerifyService.ProveWithdrawal:output_type -> holdfast.v1.ProveWithdrawalResponse
+	36, // 48: holdfast.v1.VerifyService.CheckAsset:output_type -> holdfast.v1.CheckAssetResponse
+	41, // [41:49] is the sub-list for method output_type
+	33, // [33:41] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_verify_proto_init() }
@@ -2402,15 +2492,15 @@ func file_holdfast_v1_verify_proto_init() {
 		(*RecordKey_Balance)(nil),
 		(*RecordKey_Order)(nil),
 	}
-	file_holdfast_v1_verify_proto_msgTypes[21].OneofWrappers = []any{}
-	file_holdfast_v1_verify_proto_msgTypes[23].OneofWrappers = []any{}
+	file_holdfast_v1_verify_proto_msgTypes[22].OneofWrappers = []any{}
+	file_holdfast_v1_verify_proto_msgTypes[24].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_verify_proto_rawDesc), len(file_holdfast_v1_verify_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   26,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
