@@ -45,7 +45,7 @@ func (n *Node) watchLease(ctx context.Context) {
 		status := n.machine.Status()
 		var creditable uint64
 		if status.Lease.Checked() {
-			creditable = n.machine.Cursor().Creditable(status.Genesis.DepositDepth)
+			creditable = n.dueUntil(&status)
 		}
 		change, wait := timers.look(&status, creditable, time.Now())
 		if wait > 0 {
@@ -64,7 +64,16 @@ func (n *Node) watchLease(ctx context.Context) {
 	}
 }
 
-// look brings the timers up to date with the state, in which the deposits below an index are deep enough on L1. It
+// dueUntil returns the index at which the due entries of the L1 queue end. A blocked entry must not be timed, because
+// the holder cannot take it yet. A Machine that cannot tell has all entries timed that are deep enough on L1.
+func (n *Node) dueUntil(s *fsm.Status) uint64 {
+	if m, ok := n.machine.(interface{ Creditable() fsm.Creditable }); ok {
+		return m.Creditable().To
+	}
+	return n.machine.Cursor().Creditable(s.Genesis.DepositDepth)
+}
+
+// look brings the timers up to date with the state, in which the entries of the L1 queue below an index are due. It
 // returns how long to wait, or 0 and the command of a timer that is due. That timer then begins again: if the leader
 // cannot commit an expiry, the holder could not commit a renewal either.
 func (t *leaseTimers) look(s *fsm.Status, creditable uint64, now time.Time) (command.LeaseChange, time.Duration) {

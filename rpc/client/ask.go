@@ -134,9 +134,7 @@ func (c *Client) towardsLeader(ctx context.Context) (grpc.ClientConnInterface, e
 	}
 	ctx, cancel := context.WithTimeout(ctx, leaderProbe)
 	defer cancel()
-	there, err := pb.NewAdminServiceClient(direct).Status(ctx, &pb.StatusRequest{})
-	if err == nil && there.GetId() == known.GetLeader() &&
-		bytes.Equal(there.GetPosition().GetLineage(), known.GetPosition().GetLineage()) {
+	if answersAs(ctx, direct, known.GetLeader(), known.GetPosition().GetLineage()) {
 		return direct, nil
 	}
 	return via, nil

@@ -17,10 +17,12 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
 
+	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -48,6 +50,12 @@ var ErrStaleState = fmt.Errorf("%w: this program's state is stale", ErrSessionLo
 type Config struct {
 	// Endpoints are addresses of replicas, host:port; at least one.
 	Endpoints []string
+	// LearnMembers adds the cluster's other members to the Endpoints, so that one address is enough. The client turns to
+	// them when the last endpoint has failed, and returns within seconds once an endpoint is ready again. It uses only
+	// those that it has reached at their advertised addresses, so the endpoints may be proxies.
+	LearnMembers bool
+	// Credentials is a directory with tls.crt, tls.key and ca.crt, for mutual TLS. Renewed files are picked up.
+	Credentials string
 	// TryTimeout bounds one try at one replica; 0 for 5 s.
 	TryTimeout time.Duration
 	// MinBackoff and MaxBackoff bound the wait between tries; 0 for 5 ms and 500 ms.
@@ -55,8 +63,8 @@ type Config struct {
 	// MaxMessageBytes bounds one request; 0 for 4 MiB. Answers have no bound: an order that sweeps a book has many fills, and the
 	// cluster has executed it before their number is known.
 	MaxMessageBytes int
-	// DialOptions are added to those of the client's connections. Without transport credentials among them, connections are
-	// plaintext. The default service config is always the client's own.
+	// DialOptions are added to those of the client's connections. Without Credentials or transport credentials among
+	// them, connections are plaintext. The default service config is always the client's own.
 	DialOptions []grpc.DialOption
 	// SeparateCalls makes each Session.Submit a gRPC call of its own, for a proxy or a stats handler that must see each.
 	// Otherwise calls that follow each other closely share a stream. Interceptors see each call either way.
@@ -81,6 +89,11 @@ type Client struct {
 	cfg   Config
 	log   *slog.Logger
 	codec grpc.CallOption // for messages that are encoded already
+	tls   credentials.TransportCredentials
+
+	life     context.Context //nolint:containedctx // of the work in the background, ended by Close
+	end      context.CancelFunc
+	learning sync.Once
 
 	lineage atomic.Pointer[[]byte] // the cluster's, as SubmitOnce last learned it
 
@@ -89,12 +102,18 @@ type Client struct {
 	order  []string // endpoints, the preferred one first
 	leader string   // address of the last known leader; empty if none is known
 	closed bool
+
+	members []string // learned addresses that are no endpoints; replaced, never changed
+	detour  string   // the member that stands in for the endpoints; empty if none does
 }
 
 // maxConnect is the longest time to connect to a replica, even if the try itself may take longer.
 const maxConnect = 5 * time.Second
 
-// New makes a client. It connects when it is first used.
+// credentialsCheck is how often the client looks for renewed credentials.
+const credentialsCheck = 10 * time.Second
+
+// New makes a client. It connects when it is first used, or with Config.LearnMembers at once.
 func New(cfg Config) (*Client, error) {
 	if len(cfg.Endpoints) == 0 {
 		return nil, errors.New("make client: no endpoints given")
@@ -107,11 +126,28 @@ func New(cfg Config) (*Client, error) {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
-	return &Client{cfg: cfg, log: log, codec: grpc.ForceCodecV2(wire.NewCodec()), conns: map[string]*grpc.ClientConn{}, order: slices.Clone(cfg.Endpoints)}, nil
+	c := &Client{
+		cfg: cfg, log: log, codec: grpc.ForceCodecV2(wire.NewCodec()), tls: insecure.NewCredentials(),
+		conns: map[string]*grpc.ClientConn{}, order: slices.Clone(cfg.Endpoints),
+	}
+	c.life, c.end = context.WithCancel(context.Background())
+	if cfg.Credentials != "" {
+		store, err := mtls.Open(cfg.Credentials)
+		if err != nil {
+			return nil, fmt.Errorf("make client: %w", err)
+		}
+		c.tls = store.ClientCredentials(mtls.IsAnyNode)
+		go store.Watch(c.life, credentialsCheck, log)
+	}
+	if cfg.LearnMembers {
+		c.learnMembers()
+	}
+	return c, nil
 }
 
 // Close ends all connections. Calls under way fail.
 func (c *Client) Close() error {
+	c.end()
 	c.mu.Lock()
 	conns := c.conns
 	c.conns, c.closed = nil, true
@@ -134,8 +170,17 @@ func (c *Client) conn(addr string) (*grpc.ClientConn, error) {
 	if conn := c.conns[addr]; conn != nil {
 		return conn, nil
 	}
+	conn, err := c.dial(addr)
+	if err == nil {
+		c.conns[addr] = conn
+	}
+	return conn, err
+}
+
+// dial makes a new connection, which the caller must close.
+func (c *Client) dial(addr string) (*grpc.ClientConn, error) {
 	opts := append([]grpc.DialOption{
-		grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithTransportCredentials(c.tls),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 20 * time.Second, Timeout: 5 * time.Second}),
 		grpc.WithDefaultCallOptions(
 			grpc.MaxCallRecvMsgSize(math.MaxInt32), grpc.MaxCallSendMsgSize(c.cfg.MaxMessageBytes)),
@@ -154,7 +199,6 @@ func (c *Client) conn(addr string) (*grpc.ClientConn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", addr, err)
 	}
-	c.conns[addr] = conn
 	return conn, nil
 }
 
@@ -171,8 +215,14 @@ func (c *Client) target(write bool) string {
 	if write && c.leader != "" {
 		return c.leader
 	}
+	if c.detour != "" && (write || c.cfg.LearnMembers) { // a prover's writes take the detour without the option
+		return c.detour
+	}
 	return c.order[0]
 }
+
+// addresses returns how many addresses a call that goes to any replica can try.
+func (c *Client) addresses() int { return len(c.cfg.Endpoints) + len(c.Members()) }
 
 // failed notes that a try at addr failed, and remembers the leader that the replica named.
 func (c *Client) failed(addr string, err error) {
@@ -186,8 +236,14 @@ func (c *Client) failed(addr string, err error) {
 	if hint != "" && hint != addr {
 		c.leader = hint
 	}
-	if d.Reason != wire.ReasonOverloaded && d.Reason != wire.ReasonDiskFull && c.order[0] == addr {
-		c.order = append(c.order[1:], addr)
+	switch {
+	case d.Reason == wire.ReasonOverloaded || d.Reason == wire.ReasonDiskFull:
+	case addr == c.detour:
+		c.detour = c.memberAfter(addr)
+	case addr == c.order[0]:
+		if c.order = append(c.order[1:], addr); c.order[0] == c.cfg.Endpoints[0] && c.detour == "" {
+			c.detour = c.memberAfter("")
+		}
 	}
 }
 

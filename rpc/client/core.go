@@ -7,6 +7,9 @@ package client
 //	core_round.go   follows the stream, compares and leads
 //	core_attest.go  attests
 //	core_tenure.go  submits, renews and resigns
+//	core_policy.go  rejects what Holdfast's policy would, before the core matches it
+//	core_inbox.go   consumes the L1 queue between the orders
+//	core_serial.go  calls the core
 
 import (
 	"context"
@@ -20,6 +23,9 @@ import (
 
 // Core is a sequencer's trading core, as [Client.RunCore] drives it. Its methods are called one at a time, but not
 // always from the same goroutine. An error from one of them ends RunCore.
+//
+// The lease is renewed only while the core answers: RunCore calls Checksums before each renewal. So a call that takes
+// more than half of the lease's duration may end the lease, and one that hangs does.
 type Core interface {
 	// Load takes a page of a snapshot. If the page has First set, the core discards its state before. With the last page,
 	// which has More unset, sequence is the newest accepted sequence in the snapshot.
@@ -33,7 +39,16 @@ type Core interface {
 	Checksums() *pb.Checksums
 }
 
-// Matcher is a Core that matches orders before Holdfast does, which checked mode requires.
+// ReceiptCore is a Core that needs Holdfast's receipts to follow. A core without a ledger does: it cannot tell how much
+// of a market bid the account could pay for.
+type ReceiptCore interface {
+	Core
+	// ApplyWithReceipt is called instead of Apply.
+	ApplyWithReceipt(sequence uint64, t command.Transition, r *pb.Receipt) error
+}
+
+// Matcher is a Core that matches orders before Holdfast does, which checked mode requires. While it leads, Apply still
+// gets the transitions that an exit request or a returned deposit causes.
 type Matcher interface {
 	Core
 	// Match executes a transition of the lease's holder, and reports whether the core accepted it. Apply is not called
@@ -63,24 +78,24 @@ type CoreConfig struct {
 	// DeadMansSwitch is what follows if no successor comes within Grace of the lease's end; 0 for nothing, and for 10 s.
 	DeadMansSwitch pb.DeadMansSwitch
 	Grace          time.Duration
+	// Diverged, if not nil, is called when the core differs from Holdfast at the end of a batch. The core still has that
+	// state, and gets no call meanwhile, so Diverged can write it out for `holdfast cluster core diff`.
+	Diverged func(batch uint64)
 }
 
 // RunCore keeps a core in step with the cluster: it loads a snapshot into it, applies the stream, and attests sealed
-// batches. With cfg.Trade it also takes the lease when it may, renews it, and in checked mode submits the deposits.
+// batches. With cfg.Trade it also takes the lease when it may, renews it, and in checked mode serves the L1 queue.
 //
 // Whenever the lease ends, a rollback happens or the checksums differ, RunCore waits for Trade and for the outcome of
 // each submission, loads a new snapshot, and continues. It logs the cause as a warning.
 //
 // RunCore returns when ctx ends, when Trade returns although the lease is held, or after an error that a retry cannot
 // fix. It waits for the submissions in flight and resigns first, so that a standby takes over at once. That is a
-// planned handover. The result is Trade's, or else the cause.
+// planned handover. The result is Trade's, or else the cause. It never returns during a call of the core.
 func (c *Client) RunCore(ctx context.Context, core Core, cfg CoreConfig) error {
-	l := &coreLoop{client: c, core: core, cfg: cfg}
-	if cfg.Checked {
-		var ok bool
-		if l.matcher, ok = core.(Matcher); !ok {
-			return fmt.Errorf("run core %s: checked mode needs a client.Matcher, and %T is none", cfg.Name, core)
-		}
+	l := &coreLoop{client: c, core: newSerialCore(core, cfg.Checked), cfg: cfg}
+	if cfg.Checked && l.core.matcher == nil {
+		return fmt.Errorf("run core %s: checked mode needs a client.Matcher, and %T is none", cfg.Name, core)
 	}
 	if n := len(cfg.Name); n == 0 || n > maxCoreName {
 		return fmt.Errorf("run core %q: the name must have 1 to %d bytes", cfg.Name, maxCoreName)
@@ -122,10 +137,9 @@ func reload(format string, args ...any) error {
 
 // coreLoop is the state of RunCore that outlives a round.
 type coreLoop struct {
-	client  *Client
-	core    Core
-	matcher Matcher // the core, in checked mode only
-	cfg     CoreConfig
+	client *Client
+	core   *serialCore
+	cfg    CoreConfig
 
 	hasLed   bool
 	sawLease bool // the stream has shown a lease that was held or had ended
@@ -152,7 +166,7 @@ func (l *coreLoop) leadRequest(epoch uint64) *pb.LeadRequest {
 	req := &pb.LeadRequest{
 		ExpectedEpoch: epoch, TakeOver: l.cfg.TakeOver && !l.hasLed, Holder: l.cfg.Name, Mode: pb.CoreMode_CORE_MODE_ATTESTED,
 		DurationMs: l.cfg.LeaseDuration.Milliseconds(), DeadMansSwitch: l.cfg.DeadMansSwitch,
-		GraceMs: l.cfg.Grace.Milliseconds(),
+		GraceMs: l.cfg.Grace.Milliseconds(), Protocol: command.Protocol2, // an older cluster grants the first one
 	}
 	if l.cfg.Checked {
 		req.Mode = pb.CoreMode_CORE_MODE_CHECKED

@@ -1,7 +1,7 @@
 package client
 
 // The stream's goroutine drives the core, until a lease in checked mode begins. From then on only the Tenure does. The
-// stream then repeats what the core has matched, and serves only to learn of deposits and of the lease's end.
+// stream then repeats what the core has matched, and serves to learn of the L1 queue, the policy and the lease's end.
 
 import (
 	"bytes"
@@ -20,32 +20,38 @@ type coreRound struct {
 	end      context.CancelCauseFunc // the first cause counts
 	workers  sync.WaitGroup
 	attester *attester
+	gate     *policyGate
 
 	loaded     bool
-	sequence   uint64        // newest accepted sequence that the core has from the stream
-	nextInbox  uint64        // index of the next entry of the L1 queue
-	creditable []*pb.Deposit // the newest list
-	sealed     *pb.Sealed    // the newest seal
-	sealedAt   uint64        // its accepted sequence
-	stated     *pb.Checksums // the core's checksums at that seal
+	sequence   uint64         // newest accepted sequence that the core has from the stream
+	nextInbox  uint64         // index of the next entry of the L1 queue
+	creditable *pb.Creditable // the newest one
+	sealed     *pb.Sealed     // the newest seal
+	sealedAt   uint64         // its accepted sequence
+	stated     *pb.Checksums  // the core's checksums at that seal
 
-	tenure  *Tenure       // nil before Lead
-	trading bool          // the core has reached the state in which the lease began
-	began   *pb.Checksums // the core's checksums in that state
+	tenure  *Tenure // nil before Lead
+	trading bool    // the core has reached the state in which the lease began
+	// unclaimed is the core's checksums at sequence, while it matches: where the lease began, or the last pause ended.
+	unclaimed *pb.Checksums
+	pause     *pb.CreditResponse // what the core follows before it matches again; the tenure's sending is held meanwhile
 }
 
 // round runs one round, and returns the cause of its end.
 func (l *coreLoop) round(parent context.Context) error {
 	ctx, end := context.WithCancelCause(parent)
-	r := &coreRound{coreLoop: l, end: end, attester: newAttester(l.client, l.cfg.Name)}
+	r := &coreRound{
+		coreLoop: l, end: end, attester: newAttester(l.client, l.cfg.Name), gate: newPolicyGate(l.client.refuseMs()),
+	}
 	r.workers.Go(func() { end(r.attester.run(ctx)) })
-	err := l.client.Follow(ctx, nil, func(m *pb.FollowResponse) error {
+	err := l.client.Follow(ctx, &pb.FollowRequest{WithReceipts: l.core.receipts != nil}, func(m *pb.FollowResponse) error {
 		err := r.take(ctx, m)
 		if differs, ok := errors.AsType[*differsError](err); ok {
 			// The cluster must hear of this even if the round ends meanwhile, because a reloaded core agrees again.
 			if err = r.attester.attest(parent, differs.statement); err == nil {
 				err = reload("%w", differs)
 			}
+			r.diverged(differs.sealed)
 		}
 		return err
 	})
@@ -53,12 +59,20 @@ func (l *coreLoop) round(parent context.Context) error {
 		err = reload("the stream cannot continue at its mark: %w", err)
 	}
 	end(err)
+	r.unpause()
 	r.workers.Wait()
 	return context.Cause(ctx)
 }
 
+// diverged calls the hook for a core that differs at a seal.
+func (r *coreRound) diverged(at *pb.Sealed) {
+	if r.cfg.Diverged != nil {
+		r.core.exclusively(func() { r.cfg.Diverged(at.GetBatch()) })
+	}
+}
+
 // matching reports whether the core runs ahead of the stream.
-func (r *coreRound) matching() bool { return r.trading && r.matcher != nil }
+func (r *coreRound) matching() bool { return r.trading && r.cfg.Checked }
 
 func (r *coreRound) take(ctx context.Context, m *pb.FollowResponse) error {
 	switch item := m.GetItem().(type) {
@@ -70,15 +84,16 @@ func (r *coreRound) take(ctx context.Context, m *pb.FollowResponse) error {
 		if !r.matching() {
 			return r.seal(item.Sealed)
 		}
-		if m.GetMark().GetSequence() == r.sequence { // it ends where the lease began; claims attest the later batches
-			r.attester.post(statement{item.Sealed, r.began})
+		if m.GetMark().GetSequence() == r.sequence { // claims attest the other batches
+			r.attester.post(statement{item.Sealed, r.unclaimed})
 		}
 	case *pb.FollowResponse_RolledBack:
 		return reload("a rollback to batch %d: %s", item.RolledBack.GetToBatch(), item.RolledBack.GetReason())
 	case *pb.FollowResponse_Creditable:
-		if r.creditable = item.Creditable.GetDeposits(); r.matching() {
-			r.tenure.credit(r.creditable)
-		}
+		r.creditable = item.Creditable
+		return r.serveInbox(ctx)
+	case *pb.FollowResponse_Policy:
+		r.gate.replace(item.Policy)
 	case *pb.FollowResponse_CaughtUp:
 		return r.caughtUp(ctx, item.CaughtUp, m.GetMark())
 	}
@@ -92,11 +107,12 @@ func (r *coreRound) load(page *pb.Records, sequence uint64) error {
 	if err := r.core.Load(page, sequence); err != nil {
 		return fmt.Errorf("load a snapshot: %w", err)
 	}
-	if page.GetMore() {
+	if r.gate.load(page); page.GetMore() {
 		return nil
 	}
 	r.loaded, r.sequence, r.nextInbox = true, sequence, page.GetNextInbox()
 	if own, want := r.core.Checksums(), page.GetSealed().GetChecksums(); want != nil && !sameChecksums(own, want) {
+		r.diverged(page.GetSealed())
 		// Another snapshot would not help.
 		return fmt.Errorf("the core has just loaded batch %d, and its checksums are {%v} instead of {%v}",
 			page.GetSealed().GetBatch(), own, want)
@@ -106,24 +122,40 @@ func (r *coreRound) load(page *pb.Records, sequence uint64) error {
 
 func (r *coreRound) apply(ctx context.Context, accepted []*pb.AcceptedTransition) error {
 	for _, a := range accepted {
-		if r.matching() {
-			return nil
+		own := r.matching() && !r.followsInPause(a.GetSequence())
+		if r.gate.streamed(a.GetTransition(), own); own {
+			continue
 		}
 		t, err := wire.AcceptedTransition(a.GetTransition())
 		if err == nil {
-			err = r.core.Apply(a.GetSequence(), t)
+			err = r.core.Apply(a.GetSequence(), t, a.GetReceipt())
 		}
 		if err != nil {
 			return fmt.Errorf("apply transition %d: %w", a.GetSequence(), err)
 		}
-		if r.sequence = a.GetSequence(); t.Kind.FromInbox() {
+		if t.Kind.FromInbox() {
 			r.nextInbox = t.Inbox + 1
 		}
-		if err = r.beginTrading(ctx); err != nil {
+		if err = r.reached(ctx, a.GetSequence()); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// reached begins or resumes trading if the core has followed as far as that needs.
+func (r *coreRound) reached(ctx context.Context, sequence uint64) error {
+	switch {
+	case r.pause == nil:
+		r.sequence = sequence
+		return r.beginTrading(ctx)
+	case sequence < r.pause.GetMark().GetSequence():
+		return nil
+	}
+	if err := r.resume(); err != nil {
+		return err
+	}
+	return r.serveInbox(ctx)
 }
 
 // seal compares the core's state with a batch that ends there, and attests the batch.
@@ -150,7 +182,7 @@ func (r *coreRound) caughtUp(ctx context.Context, now *pb.CaughtUp, mark *pb.Str
 	}
 	switch {
 	case r.matching():
-		return nil
+		return r.serveInbox(ctx)
 	case sameChecksums(r.core.Checksums(), now.GetChecksums()):
 	case r.sealed != nil && r.sealedAt == r.sequence: // no transition is open, so no seal will come
 		return r.seal(r.sealed)
@@ -173,7 +205,7 @@ func (r *coreRound) lead(ctx context.Context, epoch uint64, seen *pb.StreamMark)
 		return err
 	}
 	r.hasLed, r.sawLease = true, true
-	t := newTenure(ctx, r.end, lease, r.matcher)
+	t := newTenure(ctx, lease, r)
 	r.tenure = t
 	r.workers.Go(t.hold)
 	began := lease.Granted.GetMark()
@@ -182,6 +214,11 @@ func (r *coreRound) lead(ctx context.Context, epoch uint64, seen *pb.StreamMark)
 	}
 	if r.sealed != nil {
 		r.attester.post(statement{r.sealed, r.stated}) // the core's earlier attestation may not have counted
+	}
+	if t.gate != nil {
+		if err = t.gate.listUsed(ctx, r.client); err != nil {
+			return err
+		}
 	}
 	return r.beginTrading(ctx)
 }
@@ -192,14 +229,14 @@ func (r *coreRound) beginTrading(ctx context.Context) error {
 	if t == nil || r.trading || r.sequence != t.Granted.GetMark().GetSequence() {
 		return nil
 	}
-	r.began = r.core.Checksums()
-	if want := t.Granted.GetChecksums(); !sameChecksums(r.began, want) {
-		return reload("its checksums at the start of the lease are {%v} instead of {%v}", r.began, want)
+	r.unclaimed = r.core.Checksums()
+	if want := t.Granted.GetChecksums(); !sameChecksums(r.unclaimed, want) {
+		return reload("its checksums at the start of the lease are {%v} instead of {%v}", r.unclaimed, want)
 	}
 	r.client.log.InfoContext(ctx, "trading core leads", "core", r.cfg.Name, "epoch", t.Granted.GetLease().GetEpoch())
-	r.trading, t.nextInbox = true, r.nextInbox
-	if r.matching() {
-		t.credit(r.creditable)
+	r.trading = true
+	if err := r.serveInbox(ctx); err != nil {
+		return err
 	}
 	r.workers.Go(func() {
 		if err := r.cfg.Trade(ctx, t); err != nil {

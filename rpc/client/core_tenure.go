@@ -23,17 +23,19 @@ type Tenure struct {
 	// Granted has the lease's epoch and terms, and the state in which it began.
 	Granted *pb.LeadResponse
 
-	ctx     context.Context //nolint:containedctx // the round's, which ends with the lease
-	end     context.CancelCauseFunc
-	lease   *Lease
-	stream  *Stream
-	matcher Matcher     // nil in attested mode
-	heard   atomic.Bool // a receipt has come since the last look, so the lease was renewed
+	ctx    context.Context //nolint:containedctx // the round's, which ends with the lease
+	end    context.CancelCauseFunc
+	lease  *Lease
+	stream *Stream
+	core   *serialCore
+	gate   *policyGate // nil in attested mode, and under the first protocol
 
-	sending   sync.Mutex // held from Match to Send, so that the core and the log have one order; guards the fields below
-	nextInbox uint64
-	claims    []command.Claim
-	scratch   []byte
+	heard     atomic.Bool   // a receipt has come since the last look, so the lease was renewed
+	delivered chan struct{} // capacity 1: signals that a group has its result
+
+	sending sync.Mutex // held from Match to Send, so that the core and the log have one order; guards the fields below
+	claims  []command.Claim
+	scratch []byte
 
 	mu      sync.Mutex // guards waiting; nothing blocks under it
 	waiting []waitingGroup
@@ -42,17 +44,24 @@ type Tenure struct {
 // waitingGroup is a group that was sent and has no result yet.
 type waitingGroup struct {
 	count int
+	ids   []clientID // that its orders have used
 	done  func(Result)
 }
 
-func newTenure(ctx context.Context, end context.CancelCauseFunc, lease *Lease, matcher Matcher) *Tenure {
-	t := &Tenure{Granted: lease.Granted, ctx: ctx, end: end, lease: lease, matcher: matcher}
+func newTenure(ctx context.Context, lease *Lease, r *coreRound) *Tenure {
+	t := &Tenure{
+		Granted: lease.Granted, ctx: ctx, end: r.end, lease: lease, core: r.core, delivered: make(chan struct{}, 1),
+	}
+	if r.cfg.Checked && lease.Granted.GetLease().GetProtocol() >= command.Protocol2 {
+		t.gate = r.gate
+	}
 	t.stream = lease.Session.Stream(context.WithoutCancel(ctx), StreamConfig{}, t.deliver) // it drains after ctx has ended
 	return t
 }
 
 // Submit sends a group of 1 to wire.MaxGroup transitions without waiting for their receipts; in checked mode the core
-// matches them first. It blocks while too many groups are in flight.
+// matches them first, except those that Holdfast's policy rejects. It blocks while too many groups are in flight, and
+// while the core follows an exit request.
 //
 // If Submit returns nil, done is called exactly once, in the order of the groups, before the next lease begins and
 // before RunCore returns. [Result.Outcome] then says what became of each transition. done may be nil, and must not
@@ -84,33 +93,12 @@ func (t *Tenure) validate(tr *command.Transition) (err error) {
 	return err
 }
 
-// credit submits the deposits that the core has not matched yet.
-func (t *Tenure) credit(deposits []*pb.Deposit) {
-	t.sending.Lock()
-	defer t.sending.Unlock()
-	for _, d := range deposits {
-		if d.GetInbox() != t.nextInbox {
-			continue
-		}
-		tr := command.Transition{
-			Kind: command.Deposit, Account: d.GetAccount(), Asset: d.GetAsset(), Amount: d.GetAmount(), Inbox: d.GetInbox(),
-		}
-		if copy(tr.Address[:], d.GetAddress()); tr.Account == 0 {
-			tr.Account = t.matcher.Account(tr.Address)
-		}
-		if t.validate(&tr) != nil || t.send([]command.Transition{tr}, nil) != nil {
-			return // the leader credits a deposit that the holder leaves out
-		}
-		t.nextInbox++
-	}
-}
-
 // send matches and sends valid transitions. The caller holds t.sending.
 func (t *Tenure) send(ts []command.Transition, done func(Result)) error {
 	if t.ctx.Err() == nil {
-		claims := t.match(ts)
+		claims, ids := t.match(ts)
 		t.mu.Lock()
-		t.waiting = append(t.waiting, waitingGroup{len(ts), done})
+		t.waiting = append(t.waiting, waitingGroup{len(ts), ids, done})
 		t.mu.Unlock()
 		err := t.stream.SendClaimed(t.ctx, ts, claims)
 		if err == nil {
@@ -124,21 +112,30 @@ func (t *Tenure) send(ts []command.Transition, done func(Result)) error {
 	return fmt.Errorf("submit: %w: %w", ErrFenced, context.Cause(t.ctx))
 }
 
-// match returns the core's claims, or nil in attested mode.
-func (t *Tenure) match(ts []command.Transition) []command.Claim {
-	if t.matcher == nil {
-		return nil
+// match returns the core's claims, or nil in attested mode, and the client ids that the transitions have used.
+func (t *Tenure) match(ts []command.Transition) (_ []command.Claim, ids []clientID) {
+	if t.core.matcher == nil {
+		return nil, nil
 	}
 	t.claims = t.claims[:0]
 	for i := range ts {
-		claim := command.Claim{Accepted: t.matcher.Match(ts[i]), Covers: command.OrdersOnly}
-		sums := t.matcher.Checksums()
+		if t.gate != nil {
+			if code := t.gate.rejection(&ts[i]); code != state.Accepted {
+				t.claims = append(t.claims, command.Claim{Covers: command.Declined, Code: uint16(code)})
+				continue
+			}
+		}
+		accepted, sums := t.core.Match(ts[i])
+		if accepted && t.gate != nil {
+			ids = t.gate.accepted(&ts[i], ids)
+		}
+		claim := command.Claim{Accepted: accepted, Covers: command.OrdersOnly}
 		if claim.Orders = sums.GetOrders(); sums.Funds != nil {
 			claim.Funds, claim.Covers = sums.GetFunds(), command.OrdersAndFunds
 		}
 		t.claims = append(t.claims, claim)
 	}
-	return t.claims
+	return t.claims, ids
 }
 
 // deliver gives the oldest waiting group its result.
@@ -148,6 +145,9 @@ func (t *Tenure) deliver(r Result) {
 	t.waiting = t.waiting[1:]
 	t.mu.Unlock()
 	t.heard.Store(true)
+	if len(g.ids) > 0 {
+		t.gate.answered(g.ids, r.Receipts)
+	}
 	if t.stream.fenced.Load() {
 		cause := ErrFenced
 		if i := slices.IndexFunc(r.Receipts, disputed); i >= 0 {
@@ -155,6 +155,7 @@ func (t *Tenure) deliver(r Result) {
 		}
 		t.fail(cause)
 	}
+	signal(t.delivered)
 	if g.done != nil {
 		g.done(r)
 	}
@@ -198,9 +199,10 @@ func (t *Tenure) hold() {
 	renewing.Wait()
 }
 
-// renew renews the lease whenever no receipt has come for a quarter to a half of its duration.
+// renew renews the lease whenever no receipt has come for a quarter to a half of its duration, and the core answers.
 func (t *Tenure) renew(ctx context.Context) {
-	tick := time.NewTicker(time.Duration(t.Granted.GetLease().GetDurationMs()) * time.Millisecond / 4)
+	duration := time.Duration(t.Granted.GetLease().GetDurationMs()) * time.Millisecond
+	tick := time.NewTicker(duration / 4)
 	defer tick.Stop()
 	for {
 		select {
@@ -208,7 +210,7 @@ func (t *Tenure) renew(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		if t.heard.Swap(false) {
+		if t.awaitCore(duration); t.heard.Swap(false) {
 			continue
 		}
 		if err := t.lease.Renew(ctx); err != nil {
@@ -216,6 +218,19 @@ func (t *Tenure) renew(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// awaitCore returns when the core has answered a call. If that takes longer than the limit, it ends the round. Leaving
+// out the renewals would not be enough: in attested mode Trade submits without the core, and that renews the lease too.
+func (t *Tenure) awaitCore(limit time.Duration) {
+	hung := time.AfterFunc(limit, func() {
+		// The round's cause is logged only when the core has answered, which may be never.
+		t.lease.Session.client.log.ErrorContext(t.ctx, "trading core does not answer, and loses its lease",
+			"core", t.Granted.GetLease().GetHolder(), "limit", limit)
+		t.end(reload("it has not answered for %v", limit))
+	})
+	defer hung.Stop()
+	t.core.Checksums()
 }
 
 // drain gives every group its result, and resigns. A halted or overloaded cluster may not take the groups at all. So

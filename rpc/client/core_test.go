@@ -35,7 +35,7 @@ type sequencer struct {
 	loads, attests atomic.Int64
 	drift          atomic.Bool // the core credits a unit too much with its next transition
 	mute           atomic.Bool // its renewals fail
-	pause          sync.Mutex  // Apply waits for it
+	pause          sync.Mutex  // the core's calls wait for it
 }
 
 // tenure is a call of Trade.
@@ -58,7 +58,15 @@ func (s *sequencer) Apply(sequence uint64, t command.Transition) error {
 	return s.nativeCore.Apply(sequence, t)
 }
 
+func (s *sequencer) Checksums() *pb.Checksums {
+	s.pause.Lock()
+	defer s.pause.Unlock()
+	return s.nativeCore.Checksums()
+}
+
 func (s *sequencer) Match(t command.Transition) bool {
+	s.pause.Lock()
+	defer s.pause.Unlock()
 	s.maybeDrift()
 	return s.nativeCore.Match(t)
 }

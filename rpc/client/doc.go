@@ -7,7 +7,8 @@
 //	})
 //	if client.Accepted(receipt) { ... }
 //
-// The package's example runs this against a replica.
+// The package's example runs this against a replica. [ReadContext] makes a Config from a cluster's context file, and
+// with [Config].LearnMembers one endpoint is enough.
 //
 // # Duties of the caller
 //

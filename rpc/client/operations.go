@@ -60,7 +60,7 @@ func callStream[S, Q, T any](ctx context.Context, c *Client, again bool, service
 		if err != nil && !again && perhapsApplied(err) {
 			return fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
 		}
-		if err == nil || began || !retryable(err) || !again && n >= len(c.cfg.Endpoints) {
+		if err == nil || began || !retryable(err) || !again && n >= c.addresses() {
 			return err
 		}
 		c.failed(addr, err)

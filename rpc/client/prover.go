@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -14,8 +15,10 @@ import (
 
 // Every call of a worker may be repeated: a worker holds at most one lease, and each proof is recorded once.
 
-// LeaseJob leases a batch to prove.
+// LeaseJob leases a batch to prove. Settlement stops if the provers' endpoints die, so from the first call on the
+// client learns the members even without Config.LearnMembers. It then uses them only for calls to the leader.
 func (c *Client) LeaseJob(ctx context.Context, req *pb.LeaseJobRequest) (*pb.LeaseJobResponse, error) {
+	c.learnMembers()
 	resp, err := ask(ctx, c.write, pb.NewProverServiceClient, pb.ProverServiceClient.LeaseJob, req)
 	return resp, withAction("lease a job", err)
 }
@@ -65,7 +68,7 @@ var ErrInputDamaged = errors.New("the input is damaged")
 // FetchInput reads the guest's input of a batch, at most limit bytes, from the first replica that has it. Without
 // a header hash it reads the batch that the replica has under this number.
 func (c *Client) FetchInput(ctx context.Context, batch uint64, headerHash []byte, limit int) ([]byte, error) {
-	addrs := append([]string{c.target(true)}, c.cfg.Endpoints...)
+	addrs := slices.Concat([]string{c.target(true)}, c.cfg.Endpoints, c.Members())
 	var errs []error
 	for i, addr := range addrs {
 		if i > 0 && addr == addrs[0] {

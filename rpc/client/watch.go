@@ -174,7 +174,7 @@ func resume[M any](
 		}
 		reason := wire.ErrorDetails(err).Reason
 		lacks := reason == wire.ReasonMarkReleased || status.Code(err) == codes.Unimplemented
-		if lacks && released < len(c.cfg.Endpoints) {
+		if lacks && released < c.addresses() {
 			released++ // another replica may still have the entries after the mark, or run a newer release
 		} else if !retryable(err) && reason != wire.ReasonTooSlow {
 			return fmt.Errorf("watch %s: %w", what, err)

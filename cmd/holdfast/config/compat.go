@@ -21,8 +21,8 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/yamltext"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/textfile/yamltext"
 )
 
 // firstNumbers are the whole numbers of 0.1.0, which read 0100 as octal and cut fractions off. Later keys refuse

@@ -15,7 +15,7 @@ import (
 	"github.com/goccy/go-yaml/parser"
 	yamltoken "github.com/goccy/go-yaml/token"
 
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/yamltext"
+	"github.com/holdfast-rollup/holdfast/fsm/textfile/yamltext"
 )
 
 // decoder reads the sources of one configuration, and collects their faults.

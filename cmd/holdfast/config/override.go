@@ -12,8 +12,8 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/yamltext"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
+	"github.com/holdfast-rollup/holdfast/fsm/textfile/yamltext"
 )
 
 // envPrefix begins every environment variable that overrides a key.

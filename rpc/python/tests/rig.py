@@ -211,6 +211,7 @@ class Trader:
 
     def __init__(self, client: Client, name: str, *, checked: bool, standby: bool = False, lease: float = 120) -> None:
         self.core, self.tenures = Mirror(), asyncio.Queue[Tenure]()
+        self.drifts: list[int] = []  # the core's, at each divergence
         self.loop = run_core(
             client,
             self.core,
@@ -220,6 +221,7 @@ class Trader:
             standby=standby,
             with_receipts=True,
             lease_duration=lease,
+            diverged=lambda _: self.drifts.append(self.core.drift),
         )
 
     async def trade(self, tenure: Tenure) -> None:

@@ -50,6 +50,25 @@ async def test_examples_trade_and_watch(devnet: Devnet, client: Client) -> None:
     assert re.fullmatch(r"(\d+: bid \w+, ask \w+, checksum agrees\n){10}", watch)
 
 
+async def test_a_watch_outlasts_a_timeout(client: Client) -> None:
+    async def time_out() -> None:
+        with pytest.raises(TimeoutError):
+            while await asyncio.wait_for(anext(books), 0.01):
+                pass
+
+    books = client.watch_book(1)
+    await anext(books)
+    await time_out()
+    await time_out()
+    receipt = await client.submit_once(bid())
+    while (book := await anext(books)).position.index < receipt.index:
+        pass
+    assert (book.update, book.position.index) == (pb.BOOK_UPDATE_CHANGE, receipt.index)
+    await time_out()
+    await books.aclose()
+    assert await anext(books, None) is None
+
+
 async def test_a_leader_kill_loses_and_repeats_nothing(devnet: Devnet, client: Client) -> None:
     victim, before = await rig.leader(client), (await rig.lease(client)).mark.sequence
     pending: list[asyncio.Future[pb.Receipt]] = []

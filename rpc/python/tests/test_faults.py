@@ -211,6 +211,44 @@ async def test_an_idle_holder_renews(client: Client) -> None:
         assert accepted(await tenure.submit(bid(1)))
 
 
+async def test_a_lease_is_renewed_only_while_the_core_answers(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
+    a = Trader(client, "a", checked=True, lease=3)
+    loop = asyncio.ensure_future(a.loop)
+    await a.tenures.get()
+    monkeypatch.setattr(a.core, "checksums", lambda: 1 // 0)
+    with pytest.raises(ZeroDivisionError):
+        await asyncio.wait_for(loop, 60)
+    assert (await rig.lease(client)).lease.state == pb.LEASE_STATE_ENDED
+
+
+async def test_a_malformed_transition_does_not_reach_the_core(client: Client) -> None:
+    a = Trader(client, "a", checked=True)
+    async with running(a.loop):
+        tenure = await a.tenures.get()
+        with pytest.raises(CallError, match="price") as refused:
+            await tenure.submit(rig.order(1, pb.SIDE_BID, 0))
+        assert refused.value.reason == "INVALID" and accepted(await tenure.submit(bid(1)))
+
+
+async def test_learned_members_stand_in_for_the_endpoint(cluster: SecureCluster) -> None:
+    async def answered_by(client: Client) -> str:
+        return (await client.call(lambda channel: pb.AdminServiceStub(channel).Status(pb.StatusRequest()))).id
+
+    async with (
+        Client(cluster.endpoints["node1"], context=cluster.directory, learn_members=True, timeout=120) as learning,
+        Client(cluster.endpoints["node1"], context=cluster.directory, timeout=1) as pinned,
+    ):
+        assert await answered_by(learning) == "node1"
+        await rig.until(lambda: len(learning.members) == 2)
+        cluster.kill("node1")
+        assert await answered_by(learning) != "node1"
+        with pytest.raises(CallError):
+            await answered_by(pinned)
+        cluster.start("node1")
+        while await answered_by(learning) != "node1":  # noqa: ASYNC110
+            await asyncio.sleep(0.1)
+
+
 @pytest.mark.parametrize("cause", ["claim_differs", "attestation_differs"])
 async def test_a_core_that_drifts_reloads(cluster: SecureCluster, client: Client, cause: str) -> None:
     a = Trader(client, "a", checked=cause == "claim_differs")
@@ -223,6 +261,7 @@ async def test_a_core_that_drifts_reloads(cluster: SecureCluster, client: Client
     async with cluster.client("operator") as operator:
         trail = await operator.call(lambda channel: pb.AuditServiceStub(channel).Audit(pb.AuditRequest()))
     assert f"epoch 1 ended, {cause}" in str(trail) and a.core.loads == 2
+    assert a.drifts == ([] if cause == "claim_differs" else [1])
 
 
 async def test_closing_the_client_ends_its_watches(client: Client) -> None:

@@ -7,9 +7,10 @@ import type * as pb from './gen/index.js'
 import { Head, VerifyService } from './gen/index.js'
 import type { SessionOptions } from './session.js'
 import { Session } from './session.js'
+import { checkKeys } from './shape.js'
 import { failover } from './transport.js'
-import type { L1, Prover, VerifiedBalance } from './verify/index.js'
-import { verifyBalance } from './verify/index.js'
+import type { L1, Prover, VerifiedBalance, VerifiedRange } from './verify/index.js'
+import { anchorOf, Refuted, verifyBalance, verifyRange } from './verify/index.js'
 import type { FillsRequest, HeadsRequest, HistoryRequest, RevertedRequest, Watch, WatchOptions } from './watch.js'
 import { follow, watchBook, watchFills, watchHeads, watchReverted } from './watch.js'
 
@@ -29,14 +30,19 @@ export class Client {
     return createClient(service, failover(this.cluster))
   }
 
+  /** The addresses that the client has learned in addition to its endpoints, with the option `learnMembers`. */
+  get members(): string[] { return this.cluster.members.map(({ endpoint }) => endpoint) }
+
   /** Opens a session. The owner is a name for people and logs. */
   openSession(owner: string, options: SessionOptions = {}): Promise<Session> {
     return Session.open(this.cluster, owner, options)
   }
 
   /** Takes a session over, and fences its previous user. Without `next` it continues at the cluster's next number. */
-  resumeSession({ id, next = 0n }: { id: bigint, next?: bigint }, options: SessionOptions = {}): Promise<Session> {
-    return Session.resume(this.cluster, id, next, options)
+  async resumeSession(state: { id: bigint, next?: bigint }, options: SessionOptions = {}): Promise<Session> {
+    // A saved state may have more fields, but a mistyped `next` would execute the repeated transitions twice.
+    if (state.next === undefined) checkKeys("the session's state", state, ['id', 'next'])
+    return Session.resume(this.cluster, state.id, state.next ?? 0n, options)
   }
 
   /** Yields a market's book, and then again after each change. It throws if the copy's checksum is wrong. */
@@ -75,6 +81,17 @@ export class Client {
       return { header, proof: proof?.encoding ?? new Uint8Array() }
     }
     return verifyBalance(prove, l1, account, asset)
+  }
+
+  /**
+   * Returns all records with `from` <= key < `to` after a final batch, by default the newest one, and trusts only `l1`.
+   * With an empty `to` the range has no end. It throws Refuted if the replica's proof is wrong.
+   */
+  async proveRange(l1: L1, from: Uint8Array, to: Uint8Array, batch = 0n): Promise<VerifiedRange> {
+    const request = { batch, head: batch ? Head.UNSPECIFIED : Head.FINALIZED, range: { from, to } }
+    const { header, proof } = await this.service(VerifyService).prove(request), anchor = await anchorOf(l1, header)
+    if (batch && anchor.batch !== batch) throw new Refuted(`the proof is of batch ${anchor.batch}, not of ${batch}`)
+    return { anchor, records: verifyRange(anchor.root, from, to, proof?.encoding ?? new Uint8Array()) }
   }
 
   /** Ends all calls, watches and connections. */

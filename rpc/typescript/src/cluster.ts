@@ -1,5 +1,6 @@
 // The replicas of a cluster: which one gets the next try, and when. Any replica takes any call, and forwards writes to
-// the leader. So the client needs only its own list of addresses, which also works through proxies and tunnels.
+// the leader. So the client needs only its own list of addresses, which also works through proxies and tunnels. Members
+// that it has learned (members.ts) come after those.
 import type { Transport } from '@connectrpc/connect'
 import { Code, ConnectError } from '@connectrpc/connect'
 import { handshakeFailed, reasonOf, retryable, retryAfterMs } from './errors.js'
@@ -45,18 +46,30 @@ export class Cluster {
   readonly timeoutMs: number
   readonly tryTimeoutMs: number
   current: Replica
+  members: Replica[] = []
   private readonly open = new Set<AbortController>()
   private closed: ConnectError | undefined
 
   /** `duplex` says whether the transports have streams in both directions, which browsers lack. */
-  constructor(readonly replicas: Replica[], readonly duplex: boolean, readonly defaults: ClientOptions) {
-    if (!replicas[0]) throw new TypeError('endpoints is empty; give the address of at least one replica')
-    this.current = replicas[0]
+  constructor(readonly endpoints: Replica[], readonly duplex: boolean, readonly defaults: ClientOptions) {
+    if (!endpoints[0]) throw new TypeError('endpoints is empty; give the address of at least one replica')
+    this.current = endpoints[0]
     this.timeoutMs = defaults.timeoutMs ?? 30_000
     this.tryTimeoutMs = defaults.tryTimeoutMs ?? 5000
     for (const ms of [this.timeoutMs, this.tryTimeoutMs]) {
       if (!(ms > 0)) throw new RangeError(`a timeout is ${ms}; must be a positive number of milliseconds`)
     }
+  }
+
+  get replicas(): Replica[] { return [...this.endpoints, ...this.members] }
+
+  /** Replaces the members with those that a replica has listed. An endpoint that works again gets the next call. */
+  learned(members: Replica[], source: Replica) {
+    const gone = this.closed ? members : this.members.filter(member => !members.includes(member))
+    const stays = this.endpoints.includes(source) ? this.endpoints : [...this.endpoints, ...members]
+    this.members = members
+    if (!stays.includes(this.current)) this.current = source
+    for (const replica of gone) replica.close?.()
   }
 
   /** Repeats an attempt until a replica answers it. The attempt must be safe to repeat. */
@@ -139,7 +152,7 @@ export class Retries {
     // Credentials can be renewed, so a call without a limit waits for that.
     const untrusted = handshakeFailed(error) && this.timeoutMs < Infinity
     if (untrusted || reason === 'MARK_RELEASED' || error.code === Code.Unimplemented) {
-      if (this.unable.add(replica).size === replicas.length) {
+      if (this.unable.add(replica).size >= replicas.length) {
         throw untrusted ? explained(error, `TLS with ${replica.endpoint} failed`, Code.Unauthenticated) : error
       }
     } else if (!retryable(error)) {

@@ -9,14 +9,15 @@ export interface Sums { orders: bigint, funds?: bigint }
 export interface Core {
   /** Adds a page of a snapshot. */
   load(page: Records): void
-  /** Executes a transition that Holdfast has accepted under this sequence. In checked mode there is no receipt. */
+  /** Executes a transition that Holdfast has accepted under this sequence. See the option `withReceipts`. */
   follow(transition: Transition, sequence: bigint, receipt?: Receipt): void
+  /** Also called before each renewal: if it throws or hangs, the lease ends. */
   checksums(): Sums
   /** In attested mode: throws a Rejection if the core could not follow a new transition, should Holdfast accept it. */
   admit?(transition: Transition): void
 }
 
-/** A core for checked mode. */
+/** A core for checked mode. While it leads, `follow` still gets what an exit request or a returned deposit causes. */
 export interface Matcher extends Core {
   /** Executes a new transition under this sequence, and returns how many sequences it took; or throws a Rejection. */
   match(transition: Transition, sequence: bigint): number

@@ -41,6 +41,14 @@ export class SessionLost extends Error {
   }
 }
 
+/** The cause of an error with which the client refuses a transition in a replica's place. */
+class Malformed extends Error {}
+
+export const invalid = (fault: string) =>
+  new ConnectError(fault, Code.InvalidArgument, undefined, undefined, new Malformed(fault))
+
+export const notExecuted = (cause: unknown) => new NotExecuted(`not executed: ${messageOf(cause)}`, { cause })
+
 export const messageOf = (error: unknown) => error instanceof Error ? error.message : String(error)
 
 /** The values of a message's field that has bytes, a text or a message. */
@@ -69,6 +77,7 @@ export function metadataOf(error: unknown, key: string): string {
 
 /** The reason that a replica gave for an error, such as `NOT_FOUND`; empty if the error is not a replica's answer. */
 export function reasonOf(error: unknown): string {
+  if (error instanceof ConnectError && error.cause instanceof Malformed) return 'INVALID'
   return new TextDecoder().decode(detail(error, 'google.rpc.ErrorInfo', 1)[0])
 }
 

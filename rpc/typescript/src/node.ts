@@ -3,6 +3,8 @@ import { createGrpcTransport, Http2SessionManager } from '@connectrpc/connect-no
 import { Client } from './client.js'
 import type { ClientOptions, Replica } from './cluster.js'
 import { Cluster } from './cluster.js'
+import { readContext } from './context.js'
+import { learnMembers } from './members.js'
 import type { Dialer } from './tls.js'
 import { dialer } from './tls.js'
 
@@ -17,6 +19,17 @@ export interface NodeOptions extends ClientOptions {
    * The default is HOLDFAST_CREDENTIALS.
    */
   credentials?: string | { ca: string, cert?: string, key?: string } | undefined
+  /**
+   * A context file, or the directory that has context.yaml. Its endpoints and credentials replace the defaults of those
+   * two options.
+   */
+  context?: string | undefined
+  /**
+   * Adds the cluster's other members to the endpoints, so that one address is enough. The client turns to them when the
+   * last endpoint has failed, and returns within seconds once an endpoint is ready again. It uses only those that it
+   * has reached at their advertised addresses, so the endpoints may be proxies. It learns until it is closed.
+   */
+  learnMembers?: boolean | undefined
 }
 
 const devnet = '127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103'
@@ -27,11 +40,18 @@ const pings = { pingIntervalMs: 6000, pingTimeoutMs: 4000 }
 /** The variable's value, unless it is empty. */
 const variable = (name: string) => process.env[name] === '' ? undefined : process.env[name]
 
+function fromEnvironment() {
+  const endpoints = (variable('HOLDFAST_ENDPOINTS') ?? devnet).split(',').map(at => at.trim())
+  return { endpoints, credentials: variable('HOLDFAST_CREDENTIALS') }
+}
+
 export function connect(options: NodeOptions = {}): Client {
-  const endpoints = options.endpoints ?? (variable('HOLDFAST_ENDPOINTS') ?? devnet).split(',').map(at => at.trim())
-  const credentials = options.credentials ?? variable('HOLDFAST_CREDENTIALS')
+  const defaults = options.context === undefined ? fromEnvironment() : readContext(options.context)
+  const endpoints = options.endpoints ?? defaults.endpoints, credentials = options.credentials ?? defaults.credentials
   const dial = credentials === undefined ? undefined : dialer(credentials)
-  return new Client(new Cluster(endpoints.map(endpoint => replica(endpoint, dial)), true, options))
+  const cluster = new Cluster(endpoints.map(endpoint => replica(endpoint, dial)), true, options)
+  if (options.learnMembers) void learnMembers(cluster, address => replica(address, dial))
+  return new Client(cluster)
 }
 
 function replica(endpoint: string, dial: Dialer | undefined): Replica {

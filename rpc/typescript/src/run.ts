@@ -6,17 +6,27 @@ import type { Core, Matcher, Sums } from './core.js'
 import { Rejection } from './core.js'
 import { messageOf, NotExecuted } from './errors.js'
 import type {
-  AcceptedTransition, CaughtUp, Deposit, FollowResponse, Receipt, Sealed, StreamMark, Transition,
+  AcceptedTransition, CaughtUp, Creditable, CreditResponse, FollowResponse, Receipt, Sealed, StreamMark, Transition,
+  UsedId,
 } from './gen/index.js'
 import {
-  AttestRequestSchema, CoreMode, CoreService, LeadRequestSchema, LeaseState, TransitionSchema,
+  AttestRequestSchema, CoreMode, CoreService, HolderService, LeadRequestSchema, LeaseState, TransitionSchema,
 } from './gen/index.js'
+import { Gate } from './policy.js'
 import type { SequencerOptions, SequencerStatus } from './sequencer.js'
 import { Tenure } from './tenure.js'
 import { frozen } from './transport.js'
 import { follow } from './watch.js'
 
 type Options<C extends Core> = SequencerOptions<C> & { leaseMs: number, log: (line: string) => void }
+
+/** What outlives a run. `sawLease` says whether this process has ever seen a lease that was held or had ended. */
+interface Past { sawLease: boolean, hasLed: boolean }
+
+/** The newest protocol of the lease that this loop implements. An older cluster grants the first one. */
+const protocol = 2
+
+const ms = (value = 0) => BigInt(Math.ceil(value))
 
 function asMatcher(core: Core): Matcher {
   if ('match' in core && 'accountFor' in core) return core as Matcher
@@ -39,19 +49,24 @@ export class Run<C extends Core> {
   /** The newest sequence in the core. A primary in checked mode is ahead of the stream. */
   private sequence = 0n
   private nextInbox = 0n
-  private creditable: Deposit[] = []
+  private creditable: Creditable | undefined
+  private readonly gate: Gate
+  /** The sequence at which the lease began, or the last pause ended. No claim covers that state. */
+  private unclaimed: bigint | undefined
+  /** Set while the primary does not match, because Holdfast consumes an entry of the L1 queue. */
+  private pause: { waiting: (() => void)[], consumed?: CreditResponse } | undefined
   private lease: Tenure | undefined
   private primary = false
   private unattested: { headerHash: Uint8Array, checksums: Sums } | undefined
   private attesting = Promise.resolve()
 
-  /** `sawLease` says whether this process has ever seen a lease that was held or had ended. */
   constructor(
     private readonly cluster: Cluster, private readonly options: Options<C>, stop: AbortSignal,
-    private readonly exit: AbortSignal, public sawLease: boolean,
+    private readonly exit: AbortSignal, private readonly past: Past,
   ) {
     this.core = options.newCore()
     this.matcher = options.mode === CoreMode.CHECKED ? asMatcher(this.core) : undefined
+    this.gate = new Gate(ms(options.refuseUsedIdsMs))
     this.signal = AbortSignal.any([stop, this.abort.signal])
     this.ended = this.live()
   }
@@ -61,27 +76,43 @@ export class Run<C extends Core> {
     return { role, epoch: this.lease?.granted.lease?.epoch, sequence: this.sequence, checksums: this.core.checksums() }
   }
 
-  /** In checked mode the core matches at once, so it is called in the order of the submissions. */
-  submit(transition: Transition): Promise<Receipt> {
-    if (!this.primary || !this.lease?.open) throw new NotExecuted('this sequencer is not the primary, or is overloaded')
-    if (!this.matcher) {
-      this.core.admit?.(transition)
-      return this.lease.submit(transition)
+  /** In checked mode the core matches in the order of the calls. */
+  async submit(transition: Transition): Promise<Receipt> {
+    const { lease, matcher, pause } = this
+    if (!this.primary || !lease?.open || (pause && pause.waiting.length >= lease.granted.maxInFlight)) {
+      throw new NotExecuted('this sequencer is not the primary, or is overloaded')
     }
-    this.sequence += BigInt(this.matcher.match(transition, this.sequence + 1n))
-    return this.lease.submit(transition, { accepted: true, checksums: this.core.checksums() })
+    if (pause) return new Promise(resolve => pause.waiting.push(() => { resolve(this.submit(transition)) }))
+    if (matcher) return this.match(matcher, lease, transition)
+    this.core.admit?.(transition)
+    return lease.submit(transition)
+  }
+
+  /** Throws the core's Rejection at once. */
+  private match(matcher: Matcher, lease: Tenure, transition: Transition): Promise<Receipt> {
+    const gate = this.gated ? this.gate : undefined, rejection = gate?.rejection(transition)
+    if (rejection) return lease.submit(transition, { rejection })
+    this.sequence += BigInt(matcher.match(transition, this.sequence + 1n))
+    gate?.accepted(transition)
+    return lease.submit(transition, { accepted: true, checksums: this.core.checksums() }).then(receipt => {
+      gate?.answered(transition, receipt)
+      return receipt
+    })
   }
 
   private get matches() { return this.primary && this.matcher !== undefined }
 
-  /** Whether the core and a mark are both at the sequence at which the lease began. */
+  /** Whether the holder applies the policy, and serves the whole L1 queue. */
+  private get gated() { return this.matcher !== undefined && (this.lease?.granted.lease?.protocol ?? 0) >= protocol }
+
+  /** Whether the core and a mark are both at the sequence that no claim covers. */
   private idleAt(mark: StreamMark | undefined): boolean {
-    return this.sequence === mark?.sequence && this.sequence === this.lease?.granted.mark?.sequence
+    return this.sequence === mark?.sequence && this.sequence === this.unclaimed
   }
 
   private async live(): Promise<unknown> {
-    // A core without a ledger needs receipts to follow orders that Holdfast has matched first.
-    const stream = follow(this.cluster, { withReceipts: !this.matcher }, { signal: this.signal, timeoutMs: Infinity })
+    const { withReceipts = !this.matcher } = this.options
+    const stream = follow(this.cluster, { withReceipts }, { signal: this.signal, timeoutMs: Infinity })
     let cause: unknown
     try {
       for await (const response of stream) {
@@ -92,7 +123,9 @@ export class Run<C extends Core> {
       cause = error
     }
     this.abort.abort()
-    await this.lease?.close(messageOf(cause))
+    const closed = this.lease?.close(messageOf(cause))
+    this.unpause() // the waiting calls find the lease closed
+    await closed
     return cause
   }
 
@@ -105,19 +138,32 @@ export class Run<C extends Core> {
         if (item.value.first && !this.empty) throw new Error('a new snapshot begins')
         this.empty = false
         this.core.load(item.value)
+        this.gate.load(item.value)
         if (item.value.more) break
         this.sequence = mark?.sequence ?? 0n
         this.nextInbox = item.value.nextInbox
         if (item.value.sealed?.batch) await this.sealed(item.value.sealed)
         break
-      // A primary that matches has executed its own transitions, and any other one ends its lease.
-      case 'transitions': for (const accepted of item.value.accepted) if (!this.matches) this.apply(accepted); break
-      // Its claims attest the batches. Until the first one, it attests the transitions from before its lease itself.
+      case 'transitions': await this.transitions(item.value.accepted); break
+      // The claims of a primary that matches attest the batches. It attests the transitions without one itself.
       case 'sealed': if (!this.matches || this.idleAt(mark)) await this.sealed(item.value); break
       case 'rolledBack': throw new Error(`rollback to sequence ${item.value.toSequence}: ${item.value.reason}`)
-      case 'creditable': this.creditable = item.value.deposits; this.credit(); break
+      case 'creditable': this.creditable = item.value; await this.serveInbox(); break
+      case 'policy': this.gate.replace(item.value); break
       case 'caughtUp': await this.caughtUp(item.value); break
       default: // a kind of a later release
+    }
+  }
+
+  /** A primary that matches has executed its own transitions. Outside a pause, any other one ends its lease. */
+  private async transitions(all: AcceptedTransition[]) {
+    for (const accepted of all) {
+      const consumed = this.pause?.consumed
+      const own = this.matches && !(consumed && accepted.sequence > consumed.afterSequence)
+      if (accepted.transition) this.gate.streamed(accepted.transition, own)
+      if (own) continue
+      this.apply(accepted)
+      if (consumed ? this.resume(consumed) : this.beginTrading()) await this.serveInbox()
     }
   }
 
@@ -131,7 +177,6 @@ export class Run<C extends Core> {
     const value = transition?.kind.value
     if (value && 'inbox' in value) this.nextInbox = value.inbox + 1n // a deposit, a returnDeposit or an inboxExit
     this.sequence = sequence
-    this.beginTrading()
   }
 
   /**
@@ -156,65 +201,111 @@ export class Run<C extends Core> {
 
   private async caughtUp({ checksums, lease }: CaughtUp) {
     const { epoch = 0n, state, endDetail } = lease ?? {}, own = this.lease?.granted.lease?.epoch
-    const released = state === LeaseState.FREE && this.sawLease && epoch > 0n // an operator wants no lease for now
-    this.sawLease ||= state !== LeaseState.FREE
+    this.past.sawLease ||= state !== LeaseState.FREE
     if (own) {
       // A replica that lags may still show an earlier lease.
       if (epoch > own) throw new Error(`${lease?.holder} has taken the lease`)
       if (epoch === own && state !== LeaseState.HELD) throw new Error(`the lease has ended: ${endDetail}`)
+      await this.serveInbox()
       return
     }
     if (!checksums || !this.equals(checksums)) return // the next seal reports it
     if (!this.agreed) this.options.log(`standby at sequence ${this.sequence}`)
     this.agreed = true
-    if (this.options.mode && state !== LeaseState.HELD && !released) await this.lead(epoch)
+    if (this.options.mode && this.mayLead(state, epoch)) await this.lead(epoch)
   }
 
-  /** Never sets takeOver: of two sequencers that see a lease end, one wins, and the other stays the standby. */
+  private get takeOver() { return !this.past.hasLed && (this.options.takeOver ?? false) }
+
+  private mayLead(state: LeaseState | undefined, epoch: bigint): boolean {
+    if (this.takeOver) return true
+    if (state !== LeaseState.FREE) return state !== LeaseState.HELD
+    // At epoch 0 no operator has released it: the history is new, or was recovered without its lease.
+    return !this.options.standby && (!this.past.sawLease || epoch === 0n)
+  }
+
+  /** Of two sequencers that see a lease end, one wins, and the other stays the standby. */
   private async lead(expectedEpoch: bigint) {
-    const { name: holder, mode, leaseMs, deadMansSwitch, graceMs = 0, refuseUsedIdsMs = 0 } = this.options
-    const ms = (value: number) => BigInt(Math.ceil(value))
+    const { name: holder, mode, leaseMs, deadMansSwitch, graceMs } = this.options
     const request = frozen(LeadRequestSchema, {
-      expectedEpoch, holder, mode, deadMansSwitch, nonce: crypto.getRandomValues(new Uint8Array(16)),
-      durationMs: ms(leaseMs), graceMs: ms(graceMs), refuseUsedIdsMs: ms(refuseUsedIdsMs),
+      expectedEpoch, holder, mode, protocol, deadMansSwitch, nonce: crypto.getRandomValues(new Uint8Array(16)),
+      takeOver: this.takeOver, durationMs: ms(leaseMs), graceMs: ms(graceMs), refuseUsedIdsMs: this.gate.refuseMs,
     })
     try {
       const granted = await this.cluster.call(
         (replica, options) => createClient(CoreService, replica).lead(request, options), this.untilExit)
-      this.lease = new Tenure(this.cluster, granted, this.exit)
-      this.sawLease = true
+      this.lease = new Tenure(this.cluster, granted, this.exit, () => this.core.checksums())
+      this.past.sawLease = this.past.hasLed = true
     } catch (error) {
       if (!(error instanceof ConnectError) || error.code !== Code.FailedPrecondition) throw error
       this.options.log(`not leading: ${error.rawMessage}`)
       return
     }
     void this.lease.ended.then(reason => { this.abort.abort(new Error(reason)) })
-    this.beginTrading()
+    if (this.gated && this.gate.refuseMs) await this.listUsedIds()
+    if (this.beginTrading()) await this.serveInbox()
+  }
+
+  private async listUsedIds() {
+    for (let after: UsedId | undefined, more = true; more;) {
+      const request = { after }, page = await this.cluster.call(
+        (replica, options) => createClient(HolderService, replica).listUsedIds(request, options),
+        { signal: this.signal, timeoutMs: Infinity })
+      this.gate.list(page.ids)
+      after = page.ids.at(-1)
+      more = page.more
+    }
   }
 
   /** Trading begins when the core has reached the state in which the lease began, and agrees with it. */
-  private beginTrading() {
+  private beginTrading(): boolean {
     const { mark, checksums, lease } = this.lease?.granted ?? {}
-    if (this.primary || !mark || !checksums) return
+    if (this.primary || !mark || !checksums) return false
     if (mark.rollbacks !== this.mark?.rollbacks || mark.sequence < this.sequence) {
       throw new Error('the lease began in another history')
     }
-    if (mark.sequence > this.sequence) return
+    if (mark.sequence > this.sequence) return false
     if (!this.equals(checksums)) throw new Error('it differs from the state in which the lease began')
     this.primary = true
+    this.unclaimed = this.sequence
     this.options.log(`primary in epoch ${lease?.epoch}, at sequence ${this.sequence}`)
-    this.credit()
+    return true
   }
 
-  /** In checked mode the primary credits the deposits. The list may still have some that it has submitted. */
-  private credit() {
-    for (const deposit of this.creditable) {
-      if (!this.primary || !this.matcher || !this.lease?.open || deposit.inbox !== this.nextInbox) continue
-      const value = { ...deposit, account: this.matcher.accountFor(deposit) }
+  /**
+   * In checked mode the primary decides where each entry of the L1 queue falls between its orders. It submits a deposit
+   * like an order; the list may still have some that it has submitted. What an exit request or a returned deposit does
+   * is Holdfast's to say, so for those it pauses, has the cluster consume the entry, and follows the result.
+   */
+  private async serveInbox() {
+    const { matcher, lease, creditable } = this
+    if (!this.primary || !matcher || !lease || !creditable || this.pause) return
+    for (const deposit of creditable.deposits) {
+      if (!lease.open || deposit.inbox !== this.nextInbox) continue
+      const value = { ...deposit, account: matcher.accountFor(deposit) }
       this.nextInbox++
-      this.submit(create(TransitionSchema, { kind: { case: 'deposit', value } }))
+      this.match(matcher, lease, create(TransitionSchema, { kind: { case: 'deposit', value } }))
         .catch((error: unknown) => { this.options.log(`credit deposit ${deposit.inbox}: ${messageOf(error)}`) })
     }
+    if (!this.gated || creditable.forcedInbox !== this.nextInbox) return
+    this.pause = { waiting: [] }
+    this.pause.consumed = await lease.force(this.nextInbox, this.signal)
+    this.resume(this.pause.consumed) // if nothing was consumed, as during a halt; the next caughtUp tries again
+  }
+
+  /** Ends the pause if the core has followed what Holdfast has consumed. */
+  private resume({ mark, afterSequence, checksums }: CreditResponse): boolean {
+    if (mark?.sequence !== afterSequence && mark?.sequence !== this.sequence) return false
+    if (!checksums || !this.equals(checksums)) throw new Error('it differs after an entry of the L1 queue')
+    this.unclaimed = this.sequence
+    this.unpause()
+    return true
+  }
+
+  private unpause() {
+    const waiting = this.pause?.waiting ?? []
+    this.pause = undefined
+    for (const submit of waiting) submit()
   }
 
   private equals(theirs: Sums) {

@@ -4,11 +4,13 @@ import { Code, ConnectError } from '@connectrpc/connect'
 import type { Client } from './client.js'
 import { sleep } from './cluster.js'
 import type { Core, Sums } from './core.js'
-import { messageOf, NotExecuted } from './errors.js'
+import { invalid, messageOf, NotExecuted, notExecuted } from './errors.js'
+import { faultOf } from './form.js'
 import type { CoreMode, DeadMansSwitch, Receipt } from './gen/index.js'
 import { TransitionSchema } from './gen/index.js'
 import { Run } from './run.js'
 import type { TransitionInit } from './session.js'
+import { checkKeys } from './shape.js'
 import { frozen } from './transport.js'
 
 export interface SequencerOptions<C extends Core> {
@@ -18,6 +20,12 @@ export interface SequencerOptions<C extends Core> {
   newCore: () => C
   /** Without a mode, the sequencer follows and attests, and never leads. */
   mode?: CoreMode | undefined
+  /** Waits until another core has held the lease. By default the first sequencer that finds it free takes it. */
+  standby?: boolean | undefined
+  /** Takes the first lease even from a live holder. Only a person's decision should set it. */
+  takeOver?: boolean | undefined
+  /** Gives `follow` the receipts, which a core without a ledger needs. The default is true, except in checked mode. */
+  withReceipts?: boolean | undefined
   /** How long the lease lasts without a renewal, from 100 to 600,000. The default is 2,000. */
   leaseMs?: number
   /** What happens to the markets if the lease ends and no successor comes within `graceMs`, by default 10,000. */
@@ -40,14 +48,22 @@ export interface SequencerStatus {
   checksums: Sums
 }
 
+const optionNames: (keyof SequencerOptions<Core>)[] = [
+  'name', 'newCore', 'mode', 'standby', 'takeOver', 'withReceipts', 'leaseMs', 'deadMansSwitch', 'graceMs',
+  'refuseUsedIdsMs', 'diverged', 'log',
+]
+
 /** A new snapshot does not help against these. Canceled is that of a closed client. */
 const fatal = [Code.InvalidArgument, Code.Unimplemented, Code.Unauthenticated, Code.PermissionDenied, Code.Canceled]
 
 /** Primary and standby run the same Sequencer. The first one that agrees with a cluster without a holder leads. */
 export class Sequencer<C extends Core = Core> {
   private run: Run<C> | undefined
+  private readonly past = { sawLease: false, hasLed: false }
 
-  constructor(private readonly client: Client, private readonly options: SequencerOptions<C>) {}
+  constructor(private readonly client: Client, private readonly options: SequencerOptions<C>) {
+    checkKeys('SequencerOptions', options, optionNames)
+  }
 
   /** Runs until `stop` is aborted, and then hands over. It throws after an error that a retry cannot fix. */
   async serve(stop: AbortSignal): Promise<void> {
@@ -59,7 +75,7 @@ export class Sequencer<C extends Core = Core> {
     stop.addEventListener('abort', limitHandover)
     try {
       for (let pauseMs = 0; !stop.aborted;) {
-        this.run = new Run(cluster, options, stop, exit.signal, this.run?.sawLease ?? false)
+        this.run = new Run(cluster, options, stop, exit.signal, this.past)
         const cause = await this.run.ended
         if (cause !== stop.reason && cause instanceof ConnectError && fatal.includes(cause.code)) throw cause
         log(`discarding the core: ${messageOf(cause)}`)
@@ -74,12 +90,17 @@ export class Sequencer<C extends Core = Core> {
   }
 
   /**
-   * Resolves with Holdfast's receipt. In checked mode the core matches first, during this call. It throws the core's
-   * Rejection, NotExecuted (send the transition to the other sequencer, or later), UnknownOutcome or Reverted.
+   * Resolves with Holdfast's receipt. In checked mode the core matches first: during this call, or else in the order of
+   * the calls once it has followed an exit request. It never sees what is malformed, or what Holdfast's policy rejects.
+   *
+   * It throws the core's Rejection, NotExecuted (unless the transition is malformed, send it to the other sequencer, or
+   * later), UnknownOutcome or Reverted.
    */
   async submit(init: TransitionInit): Promise<Receipt> {
     if (!this.run) throw new NotExecuted('this sequencer has not started')
-    return this.run.submit(frozen(TransitionSchema, init))
+    const transition = frozen(TransitionSchema, init), fault = faultOf(transition)
+    if (fault) throw notExecuted(invalid(fault))
+    return this.run.submit(transition)
   }
 
   get status(): SequencerStatus | undefined { return this.run?.status }

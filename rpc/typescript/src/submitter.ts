@@ -5,7 +5,7 @@ import { Code, ConnectError, createClient } from '@connectrpc/connect'
 import { createAsyncIterable } from '@connectrpc/connect/protocol'
 import type { Attempt, CallOptions, Cluster } from './cluster.js'
 import {
-  messageOf, NotExecuted, perhapsApplied, reasonOf, retryable, Reverted, SessionLost, UnknownOutcome,
+  messageOf, notExecuted, perhapsApplied, reasonOf, retryable, Reverted, SessionLost, UnknownOutcome,
 } from './errors.js'
 import type { Receipt, Submission } from './gen/index.js'
 import { ReceiptStatus, SequencerService, SubmissionSchema } from './gen/index.js'
@@ -67,6 +67,9 @@ export class Submitter {
       this.running ??= this.run()
     })
   }
+
+  /** Waits for the outcome of each transition in the queue. */
+  async drained() { await this.running }
 
   /** Refuses further transitions, and waits for the outcome of those in the queue. */
   async end(cause: Error) {
@@ -167,5 +170,3 @@ export class Submitter {
     return new UnknownOutcome(`the outcome of sequence ${sequence} is unknown: ${messageOf(cause)}`, { cause })
   }
 }
-
-const notExecuted = (cause: unknown) => new NotExecuted(`not executed: ${messageOf(cause)}`, { cause })

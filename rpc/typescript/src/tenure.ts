@@ -4,13 +4,18 @@ import type { CallOptions, Cluster } from './cluster.js'
 import { sleep } from './cluster.js'
 import type { Sums } from './core.js'
 import { messageOf, Reverted, UnknownOutcome } from './errors.js'
-import type { LeadResponse, Receipt, Transition } from './gen/index.js'
-import { CoreService } from './gen/index.js'
+import type { CreditResponse, LeadResponse, Receipt, Transition } from './gen/index.js'
+import { CoreService, HolderService } from './gen/index.js'
 import { Submitter } from './submitter.js'
 
-interface Claim { accepted: boolean, checksums: Sums }
+type Claim = { accepted: true, checksums: Sums } | { rejection: number }
 
 const claimDiffers = 34
+
+const aborted = (signal: AbortSignal) => new Promise(resolve => {
+  if (signal.aborted) resolve(undefined)
+  signal.addEventListener('abort', resolve)
+})
 
 export class Tenure {
   /** Resolves with the reason once the lease has ended, and every submission has its answer. */
@@ -21,8 +26,11 @@ export class Tenure {
   private readonly durationMs: number
   private renewedAt = performance.now()
 
-  /** `exit` makes it give up without the cluster's answers. */
-  constructor(private readonly cluster: Cluster, readonly granted: LeadResponse, exit: AbortSignal) {
+  /** `exit` makes it give up without the cluster's answers. `probe` calls the core. */
+  constructor(
+    private readonly cluster: Cluster, readonly granted: LeadResponse, exit: AbortSignal,
+    private readonly probe: () => unknown,
+  ) {
     this.durationMs = Number(granted.lease?.durationMs)
     // A replica that hangs must not use up the whole lease.
     const tryTimeoutMs = Math.min(Math.max(this.durationMs / 2, 500), cluster.tryTimeoutMs)
@@ -43,10 +51,19 @@ export class Tenure {
       return receipt
     } catch (error) {
       const mayDiffer = error instanceof UnknownOutcome || error instanceof Reverted
-      // With a claim, the core has executed what Holdfast has not.
-      if (claim || this.submitter.ended || mayDiffer) this.closing.abort(messageOf(error))
+      // With such a claim, the core has executed what Holdfast has not.
+      if ((claim && 'accepted' in claim) || this.submitter.ended || mayDiffer) this.closing.abort(messageOf(error))
       throw error
     }
+  }
+
+  /** Waits for all receipts, and has the cluster consume an entry of the L1 queue. Submit nothing meanwhile. */
+  async force(inbox: bigint, signal: AbortSignal): Promise<CreditResponse> {
+    const wait = this.cluster.scope(signal), request = { session: this.granted.session, inbox }
+    await Promise.race([this.submitter.drained(), aborted(wait.signal)])
+    wait.end()
+    return this.cluster.call(
+      (replica, options) => createClient(HolderService, replica).credit(request, options), { ...this.options, signal })
   }
 
   /** Gets the answers to the submissions so far, and resigns. */
@@ -61,11 +78,17 @@ export class Tenure {
     while (!signal.aborted) {
       const dueMs = this.renewedAt + this.durationMs / 4 - performance.now()
       if (dueMs > 0) await sleep(dueMs, signal)
-      else await this.call('renew').catch((error: unknown) => { this.closing.abort(messageOf(error)) })
+      else await this.renew().catch((error: unknown) => { this.closing.abort(messageOf(error)) })
     }
     const reason = String(signal.reason)
     await this.submitter.end(new Error('the lease has ended'))
     return this.call('resign').then(() => reason, (error: unknown) => `${reason}; resign: ${messageOf(error)}`)
+  }
+
+  /** Renews only while the core answers. A core that hangs blocks the event loop here, so the lease expires. */
+  private async renew() {
+    this.probe()
+    await this.call('renew')
   }
 
   private async call(method: 'renew' | 'resign') {

@@ -8,13 +8,15 @@ import { messageOf, metadataOf, perhapsApplied, reasonOf, UnknownOutcome } from 
 import type { SubmitOnceRequest } from './gen/index.js'
 import { SequencerService } from './gen/index.js'
 import { submitThenWait } from './once.js'
+import { checkMessage } from './shape.js'
 
 /**
- * A deep copy of a request, so that each try sends the same. It throws for what cannot be encoded, such as a negative
- * size: the transport would report that like a broken connection.
+ * A deep copy of a request, so that each try sends the same. It throws for a mistyped field, and for what cannot be
+ * encoded, such as a negative size: the transport would report that like a broken connection.
  */
 export function frozen<D extends DescMessage>(schema: D, request: MessageInitShape<D>): MessageShape<D> {
   try {
+    checkMessage(schema, request)
     return fromBinary(schema, toBinary(schema, create(schema, request)))
   } catch (error) {
     throw new ConnectError(messageOf(error), Code.InvalidArgument, undefined, undefined, error)
@@ -28,7 +30,7 @@ const isRead = ({ name, parent }: DescMethod) => reads.test(name) || parent.name
 /** Whether a write has the same effect however often it arrives. */
 function isIdempotent({ name, parent }: DescMethod, request: object): boolean {
   if (name === 'SubmitOnce') return 'key' in request && request.key !== ''
-  return parent.name === 'SequencerService' || (parent.name === 'CoreService' && name !== 'Release')
+  return ['SequencerService', 'HolderService', 'CoreService'].includes(parent.name) && name !== 'Release'
 }
 
 /** Well below the five minutes for which a cluster keeps every idempotency key. */
@@ -105,8 +107,13 @@ function repeating(cluster: Cluster): Transport {
         throw tries.perhapsApplied && !answered && !(error instanceof UnknownOutcome) ? unknown(method, error) : error
       }
     },
-    stream: (...call) => cluster.current.transport.stream(...call),
+    stream: (method, signal, timeoutMs, header, input, values) =>
+      cluster.current.transport.stream(method, signal, timeoutMs, header, checked(method.input, input), values),
   }
+}
+
+async function* checked<D extends DescMessage>(schema: D, requests: AsyncIterable<MessageInitShape<D>>) {
+  for await (const request of requests) yield frozen(schema, request)
 }
 
 function unknown({ name }: DescMethod, cause: unknown) {

@@ -10,7 +10,7 @@ import { Tenure } from '../src/tenure'
 /** A replica that answers sequence n with the n-th status. Earlier programs have used the first three numbers. */
 function answering(...statuses: ReceiptStatus[]): Cluster {
   const transport = createRouterTransport(router => {
-    router.service(CoreService, { resign: () => ({}) })
+    router.service(CoreService, { resign: () => ({}), renew: () => ({}) })
     router.service(SequencerService, {
       resumeSession: () => ({ reference: 7n, maxInFlight: 8, nextSequence: 4n }),
       async* submit(requests) {
@@ -46,7 +46,14 @@ test('a reverted transition has its own error, and the session continues after i
 
 test('a reverted transition ends a lease', async () => {
   const granted = create(LeadResponseSchema, { maxInFlight: 8, lease: { durationMs: 600_000n } })
-  const tenure = new Tenure(answering(ReceiptStatus.REVERTED), granted, new AbortController().signal)
+  const tenure = new Tenure(answering(ReceiptStatus.REVERTED), granted, new AbortController().signal, () => 0)
   expect(await outcome(tenure.submit(create(TransitionSchema)))).toBe('Reverted')
   expect(await tenure.close('still open')).toContain('rollback')
+})
+
+test('a lease is renewed only while the core answers', async () => {
+  const granted = create(LeadResponseSchema, { maxInFlight: 8, lease: { durationMs: 4n } })
+  let answers = 3
+  const probe = () => { if (answers-- === 0) throw new Error('the engine is gone') }
+  expect(await new Tenure(answering(), granted, new AbortController().signal, probe).ended).toBe('the engine is gone')
 })

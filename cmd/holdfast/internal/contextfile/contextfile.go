@@ -9,7 +9,6 @@ package contextfile
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -19,37 +18,14 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/yamltext"
-	"github.com/holdfast-rollup/holdfast/fsm/textfile"
+	"github.com/holdfast-rollup/holdfast/rpc/contextformat"
 )
 
 // Name is the name of the context in a cluster's directory.
-const Name = "context.yaml"
+const Name = contextformat.Name
 
-// maxFile is far above the size of a context.
-const maxFile = 64 << 10
-
-// Context has the values of flags, under the flags' names. Only Endpoints is required.
-type Context struct {
-	Endpoints   []string `yaml:"endpoints"`
-	Credentials string   `yaml:"credentials,omitempty"`
-
-	// Config is a replica's configuration, which names L1 and the DA providers. A user who has none names them with the
-	// fields below it.
-	Config   string   `yaml:"config,omitempty"`
-	L1       []string `yaml:"l1,omitempty"`
-	ChainID  uint64   `yaml:"chain-id,omitempty"`
-	Contract string   `yaml:"contract,omitempty"`
-	Beacon   []string `yaml:"beacon,omitempty"`
-	AltDA    string   `yaml:"altda,omitempty"`
-	Archive  string   `yaml:"archive,omitempty"`
-
-	// Key signs the L1 transactions of commands that name no signer.
-	Key config.Key `yaml:"key,omitempty"`
-
-	// Path is the file that the context was read from.
-	Path string `yaml:"-"`
-}
+// Context is a context with a signer's key.
+type Context = contextformat.Context[config.Key]
 
 // Write writes the context into a directory and returns its path. Paths in it may be relative to that directory.
 func Write(dir string, c *Context) (string, error) {
@@ -67,50 +43,20 @@ func Write(dir string, c *Context) (string, error) {
 
 // Read reads a context from a file, or from the directory that has it. The paths in the result are absolute.
 func Read(place string) (*Context, error) {
-	path, err := filepath.Abs(place)
-	if err != nil {
-		return nil, fmt.Errorf("find context %s: %w", place, err)
-	}
-	if info, failed := os.Stat(path); failed == nil && info.IsDir() {
-		path = filepath.Join(path, Name)
-	}
-	text, err := textfile.Read(path, maxFile)
-	if err != nil {
-		return nil, fmt.Errorf("read context: %w", err)
-	}
-	c := &Context{}
-	if err = c.decode(string(text)); err != nil {
-		// Without the source lines, in which a URL may have an access key.
-		return nil, fmt.Errorf("context %s: %s", path, strings.TrimSpace(yaml.FormatError(err, false, false)))
-	}
-	if err = c.validate(); err != nil {
-		return nil, fmt.Errorf("context %s: %w", path, err)
-	}
-	c.Path = path
-	c.rebase(filepath.Dir(path))
-	return c, nil
-}
-
-// decode reads the first document of a text.
-func (c *Context) decode(text string) error {
-	file, err := yamltext.Parse(text)
-	if err != nil {
-		return err
-	}
-	for _, doc := range file.Docs {
-		if doc.Body == nil || doc.Body.Type() == ast.DirectiveType || doc.Body.Type() == ast.NullType {
-			continue
-		}
-		if err = yamltext.Decode(doc.Body, c); err != nil {
+	return contextformat.Read(place, func(c *Context, body ast.Node) error {
+		if err := readNumbers(c, body); err != nil {
 			return err
 		}
-		return c.readNumbers(doc.Body)
-	}
-	return nil
+		if err := validate(c); err != nil {
+			return err
+		}
+		rebase(c)
+		return nil
+	})
 }
 
 // readNumbers reads two values again as their flags would. To YAML, 0100 is octal, and an address may be a number.
-func (c *Context) readNumbers(body ast.Node) (err error) {
+func readNumbers(c *Context, body ast.Node) (err error) {
 	keys, ok := body.(ast.MapNode)
 	if !ok {
 		return nil
@@ -131,11 +77,9 @@ func (c *Context) readNumbers(body ast.Node) (err error) {
 	return nil
 }
 
-func (c *Context) validate() error {
+func validate(c *Context) error {
 	direct := len(c.L1) > 0
 	switch {
-	case len(c.Endpoints) == 0:
-		return errors.New("endpoints must list the RPC addresses of the replicas, or that of a watcher")
 	case direct != (c.Contract != "") || direct != (c.ChainID != 0):
 		return errors.New("l1, chain-id and contract need each other")
 	case direct && c.Config != "":
@@ -150,20 +94,14 @@ func (c *Context) validate() error {
 	return nil
 }
 
-// rebase makes relative paths begin at dir.
-func (c *Context) rebase(dir string) {
-	absolute := func(path string) string {
-		if path == "" || filepath.IsAbs(path) {
-			return path
-		}
-		return filepath.Join(dir, path)
-	}
+// rebase makes relative paths begin at the context's directory.
+func rebase(c *Context) {
 	k := &c.Key
-	for _, path := range []*string{&c.Credentials, &c.Config, &k.File, &k.Keystore, &k.Passphrase, &k.TLS} {
-		*path = absolute(*path)
+	for _, path := range []*string{&c.Config, &k.File, &k.Keystore, &k.Passphrase, &k.TLS} {
+		*path = c.Absolute(*path)
 	}
 	if !strings.Contains(c.Archive, "://") {
-		c.Archive = absolute(c.Archive)
+		c.Archive = c.Absolute(c.Archive)
 	}
 	urls := []*string{&c.AltDA, (*string)(&k.Web3Signer), (*string)(&k.Clef)}
 	for _, list := range [][]string{c.L1, c.Beacon} {
@@ -173,7 +111,7 @@ func (c *Context) rebase(dir string) {
 	}
 	for _, url := range urls {
 		if path, ok := strings.CutPrefix(*url, "file:"); ok {
-			*url = "file:" + absolute(path)
+			*url = "file:" + c.Absolute(path)
 		}
 	}
 }

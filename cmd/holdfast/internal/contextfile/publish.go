@@ -29,7 +29,7 @@ func Publish(ctx context.Context, dir, path string) (withdraw func() error, _ er
 	switch {
 	case err != nil:
 		return nil, err
-	case !c.hasDefaultEndpoint():
+	case !hasDefaultEndpoint(c):
 		return nil, fmt.Errorf("publish context: the cluster is not at %s", config.Default().RPC.Bind)
 	}
 	if err = usercache.Make(dir); err != nil {
@@ -64,12 +64,12 @@ func Published(dir string) string {
 	if free, failed := lock.TryRLock(); free || failed != nil {
 		return ""
 	}
-	if c, failed := Read(path); failed != nil || !c.hasDefaultEndpoint() {
+	if c, failed := Read(path); failed != nil || !hasDefaultEndpoint(c) {
 		return ""
 	}
 	return path
 }
 
-func (c *Context) hasDefaultEndpoint() bool {
+func hasDefaultEndpoint(c *Context) bool {
 	return slices.Contains(c.Endpoints, config.Default().RPC.Bind)
 }

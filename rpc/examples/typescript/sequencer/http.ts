@@ -1,9 +1,7 @@
 // The sequencer's own API. It authenticates nobody, so it listens on loopback only.
 import { fromJsonString, toJson } from '@bufbuild/protobuf'
 import type { Sequencer, Transition } from '@holdfast-rollup/client'
-import {
-  NotExecuted, OrderType, ReceiptSchema, Rejection, SelfTradePrevention, Side, TimeInForce, TransitionSchema,
-} from '@holdfast-rollup/client'
+import { NotExecuted, reasonOf, ReceiptSchema, Rejection, TransitionSchema } from '@holdfast-rollup/client'
 import type { IncomingMessage } from 'node:http'
 import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
@@ -37,7 +35,8 @@ async function route(sequencer: Sequencer<Engine>, request: IncomingMessage): Pr
     check(type?.startsWith('application/json'), 'Content-Type must be application/json')
     check(Number(length) <= maxBody, `Content-Length must be given, and at most ${maxBody}`)
     transition = fromJsonString(TransitionSchema, await text(request))
-    checkForm(transition)
+    check(['place', 'amend', 'cancel', 'cancelAll'].includes(transition.kind.case ?? ''),
+      'give one of place, amend, cancel and cancelAll')
   } catch (error) {
     return [400, { error: (error as Error).message }]
   }
@@ -46,29 +45,9 @@ async function route(sequencer: Sequencer<Engine>, request: IncomingMessage): Pr
     return [receipt.code ? 422 : 200, toJson(ReceiptSchema, receipt)]
   } catch (error) {
     if (error instanceof Rejection) return [422, { codeName: error.code, error: error.message }]
+    if (reasonOf((error as Error).cause) === 'INVALID') return [400, { error: (error as Error).message }]
     return [error instanceof NotExecuted ? 503 : 500, { error: (error as Error).message }]
   }
-}
-
-/** Holdfast refuses a malformed transition. If the core had matched it, that would end the lease. */
-function checkForm({ kind }: Transition) {
-  if (kind.case !== 'place' && kind.case !== 'amend' && kind.case !== 'cancel' && kind.case !== 'cancelAll') {
-    throw new Error('give one of place, amend, cancel and cancelAll')
-  }
-  check(kind.value.account, 'account must not be 0')
-  if (kind.case === 'place' || kind.case === 'amend') {
-    check(kind.value.size, 'size must not be 0')
-    check(kind.value.selfTradePrevention in SelfTradePrevention, 'selfTradePrevention is unknown')
-  }
-  if (kind.case === 'amend' || kind.case === 'cancel') {
-    check(!kind.value.orderId !== !kind.value.clientOrderId, 'give exactly one of orderId and clientOrderId')
-  }
-  if (kind.case !== 'place') return
-  const { market, side, type, timeInForce, price } = kind.value
-  check(market && side && side in Side, 'give market and side')
-  check(timeInForce && timeInForce in TimeInForce, 'give timeInForce')
-  check(type === OrderType.LIMIT ? price : type === OrderType.MARKET && !price && timeInForce !== TimeInForce.POST_ONLY,
-    'give a limit order with a price, or a market order without one that is not post-only')
 }
 
 function check(condition: unknown, problem: string) {

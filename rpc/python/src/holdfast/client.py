@@ -16,9 +16,12 @@ from grpc.aio import AioRpcError, Channel, UnaryStreamCall
 from . import v1 as pb
 from .book import Book
 from .cluster import PERHAPS_APPLIED, Cluster
+from .context import read_context
 from .errors import CallError, SessionLost, StaleState, UnknownOutcome
+from .members import keep_learning
 from .pipeline import check_settled
 from .session import Session, SessionState
+from .watch import outlasts_timeouts
 
 T = TypeVar("T")
 
@@ -39,7 +42,12 @@ class Client:
 
     `endpoints` are the replicas' gRPC addresses, as a list or separated by commas. `credentials` is a directory with
     tls.crt, tls.key and ca.crt, for mutual TLS; renewed files are picked up. Without `endpoints`, both come from
-    HOLDFAST_ENDPOINTS and HOLDFAST_CREDENTIALS, and by default the client calls a devnet.
+    HOLDFAST_ENDPOINTS and HOLDFAST_CREDENTIALS, and by default the client calls a devnet. With `context`, a context
+    file or the directory that has context.yaml, their defaults come from that file instead.
+
+    `learn_members` adds the cluster's other members to the endpoints, so that one address is enough. The client turns
+    to them when the last endpoint has failed, and returns within seconds once an endpoint is ready again. It uses only
+    those that it has reached at their advertised addresses, so the endpoints may be proxies.
 
     `timeout` limits a call with its retries, and `try_timeout` one attempt at one replica. Sessions and watches retry
     for as long as they are in use, and report lasting failures as warnings of the logger "holdfast".
@@ -50,9 +58,14 @@ class Client:
         endpoints: str | Sequence[str] | None = None,
         *,
         credentials: str | os.PathLike[str] | None = None,
+        context: str | os.PathLike[str] | None = None,
+        learn_members: bool = False,
         timeout: float = 30,
         try_timeout: float = 5,
     ) -> None:
+        if context is not None:
+            listed, directory = read_context(Path(context))
+            endpoints, credentials = listed if endpoints is None else endpoints, credentials or directory
         if endpoints is None:
             endpoints = os.environ.get("HOLDFAST_ENDPOINTS") or "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103"
             credentials = credentials or os.environ.get("HOLDFAST_CREDENTIALS") or None
@@ -61,7 +74,8 @@ class Client:
             raise ValueError(f"the endpoints are {endpoints!r}; give one or more as HOST:PORT")
         if not (timeout > 0 and 0 < try_timeout < math.inf):
             raise ValueError("timeout and try_timeout must be positive, and try_timeout finite")
-        self._cluster = Cluster(addresses, None if credentials is None else Path(credentials), timeout, try_timeout)
+        directory = None if credentials is None else Path(credentials)
+        self._cluster = Cluster(addresses, directory, timeout, try_timeout, keep_learning if learn_members else None)
         self._lineage = bytes(16)  # as submit_once last learned it
 
     async def __aenter__(self) -> Self:
@@ -69,6 +83,11 @@ class Client:
 
     async def __aexit__(self, *_: object) -> None:
         await self.close()
+
+    @property
+    def members(self) -> list[str]:
+        """The addresses that the client has learned in addition to its endpoints."""
+        return list(self._cluster.members)
 
     async def close(self) -> None:
         """Ends all connections. Calls in flight fail, so close the sessions first."""
@@ -188,8 +207,9 @@ class Client:
                 return answer.finality
 
     # Each watch keeps the mark of its last message in its request. So it continues at the next replica, and no message
-    # is missed or repeated.
+    # is missed or repeated. A read that is cancelled, as by a timeout, loses no message, and the watch continues.
 
+    @outlasts_timeouts
     async def watch_book(self, market: int) -> AsyncGenerator[Book, None]:
         """Yields a copy of a market's book: at once, and after each change. It is the same object each time."""
         request, book = pb.WatchBookRequest(market=market), Book()
@@ -208,6 +228,7 @@ class Client:
                     request.after.CopyFrom(message.mark)
                     yield book
 
+    @outlasts_timeouts
     async def watch_fills(
         self, account: int = 0, after: pb.FillMark | None = None
     ) -> AsyncGenerator[pb.WatchFillsResponse, None]:
@@ -221,6 +242,7 @@ class Client:
                 request.after.CopyFrom(message.mark)
                 yield message
 
+    @outlasts_timeouts
     async def watch_heads(self, after: pb.HeadsMark | None = None) -> AsyncGenerator[pb.WatchHeadsResponse, None]:
         """Yields the current heads, or their changes since a mark, and then each change."""
         request = pb.WatchHeadsRequest(after=after)
@@ -232,6 +254,7 @@ class Client:
                 request.after.CopyFrom(message.mark)
                 yield message
 
+    @outlasts_timeouts
     async def watch_reverted(
         self, after: pb.RevertedMark | None = None, from_rollback: int = 1
     ) -> AsyncGenerator[pb.WatchRevertedResponse, None]:
@@ -243,6 +266,7 @@ class Client:
                 request.after.CopyFrom(message.mark)
                 yield message
 
+    @outlasts_timeouts
     async def follow(self, start: pb.FollowRequest | None = None) -> AsyncGenerator[pb.FollowResponse, None]:
         """Yields the whole history, by default from a snapshot on. Only an interrupted snapshot begins again."""
         start = request = start or pb.FollowRequest()

@@ -7,7 +7,7 @@ import math
 import random
 import ssl
 import time
-from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Sequence
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -69,9 +69,21 @@ def read_credentials(directory: Path) -> list[bytes]:
 class Cluster:
     """Calls one replica until it fails, and then the next one. A follower forwards writes to the leader."""
 
-    def __init__(self, endpoints: Sequence[str], credentials: Path | None, timeout: float, try_timeout: float) -> None:
+    def __init__(
+        self,
+        endpoints: Sequence[str],
+        credentials: Path | None,
+        timeout: float,
+        try_timeout: float,
+        learn: Callable[["Cluster"], Coroutine[Any, Any, None]] | None = None,
+    ) -> None:
+        """learn runs from the first call until close, and keeps the members current."""
         self.timeout, self.try_timeout = timeout, try_timeout
-        self._endpoints = list(endpoints)  # the current one first
+        self.endpoints = list(dict.fromkeys(endpoints))
+        self.members: list[str] = []  # learned addresses, which come after the endpoints
+        self._current = endpoints[0]
+        self._learn = learn
+        self._learner: asyncio.Task[None] | None = None
         self._directory = credentials
         self._credentials = read_credentials(credentials) if credentials else None
         self._channels: dict[str, Channel] = {}
@@ -80,8 +92,17 @@ class Cluster:
 
     async def close(self) -> None:
         self._closed = True
+        if self._learner:
+            self._learner.cancel()
+            await asyncio.wait([self._learner])
         for channel in [*self._channels.values(), *self._retired]:
             await channel.close()
+
+    def learned(self, members: list[str], source: str) -> None:
+        """Replaces the members with those that a replica has listed. An endpoint that works gets the next call."""
+        self.members = members
+        if self._current not in (self.endpoints if source in self.endpoints else self.endpoints + members):
+            self._current = source
 
     async def call(
         self,
@@ -152,7 +173,7 @@ class Cluster:
             # Another replica may still have the entries after the mark, or run a newer release.
             lacks = error.reason == "MARK_RELEASED" or error.code == StatusCode.UNIMPLEMENTED
             lacking += lacks
-            if not retryable(error) and not (lacks and lacking < len(self._endpoints)):
+            if not retryable(error) and not (lacks and lacking < len(self.endpoints) + len(self.members)):
                 raise error
             await asyncio.sleep(self._fail_over(address, error, failures))
             failures += 1
@@ -175,21 +196,28 @@ class Cluster:
     def _connect(self) -> tuple[str, Channel]:
         if self._closed:
             raise HoldfastError("the client is closed")
-        address = self._endpoints[0]
+        if self._learn and not self._learner:
+            self._learner = asyncio.create_task(self._learn(self))
+        return self._current, self.channel(self._current)
+
+    def channel(self, address: str) -> Channel:
         if address not in self._channels:
-            if self._credentials:
-                credentials = grpc.ssl_channel_credentials(*self._credentials)
-                self._channels[address] = grpc.aio.secure_channel(address, credentials, CHANNEL_OPTIONS)
-            else:
-                self._channels[address] = grpc.aio.insecure_channel(address, CHANNEL_OPTIONS)
-        return address, self._channels[address]
+            self._channels[address] = self.dial(address)
+        return self._channels[address]
+
+    def dial(self, address: str) -> Channel:
+        """Returns a new channel, which the caller must close."""
+        if self._credentials:
+            return grpc.aio.secure_channel(address, grpc.ssl_channel_credentials(*self._credentials), CHANNEL_OPTIONS)
+        return grpc.aio.insecure_channel(address, CHANNEL_OPTIONS)
 
     def _fail_over(self, address: str, error: CallError, failures: int) -> float:
         """Moves on from a replica that has failed, and returns the pause before the next attempt."""
         persistent = failures >= 16 and failures.bit_count() == 1  # after about 4 s, then at doubling intervals
         log.log(logging.WARNING if persistent else logging.DEBUG, "attempt %d at %s: %s", failures + 1, address, error)
-        if self._endpoints[0] == address and error.reason not in ("OVERLOADED", "DISK_FULL"):
-            self._endpoints.append(self._endpoints.pop(0))
+        if self._current == address and error.reason not in ("OVERLOADED", "DISK_FULL"):
+            ring = [*self.endpoints, *self.members, self.endpoints[0]]
+            self._current = ring[ring.index(address) + 1 if address in ring else 0]
         if not error.reason:
             self._reload_credentials()
         return error.retry_after or backoff(failures)

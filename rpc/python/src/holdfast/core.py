@@ -21,18 +21,24 @@ class Core(Protocol):
         """
 
     def checksums(self) -> pb.Checksums:
-        """Returns a new message with the checksums of the core's state. A core without a ledger leaves out funds."""
+        """Returns a new message with the checksums of the core's state. A core without a ledger leaves out funds.
+
+        It is also called before each renewal, so a core that hangs or fails loses the lease.
+        """
 
 
 @runtime_checkable
 class Matcher(Core, Protocol):
-    """A core that matches orders before Holdfast does, which checked mode requires."""
+    """A core that matches orders before Holdfast does, which checked mode requires.
+
+    While it leads, `apply` still gets the transitions that an exit request or a returned deposit causes.
+    """
 
     def match(self, transition: pb.Transition) -> bool:
         """Executes a transition of the lease's holder, and reports whether the core accepted it.
 
         `apply` is not called for it. An accepted transition takes the next sequence, and a cancel-all one for each
-        order. Reject what is malformed: accepting it ends the lease.
+        order.
         """
 
     def account(self, address: bytes) -> int:

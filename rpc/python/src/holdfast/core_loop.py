@@ -18,9 +18,11 @@ from .client import Client, milliseconds
 from .cluster import backoff, log
 from .core import Core, Matcher
 from .errors import CallError, HoldfastError, SessionLost
+from .policy import Gate
 from .tenure import FROM_INBOX, Reload, Tenure
 
 ATTEST_INTERVAL = 0.25  # an attestation is a log entry, and covers all earlier batches
+PROTOCOL = 2  # the newest one of the lease that this loop implements; an older cluster grants the first one
 STEADY_ROUND = 10  # a round that lasts this long resets the backoff
 
 Trade = Callable[[Tenure], Awaitable[None]]
@@ -40,15 +42,17 @@ async def run_core(
     dead_mans_switch: pb.DeadMansSwitch.ValueType = pb.DEAD_MANS_SWITCH_UNSPECIFIED,
     grace: float = 10,
     refuse_used_ids: float = 0,
+    diverged: Callable[[int], None] | None = None,
 ) -> None:
     """Keeps a core in step with the cluster, and attests sealed batches under `name`. Give each process its own.
 
-    With `trade` it also takes the lease when it may, renews it, and in checked mode submits the deposits. It runs
+    With `trade` it also takes the lease when it may, renews it, and in checked mode serves the L1 queue. It runs
     `trade` once for each lease, and cancels it when the lease ends. Then it reloads the core, and logs a warning.
 
     A `standby` waits until another core has held the lease. Nobody takes a lease that an operator has released, nor one
     that is held; `take_over` does that once, and only a person's decision should set it. `with_receipts` gives
-    Core.apply the receipts, which a core without a ledger needs. pb.LeadRequest describes the other options.
+    Core.apply the receipts, which a core without a ledger needs. `diverged` gets the number of a batch at whose end
+    the core differs from Holdfast, while the core still has that state. pb.LeadRequest describes the other options.
 
     It ends when it is cancelled, when `trade` returns, or with an error that a retry cannot fix. It first waits for the
     submissions in flight and resigns, so that a standby takes over at once.
@@ -60,6 +64,7 @@ async def run_core(
         raise TypeError(f"checked mode needs a Matcher, and {type(core).__name__} lacks match or account")
     terms = pb.LeadRequest(
         holder=name,
+        protocol=PROTOCOL,
         take_over=take_over,
         mode=pb.CORE_MODE_CHECKED if checked else pb.CORE_MODE_ATTESTED,
         duration_ms=milliseconds(lease_duration),
@@ -67,7 +72,7 @@ async def run_core(
         grace_ms=milliseconds(grace),
         refuse_used_ids_ms=milliseconds(refuse_used_ids),
     )
-    role, failures = Role(client, core, matcher, trade, terms, standby, with_receipts), 0
+    role, failures = Role(client, core, matcher, trade, terms, standby, with_receipts, diverged), 0
     while True:
         began = time.monotonic()
         try:
@@ -89,6 +94,7 @@ class Role:
     terms: pb.LeadRequest
     standby: bool
     with_receipts: bool
+    diverged: Callable[[int], None] | None
     saw_lease: bool = False  # one that was held or had ended
 
     def may_lead(self, lease: pb.Lease) -> bool:
@@ -120,14 +126,17 @@ class Round:
         self.loaded = False
         self.sequence = 0  # the newest accepted sequence that the core has from the stream
         self.next_inbox = 0
-        self.creditable: list[pb.Deposit] = []
+        self.creditable = pb.Creditable()  # the newest one
+        self.gate = Gate(role.terms.refuse_used_ids_ms)
         self.sealed = pb.Sealed()  # the newest seal
         self.sealed_at = -1  # its accepted sequence
         self.statement: pb.AttestRequest | None = None  # the core's checksums at that seal
         self.unsent = asyncio.Event()  # the statement waits for the attester
         self.disputed: pb.AttestRequest | None = None
         self.tenure: Tenure | None = None
-        self.began: pb.Checksums | None = None  # the core's checksums when it began to trade
+        # The core's checksums at self.sequence, once it trades: where the lease began, or the last pause ended.
+        self.unclaimed: pb.Checksums | None = None
+        self.pause: pb.CreditResponse | None = None  # what the core follows before it matches again
 
     async def run(self) -> None:
         self.spawn(self.follow)
@@ -138,6 +147,7 @@ class Round:
             self.end(None)
             try:
                 await asyncio.wait(self.tasks)
+                self.unpause()
                 if self.disputed:  # the cluster must hear of it now, because a reloaded core agrees again
                     await self.attest(self.disputed)
             finally:
@@ -172,7 +182,7 @@ class Round:
     @property
     def matching(self) -> bool:
         """Whether the core runs ahead of the stream."""
-        return self.began is not None and self.role.matcher is not None
+        return self.unclaimed is not None and self.role.matcher is not None
 
     async def follow(self) -> None:
         try:
@@ -190,43 +200,81 @@ class Round:
                 self.load(message.records, message.mark.sequence)
             case "transitions":
                 for accepted in message.transitions.accepted:
-                    if not self.matching:
-                        self.apply(accepted)
+                    own = self.matching and not (self.pause and accepted.sequence > self.pause.after_sequence)
+                    self.gate.streamed(accepted.transition, own)
+                    if not own and self.apply(accepted):
+                        await self.serve_inbox()
             case "sealed" if not self.matching:
                 self.seal(message.sealed)
-            case "sealed" if self.began and message.mark.sequence == self.sequence:
-                self.state(message.sealed, self.began)  # it ends where the lease began; claims attest later batches
+            case "sealed" if self.unclaimed and message.mark.sequence == self.sequence:
+                self.state(message.sealed, self.unclaimed)  # claims attest the other batches
             case "rolled_back":
                 raise Reload(f"a rollback to batch {message.rolled_back.to_batch}: {message.rolled_back.reason}")
             case "creditable":
-                self.creditable = list(message.creditable.deposits)
+                self.creditable = message.creditable
+                await self.serve_inbox()
+            case "policy":
+                self.gate.replace(message.policy)
             case "caught_up":
                 await self.caught_up(message.caught_up, message.mark)
-        if self.tenure and self.matching:
-            self.next_inbox = await self.tenure._credit(self.creditable, self.next_inbox)
-            self.creditable = []
+                await self.serve_inbox()
+
+    async def serve_inbox(self) -> None:
+        """In checked mode the holder decides where each entry of the L1 queue falls between its orders.
+
+        It submits a deposit like an order. What an exit request or a returned deposit does is Holdfast's to say, so for
+        those it pauses, has the cluster consume the entry, and follows the result.
+        """
+        if not self.tenure or not self.matching or self.pause:
+            return
+        self.next_inbox = await self.tenure._credit(self.creditable.deposits, self.next_inbox)
+        forced = self.creditable.HasField("forced_inbox") and self.creditable.forced_inbox == self.next_inbox
+        if forced and self.tenure._gate:
+            self.pause = await self.tenure._pause(self.next_inbox)
+            # It ends at once if nothing was consumed, as during a halt. The next caught_up tries again.
+            self.resume(self.pause, self.pause.after_sequence)
+
+    def resume(self, pause: pb.CreditResponse, reached: int) -> bool:
+        """Ends the pause if the core has followed what Holdfast has consumed, and reports whether it has."""
+        if reached < pause.mark.sequence:
+            return False
+        self.sequence, self.unclaimed = reached, self.core.checksums()
+        if not same(self.unclaimed, pause.checksums):
+            raise Reload(f"after an entry of the L1 queue, {difference(self.unclaimed, pause.checksums)}")
+        self.unpause()
+        return True
+
+    def unpause(self) -> None:
+        if self.tenure and self.pause:
+            self.pause = None
+            self.tenure._resume()
 
     def load(self, page: pb.Records, sequence: int) -> None:
         if self.loaded:
             raise Reload("the cluster was recovered with another history")
         self.core.load(page, sequence)
+        self.gate.load(page)
         if page.more:
             return
         self.loaded, self.sequence, self.next_inbox = True, sequence, page.next_inbox
         own, want = self.core.checksums(), page.sealed.checksums
         if page.sealed.HasField("checksums") and not same(own, want):  # another snapshot would not help
+            self.diverged(page.sealed)
             raise HoldfastError(f"after loading batch {page.sealed.batch}, {difference(own, want)}")
         self.seal(page.sealed)
 
-    def apply(self, accepted: pb.AcceptedTransition) -> None:
+    def apply(self, accepted: pb.AcceptedTransition) -> bool:
+        """Reports whether trading begins or resumes after this transition."""
         kind = accepted.transition.WhichOneof("kind")
         if kind is None:
             raise HoldfastError(f"transition {accepted.sequence} is of an unknown kind; upgrade this package")
         self.core.apply(accepted)
-        self.sequence = accepted.sequence
         if kind in FROM_INBOX:
             self.next_inbox = getattr(accepted.transition, kind).inbox + 1
-        self.begin_trading()
+        if self.pause:
+            return self.resume(self.pause, accepted.sequence)
+        self.sequence = accepted.sequence
+        return self.begin_trading()
 
     def seal(self, sealed: pb.Sealed) -> None:
         """Compares the core's state with a batch that ends there, and attests the batch."""
@@ -236,7 +284,12 @@ class Round:
         self.state(sealed, own)
         if not same(own, sealed.checksums):
             self.disputed = self.statement
+            self.diverged(sealed)
             raise Reload(f"at batch {sealed.batch}, {difference(own, sealed.checksums)}")
+
+    def diverged(self, sealed: pb.Sealed) -> None:
+        if self.role.diverged:
+            self.role.diverged(sealed.batch)
 
     async def caught_up(self, now: pb.CaughtUp, mark: pb.StreamMark) -> None:
         """Looks for the end of the core's own lease, or for a lease to take."""
@@ -266,22 +319,26 @@ class Round:
                 return
             raise
         self.role.saw_lease, self.role.terms.take_over = True, False
-        self.tenure = Tenure(self.client._cluster, granted, self.role.matcher, self.end)
+        gate = self.gate if self.role.matcher and granted.lease.protocol >= PROTOCOL else None
+        self.tenure = Tenure(self.client._cluster, granted, self.core, self.role.matcher, gate, self.end)
         if (granted.mark.lineage, granted.mark.rollbacks) != (seen.lineage, seen.rollbacks):
             raise Reload("the history was rolled back just before the lease began")
         self.unsent.set()  # the core's earlier attestation may not have counted
+        if gate:
+            await gate.list_used(self.client)
         self.begin_trading()
 
-    def begin_trading(self) -> None:
-        """Starts trade if the core has just reached the state in which its lease began."""
+    def begin_trading(self) -> bool:
+        """Starts trade if the core has just reached the state in which its lease began, and reports whether it has."""
         tenure, trade = self.tenure, self.role.trade
-        if not tenure or not trade or self.began or self.sequence != tenure.granted.mark.sequence:
-            return
-        self.began = self.core.checksums()
-        if not same(self.began, tenure.granted.checksums):
-            raise Reload(f"at the start of the lease, {difference(self.began, tenure.granted.checksums)}")
+        if not tenure or not trade or self.unclaimed or self.sequence != tenure.granted.mark.sequence:
+            return False
+        self.unclaimed = self.core.checksums()
+        if not same(self.unclaimed, tenure.granted.checksums):
+            raise Reload(f"at the start of the lease, {difference(self.unclaimed, tenure.granted.checksums)}")
         log.info("trading core %s leads in epoch %d", self.role.terms.holder, tenure.granted.lease.epoch)
         self.spawn(lambda: trade(tenure))
+        return True
 
     def state(self, sealed: pb.Sealed, own: pb.Checksums) -> None:
         self.statement = pb.AttestRequest(core=self.role.terms.holder, header_hash=sealed.header_hash, checksums=own)

@@ -82,7 +82,7 @@ class Pipeline:
     async def drain(self, timeout: float) -> bool:
         """Waits until every submission has its result, and reports whether that happened in time."""
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(timeout):
+            async with asyncio.timeout(None if timeout == math.inf else timeout):
                 while self._queue and self._sender:
                     await asyncio.wait([self._sender])
         return not self._queue

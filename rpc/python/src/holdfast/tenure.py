@@ -7,13 +7,18 @@ is executed with that result or the round ends, and the core's state with it.
 import asyncio
 import contextlib
 import functools
+import math
 from collections.abc import Callable, Iterable
+
+from grpc import StatusCode
 
 from . import v1 as pb
 from .cluster import Cluster, retryable
-from .core import Matcher
+from .core import Core, Matcher
 from .errors import CallError, Fenced, SessionLost
+from .form import fault_of
 from .pipeline import Pipeline
+from .policy import Gate
 
 CLAIM_DIFFERS = 34  # a receipt's code
 FROM_INBOX = ("deposit", "return_deposit", "inbox_exit")
@@ -28,17 +33,26 @@ class Tenure:
     """Submits under one lease, in the order of the calls. `granted` has the lease and the state in which it began."""
 
     def __init__(
-        self, cluster: Cluster, granted: pb.LeadResponse, matcher: Matcher | None, end: Callable[[Exception], None]
+        self,
+        cluster: Cluster,
+        granted: pb.LeadResponse,
+        core: Core,
+        matcher: Matcher | None,
+        gate: Gate | None,
+        end: Callable[[Exception], None],
     ) -> None:
         self.granted = granted
-        self._cluster, self._matcher, self._end = cluster, matcher, end
+        self._cluster, self._core, self._matcher, self._end = cluster, core, matcher, end
         self._pipeline = Pipeline(cluster, granted.session, 1, granted.max_in_flight, self._observe)
+        self._gate = gate  # None in attested mode, and under the first protocol
+        self._turn = asyncio.Lock()  # held by each send until its transition is queued, and during a pause
         self._over = False
         self._renewer = asyncio.create_task(self._renew())
 
     async def submit(self, transition: pb.Transition) -> pb.Receipt:
         """Returns the receipt; in checked mode the core matches the transition first.
 
+        The core never sees what Holdfast's policy rejects, nor a malformed transition, which raises a CallError.
         After Fenced the transition has not run. After UnknownOutcome or another SessionLost it may have,
         and the state in which the next lease begins then has it.
         """
@@ -48,19 +62,28 @@ class Tenure:
         """Queues a transition, and returns the future of its receipt. That is done before the next lease begins."""
         if transition.WhichOneof("kind") in FROM_INBOX:
             raise ValueError("deposits and exit requests come from L1")
-        return await self._pipeline.put(lambda: self._claim(transition))
+        if fault := fault_of(transition):
+            refused: asyncio.Future[pb.Receipt] = asyncio.get_running_loop().create_future()
+            refused.set_exception(CallError(StatusCode.INVALID_ARGUMENT, fault, "INVALID"))
+            return refused
+        async with self._turn:
+            return await self._pipeline.put(lambda: self._claim(transition))
 
     def _claim(self, transition: pb.Transition) -> pb.Submission:
         if self._over:
             raise Fenced(f"the lease of epoch {self.granted.lease.epoch} has ended")
         submission = pb.Submission(transition=transition)
-        if self._matcher:
+        if self._gate and (code := self._gate.rejection(transition)):
+            submission.claim.rejection = code
+        elif self._matcher:
             try:
                 submission.claim.accepted = self._matcher.match(transition)
                 submission.claim.checksums.CopyFrom(self._matcher.checksums())
             except Exception as error:  # the core may have executed a part of it
                 self._end(error)
                 raise
+            if self._gate and submission.claim.accepted:
+                self._gate.accepted(transition)
         return submission
 
     async def _credit(self, deposits: Iterable[pb.Deposit], next_inbox: int) -> int:
@@ -74,8 +97,26 @@ class Tenure:
                 next_inbox += 1
         return next_inbox
 
+    async def _pause(self, inbox: int) -> pb.CreditResponse:
+        """Waits for all receipts, and has the cluster consume an entry of the L1 queue. Sends wait for _resume."""
+        request = pb.CreditRequest(session=self.granted.session, inbox=inbox)
+        await self._turn.acquire()
+        try:
+            await self._pipeline.drain(math.inf)
+            return await self._cluster.call(lambda c: pb.HolderServiceStub(c).Credit(request), timeout=math.inf)
+        except BaseException as error:
+            if isinstance(error, CallError):  # it ends the round before the waiting sends reach the core
+                self._end(Reload(str(error)) if error.reason == "FENCED" else error)
+            self._resume()
+            raise
+
+    def _resume(self) -> None:
+        self._turn.release()
+
     def _observe(self, submission: pb.Submission, result: pb.Receipt | Exception) -> None:
         if isinstance(result, pb.Receipt):
+            if self._gate and submission.claim.accepted:
+                self._gate.answered(submission.transition, result)
             if result.code == CLAIM_DIFFERS:
                 self._end(Reload(f"the claim of submission {result.sequence} differs"))
         elif isinstance(result, SessionLost):
@@ -91,6 +132,11 @@ class Tenure:
         interval = self.granted.lease.duration_ms / 4000
         request = pb.RenewRequest(session=self.granted.session)
         while True:
+            try:
+                self._core.checksums()  # a core that hangs blocks the event loop here, so the lease expires
+            except Exception as error:
+                self._end(error)
+                return
             try:
                 timeout = max(interval, MIN_RENEWAL_TIMEOUT)
                 await self._cluster.call(lambda channel: pb.CoreServiceStub(channel).Renew(request), timeout=timeout)

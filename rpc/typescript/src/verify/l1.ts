@@ -2,6 +2,7 @@
 // deploy/manual/reference/formats.md.
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
+import type { StateRecord } from './proof.js'
 import { Refuted } from './proof.js'
 
 /** The two things that the user trusts: a JSON-RPC endpoint, and the contract's address. */
@@ -11,6 +12,9 @@ export interface L1 { url: string, contract: string }
 export interface VerifiedAnchor {
   chainId: bigint, batch: bigint, newest: bigint, headerHash: string, root: Uint8Array
 }
+
+/** All records of a range, in order, under the root that L1 holds for a batch. */
+export interface VerifiedRange { records: StateRecord[], anchor: VerifiedAnchor }
 
 const inspect = '0xd1089980'
 const headerBytes = 274

@@ -10,7 +10,7 @@ import * as node from '@holdfast-rollup/client/node'
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { createSecureServer } from 'node:http2'
 import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
@@ -91,6 +91,26 @@ await test('the death of the leader loses and repeats no order, and leaves no ga
   assert(heads.every(({ gap, mark }, i) => !gap && (mark?.index ?? 0n) > (heads[i - 1]?.mark?.index ?? -1n)))
   await cause(`start/${leader}`)
   await until(() => connect(t, endpoints.slice(0, 1)).service(StateService).getMarket({ market: 1 }))
+})
+
+await test('a context names the cluster, and learned members stand in for a proxy', { skip: !gate }, async t => {
+  const relay = await startRelay(t), { credentials } = devnet
+  writeFileSync('context.yaml', JSON.stringify({ endpoints: [relay.endpoint], credentials }))
+  const client = node.connect({ context: '.', learnMembers: true, tryTimeoutMs: 2000, timeoutMs: 180_000 })
+  t.after(() => { client.close() })
+  await until(() => client.members.length === devnet.endpoints.length)
+  const atProxy = async () => {
+    const before = relay.requests
+    await client.service(StateService).getMarket({ market: 1 })
+    return relay.requests > before
+  }
+  assert(await atProxy())
+  relay.mute = true
+  assert.equal((await (await client.openSession('trader')).submit(bid())).code, 0)
+  await until(async () => !await atProxy())
+  relay.cut()
+  relay.mute = false
+  await until(async () => await atProxy() && await atProxy() && atProxy())
 })
 
 await test("the README's program runs, and exits", { skip: !devnet.credentials }, () => {
@@ -207,6 +227,9 @@ await test('L1 confirms a balance, and refutes a changed proof', async t => {
     const { available, locked } = await client.verifyBalance(devnet.l1, 1n, 1)
     return available === want.available && locked === want.locked
   })
+  const prefix = (account: number) => Uint8Array.of(4, 0, 0, 0, 0, 0, 0, 0, account)
+  const { records } = await client.proveRange(devnet.l1, prefix(1), prefix(2))
+  assert.deepEqual(records.map(({ key }) => key.at(-1)), balances.map(({ asset }) => asset))
   await assert.rejects(verifyBalance(async keys => {
     const request = { head: Head.FINALIZED, keys: keys.map(value => ({ record: { case: 'raw' as const, value } })) }
     const { header, proof } = await client.service(VerifyService).prove(request)
@@ -232,7 +255,14 @@ await test('a core leads, attests, and hands over', async t => {
   await assert.rejects(new Sequencer(client, { ...options, mode: CoreMode.CHECKED }).serve(stop.signal), /match/)
   await assert.rejects(new Sequencer(client, { ...options, mode: CoreMode.ATTESTED, leaseMs: 1 }).serve(stop.signal),
     { code: Code.InvalidArgument })
-  const sequencer = new Sequencer(client, { ...options, mode: CoreMode.ATTESTED })
+  const start = (name: string, more: { standby?: true, takeOver?: true }) => {
+    const end = new AbortController(), its = new Sequencer(client, { ...options, ...more, name, mode })
+    const done = its.serve(end.signal)
+    return { is: (role: string) => until(() => its.status?.role === role), stop: () => { end.abort(); return done } }
+  }
+  const mode = CoreMode.ATTESTED, standby = start('b', { standby: true })
+  await standby.is('standby')
+  const sequencer = new Sequencer(client, { ...options, mode })
   const served = sequencer.serve(stop.signal)
   await until(() => sequencer.status?.role === 'primary')
   await assert.rejects(sequencer.submit(bid(0)), NotExecuted)
@@ -240,6 +270,11 @@ await test('a core leads, attests, and hands over', async t => {
   await until(async () => ((await client.service(VerifyService).layers({})).heads?.attested ?? 0n) >= batch)
   stop.abort()
   await served
+  await standby.is('primary')
+  const usurper = start('c', { takeOver: true })
+  await usurper.is('primary')
+  await standby.stop()
+  await usurper.stop()
   const { lease } = await client.service(CoreService).getLease({})
-  assert.deepEqual([lease?.epoch, lease?.endCause], [1n, 'resigned'])
+  assert.deepEqual([lease?.epoch, lease?.holder, lease?.endCause], [3n, 'c', 'resigned'])
 })

@@ -52,10 +52,10 @@ export async function until<T>(check: () => Promise<T | false> | T | false): Pro
 export async function startRelay(t: TestContext) {
   const [host, port] = devnet.endpoints[0]?.split(':') ?? [], sockets: Socket[] = []
   const cut = () => { for (const socket of sockets.splice(0)) socket.destroy() }
-  const relay = { endpoint: '', mute: false, cut }
+  const relay = { endpoint: '', mute: false, requests: 0, cut }
   const server = createServer(near => {
     const far = createConnection({ host, port: Number(port) })
-    near.pipe(far).on('data', (data: Buffer) => relay.mute || near.write(data))
+    near.on('data', () => relay.requests++).pipe(far).on('data', (data: Buffer) => relay.mute || near.write(data))
     for (const socket of [near, far]) sockets.push(socket.on('error', () => undefined))
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')

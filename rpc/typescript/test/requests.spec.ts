@@ -1,0 +1,102 @@
+// What the client refuses before it sends: mistyped fields, malformed transitions, and contexts.
+import { fromJsonString } from '@bufbuild/protobuf'
+import { createRouterTransport } from '@connectrpc/connect'
+import { expect, test } from '@playwright/test'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { Client } from '../src/client'
+import { Cluster } from '../src/cluster'
+import { readContext } from '../src/context'
+import { faultOf } from '../src/form'
+import { ReceiptStatus, SequencerService, StateService, TransitionSchema } from '../src/gen'
+import { Sequencer } from '../src/sequencer'
+
+/** A client as plain JavaScript uses it, and the transitions that reach its replica. */
+function untyped() {
+  const received: unknown[] = []
+  const transport = createRouterTransport(router => {
+    router.service(StateService, { listBalances: () => ({}) })
+    router.service(SequencerService, {
+      openSession: () => ({ session: 7n, maxInFlight: 8 }),
+      resumeSession: () => ({ reference: 7n, maxInFlight: 8, nextSequence: 4n }),
+      async* watchFills() { yield await Promise.resolve({}) },
+      async* submit(requests) {
+        for await (const { submissions } of requests) {
+          received.push(...submissions.map(({ transition }) => transition?.kind.value))
+          yield { receipts: submissions.map(({ sequence }) => ({ sequence, status: ReceiptStatus.EXECUTED })) }
+        }
+      },
+    })
+  })
+  return { client: new Client(new Cluster([{ endpoint: 'replica', transport }], true, {})), received }
+}
+
+const cancelAll = (value: unknown) => ({ kind: { case: 'cancelAll', value } }) as never
+
+test('a mistyped field never widens a cancel', async () => {
+  const { client, received } = untyped(), session = await client.openSession('test')
+  for (const [transition, message] of [
+    [cancelAll({ account: 1n, marketId: 2 }), 'cancelAll has no field "marketId"; its fields are: account, market'],
+    [cancelAll({ $typeName: 'holdfast.v1.CancelAll', account: 1n, market: 0, Market: 2 }), 'no field "Market"'],
+    ...[null, '', false, [], NaN].map(market => [cancelAll({ account: 1n, market }), 'market must be a whole number']),
+    [cancelAll({ account: 2 ** 53 + 2 }), 'account must be a whole number, and a bigint from 2^53 on'],
+    [{ kind: { case: 'cancelAll', value: { account: 1n }, market: 2 } }, 'kind has no field "market"'],
+    [{ kind: { case: 'cancelAll', value: { account: 1n } }, market: 2 }, 'transition has no field "market"'],
+    [{ kind: { case: 'cancel_all', value: { account: 1n } } }, 'kind.case must be one of: place, '],
+    [{ kind: { case: 'withdraw', value: { fromFees: 'false' } } }, 'fromFees must be true or false'],
+    [{ kind: { case: 'withdraw', value: { address: '0xab' } } }, 'address must be a Uint8Array'],
+    [{ kind: { case: 'place', value: { side: true } } }, 'side must be a value of its enum'],
+  ] as [never, string][]) {
+    await expect(session.submit(transition)).rejects.toThrow(message)
+  }
+  await session.submit(cancelAll({ account: 1, market: '2' }))
+  await session.submit(cancelAll({ account: 1n, market: undefined }))
+  expect(received).toMatchObject([{ account: 1n, market: 2 }, { account: 1n, market: 0 }])
+})
+
+test('a mistyped field or option changes no other request', async () => {
+  const { client } = untyped(), wrong = (fields: object) => fields as never
+  await expect(client.service(StateService).listBalances(wrong({ acount: 1n }))).rejects.toThrow('"acount"')
+  expect(() => client.watchFills(wrong({ accountId: 1n }))).toThrow('"accountId"')
+  const fills = client.service(SequencerService).watchFills(wrong({ accountId: 1n }))
+  await expect(fills[Symbol.asyncIterator]().next()).rejects.toThrow('"accountId"')
+  await expect(client.openSession('test', wrong({ refuseUsedIds: 5 }))).rejects.toThrow('"refuseUsedIds"')
+  await expect(client.resumeSession(wrong({ id: 7n, nextSequence: 2n }))).rejects.toThrow('"nextSequence"')
+  expect((await client.resumeSession(wrong({ id: 7n, next: 2n, note: 'saved' }))).state.next).toBe(2n)
+  expect(() => new Sequencer(client, wrong({ name: 'a', standBy: true }))).toThrow('"standBy"')
+})
+
+test('a transition is malformed exactly if a replica finds it so', () => {
+  const want = readFileSync('client/testdata/forms.txt', 'utf8').trim().split('\n')
+  const got = want.map(line => line.replace(/^\w+ /, ''))
+    .map(json => `${faultOf(fromJsonString(TransitionSchema, json)) ? 'invalid' : 'valid'} ${json}`)
+  expect(got).toEqual(want)
+})
+
+function read(content: string | Buffer) {
+  const directory = test.info().outputPath()
+  mkdirSync(directory, { recursive: true })
+  writeFileSync(`${directory}/context.yaml`, content)
+  return readContext(directory)
+}
+
+test('a context is read as editors save it', () => {
+  const text = '# a\n---\nendpoints: [a:1, "[::1]:2"]\ncredentials: café\nkey: {file: absent}\n'
+  const wide = Buffer.from(`\ufeff${text}`, 'utf16le')
+  for (const content of [
+    text, `\ufeff${text.replaceAll('\n', '\r\n')}`, text.replaceAll('\n', '\r'), wide, Buffer.from(wide).swap16(),
+    Buffer.from(text, 'latin1'),
+  ]) {
+    expect(read(content)).toEqual({ endpoints: ['a:1', '[::1]:2'], credentials: test.info().outputPath('café') })
+  }
+})
+
+test('a malformed context is refused', () => {
+  for (const [text, message] of Object.entries({
+    '': 'endpoints must list', 'endpoints: a:1': 'endpoints must list', 'endpoints: [http://a:1]': 'as host:port',
+    '- a:1': 'keys with values', 'endpoints: [a:1]\ncredential: c': 'no field "credential"',
+    'endpoints: [a:1]\nendpoints: [b:1]': 'unique', 'endpoints: [a:1]\ncredentials: [c]': 'path of a directory',
+  })) {
+    expect(() => read(text)).toThrow(message)
+  }
+  expect(() => readContext('absent')).toThrow(/^context .*absent: ENOENT/)
+})
