@@ -46,6 +46,9 @@ type Creditable struct {
 	// Forced says that the entry at From is an exit request, or a deposit that will be returned. The holder of a lease
 	// never submits these. Unless it cooperates, the leader proposes the Credit even in checked mode.
 	Forced bool
+	// Orphaned says that the state has consumed entries that L1's queue lacks, or has replaced by others. That outlasts a
+	// reorg only if the rollback was refused.
+	Orphaned bool
 }
 
 // Creditable returns the entries that may be consumed now.
@@ -56,10 +59,13 @@ func (m *Machine) Creditable() Creditable {
 }
 
 func (r *replica) creditable() Creditable {
-	from := r.store.Inbox().Next
+	consumed := r.store.Inbox()
+	last, recorded := r.cursor.Deposit(consumed.Next - 1)
 	ts, blocked := r.due()
 	return Creditable{
-		From: from, To: from + uint64(len(ts)), Blocked: blocked, Forced: len(ts) > 0 && ts[0].Kind != command.Deposit,
+		From: consumed.Next, To: consumed.Next + uint64(len(ts)), Blocked: blocked,
+		Forced:   len(ts) > 0 && ts[0].Kind != command.Deposit,
+		Orphaned: consumed.Next > r.cursor.Inbox().To || recorded && last.Hash != consumed.Hash,
 	}
 }
 

@@ -234,3 +234,54 @@ func TestOrphanedDepositsRollBackInTheSameCommand(t *testing.T) {
 		t.Errorf("back after a restart: %v", err)
 	}
 }
+
+// commit records a batch as committed in a block that is not final.
+func (c *l1) commit(n uint64, block cursor.BlockRef) {
+	c.h.t.Helper()
+	b, err := c.h.m.Sealed(n)
+	if err != nil {
+		c.h.t.Fatal(err)
+	}
+	c.h.executed(n)
+	tx, hashes := cursor.Hash{byte(n)}, []cursor.Hash{b.Hash}
+	c.must(cursor.Published{Batch: n, Sealed: b.Hash, Ref: cursor.Ref{Provider: 1, Commitment: b.Hash}})
+	c.must(cursor.Intent{
+		Epoch: 1, Kind: cursor.Commit, First: n, Last: n, HeaderHashes: hashes, Nonce: n, TxHash: tx, RawTx: []byte{1},
+	})
+	c.must(cursor.Included{Kind: cursor.Commit, Nonce: n, TxHash: tx, Block: block})
+	c.must(cursor.AtDepth{Kind: cursor.Commit, Nonce: n})
+}
+
+// If the state before the deposits is released, no rollback follows a reorg. As many other deposits do not repair that.
+func TestDepositsStayOrphanedUntilTheSameAreQueued(t *testing.T) {
+	h := newHarness(t, testConfig())
+	h.depositDepth, h.limits.RetainedBytes = 1, 1000
+	f, chain := h.begin(batch.PayloadTransitions), &l1{h: h}
+	h.must(command.TypeEpoch, command.Epoch{TimeMs: h.now()}.Append(nil))
+	chain.mine(0)
+	chain.mine(0, 50)
+	chain.mine(0)
+	for n := uint64(1); n <= 50; n++ {
+		if n == 6 {
+			if err := h.credit(0, 1); err != nil || h.m.Creditable().Orphaned {
+				t.Fatalf("%v, %+v", err, h.m.Creditable())
+			}
+		}
+		h.trade(f, n, 10)
+		h.seal()
+		chain.commit(n, chain.block(1))
+	}
+	for _, step := range []struct {
+		queued   []byte
+		orphaned bool
+	}{{nil, true}, {[]byte{60}, true}, {[]byte{60, 50}, true}, {[]byte{50}, false}} {
+		chain.reorg(1)
+		chain.mine(0, step.queued...)
+		if got := h.m.Creditable(); got.Orphaned != step.orphaned || got.From != 1 {
+			t.Errorf("L1 has queued %v: %+v", step.queued, got)
+		}
+	}
+	if halts := h.m.Cursor().Halts(); len(halts) == 0 {
+		t.Error("the reorg halted nothing")
+	}
+}

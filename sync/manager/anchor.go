@@ -171,13 +171,14 @@ func (a *Anchorer) followStep(ctx context.Context) (bool, error) {
 // creditStep consumes the entries of the L1 queue that are deep enough. A deposit that waits for its asset blocks those
 // behind it, because the queue has one order; the step's error then names the remedy.
 func (a *Anchorer) creditStep(ctx context.Context) (bool, error) {
-	if h, orphaned := a.orphanedDeposits(); orphaned {
-		return false, a.halt(ctx, h)
+	c := a.parts.Machine.Creditable()
+	if c.Orphaned { // the state machine halts only once for that, at the reorg
+		reason := fmt.Sprintf("an L1 reorganization took back deposits below index %d, which are credited", c.From)
+		return false, a.halt(ctx, halting(bothScopes, cursor.HaltOrphanedDeposits, reason))
 	}
 	if a.parts.Machine.Cursor().Halted(command.ScopeIntake) {
 		return false, nil
 	}
-	c := a.parts.Machine.Creditable()
 	lease := a.parts.Machine.Status().Lease
 	if leftToHolder := lease.Cooperates() || lease.Checked() && !c.Forced; leftToHolder || c.To == c.From {
 		return false, c.Blocked

@@ -2,7 +2,6 @@ package manager
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -36,17 +35,4 @@ func supersededDetails(cur *cursor.Cursor, l1 layer1.State) cursor.HaltDetails {
 	}
 	revertible := l1.LastCommitted > last.Number && l1.LastVerified <= last.Number
 	return cursor.HaltDetails{Batch: last.Number + 1, Verified: !revertible}
-}
-
-// orphanedDeposits returns a halt while the state has consumed deposits that L1 no longer has. The state machine halts
-// only once for that, at the reorg.
-func (r *replica) orphanedDeposits() (cursor.Halting, bool) {
-	m := r.parts.Machine
-	// The status is read twice, because a credit or a rollback may come between it and the cursor.
-	before, recorded, after := m.Status().Deposits, m.Cursor().Inbox().To, m.Status().Deposits
-	if min(before, after) <= recorded {
-		return cursor.Halting{}, false
-	}
-	reason := fmt.Sprintf("an L1 reorganization took back deposits %d to %d, which are credited", recorded, after-1)
-	return halting(bothScopes, cursor.HaltOrphanedDeposits, reason), true
 }

@@ -12,7 +12,7 @@ import (
 // overCredited has consumed a deposit that its cursor lacks.
 type overCredited struct{ *fakeReplica }
 
-func (overCredited) Status() fsm.Status { return fsm.Status{MinVersion: fsm.Version, Deposits: 1} }
+func (overCredited) Creditable() fsm.Creditable { return fsm.Creditable{From: 1, To: 1, Orphaned: true} }
 
 func TestOrphanedDepositsHaltAgain(t *testing.T) {
 	f := &fakeReplica{t: t, cursor: cursor.New()}
