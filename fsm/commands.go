@@ -230,14 +230,22 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 			r.open.firstTimeMs = r.clockMs
 		}
 		r.addresses.apply(r.open.transitions[before.transitions:])
-		if t := &s.Transition; t.Kind == command.Withdraw {
-			r.cursor.CountOutflow(t.Asset, t.Amount, false, r.clockMs)
-		}
+		r.guardOutflow(&s.Transition)
 	} else {
 		a.stats.Rejected.Add(1)
 	}
 	r.record(s, receipt)
 	return nil
+}
+
+// guardOutflow updates the withdrawal limits for a submitted transition that was accepted.
+func (r *replica) guardOutflow(t *command.Transition) {
+	if t.Kind == command.Withdraw {
+		r.cursor.CountOutflow(t.Asset, t.Amount, false, r.clockMs)
+	}
+	if t.Kind == command.Deposit && r.minVersion >= HolderParks {
+		r.lockIfParked(t)
+	}
 }
 
 // admit returns the code with which the machine rejects a submission before package state sees it, or state.Accepted.

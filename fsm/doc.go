@@ -79,6 +79,7 @@
 //	adopt.go, rederive.go     a batch that L1 has and this history does not, executed again before it is trusted
 //	deposits.go               entries of the L1 queue become balances, once each
 //	lease.go, checked.go      one sequencer trades, and its claims are compared; deadman.go acts if it has no successor
+//	policy.go                 the rejections that a core cannot derive from its state
 //	frames.go                 the bytes of a snapshot; snapshot.go writes them, and restore.go checks and loads them
 //	replayer.go, lineage.go   a state rebuilt from payloads without Raft, and its continuation under a new lineage
 //	mirror.go                 a machine that follows L1 instead of a log, for a watcher

@@ -219,6 +219,20 @@ func TestIgnoredPolicyEndsTheLeaseAndIsNoDifference(t *testing.T) {
 	}
 }
 
+func TestDepositThatTheHolderParksStopsWithdrawals(t *testing.T) {
+	h, _, chain := beginInbox(t, 1)
+	c := cooperate(h)
+	c.match(command.Transition{Kind: command.RegisterAsset, Asset: 8, Address: command.Address{2}})
+	chain.enqueue(depositOf(1, 2, 7))
+	c.takeInbox()
+	if l := h.lease(); l.State != fsm.LeaseHeld || h.m.Status().Deposits != 1 {
+		t.Fatalf("%d deposits, lease %+v", h.m.Status().Deposits, l)
+	}
+	if h.m.Cursor().MayWithdraw(8, 1, h.now()) {
+		t.Error("the parked deposit can be withdrawn, in whichever token L1 lists as asset 8")
+	}
+}
+
 func TestQuotaOfIDsRejectsOneOrderOfTheLease(t *testing.T) {
 	h, _, _ := beginInbox(t, 2)
 	lead := h.leadCommand("primary")

@@ -43,6 +43,10 @@ const TrimmedRollbacks uint32 = 3
 // an order of the lease's session (policy.go).
 const SecondProtocol uint32 = 4
 
+// HolderParks is the minimum version from which a parked deposit stops its asset's withdrawals also when the holder of
+// the lease submits it (uncreditable.go).
+const HolderParks uint32 = 4
+
 // MaxReceipts is how many unacknowledged receipts, and fills and reductions in them, all sessions keep together. It
 // holds from SessionOwners on.
 const MaxReceipts = 1 << 20
