@@ -10,7 +10,6 @@ const (
 	HaltDisputedRoots                          // no root of Batch has a majority of the replicas
 	HaltExecution                              // the zkVM stated another result for Batch, twice
 	HaltCoreDispute                            // the required trading core stated other checksums for Batch
-	HaltWrongData                              // a provider's data contradicts Batch
 	HaltL1Differs                              // L1 differs from this history; Batch, Obstacle and Verified
 	HaltAnotherChain                           // the endpoints serve another chain
 	HaltSuperseded                             // the contract is another lineage's; Batch and Verified, if L1 is ahead
@@ -47,7 +46,6 @@ var haltRows = [...]haltRow{
 	HaltDisputedRoots:      {name: "disputed_roots", disputes: true, remedies: remedyFacts.disputedRoots},
 	HaltExecution:          {name: "execution", disputes: true, remedies: remedyFacts.execution},
 	HaltCoreDispute:        {name: "core_dispute", disputes: true, remedies: remedyFacts.coreDispute},
-	HaltWrongData:          {name: "wrong_data", remedies: remedyFacts.wrongData},
 	HaltL1Differs:          {name: "l1_differs", endedBy: L1Differs, remedies: remedyFacts.l1Differs},
 	HaltAnotherChain:       {name: "another_chain", endedBy: L1Differs, remedies: remedyFacts.anotherChain},
 	HaltSuperseded:         {name: "superseded", endedBy: L1Differs, remedies: remedyFacts.superseded},

@@ -237,7 +237,7 @@ func TestOldHaltsKeepTheirMeaning(t *testing.T) {
 		"replicas state different roots for batch 7 and none has a majority":    "disputed_roots 7",
 		`batch 7: the zkVM on "a" states another result: x`:                     "execution 7",
 		"local_core divergent: core c states other checksums for batch 7: x":    "core_dispute 7",
-		"l1_da divergent at batch 7: x":                                         "wrong_data 0",
+		"l1_da divergent at batch 7: x":                                         "other 0",
 		"local_l1 reverted: x":                                                  "l1_differs 0",
 		"reconciliation: L1 holds batches 7 to 8 that this history does not":    "l1_differs 7",
 		"reconciliation: L1 is another chain: it is at block 1":                 "another_chain 0",

@@ -35,8 +35,6 @@ var oldReasons = []struct {
 	{differsMark, "", HaltL1Differs, "batches "},
 	{"local_l1 ", "", HaltL1Differs, ""},
 	{"local_core ", "", HaltCoreDispute, "other checksums for batch "},
-	{"local_da ", "", HaltWrongData, ""},
-	{"l1_da ", "", HaltWrongData, ""},
 	{"replicas state different roots", "", HaltDisputedRoots, "for batch "},
 	{"batch ", ": the zkVM on ", HaltExecution, "batch "},
 	{"an L1 reorganization ", " took back deposits ", HaltOrphanedDeposits, ""},

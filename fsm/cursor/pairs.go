@@ -18,9 +18,11 @@ const (
 var pairRows = [...]pairRow{
 	// The executed head stays before the batch, which is executed again. If that result differs too, Executed halts.
 	LocalZKVM: {name: "local_zkvm", since: always, divergence: blocksBatch, halt: HaltExecution},
-	LocalDA:   {name: "local_da", since: always, divergence: haltsAnchoring, halt: HaltWrongData},
-	LocalL1:   {name: "local_l1", since: always, divergence: haltsAnchoring, halt: HaltL1Differs},
-	L1DA:      {name: "l1_da", since: always, divergence: haltsAnchoring, halt: HaltWrongData},
+	// The checker reports wrong bytes at a provider as missing, so only another program's verdict halts for these pairs.
+	LocalDA: {name: "local_da", since: always, divergence: haltsAnchoring, halt: HaltOther},
+	L1DA:    {name: "l1_da", since: always, divergence: haltsAnchoring, halt: HaltOther},
+
+	LocalL1: {name: "local_l1", since: always, divergence: haltsAnchoring, halt: HaltL1Differs},
 	// The majority continues (invariant 1), and without one the leader makes no intent. A minority's report stays
 	// until its batch is final, so a halt would never end.
 	Replicas: {name: "replicas", since: always, divergence: blocksBatch},

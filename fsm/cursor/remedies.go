@@ -150,10 +150,6 @@ func (f remedyFacts) coreDispute() []Remedy {
 	return append(f.removal(f.c.heads.Attested), remedy(text, f.resume))
 }
 
-func (f remedyFacts) wrongData() []Remedy {
-	return []Remedy{remedy("put the right payloads back at the provider", "holdfast batch da check", f.resume)}
-}
-
 // l1Details returns what is known about the difference from L1: the leader's survey, or else the verdict.
 func (f remedyFacts) l1Details() HaltDetails {
 	for _, h := range append([]HaltRecord{f.HaltRecord}, f.c.halts...) {

@@ -102,7 +102,6 @@ var haltFates = map[cursor.HaltKind]haltFate{
 	cursor.HaltDisputedRoots:      {ofBatch: true},
 	cursor.HaltExecution:          {ofBatch: true},
 	cursor.HaltCoreDispute:        {ofBatch: true},
-	cursor.HaltWrongData:          {ofBatch: true},
 	cursor.HaltHeldBack:           {ofBatch: true},
 	cursor.HaltL1Differs:          {ends: true},
 	cursor.HaltFinalityReorg:      {ends: true},
