@@ -7,7 +7,6 @@ import type * as pb from './gen/index.js'
 import { Head, VerifyService } from './gen/index.js'
 import type { SessionOptions } from './session.js'
 import { Session } from './session.js'
-import { checkKeys } from './shape.js'
 import { failover } from './transport.js'
 import type { L1, Prover, VerifiedBalance, VerifiedRange } from './verify/index.js'
 import { anchorOf, Refuted, verifyBalance, verifyRange } from './verify/index.js'
@@ -39,10 +38,8 @@ export class Client {
   }
 
   /** Takes a session over, and fences its previous user. Without `next` it continues at the cluster's next number. */
-  async resumeSession(state: { id: bigint, next?: bigint }, options: SessionOptions = {}): Promise<Session> {
-    // A saved state may have more fields, but a mistyped `next` would execute the repeated transitions twice.
-    if (state.next === undefined) checkKeys("the session's state", state, ['id', 'next'])
-    return Session.resume(this.cluster, state.id, state.next ?? 0n, options)
+  resumeSession({ id, next = 0n }: { id: bigint, next?: bigint }, options: SessionOptions = {}): Promise<Session> {
+    return Session.resume(this.cluster, id, next, options)
   }
 
   /** Yields a market's book, and then again after each change. It throws if the copy's checksum is wrong. */

@@ -10,7 +10,6 @@ import type { CoreMode, DeadMansSwitch, Receipt } from './gen/index.js'
 import { TransitionSchema } from './gen/index.js'
 import { Run } from './run.js'
 import type { TransitionInit } from './session.js'
-import { checkKeys } from './shape.js'
 import { frozen } from './transport.js'
 
 export interface SequencerOptions<C extends Core> {
@@ -48,11 +47,6 @@ export interface SequencerStatus {
   checksums: Sums
 }
 
-const optionNames: (keyof SequencerOptions<Core>)[] = [
-  'name', 'newCore', 'mode', 'standby', 'takeOver', 'withReceipts', 'leaseMs', 'deadMansSwitch', 'graceMs',
-  'refuseUsedIdsMs', 'diverged', 'log',
-]
-
 /** A new snapshot does not help against these. Canceled is that of a closed client. */
 const fatal = [Code.InvalidArgument, Code.Unimplemented, Code.Unauthenticated, Code.PermissionDenied, Code.Canceled]
 
@@ -61,9 +55,7 @@ export class Sequencer<C extends Core = Core> {
   private run: Run<C> | undefined
   private readonly past = { sawLease: false, hasLed: false }
 
-  constructor(private readonly client: Client, private readonly options: SequencerOptions<C>) {
-    checkKeys('SequencerOptions', options, optionNames)
-  }
+  constructor(private readonly client: Client, private readonly options: SequencerOptions<C>) {}
 
   /** Runs until `stop` is aborted, and then hands over. It throws after an error that a retry cannot fix. */
   async serve(stop: AbortSignal): Promise<void> {

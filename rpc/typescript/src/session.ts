@@ -6,7 +6,6 @@ import type { Cluster } from './cluster.js'
 import { reasonOf, SessionLost } from './errors.js'
 import type { Receipt, TransitionSchema } from './gen/index.js'
 import { ReceiptStatus, SequencerService } from './gen/index.js'
-import { checkKeys } from './shape.js'
 import type { SubmitterOptions } from './submitter.js'
 import { Submitter } from './submitter.js'
 import { failover } from './transport.js'
@@ -84,9 +83,7 @@ export class Session {
   }
 }
 
-function requested(options: SessionOptions) {
-  checkKeys('SessionOptions', options, ['refuseUsedIdsMs', 'stopOnRollback'])
-  const { refuseUsedIdsMs = 0, stopOnRollback = false } = options
+function requested({ refuseUsedIdsMs = 0, stopOnRollback = false }: SessionOptions) {
   return { refuseUsedIdsMs: BigInt(Math.ceil(refuseUsedIdsMs)), stopOnRollback }
 }
 

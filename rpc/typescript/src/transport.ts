@@ -8,15 +8,15 @@ import { messageOf, metadataOf, perhapsApplied, reasonOf, UnknownOutcome } from 
 import type { SubmitOnceRequest } from './gen/index.js'
 import { SequencerService } from './gen/index.js'
 import { submitThenWait } from './once.js'
-import { checkMessage } from './shape.js'
+import { checkCancels } from './shape.js'
 
 /**
- * A deep copy of a request, so that each try sends the same. It throws for a mistyped field, and for what cannot be
+ * A deep copy of a request, so that each try sends the same. It throws for a mistyped cancelAll, and for what cannot be
  * encoded, such as a negative size: the transport would report that like a broken connection.
  */
 export function frozen<D extends DescMessage>(schema: D, request: MessageInitShape<D>): MessageShape<D> {
   try {
-    checkMessage(schema, request)
+    checkCancels(schema, request)
     return fromBinary(schema, toBinary(schema, create(schema, request)))
   } catch (error) {
     throw new ConnectError(messageOf(error), Code.InvalidArgument, undefined, undefined, error)

@@ -7,18 +7,14 @@ import { Client } from '../src/client'
 import { Cluster } from '../src/cluster'
 import { readContext } from '../src/context'
 import { faultOf } from '../src/form'
-import { ReceiptStatus, SequencerService, StateService, TransitionSchema } from '../src/gen'
-import { Sequencer } from '../src/sequencer'
+import { ReceiptStatus, SequencerService, TransitionSchema } from '../src/gen'
 
 /** A client as plain JavaScript uses it, and the transitions that reach its replica. */
 function untyped() {
   const received: unknown[] = []
   const transport = createRouterTransport(router => {
-    router.service(StateService, { listBalances: () => ({}) })
     router.service(SequencerService, {
       openSession: () => ({ session: 7n, maxInFlight: 8 }),
-      resumeSession: () => ({ reference: 7n, maxInFlight: 8, nextSequence: 4n }),
-      async* watchFills() { yield await Promise.resolve({}) },
       async* submit(requests) {
         for await (const { submissions } of requests) {
           received.push(...submissions.map(({ transition }) => transition?.kind.value))
@@ -35,34 +31,26 @@ const cancelAll = (value: unknown) => ({ kind: { case: 'cancelAll', value } }) a
 test('a mistyped field never widens a cancel', async () => {
   const { client, received } = untyped(), session = await client.openSession('test')
   for (const [transition, message] of [
-    [cancelAll({ account: 1n, marketId: 2 }), 'cancelAll has no field "marketId"; its fields are: account, market'],
+    [cancelAll({ account: 1n, marketId: 2 }), 'has no field "marketId"; its fields are: account, market'],
     [cancelAll({ $typeName: 'holdfast.v1.CancelAll', account: 1n, market: 0, Market: 2 }), 'no field "Market"'],
-    ...[null, '', false, [], NaN].map(market => [cancelAll({ account: 1n, market }), 'market must be a whole number']),
-    [cancelAll({ account: 2 ** 53 + 2 }), 'account must be a whole number, and a bigint from 2^53 on'],
-    [{ kind: { case: 'cancelAll', value: { account: 1n }, market: 2 } }, 'kind has no field "market"'],
-    [{ kind: { case: 'cancelAll', value: { account: 1n } }, market: 2 }, 'transition has no field "market"'],
-    [{ kind: { case: 'cancel_all', value: { account: 1n } } }, 'kind.case must be one of: place, '],
-    [{ kind: { case: 'withdraw', value: { fromFees: 'false' } } }, 'fromFees must be true or false'],
-    [{ kind: { case: 'withdraw', value: { address: '0xab' } } }, 'address must be a Uint8Array'],
-    [{ kind: { case: 'place', value: { side: true } } }, 'side must be a value of its enum'],
+    ...['', ' ', false, [], NaN].map(market => [cancelAll({ account: 1n, market }), 'must be a whole number']),
+    [{ kind: { case: 'cancelAll', value: { account: 1n }, market: 2 } }, 'belongs in its value'],
+    [{ kind: { case: 'cancelAll', value: { account: 1n } }, market: 2 }, 'belongs in its value'],
   ] as [never, string][]) {
     await expect(session.submit(transition)).rejects.toThrow(message)
+    await expect(client.service(SequencerService).submitOnce({ key: 'k', transition })).rejects.toThrow(message)
+    await expect(client.service(SequencerService).submitOne({ submission: { transition } })).rejects.toThrow(message)
   }
-  await session.submit(cancelAll({ account: 1, market: '2' }))
-  await session.submit(cancelAll({ account: 1n, market: undefined }))
-  expect(received).toMatchObject([{ account: 1n, market: 2 }, { account: 1n, market: 0 }])
+  expect(received).toEqual([])
 })
 
-test('a mistyped field or option changes no other request', async () => {
-  const { client } = untyped(), wrong = (fields: object) => fields as never
-  await expect(client.service(StateService).listBalances(wrong({ acount: 1n }))).rejects.toThrow('"acount"')
-  expect(() => client.watchFills(wrong({ accountId: 1n }))).toThrow('"accountId"')
-  const fills = client.service(SequencerService).watchFills(wrong({ accountId: 1n }))
-  await expect(fills[Symbol.asyncIterator]().next()).rejects.toThrow('"accountId"')
-  await expect(client.openSession('test', wrong({ refuseUsedIds: 5 }))).rejects.toThrow('"refuseUsedIds"')
-  await expect(client.resumeSession(wrong({ id: 7n, nextSequence: 2n }))).rejects.toThrow('"nextSequence"')
-  expect((await client.resumeSession(wrong({ id: 7n, next: 2n, note: 'saved' }))).state.next).toBe(2n)
-  expect(() => new Sequencer(client, wrong({ name: 'a', standBy: true }))).toThrow('"standBy"')
+test('fields of a program that widen nothing are dropped', async () => {
+  const { client, received } = untyped(), session = await client.openSession('test')
+  await session.submit(cancelAll({ account: 1, market: '2', note: 'mine' }))
+  await session.submit(cancelAll({ account: 1n, market: undefined }))
+  await session.submit(cancelAll({ account: 1n, market: null }))
+  await session.submit({ kind: { case: 'cancel', value: { account: 1n, orderId: 3n, note: 'mine' } } } as never)
+  expect(received).toMatchObject([{ market: 2 }, { market: 0 }, { market: 0 }, { orderId: 3n }])
 })
 
 test('a transition is malformed exactly if a replica finds it so', () => {
