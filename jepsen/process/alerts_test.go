@@ -103,7 +103,7 @@ func matches(pattern, text string) (out []string) {
 func shorten(rules string) string {
 	for _, place := range []struct{ pattern, unit string }{
 		{`(for: |offset |\[)(\d+[smh])\b`, "s"},
-		{`(_seconds(?:\{[^}]*\})?\)* > )(\d+)\b`, ""},
+		{`(_seconds(?:\{[^}]*\})?\)* [<>] )(\d+)\b`, ""},
 		{`(\], )(24 \* 3600)`, ""}, // how far predict_linear looks ahead
 	} {
 		pattern := regexp.MustCompile(place.pattern)

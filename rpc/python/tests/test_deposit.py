@@ -1,19 +1,24 @@
-"""A core in checked mode submits the deposits that L1 queues."""
+"""A core in checked mode serves the L1 queue and applies the policy, all under one lease."""
+
+import asyncio
 
 import rig
 from holdfast import Client, Tenure, accepted, pb, run_core
-from rig import Devnet, bid, until
+from rig import Devnet, bid, order, until
+
+
+async def on_l1(devnet: Devnet, *command: str) -> None:
+    (devnet.directory / "key").write_text(devnet.funded_key)
+    (devnet.directory / "key").chmod(0o600)
+    await devnet.operate(*command, "--key-file", "key", "--l1", devnet.l1.url, "--contract", devnet.l1.contract)
 
 
 async def test_a_checked_core_credits_a_deposit(devnet: Devnet, client: Client) -> None:
     core, receipts = rig.Mirror(), list[pb.Receipt]()
-    (devnet.directory / "key").write_text(devnet.funded_key)
-    (devnet.directory / "key").chmod(0o600)
-    deposit = ["deposit", "1000", "--asset", "1", "--key-file", "key", "--l1", devnet.l1.url]
 
     async def trade(tenure: Tenure) -> None:
         receipts.append(await tenure.submit(bid()))
-        await devnet.operate(*deposit, "--contract", devnet.l1.contract)
+        await on_l1(devnet, "deposit", "1000", "--asset", "1")
         await until(lambda: core.sequence > receipts[0].accepted_sequence)
         receipts.append(await tenure.submit(bid()))
 
@@ -22,3 +27,39 @@ async def test_a_checked_core_credits_a_deposit(devnet: Devnet, client: Client) 
     credit, _ = await rig.history(client, receipts[0].accepted_sequence)
     assert credit.transition.deposit.amount == 1000
     assert (await rig.lease(client)).lease.end_cause == "resigned"
+
+
+async def test_a_checked_core_trades_through_an_exit(devnet: Devnet, client: Client) -> None:
+    core, epochs = rig.Mirror(), list[int]()
+
+    async def trade(tenure: Tenure) -> None:
+        epochs.append(tenure.granted.lease.epoch)
+        before = core.sequence
+        await on_l1(devnet, "deposit", "1000", "--asset", "1")
+        await until(lambda: core.sequence > before)
+        resting = await tenure.submit(order(core.account(b""), pb.SIDE_BID, 1))
+        request = asyncio.ensure_future(on_l1(devnet, "exit", "request"))
+        while core.orders[resting.order_id][1]:  # until the core has followed the exit's cancel
+            assert all(map(accepted, await asyncio.gather(tenure.submit(bid()), tenure.submit(bid()))))
+        await request
+        assert accepted(await tenure.submit(bid()))
+
+    await run_core(client, core, name="a", trade=trade, checked=True, with_receipts=True, lease_duration=120)
+    assert len(epochs) == 1 and core.loads == 1
+
+
+async def test_a_rejection_by_policy_keeps_the_lease(devnet: Devnet, client: Client) -> None:
+    await devnet.operate("config", "set", "risk.daily_withdrawals.1", "100")
+    async with await client.open_session("earlier", refuse_used_ids=600) as session:
+        await devnet.operate("cluster", "core", "release", "--reason", "test")
+        assert accepted(await session.submit(bid(1)))
+    core, codes = rig.Mirror(), list[str]()
+    withdrawal = pb.Transition(withdraw=pb.Withdraw(account=1, asset=1, amount=60, address=b"a" * 20))
+
+    async def trade(tenure: Tenure) -> None:
+        receipts = await asyncio.gather(*map(tenure.submit, [withdrawal, withdrawal, bid(1), bid(2), bid(2), bid(3)]))
+        codes.extend(receipt.code_name for receipt in receipts)
+
+    await run_core(client, core, name="a", trade=trade, checked=True, with_receipts=True, refuse_used_ids=600)
+    duplicate = "duplicate_client_id"
+    assert codes == ["accepted", "withdrawal_limit", duplicate, "accepted", duplicate, "accepted"] and core.loads == 1

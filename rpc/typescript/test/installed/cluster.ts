@@ -1,6 +1,6 @@
 // The installed package on a real cluster. The tests run in this order, and only they submit.
 import { fromJsonString } from '@bufbuild/protobuf'
-import type { Client, Core, Order, Receipt, TransitionInit, Watch } from '@holdfast-rollup/client'
+import type { Client, Core, Matcher, Order, Receipt, TransitionInit, Watch } from '@holdfast-rollup/client'
 import {
   AdminService, BookUpdate, Code, ConnectError, CoreMode, CoreService, HaltScope, Head, NotExecuted, OrderType,
   reasonOf, ReceiptStatus, Refuted, Sequencer, SessionLost, Side, StateService, TimeInForce, TransitionSchema,
@@ -277,4 +277,28 @@ await test('a core leads, attests, and hands over', async t => {
   await usurper.stop()
   const { lease } = await client.service(CoreService).getLease({})
   assert.deepEqual([lease?.epoch, lease?.holder, lease?.endCause], [3n, 'c', 'resigned'])
+})
+
+await test('in checked mode, neither a rejection by policy nor a malformed order ends the lease', async t => {
+  const client = connect(t), stop = new AbortController()
+  await client.service(AdminService).changeSetting({ name: 'risk.daily_withdrawals.1', value: '100' })
+  const newMatcher = (): Matcher => {
+    const core = newCore()
+    return { ...core, match(transition, id) { core.follow(transition, id); return 1 }, accountFor: () => 9n }
+  }
+  const named = (clientOrderId: bigint) =>
+    ({ kind: { case: 'place', value: { ...bid().kind?.value, clientOrderId } } }) as TransitionInit
+  const value = { account: 1n, asset: 1, amount: 60n, address: new Uint8Array(20).fill(9) }
+  const withdrawal: TransitionInit = { kind: { case: 'withdraw', value } }
+  const options = { name: 'a', newCore: newMatcher, mode: CoreMode.CHECKED, leaseMs: 60_000, refuseUsedIdsMs: 600_000 }
+  await client.service(CoreService).release({ reason: 'test' })
+  await (await client.openSession('earlier', { refuseUsedIdsMs: 600_000 })).submit(named(1n))
+  const sequencer = new Sequencer(client, options), served = sequencer.serve(stop.signal)
+  await until(() => sequencer.status?.role === 'primary')
+  const outcomes = await Promise.all([withdrawal, withdrawal, bid(0), named(1n), named(2n), named(2n), named(3n)].map(
+    each => sequencer.submit(each).then(({ codeName }) => codeName, (e: unknown) => reasonOf((e as Error).cause))))
+  const duplicate = 'duplicate_client_id'
+  assert.deepEqual(outcomes, ['accepted', 'withdrawal_limit', 'INVALID', duplicate, 'accepted', duplicate, 'accepted'])
+  stop.abort()
+  await served
 })
