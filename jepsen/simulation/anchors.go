@@ -28,7 +28,7 @@ func (p *process) checkApplied(before *cursor.Cursor, entries int) error {
 	s, after, index := p.sim, p.machine.Cursor(), p.machine.AppliedIndex()
 	s.anchors.mu.Lock()
 	defer s.anchors.mu.Unlock()
-	if index <= p.lineage.checked {
+	if index <= p.lineage.checked || p.lineage.stale {
 		return nil
 	}
 	for _, back := range after.Rollbacks()[len(before.Rollbacks()):] {

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"slices"
 	"strings"
@@ -18,11 +20,17 @@ import (
 	"gocloud.dev/blob"
 	"gocloud.dev/blob/driver"
 	"gocloud.dev/gcerrors"
+
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/da/altserver"
 )
 
 // The archive is an object store in memory that all replicas share. sync/da opens it as it opens any other, by a URL.
 
-const archiveScheme = "holdfast-simulation"
+const (
+	archiveScheme      = "holdfast-simulation"
+	longestArchiveHang = 3 * time.Second // of one operation
+)
 
 var errArchive = errors.New("simulation: the object store fails")
 
@@ -41,6 +49,60 @@ func hungArchive(s *simulation, _ *replica) {
 	s.makeLeader(cast[1])
 	s.restart(cast[0])
 	s.recovers()
+}
+
+// archiveLosesBatch deletes or overwrites the object of a finalized batch. The leader must fetch it from the provider
+// that L1 names, and archive it again.
+func archiveLosesBatch(s *simulation) {
+	if s.primary == inArchive || !await(reportLimit, func() bool { return s.newest().Cursor().Heads().Finalized > 0 }) {
+		return
+	}
+	hash := s.l1.state().committed[s.schedule.below(int(s.newest().Cursor().Heads().Finalized))].Hash()
+	if s.schedule.chance(50) {
+		s.archive.Delete(da.ObjectName(hash))
+	} else {
+		s.archive.Store(da.ObjectName(hash), object{[]byte("another program's file"), time.Now()})
+	}
+	defer s.unreliable.Store(s.unreliable.Swap(false)) // after an error, the leader's walk through the archive begins again
+	archive := da.NewArchive(blob.NewBucket(bucket{process: s.outside, objects: &s.archive}), da.ArchiveOptions{})
+	s.within(settleLimit, "refill of the archive", func() error {
+		_, err := archive.Load(s.outside.power, hash)
+		return err
+	})
+	s.trace.reach("path", "archive refilled")
+	s.must(archive.Close())
+}
+
+// deleteObjects deletes all objects whose names begin with one of the prefixes.
+func (s *simulation) deleteObjects(prefixes ...string) {
+	for name := range s.archive.Range {
+		if slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name.(string), p) }) {
+			s.archive.Delete(name)
+		}
+	}
+}
+
+// serveAltDA starts an alt-DA server, which runs until the end of the run. It fails as the archive does.
+func (s *simulation) serveAltDA() error {
+	socket, err := s.outside.listen("127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	s.altDA = "http://" + socket.Addr().String()
+	store := altserver.New(altserver.Options{})
+	server := &http.Server{ReadHeaderTimeout: runLimit, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch s.drawFault(4, archiveError, archiveLostAnswer) {
+		case archiveError:
+			w.WriteHeader(http.StatusServiceUnavailable)
+		case archiveLostAnswer:
+			store.ServeHTTP(httptest.NewRecorder(), r)
+			panic(http.ErrAbortHandler)
+		default:
+			store.ServeHTTP(w, r)
+		}
+	})}
+	go func() { _ = server.Serve(socket) }()
+	return nil
 }
 
 // Each process has its own URL for the archive, so that it loses the archive with its power.
@@ -97,7 +159,7 @@ func (b bucket) request(ctx context.Context, operation func() error) error {
 		return errArchive
 	case archiveHang: // the operation takes effect late, even if the caller is gone by then
 		done := make(chan error, 1)
-		takes := d.upTo(3 * time.Second)
+		takes := d.upTo(longestArchiveHang)
 		time.AfterFunc(takes, func() { done <- operation() })
 		if err := p.wait(ctx, takes); err != nil {
 			return err

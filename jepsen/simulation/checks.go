@@ -74,7 +74,7 @@ func (c *checks) sealed(p *process, info fsm.SealInfo) {
 	id, at := p.replica.id, seal{p.lineage.number, info.Index, info.Batch}
 	c.mu.Lock()
 	known, again := c.seals[at]
-	if c.seals[at] = info; !again { // otherwise a replica catches up, or goes through its past
+	if c.seals[at] = info; !again && !p.lineage.stale { // otherwise a replica catches up, or goes through its past
 		c.batches[info.Batch] = info
 	}
 	c.mu.Unlock()

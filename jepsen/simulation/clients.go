@@ -184,6 +184,9 @@ func (c *client) send(ctx context.Context, subs []submission) ([]*pb.Receipt, er
 		return nil, err
 	}
 	for i, r := range receipts {
+		if c.lineage.stale && r.GetStatus() == executed && r.GetCode() == 0 {
+			return nil, fmt.Errorf("replicas on older copies accept transition %d", r.GetAcceptedSequence())
+		}
 		c.sim.acked.add(record{subs[i], r, c.lineage})
 	}
 	return receipts, nil

@@ -23,6 +23,14 @@ const (
 // commandTries is how often the operator types a command. L1 and the archive fail now and then, also for commands.
 const commandTries = 8
 
+// exitStatus is the error of a command that fails.
+type exitStatus int
+
+// notFound is the status of a command that finds nothing to do.
+const notFound exitStatus = 6
+
+func (e exitStatus) Error() string { return fmt.Sprint("exits with ", int(e)) }
+
 // command runs one command line, in which no argument has a space, and returns its standard output.
 func (s *simulation) command(format string, args ...any) ([]byte, error) {
 	line := strings.NewReplacer("keys/guardian", s.keyFile(guardian), "cluster/node1/holdfast.yaml", s.configFile()).
@@ -39,8 +47,8 @@ func (s *simulation) command(format string, args ...any) ([]byte, error) {
 	s.log.Info("command", "line", line, "status", exit, "stdout", stdout.String(), "stderr", stderr.String())
 	if exit != 0 {
 		text := strings.TrimSpace(stderr.String())
-		return stdout.Bytes(), fmt.Errorf("`holdfast %s` exits with %d: %s",
-			line, exit, text[max(0, strings.Index(text, "holdfast: ")):])
+		return stdout.Bytes(), fmt.Errorf("`holdfast %s` %w: %s",
+			line, exitStatus(exit), text[max(0, strings.Index(text, "holdfast: ")):])
 	}
 	return stdout.Bytes(), nil
 }

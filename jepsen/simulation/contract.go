@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/ethereum/go-ethereum/accounts/abi"
+	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/types"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
@@ -164,13 +165,13 @@ func committedBy(data []byte) (headers []batch.Header) {
 	return headers
 }
 
-// held returns the contract's balance of each asset, as the tokens state it.
-func (l *l1) held() map[uint32]uint64 {
+// held returns an address's balance of each asset, as the tokens state it.
+func (l *l1) held(by common.Address) map[uint32]uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	held := map[uint32]uint64{}
 	for token, asset := range l.assets {
-		out, err := l.chain.Call(l.chain.Head(), user, token, tokenCall("balanceOf(address)", l.address))
+		out, err := l.chain.Call(l.chain.Head(), user, token, tokenCall("balanceOf(address)", by))
 		l.sim.must(err)
 		held[asset] = new(big.Int).SetBytes(out).Uint64()
 	}

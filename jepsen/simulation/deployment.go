@@ -28,7 +28,7 @@ type deployment struct {
 	shortLog    bool
 	minVersion  uint32
 	program     state.Rules // and so the contract's version
-	callData    bool        // commits carry the payloads; otherwise L1 names the archive
+	primary     string      // the provider of data that L1 names
 	proved      bool        // finality needs proofs
 	ranged      bool        // one proof covers several batches, and commits wait for more batches too
 	leased      bool        // two sequencers compete, and anchors wait for a core's attestations
@@ -37,15 +37,19 @@ type deployment struct {
 	endpoints   int
 	quorum      int
 	earlyCredit bool // deposits are credited after one block, not at finality
+	frugal      bool // replicas release the payload of a batch as soon as it is committed
 	watched     bool // a watcher rebuilds the state from L1
 }
+
+// Values of da.primary.
+const inArchive, inCallData, inAltDA = "archive", "calldata", "altda"
 
 // deploymentOf draws a seed's deployment. Every third seed has the one that the manual advises for production.
 func deploymentOf(seed uint64) deployment {
 	r := newRandom(seed<<32 | 1)
 	d := deployment{
 		replicaCount: pick(r, 3, 3, 3, 3, 5), shortLog: r.chance(50), checked: pick(r, 0, 40, 40, 100),
-		tls: true, logStore: storage.StoreWAL, minVersion: fsm.Version, program: state.Version2, callData: true,
+		tls: true, logStore: storage.StoreWAL, minVersion: fsm.Version, program: state.Version2, primary: inCallData,
 		proved: true, ranged: true, leased: true, limited: true, endpoints: 3, quorum: 2, watched: true,
 	}
 	if seed%3 == 2 {
@@ -56,7 +60,9 @@ func deploymentOf(seed uint64) deployment {
 		d.program = state.Version1
 	}
 	d.tls, d.logStore = r.chance(20), pick(r, storage.StoreWAL, storage.StoreWAL, storage.StoreBoltDB)
-	d.callData, d.proved, d.earlyCredit, d.watched = r.chance(20), r.chance(25), r.chance(50), r.chance(25)
+	d.primary = pick(r, inArchive, inArchive, inArchive, inCallData, inAltDA)
+	d.proved, d.earlyCredit, d.watched = r.chance(25), r.chance(50), r.chance(25)
+	d.frugal = d.earlyCredit && r.chance(60)
 	d.ranged = d.proved && d.program == state.Version2 && r.chance(50)
 	d.leased = d.minVersion >= fsm.Cores && r.chance(35)
 	d.limited = d.minVersion >= fsm.Cores && r.chance(30)
@@ -93,6 +99,10 @@ func (s *simulation) configOf(r *replica, dir string, user *process) *config.Con
 	if s.earlyCredit {
 		c.Risk.ShallowDeposits, c.Risk.DepositDepth = true, 1
 	}
+	if s.frugal {
+		c.Versions.MaxBytes = 1
+	}
+	c.Recovery.ConfirmDecisions = true
 	s.configureLayers(&c, user)
 	return &c
 }
@@ -105,9 +115,7 @@ func (s *simulation) configureLayers(c *config.Config, user *process) {
 	c.L1.SubmitterKey.File, c.L1.ProverKey.File = s.keyFile(submitter), s.keyFile(verifier)
 	c.L1.PollInterval, c.L1.Confirmations, c.L1.AnchorsInFlight = blockTime*3/4, anchorDepth, 3
 	c.DA.Archive, c.DA.Codec, c.ZKVM.GenesisVersion = user.archiveURL, "raw", uint32(s.program)
-	if s.callData {
-		c.DA.Primary = "calldata"
-	}
+	c.DA.Primary, c.DA.AltDA = s.primary, config.Endpoint(s.altDA)
 	if s.proved {
 		c.ZKVM.Proofs, c.ZKVM.Lease = config.ProofsDevelopment, proofLease
 	}

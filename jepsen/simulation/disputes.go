@@ -93,15 +93,6 @@ func (s *simulation) expectDispute(kind cursor.HaltKind, disputed func(*cursor.C
 	})
 }
 
-// anotherChain has the endpoints serve a new chain with the same id for a while, as after the reset of a test network.
-func anotherChain(s *simulation) {
-	s.day.otherChain.Store(s.l1.unrelatedChain())
-	if await(2*reportLimit, func() bool { return s.newest().Cursor().HaltedFor(cursor.HaltAnotherChain) != 0 }) {
-		s.trace.reach("halt", cursor.HaltAnotherChain.String()) // it ends without the operator
-	}
-	s.day.otherChain.Store(nil)
-}
-
 // leaderLosesL1 cuts the leader alone off from L1. It must hand over to a replica that can anchor.
 func leaderLosesL1(s *simulation) {
 	leader := s.leaderFirst()[0].current()

@@ -24,7 +24,7 @@ func (s *simulation) requestExits(ctx context.Context) {
 		}
 		sender := common.Address(address)
 		if s.random.chance(25) {
-			sender = common.Address{0xa3}
+			sender = stranger
 		}
 		data := holdfast2.PackRequestExit(uint64(n+1), uint32(1+s.random.below(len(s.traders.assets))))
 		s.l1.with(func() { s.l1.chain.Impersonate(sender, &s.l1.address, data) })

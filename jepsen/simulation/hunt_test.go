@@ -46,7 +46,7 @@ func quarries() (all []quarry) {
 		add("anchor", i, coreMutant{mutant: m}, func(seed uint64) bool {
 			p := planOf(seed) // the probes of the contract name the archive
 			return !strings.HasPrefix(m.what, "contract") ||
-				strings.HasPrefix(m.what, fmt.Sprint("contract ", p.program)) && !p.callData
+				strings.HasPrefix(m.what, fmt.Sprint("contract ", p.program)) && p.primary != inCallData
 		})
 	}
 	return append(all, decisionMutants()...)

@@ -38,8 +38,8 @@ type account struct {
 
 var (
 	submitter, verifier, guardian, owner = newAccount(1), newAccount(2), newAccount(3), newAccount(4)
-	// user is impersonated by the chain, like the traders.
-	user = common.Address{0xa2}
+	// The chain impersonates these two, like the traders. stranger owns no account.
+	user, stranger = common.Address{0xa2}, common.Address{0xa3}
 )
 
 // holdfast2 has what version 2 of the contract adds.
@@ -75,6 +75,7 @@ type l1 struct {
 	deposits    map[*chain.Tx]transfer
 	orphan      *chain.Block            // the head before the newest reorganization
 	deploying   bool                    // each transaction is mined at once
+	stopped     bool                    // only an incident makes blocks
 	unreachable bool                    // no replica reaches an endpoint, while blocks continue
 	dropping    bool                    // endpoints accept transactions and drop them
 	stalled     map[string]*chain.Block // the head of each endpoint that does not follow the chain
@@ -138,7 +139,7 @@ func (l *l1) deployContract(ctx context.Context) error {
 		ProgramVersion: uint32(s.program), ContractVersion: uint32(s.program),
 	}
 	if s.program >= state.Version2 {
-		terms.ExitDeadline, terms.Rollup = runLimit, s.callData
+		terms.ExitDeadline, terms.Rollup = runLimit, s.primary == inCallData
 	}
 	id, err := zkvm.ID(terms.ProgramVersion)
 	if err == nil && s.proved {
@@ -178,13 +179,20 @@ func (l *l1) with(do func()) {
 func (l *l1) mine(reorganize bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	depth := 0
-	if d := l.sim.random; reorganize && d.chance(18) {
-		depth = 1 + d.below(chain.FinalityDepth-1)
-		l.sim.count(reorg)
-		l.orphan = l.chain.Head()
-		l.requeue(l.chain.Unwind(uint64(depth)))
+	switch d := l.sim.random; {
+	case l.stopped:
+	case reorganize && d.chance(18):
+		l.reorganize(uint64(1 + d.below(chain.FinalityDepth-1)))
+	default:
+		l.extend()
 	}
+}
+
+// reorganize replaces the newest blocks by a branch that is one block longer. mu is held.
+func (l *l1) reorganize(depth uint64) {
+	l.sim.count(reorg)
+	l.orphan = l.chain.Head()
+	l.requeue(l.chain.Unwind(depth))
 	for range depth + 1 {
 		l.extend()
 	}
@@ -245,15 +253,4 @@ func (l *l1) governing() bool {
 		}
 	}
 	return slices.ContainsFunc(l.chain.Pending(), governs)
-}
-
-// unrelatedChain returns a chain without the contract that is a little longer than this one.
-func (l *l1) unrelatedChain() *chain.Chain {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	other := chain.New()
-	for range l.chain.Head().Number + 1 {
-		other.Mine(nil)
-	}
-	return other
 }

@@ -11,6 +11,9 @@ import (
 type lineage struct {
 	promises
 	number int // from 0
+	// stale marks replicas that all run on older copies. They replay batches and rollbacks that the history has since
+	// left behind, so these must not count as new.
+	stale  bool
 	grants grants
 	acked  atomic.Uint64 // the highest Raft index of a receipt
 

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/jepsen/models"
 )
 
@@ -281,10 +282,15 @@ type history struct {
 func (s *simulation) history() history {
 	cur := s.replicas[0].current().machine.Cursor()
 	newest, _ := cur.Batch(cur.Heads().Sealed)
-	s.checks.mu.Lock()
-	defer s.checks.mu.Unlock()
+	return s.checks.historyUpTo(newest.HeaderHash)
+}
+
+// historyUpTo returns the history that ends with the batch of a header hash.
+func (c *checks) historyUpTo(hash tree.Hash) history {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	var all []*batchFunds
-	for x := s.checks.funds[newest.HeaderHash]; x != nil; x = x.before {
+	for x := c.funds[hash]; x != nil; x = x.before {
 		all = append(all, x)
 	}
 	var h history

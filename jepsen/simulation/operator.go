@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/chain"
 )
@@ -21,7 +22,8 @@ type incident func(s *simulation)
 
 var incidents = []incident{
 	changeSetting, changeSetting, activateVersion, replaceMember, takeBackup, leaderLosesL1, oneRootDiffers,
-	haltByHand, haltByHand, guardianReverts, guardianReverts, rootsDiffer, executorsDiffer, coreDiffers, anotherChain,
+	haltByHand, haltByHand, haltByProgram, guardianReverts, guardianReverts, rootsDiffer, executorsDiffer, coreDiffers,
+	anotherChain, forgedFinality, forgedFreeze, lateReorg, archiveLosesBatch,
 }
 
 // maintenance is the reason of the operator's own halts.
@@ -39,6 +41,7 @@ type day struct {
 	wrongCore     atomic.Bool                 // the core attests wrong checksums
 	coreLiedMs    atomic.Int64                // when it last did
 
+	settings string // the file to which they were exported
 	backup   string // the newest
 	backedUp int    // how many records the clients had when it began
 }
@@ -101,6 +104,20 @@ func takeBackup(s *simulation) {
 func haltByHand(s *simulation) {
 	scope := pick(s.schedule, "intake", "anchoring", "all", "all")
 	s.insist("cluster halt --scope %s --drain none --reason %s", scope, maintenance)
+}
+
+// haltByProgram has a program of the operator's own propose a halt, with a reason that no release writes.
+func haltByProgram(s *simulation) {
+	s.retry(func() error {
+		return s.atLeader(func(p *process) error {
+			halt := command.Halt{
+				Scope: pick(s.schedule, command.ScopeIntake, command.ScopeAnchoring), TimeMs: p.node.TimeMs(),
+				Reason: "the price feed is stale", Exit: "wait for the feed",
+			}
+			_, err := p.node.Propose(p.power, command.TypeHalt, halt.Append(nil))
+			return err
+		})
+	})
 }
 
 // guardianReverts pauses the contract, so that nothing more is verified, and reverts some of the other batches.

@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 )
 
@@ -18,7 +19,8 @@ const acts = 3
 // plan is what a seed decides in advance. It stays the same when the product changes.
 type plan struct {
 	deployment
-	acts [acts]act
+	acts    [acts]act
+	freezes bool // after the run has settled, the exchange ends by a freeze (freeze.go)
 }
 
 type act struct {
@@ -40,6 +42,7 @@ func planOf(seed uint64) plan {
 	if d.chance(65) {
 		bad.incidents = append(bad.incidents, pick(d, recoveries...))
 	}
+	p.freezes = p.program >= state.Version2 && d.chance(10)
 	return p
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 // These checks see the cluster as an operator does: by writes, reads, the members list and the logs. Their bounds are in
@@ -153,5 +154,15 @@ func (s *simulation) listsUnhealthy(r *replica, why string) {
 			}
 			return nil
 		})
+	})
+}
+
+// expectHalt checks that the cluster comes to show a halt of a kind. That may take a few answers of L1.
+func (s *simulation) expectHalt(kind cursor.HaltKind) bool {
+	return s.within(recoveryLimit, "report", func() error {
+		if cur := s.newest().Cursor(); cur.HaltedFor(kind) == 0 {
+			return fmt.Errorf("no halt says %s: %+v", kind, cur.Halts())
+		}
+		return nil
 	})
 }

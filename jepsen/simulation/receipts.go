@@ -130,7 +130,7 @@ func (s *simulation) againstModel() error {
 	if at := s.replicas[0].current().machine.Cursor().Heads().Applied; at != x.Sequence() {
 		return fmt.Errorf("invariant 8: the cluster accepted %d transitions, clients know of %d", at, x.Sequence())
 	}
-	held := s.l1.held()
+	held := s.l1.held(s.l1.address)
 	for _, r := range s.replicas {
 		if err := balances(r.current().machine, ledger, x, held); err != nil {
 			return fmt.Errorf("%s: %w", r.id, err)

@@ -3,8 +3,10 @@ package simulation
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/volume"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
@@ -22,7 +25,7 @@ import (
 
 var recoveries = []incident{
 	loseQuorum, loseQuorum, loseCluster, loseCluster, useCheckpoint, restoreBackup, restoreBackup, restoreBackup,
-	loseClusterAndL1, startEmpty, loseQuorum,
+	loseClusterAndL1, loseClusterAndDecisions, startEmpty, restoreVolumes,
 }
 
 // decisionsArchived is how long a decision may take to reach an archive that works.
@@ -79,6 +82,22 @@ func loseClusterAndL1(s *simulation) {
 	s.recoverBy(before, fmt.Sprintf("recover da --root 0x%x", newest.Root)+withConfig)
 }
 
+// loseClusterAndDecisions leaves nothing in the archive that has the decisions. The recovered cluster must wait for the
+// operator, who has exported the settings.
+func loseClusterAndDecisions(s *simulation) {
+	if s.newest().Status().MinVersion < fsm.Version { // the recovery would raise it, as documented
+		return
+	}
+	s.day.settings = s.path("settings.json")
+	s.must(os.WriteFile(s.day.settings, s.insist("config export"), 0o600))
+	before := s.loseAll()
+	time.Sleep(longestArchiveHang)
+	s.deleteObjects("decisions/", "checkpoints/")
+	delete(before.decisions, onlyLeaseTrades)
+	s.recoverBy(before, "recover l1"+withConfig+s.takeOver())
+	s.expectHalt(cursor.HaltUnknownDecisions)
+}
+
 // startEmpty has replicas without data recover by themselves.
 func startEmpty(s *simulation) {
 	before, old := s.loseAll(), s.beginLineage(0)
@@ -92,6 +111,30 @@ func startEmpty(s *simulation) {
 		return old.kept > 0
 	})
 	s.compareDecisions(before, "automatic")
+}
+
+// restoreVolumes puts an older snapshot of each replica's volume back. Only the archive and L1 can tell, so they work
+// meanwhile. The cluster must halt before it accepts anything.
+func restoreVolumes(s *simulation) {
+	older, newest := map[*replica]volume.Image{}, s.newest().Position().Batch
+	for _, r := range s.replicas {
+		older[r] = r.current().snapshot()
+	}
+	if !await(2*reportLimit, func() bool { return s.newest().Position().Batch > newest+1 }) {
+		return
+	}
+	s.loseAll()                                      // after the high-water mark has had time to reach the archive
+	s.beginLineage(math.MaxUint64).next.stale = true // the remedy decides what is lost
+	defer s.unreliable.Store(s.unreliable.Swap(false))
+	for _, r := range s.replicas {
+		s.start(r, older[r])
+	}
+	s.within(recoveryLimit, "report", func() error {
+		if !s.newest().Cursor().Halted(cursor.ScopeIntake) {
+			return errors.New("all replicas are older copies, and intake is not halted")
+		}
+		return nil
+	})
 }
 
 // takeOver returns the flag with which a recovery hands the contract over. Sometimes the guardian is not at hand.
@@ -135,6 +178,8 @@ func (s *simulation) loseAll() (lost lostCluster) {
 	return lost
 }
 
+const onlyLeaseTrades = "that only a lease trades"
+
 // decisionsOf returns what only an operator may change, by its name.
 func decisionsOf(m *fsm.Machine) map[string]string {
 	at, cur := m.Status(), m.Cursor()
@@ -143,7 +188,7 @@ func decisionsOf(m *fsm.Machine) map[string]string {
 		"that the core must attest": fmt.Sprint(cur.CoreRequired()),
 	}
 	if at.Lease.State != fsm.LeaseFree {
-		d["that only a lease trades"] = "true"
+		d[onlyLeaseTrades] = "true"
 	}
 	for _, setting := range cursor.Settings() {
 		if value, given := cur.Setting(setting, 0); given {
@@ -194,6 +239,9 @@ func (s *simulation) beginLineage(kept uint64) *lineage {
 func (s *simulation) compareDecisions(before lostCluster, way string) {
 	s.trace.reach("recovery", way)
 	s.recovers()
+	if s.day.settings != "" && s.newest().Cursor().HaltedFor(cursor.HaltUnknownDecisions) != 0 {
+		s.insist("config apply %s", s.day.settings) // as the halt's remedy says
+	}
 	after := decisionsOf(s.newest())
 	for _, name := range slices.Sorted(maps.Keys(before.decisions)) {
 		if was := before.decisions[name]; after[name] != was {

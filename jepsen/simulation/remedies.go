@@ -107,7 +107,8 @@ func (s *simulation) follow(halt *pb.ActiveHalt, commands []string) (err error) 
 // waited behind a halt, and those that this halt is about, unless the remedy removes them.
 func (s *simulation) release(halt *pb.ActiveHalt, removes bool) {
 	m, cause := s.newest(), halt.GetCause()
-	namesAll := cause == cursor.HaltHeldBack.String() || m.Status().MinVersion < cursor.TypedHalts
+	namesAll := cause == cursor.HaltHeldBack.String() || cause == cursor.HaltUnknownDecisions.String() ||
+		m.Status().MinVersion < cursor.TypedHalts
 	for key := range s.day.heldBack.Range {
 		if h := key.(held); h.why == cursor.HaltOperator || !removes && (namesAll || h.why.String() == cause) {
 			s.day.heldBack.Delete(key)

@@ -42,6 +42,7 @@ type simulation struct {
 	plan
 	day         day
 	watcherAddr string
+	altDA       string // the server's URL, if the deployment has one
 	seed        uint64
 	root        string // holds the data directories, keys and backups
 	disks       disks
@@ -151,7 +152,10 @@ func (s *simulation) install(ctx context.Context) (err error) {
 	if err = errors.Join(os.MkdirAll(s.root, 0o750), s.writeSecrets(), s.followSyncs(), s.l1.serveEndpoints()); err != nil {
 		return err
 	}
-	if err = s.l1.deploy(ctx, s.setup); err != nil {
+	if s.primary == inAltDA {
+		err = s.serveAltDA()
+	}
+	if err = errors.Join(err, s.l1.deploy(ctx, s.setup)); err != nil {
 		return err
 	}
 	s.traders = newTraders(s.setup)
@@ -224,9 +228,13 @@ func (s *simulation) play(ctx context.Context, cancel context.CancelFunc) error 
 	s.injectFaults()
 	s.trace.note("calm", "the faults end, and everything must become final")
 	endFaults()
-	defer time.AfterFunc(settleLimit, cancel).Stop()
+	unsettled := time.AfterFunc(settleLimit, cancel)
 	clients.Wait()
-	return s.finish(ctx)
+	err := s.finish(ctx)
+	if unsettled.Stop(); err == nil && s.freezes && simtime.Active() {
+		return s.lastDay(ctx)
+	}
+	return err
 }
 
 // awaitImportSealed waits until the import is sealed. So no deposit shares a batch with it, and an orphaned deposit does

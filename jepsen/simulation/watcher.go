@@ -16,7 +16,7 @@ func (s *simulation) runWatcher(ctx, faulty context.Context) (err error) {
 		Config: s.configOf(s.replicas[0], "", s.outside), Dir: s.place(nil), Poll: 2 * blockTime,
 		Logger: s.log.With("node", "watcher"),
 	}
-	if s.callData { // L1 alone must do
+	if s.primary != inArchive { // the provider that L1 names must do
 		o.Config.DA.Archive = ""
 	}
 	for ctx.Err() == nil && err == nil {

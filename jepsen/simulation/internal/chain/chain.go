@@ -17,6 +17,7 @@ package chain
 
 import (
 	"encoding/binary"
+	"maps"
 	"math/big"
 	"slices"
 	"time"
@@ -45,6 +46,8 @@ const (
 type Chain struct {
 	// BaseFee is the base fee of the next blocks, in wei per gas.
 	BaseFee int64
+	// Ahead is how far the times of the next blocks are ahead of the clock, so that a deadline can pass at once.
+	Ahead time.Duration
 
 	config *params.ChainConfig
 	head   *Block
@@ -94,6 +97,14 @@ func New(accounts ...common.Address) *Chain {
 	return c
 }
 
+// Fork returns a chain that has all blocks of c except the newest depth, and an empty pool.
+func (c *Chain) Fork(depth uint64) *Chain {
+	fork := *c
+	fork.head, fork.blocks, fork.pool = c.head.Ancestor(depth), maps.Clone(c.blocks), nil
+	fork.hashes = uint64(time.Now().UnixNano())
+	return &fork
+}
+
 // newHash returns a hash that no other block or transaction has.
 func (c *Chain) newHash() (h common.Hash) {
 	c.hashes++
@@ -105,7 +116,7 @@ func (c *Chain) newHash() (h common.Hash) {
 func (c *Chain) extend(branch []*Block, db *state.StateDB) {
 	c.head = &Block{
 		Number: uint64(len(branch)), Hash: c.newHash(),
-		time: uint64(time.Now().Unix()), baseFee: big.NewInt(c.BaseFee), state: db,
+		time: uint64(time.Now().Add(c.Ahead).Unix()), baseFee: big.NewInt(c.BaseFee), state: db,
 	}
 	c.blocks[c.head.Hash] = c.head
 	c.head.branch = append(slices.Clip(branch), c.head)
