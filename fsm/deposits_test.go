@@ -285,3 +285,37 @@ func TestDepositsStayOrphanedUntilTheSameAreQueued(t *testing.T) {
 		t.Error("the reorg halted nothing")
 	}
 }
+
+// The guardian has reverted batches whose payloads the state had released. The new lineage must execute and anchor them.
+func TestRenewalRefillsRevertedPayloads(t *testing.T) {
+	h := newHarness(t, testConfig())
+	h.limits.RetainedBytes = 1000
+	f, chain := h.begin(batch.PayloadTransitions), &l1{h: h}
+	h.must(command.TypeEpoch, command.Epoch{TimeMs: h.now()}.Append(nil))
+	chain.mine(0)
+	archive := map[[32]byte][]byte{}
+	for n := uint64(1); n <= 50; n++ {
+		h.trade(f, n, 10)
+		h.seal()
+		b, _ := h.m.Sealed(n)
+		archive[b.Hash] = b.Payload
+		chain.commit(n, chain.block(1))
+	}
+	kept, _ := h.m.SealedHeader(5)
+	if _, err := h.m.Sealed(6); !errors.Is(err, fsm.ErrVersionReleased) {
+		t.Fatalf("the payload of batch 6 is not released: %v", err)
+	}
+	err := h.m.Renew(fsm.Standing{
+		Lineage: [16]byte{7}, Committed: 5, HeaderHash: kept.Hash, Proven: 5, Finalized: 5, FirstSession: 100,
+		Payload: func(header batch.Header) ([]byte, error) { return archive[header.Hash()], nil },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	recovered := h.restart(testConfig())
+	for n := uint64(6); n <= 50; n++ {
+		if b, failed := recovered.m.Sealed(n); failed != nil || b.Header.Lineage != [16]byte{7} {
+			t.Fatalf("batch %d: %v", n, failed)
+		}
+	}
+}

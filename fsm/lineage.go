@@ -3,7 +3,9 @@ package fsm
 import (
 	"errors"
 	"fmt"
+	"slices"
 
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 )
@@ -43,6 +45,8 @@ type Standing struct {
 	// halted. Exit tells operators how to end the halt.
 	Halt, Exit string
 	Inherits   Inheritance
+	// Payload, if not nil, returns the payload of a batch that the state has released; nil if nobody has it.
+	Payload func(batch.Header) ([]byte, error)
 }
 
 // Commit is the evidence for one batch on L1.
@@ -78,6 +82,9 @@ func (r *replica) renew(s Standing) error {
 		r.finishSealing()
 	}
 	r.clamp(s.TimeMs)
+	if err := r.refillPayloads(s); err != nil {
+		return err
+	}
 	if err := r.ensureVersions(s.Committed); err != nil {
 		return err
 	}
@@ -162,6 +169,27 @@ func (r *replica) checkStanding(s Standing) error {
 	}
 	if b.Hash != s.HeaderHash {
 		return fmt.Errorf("batch %d has header %x, L1 holds %x: %w", s.Committed, b.Hash, s.HeaderHash, ErrStanding)
+	}
+	return nil
+}
+
+// refillPayloads brings back the payloads that the new lineage needs. A state releases a payload once its batch is
+// committed, but a revert or a reorg may have taken that batch off L1 since. It is about to get another header, under
+// which no archive has it.
+func (r *replica) refillPayloads(s Standing) error {
+	from, _ := r.versions.atOrBelow(s.Committed) // ensureVersions may replay from there
+	r.sealed = slices.Clone(r.sealed)
+	for i, b := range r.sealed {
+		executable := b.Header.PayloadKind == batch.PayloadTransitions
+		if s.Payload == nil || b.Payload != nil || b.Header.Number <= from.batch || !executable {
+			continue
+		}
+		whole := *b
+		var err error
+		if whole.Payload, err = s.Payload(b.Header); err != nil {
+			return fmt.Errorf("payload of batch %d: %w", b.Header.Number, err)
+		}
+		r.sealed[i] = &whole
 	}
 	return nil
 }

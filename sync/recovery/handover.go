@@ -2,11 +2,14 @@ package recovery
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -29,6 +32,7 @@ func (p *Plan) handover(ctx context.Context, newest *fsm.SealedBatch) (fsm.Hando
 	standing := fsm.Standing{
 		Lineage: lineage, Committed: h.Number, HeaderHash: newest.Hash, Witness: "recovery",
 		TimeMs: genesis.TimeMs, FirstSession: firstSession(max(genesis.TimeMs, sealedMs)), Inherits: p.inherits,
+		Payload: p.releasedPayload(ctx),
 	}
 	if p.backup != nil { // the batches that L1 lacks continue under the new lineage
 		standing.Committed, standing.HeaderHash = p.history.State.LastCommitted, p.history.State.LastHash
@@ -45,6 +49,19 @@ func (p *Plan) handover(ctx context.Context, newest *fsm.SealedBatch) (fsm.Hando
 		return fsm.Handover{}, err
 	}
 	return fsm.Handover{Genesis: genesis, Index: 1, Standing: standing}, nil
+}
+
+// releasedPayload returns the function for [fsm.Standing]. A payload that is gone does not stop the recovery: an operator
+// can roll its batch back.
+func (p *Plan) releasedPayload(ctx context.Context) func(batch.Header) ([]byte, error) {
+	return func(h batch.Header) ([]byte, error) {
+		got, err := p.fetcher().get(ctx, archived(h))
+		if errors.Is(err, da.ErrAbsent) {
+			p.refusedPayload(fmt.Sprintf("batch %d in the archive", h.Number), err)
+			return nil, nil
+		}
+		return got.Content, err
+	}
 }
 
 // joinL1 takes the contract over for the lineage in s, if there is a guardian. Then it reads L1's position into s.

@@ -131,7 +131,7 @@ func (q *QuorumPlan) newStanding(ctx context.Context) (fsm.Standing, error) {
 	lineage, err := p.work.drawLineage(p.lineage, p.history.State.Lineage)
 	now := time.Now().UnixMilli()
 	s := fsm.Standing{
-		Lineage: lineage, Witness: "recovery", TimeMs: now, Inherits: p.inherits,
+		Lineage: lineage, Witness: "recovery", TimeMs: now, Inherits: p.inherits, Payload: p.releasedPayload(ctx),
 		// The lost nodes may have opened sessions that the survivor does not know: their ids must not be given again.
 		FirstSession: firstSession(max(now, q.Held.ClockMs)),
 		KeepSessions: p.backup == nil, // a backup's sessions may lack receipts that their clients have seen
