@@ -39,6 +39,9 @@ type Claims struct {
 	mu      sync.Mutex     // guards the fields below
 	batches []claimedBatch // by number; replaced, never written
 	spans   map[[32]byte]claimSpan
+	// own has the headers of the state that Unprovable checks. They count although a reorg or a revert has taken them
+	// off L1, because that state commits them again.
+	own map[[32]byte]bool
 }
 
 // claimedBatch is an archived batch that has withdrawals, of any history.
@@ -165,12 +168,13 @@ func (c *Claims) search(ctx context.Context, of state.Ascender, index uint64) (n
 func (c *Claims) spanOf(ctx context.Context, of state.Ascender, b claimedBatch, within claimSpan) (claimSpan, error) {
 	c.mu.Lock()
 	span, known := c.spans[b.hash]
+	own := c.own[b.hash]
 	c.mu.Unlock()
 	if known {
 		return span, nil
 	}
-	lasting := true
-	if c.contract != nil {
+	lasting := c.contract == nil
+	if c.contract != nil && !own {
 		seen, err := c.contract.Inspect(ctx, b.number, layer1.Latest)
 		if err != nil || seen.HeaderHash != b.hash {
 			return span, err
@@ -217,13 +221,19 @@ func (c *Claims) Unprovable(ctx context.Context, m SealedStates) (indices []uint
 	if err != nil {
 		return nil, err
 	}
-	for ; n > 0; n-- {
+	own := map[[32]byte]bool{}
+	for whole := true; n > 0; n-- {
 		b, released := m.SealedHeader(n)
-		if released != nil || b.Payload == nil {
+		if released != nil {
 			break
 		}
-		counters.Withdrawals = b.FirstWithdrawal
+		if own[b.Hash], whole = true, whole && b.Payload != nil; whole {
+			counters.Withdrawals = b.FirstWithdrawal
+		}
 	}
+	c.mu.Lock()
+	c.own = own
+	c.mu.Unlock()
 	unpaid, err := c.unpaid(ctx, counters.Withdrawals)
 	if len(unpaid) == 0 {
 		return nil, err

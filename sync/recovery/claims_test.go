@@ -11,6 +11,32 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
+// withoutPayloads is a state that has released all payloads, as it does with those of committed batches.
+type withoutPayloads struct{ *fsm.Machine }
+
+func (m withoutPayloads) SealedHeader(n uint64) (*fsm.SealedBatch, error) {
+	b, err := m.Machine.SealedHeader(n)
+	if err != nil {
+		return nil, err
+	}
+	return &fsm.SealedBatch{Header: b.Header, Hash: b.Hash, FirstWithdrawal: b.FirstWithdrawal}, nil
+}
+
+// A reorg has taken a batch off L1 after the state released its payload. The archive still has it.
+func TestAWithdrawalOffL1IsProvable(t *testing.T) {
+	t.Parallel()
+	w := newDecidingWorld(t, fsm.Version)
+	w.withdraw("")
+	b := w.batch(0)
+	for _, want := range []int{0, 1} {
+		got, err := recovery.NewClaims(w.contract, w.set.Archive()).Unprovable(t.Context(), withoutPayloads{w.m})
+		if len(got) != want || err != nil {
+			t.Errorf("unprovable: %v, %v; want %d", got, err, want)
+		}
+		w.check(os.RemoveAll(w.objectOf(b)))
+	}
+}
+
 // All withdrawals are alike, and the archive has holes, and batches that were rolled back.
 func TestClaimsFindEveryWithdrawal(t *testing.T) {
 	t.Parallel()
