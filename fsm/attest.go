@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
@@ -66,6 +67,14 @@ func (r *replica) followLease() {
 		holder = ""
 	}
 	r.cursor.FollowLease(holder, r.lease.State == LeaseHeld, r.lease.Confirmed, r.at())
+}
+
+// recordHolder gives the cursor the tenure of a lease that was taken before the cursor kept them.
+func (r *replica) recordHolder() {
+	id, _ := session.Split(r.lease.Session)
+	if info, ok := r.sessions.Info(id); ok && r.lease.State == LeaseHeld {
+		r.cursor.BeginTenure(r.lease.Holder, info.Owner, r.lease.Start.Batch, r.at())
+	}
 }
 
 // withNewestChecksums returns the list with the given checksums for its newest batch, if that has none.

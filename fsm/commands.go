@@ -433,7 +433,10 @@ func (r *replica) raiseMinVersion(to uint32) {
 	if r.minVersion < Cores && to >= Cores {
 		r.sealed = r.sealed.withoutOlderChecksums()
 	}
-	r.minVersion = max(r.minVersion, to)
+	recordsHolders := r.minVersion < cursor.Holders && to >= cursor.Holders
+	if r.minVersion = max(r.minVersion, to); recordsHolders {
+		r.recordHolder()
+	}
 	if r.minVersion >= SessionOwners {
 		r.sessions.Own(MaxReceipts)
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
@@ -76,6 +77,32 @@ func TestOnlyTheHoldersIdentityAttests(t *testing.T) {
 			if attested := h.m.Status().Heads.Attested == 2; attested != (caller == "client/a") {
 				t.Errorf("%s, before the lease %t: attested %t", caller, early, attested)
 			}
+		}
+	}
+}
+
+// The holder's name stays its own across the upgrade to minimum version 4, and in the decisions for a recovery.
+func TestAnEarlierLeaseKeepsItsIdentity(t *testing.T) {
+	h := newHarness(t, testConfig())
+	h.minVersion = fsm.Cores
+	h.begin(batch.PayloadTransitions)
+	h.accept(h.lead("a", command.Attested, 0), restingBid)
+	h.seal()
+	activate := command.Activate{MinVersion: fsm.Version, ProgramVersion: 1, AtBatch: h.m.Status().Open.Number}
+	h.must(command.TypeActivate, activate.Append(nil))
+	decisions, err := fsm.DecodeDecisions(h.m.Remains().Decisions.Append(nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	recovered := cursor.New()
+	recovered.Inherit(decisions.Cursor, nil, 0, cursor.Context{MinVersion: fsm.Version})
+	if err = recovered.Renew(cursor.Standing{Lineage: [16]byte{9}}, cursor.Context{MinVersion: fsm.Version}); err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]*cursor.Cursor{"upgraded": h.m.Cursor(), "recovered": recovered} {
+		own, other := &cursor.Attested{Core: "a", Caller: "client/a"}, &cursor.Attested{Core: "a", Caller: "client/x"}
+		if !c.Counts(own) || c.Counts(other) {
+			t.Errorf("%s: the holder counts %t, and another identity %t", name, c.Counts(own), c.Counts(other))
 		}
 	}
 }

@@ -165,7 +165,7 @@ func TestNoTraderEndsACooperatingLease(t *testing.T) {
 	for seed := range uint64(20) {
 		h, _, chain := beginInbox(t, 2)
 		h.must(command.TypeCursor, cursor.Append(nil, cursor.WithdrawalLimited{Asset: 2, Daily: 30 * seed}))
-		limit := cursor.Configured{Setting: cursor.SettingRecords, Value: uint64(h.m.Status().Records) + 5*seed + 5}
+		limit := cursor.Configured{Setting: cursor.SettingRecords, Value: h.m.Status().Records + 5*seed + 5}
 		h.must(command.TypeCursor, cursor.Append(nil, limit))
 		c := cooperate(h)
 		random := rand.New(rand.NewPCG(seed, 0))

@@ -8,6 +8,7 @@ func (c *Cursor) Decisions() *Cursor {
 	d := &Cursor{
 		haltSet: c.haltSet, rollbacks: c.rollbacks, settings: c.settings, outflows: c.outflows, symbols: c.symbols,
 		core: coreRecord{required: c.core.required, name: c.core.name, holder: c.core.holder}, shared: true,
+		holders: holderRecord{tenures: c.holders.tenures},
 	}
 	d.unshare()
 	if v, disputed := c.Dispute(); disputed {
@@ -40,6 +41,7 @@ func (c *Cursor) Inherit(from *Cursor, ended []HaltKind, newest uint64, at Conte
 		c.rollbacks, c.revertedAck = append(c.rollbacks, r), r.Number // what it removed can no longer be read
 	}
 	c.verdicts, c.core.differs, c.core.holder = nil, 0, d.core.holder
+	c.holders.tenures = d.holders.tenures
 	if v, disputed := d.Dispute(); disputed && v.Batch <= newest {
 		c.core.differs = v.Batch
 		c.setVerdict(v, at)

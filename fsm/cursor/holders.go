@@ -95,14 +95,15 @@ func (h *holderRecord) limitTenures(n uint64) {
 // sameCaller reports whether a statement may be the owner's. Without TLS a statement has no caller.
 func sameCaller(caller, owner string) bool { return caller == "" || caller == owner }
 
-// borrowsName reports whether a statement has the name of the lease's newest holder, but comes from another identity.
+// borrowsName reports whether a statement has the name of a holder, but comes from another identity than the one that
+// led under that name last. After an operator has released the lease, names belong to nobody.
 func (c *Cursor) borrowsName(e *Attested) bool {
-	all := c.holders.tenures
-	if len(all) == 0 || e.Core != c.core.holder {
-		return false
+	for _, t := range slices.Backward(c.holders.tenures) {
+		if t.core == e.Core {
+			return c.core.holder != "" && !sameCaller(e.Caller, t.owner)
+		}
 	}
-	newest := all[len(all)-1]
-	return newest.core == e.Core && !sameCaller(e.Caller, newest.owner)
+	return false
 }
 
 // Counts reports whether a statement comes from the core that moves the attested head.

@@ -76,6 +76,7 @@ func (c *Cursor) Renew(s Standing, at Context) error {
 	next := &Cursor{
 		epoch: Epoch{Lineage: s.Lineage}, haltSet: c.haltSet, quarantines: c.quarantines, rollbacks: c.rollbacks,
 		auditTrail: c.auditTrail, illegal: c.illegal, revertedAck: c.revertedAck, settings: c.settings, core: c.core,
+		holders:      c.holders,
 		outflows:     c.outflows,
 		contract:     c.contract,
 		symbols:      c.symbols,

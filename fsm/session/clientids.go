@@ -85,9 +85,12 @@ func (t *Table) checkID(place *command.Transition, nowMs int64, shared bool, ans
 type IDQuota struct{ Total, OfAccount int }
 
 // IDQuotas returns the quotas of a shared session, of which one must have space. Sixteen busy accounts can fill the
-// first, so the second keeps a few ids for each of the others.
-func IDQuotas() [2]IDQuota {
-	return [2]IDQuota{{Total: MaxUsed, OfAccount: MaxUsedOfAccount}, {Total: 2 * MaxUsed, OfAccount: 256}}
+// first. Each further one keeps space for the accounts that have fewer ids, so the busiest are always rejected first.
+func IDQuotas() (quotas [5]IDQuota) {
+	for i := range quotas {
+		quotas[i] = IDQuota{Total: MaxUsed + i*MaxUsed/4, OfAccount: MaxUsedOfAccount >> (2 * i)}
+	}
+	return quotas
 }
 
 // UsedID is the client id of an accepted order, and the log time at which it becomes free.

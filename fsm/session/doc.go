@@ -26,7 +26,7 @@
 //   - A session's sequence numbers are contiguous from 1. [Table.Check] accepts only the next one. A lower one is answered
 //     with its receipt, and a higher one with [Gap].
 //   - At most MaxInFlight receipts are unacknowledged (next - low <= MaxInFlight after the submission). Beyond that the
-//     answer is [WindowFull].
+//     answer is [WindowFull]. A shared session has [IDQuotas] instead.
 //   - All sessions together keep at most MaxHeld receipts, fills and reductions. At the bound, a session with 1,024
 //     unacknowledged receipts gets [WindowFull]. From half of it on, sessions that were idle for a minute expire at the
 //     next seal, those that hold the most first. From three times the bound on, each session keeps one receipt.

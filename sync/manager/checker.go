@@ -112,7 +112,7 @@ func affectsVerdicts(ev fsm.Event) bool {
 	case fsm.Recorded:
 		switch e.Fact.(type) {
 		case cursor.Executed, cursor.Published, cursor.Included, cursor.Failed, cursor.AtDepth, cursor.L1Observed, cursor.L1Reorg,
-			cursor.ReplicaRoot, cursor.Attested, cursor.Configured:
+			cursor.ReplicaRoot, cursor.Attested, cursor.AttestedBy, cursor.Configured:
 			return true
 		}
 	}

@@ -12,7 +12,9 @@ import (
 // overCredited has consumed a deposit that its cursor lacks.
 type overCredited struct{ *fakeReplica }
 
-func (overCredited) Creditable() fsm.Creditable { return fsm.Creditable{From: 1, To: 1, Orphaned: true} }
+func (overCredited) Creditable() fsm.Creditable {
+	return fsm.Creditable{From: 1, To: 1, Orphaned: true}
+}
 
 func TestOrphanedDepositsHaltAgain(t *testing.T) {
 	f := &fakeReplica{t: t, cursor: cursor.New()}
