@@ -46,8 +46,8 @@ func (p *process) checkApplied(before *cursor.Cursor, entries int) error {
 		return fmt.Errorf("%s halts: %+v", p.replica.id, halts)
 	}
 	s.orphaned.Add(max(0, int64(before.Inbox().To)-int64(after.Inbox().To)))
-	if blocked := p.machine.Creditable().Blocked; blocked != nil {
-		return fmt.Errorf("invariant 7: a deposit cannot be credited: %w", blocked)
+	if due := p.machine.Creditable(); due.Blocked != nil && !due.Orphaned {
+		return fmt.Errorf("invariant 7: a deposit cannot be credited: %w", due.Blocked)
 	}
 	err := s.checkAnchors(before, after)
 	heads := after.Heads()

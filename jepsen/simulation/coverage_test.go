@@ -68,10 +68,8 @@ func due() map[string]int {
 	for _, kind := range cursor.HaltKinds() {
 		set(soakSeeds, "halt", kind.String())
 	}
-	// No incident causes these, so only the tests of sync/manager and sync/recovery have them.
-	set(never, "halt", "other", "older_copy", "wrong_data", "finality_reorg", "orphaned_deposits", "frozen", "thawed",
-		"unknown_decisions")
-	set(never, "duty", "upload")
+	set(gateSeeds, "duty", "upload")
+	set(soakSeeds, "path", "archive refilled")
 	return within
 }
 

@@ -28,8 +28,9 @@
 //	provers (provers.go)       abandoned leases, proofs after the lease has expired, invalid proofs, crashes on long ranges
 //
 // Once in a run the operator has a bad day (operator.go). Settings, members and the minimum version change, the guardian
-// pauses and reverts, layers dispute a batch (disputes.go), and often the cluster is lost and recovered (recoveries.go).
-// The operator then ends each halt with one of the remedies that the cluster prints (remedies.go).
+// pauses and reverts, layers dispute a batch (disputes.go), L1 contradicts itself (branches.go), and often the cluster
+// is lost and recovered (recoveries.go). The operator then ends each halt with one of the remedies that the cluster
+// prints (remedies.go). Some runs end with a freeze, after which everybody must be paid exactly (freeze.go).
 //
 // Under package simtime a seed also fixes Raft's timers and the order of goroutines, so a run replays exactly
 // (trace.go). Without it, a run uses the real clock, and its only faults are reorgs, stalled endpoints and the like on
@@ -88,7 +89,6 @@
 // # Not simulated
 //
 // The tests of sync/manager, sync/layer1 and sync/recovery cover these: blobs, whose commitments alone would take more
-// CPU time than a run has; alt-DA; the WebAssembly runtime; an archive that loses objects; a reorg below finality; a
-// freeze; older copies of all replicas; a new program version; and batches of a foreign submitter.
+// CPU time than a run has; the WebAssembly runtime; a new program version; and batches of a foreign submitter.
 // Keys are plain files, and no replica serves HTTP.
 package simulation

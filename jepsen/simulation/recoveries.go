@@ -113,17 +113,25 @@ func startEmpty(s *simulation) {
 	s.compareDecisions(before, "automatic")
 }
 
+// markInterval is how often a leader writes its high-water mark to a bucket.
+const markInterval = 30 * time.Second
+
 // restoreVolumes puts an older snapshot of each replica's volume back. Only the archive and L1 can tell, so they work
 // meanwhile. The cluster must halt before it accepts anything.
 func restoreVolumes(s *simulation) {
-	older, newest := map[*replica]volume.Image{}, s.newest().Position().Batch
+	older := map[*replica]volume.Image{}
 	for _, r := range s.replicas {
 		older[r] = r.current().snapshot()
 	}
-	if !await(2*reportLimit, func() bool { return s.newest().Position().Batch > newest+1 }) {
+	copied := s.newest().Status()
+	marked := func() bool { // a copy that is younger than the last mark looks current, as documented
+		mark := s.leaderFirst()[0].current().manager.Keeper.RecoveryStatus().Mark
+		return mark.Sequence > copied.Heads.Applied && mark.Index > copied.Index
+	}
+	if s.newest().Cursor().Halted(cursor.ScopeIntake) || !await(markInterval+reportLimit, marked) {
 		return
 	}
-	s.loseAll()                                      // after the high-water mark has had time to reach the archive
+	s.loseAll()
 	s.beginLineage(math.MaxUint64).next.stale = true // the remedy decides what is lost
 	defer s.unreliable.Store(s.unreliable.Swap(false))
 	for _, r := range s.replicas {
