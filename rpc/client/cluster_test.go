@@ -220,8 +220,9 @@ func (g *group) client(l1 client.AnchorReader, endpoints ...string) *client.Clie
 func (g *group) seal() *fsm.SealedBatch {
 	g.t.Helper()
 	l := g.leader()
-	n := l.machine.Status().Open.Number
-	body := command.Seal{Number: n, TimeMs: time.Now().UnixMilli(), ProgramVersion: 1}.Append(nil)
+	now := l.machine.Status()
+	n := now.Open.Number
+	body := command.Seal{Number: n, TimeMs: time.Now().UnixMilli(), ProgramVersion: now.ProgramVersion}.Append(nil)
 	r, err := l.node.Propose(g.t.Context(), command.TypeSeal, body)
 	if err != nil || r.Err != nil {
 		g.t.Fatalf("seal batch %d: %v %v", n, err, r)

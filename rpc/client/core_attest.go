@@ -5,7 +5,9 @@ package client
 // newest, at intervals. So the cost of catching up does not grow with the number of batches.
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -75,4 +77,41 @@ func (a *attester) attest(ctx context.Context, s statement) error {
 		return fmt.Errorf("attest batch %d: %w", s.sealed.GetBatch(), err)
 	}
 	return nil
+}
+
+// sealWait is how long a core that differs follows the stream after its round, for a seal to report that at.
+const sealWait = 10 * time.Second
+
+// reportAtSeal follows to the end of the batch in which the core has differed, and attests it. The cluster would never
+// hear of the difference otherwise, because a reloaded core agrees again.
+func (r *coreRound) reportAtSeal(parent context.Context) {
+	ctx, stop := context.WithTimeout(parent, sealWait)
+	defer stop()
+	req, reported := &pb.FollowRequest{After: r.mark, WithReceipts: r.core.receipts != nil}, false
+	err := r.client.Follow(ctx, req, func(m *pb.FollowResponse) error {
+		if m.GetRolledBack() != nil || m.GetRecords() != nil {
+			return errors.New("the history has changed")
+		}
+		for _, a := range m.GetTransitions().GetAccepted() {
+			if a.GetSequence() > r.sequence {
+				if err := r.applyOne(a); err != nil {
+					return err
+				}
+			}
+		}
+		if m.GetSealed() == nil || m.GetMark().GetSequence() < r.sequence {
+			return nil
+		}
+		s := statement{m.GetSealed(), r.core.Checksums()}
+		err := r.attester.attest(ctx, s)
+		if !sameChecksums(s.own, s.sealed.GetChecksums()) {
+			r.diverged(s.sealed)
+		}
+		reported = err == nil
+		return cmp.Or(err, errReload)
+	})
+	if !reported {
+		r.client.log.ErrorContext(parent, "trading core has differed, and could not report it", "core", r.cfg.Name,
+			"error", err)
+	}
 }

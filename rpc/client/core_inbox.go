@@ -46,6 +46,7 @@ func (r *coreRound) followsInPause(sequence uint64) bool {
 func (r *coreRound) resume() error {
 	r.sequence, r.unclaimed = r.pause.GetMark().GetSequence(), r.core.Checksums()
 	if want := r.pause.GetChecksums(); !sameChecksums(r.unclaimed, want) {
+		r.differs = true
 		return reload("its checksums after an entry of the L1 queue are {%v} instead of {%v}", r.unclaimed, want)
 	}
 	r.unpause()

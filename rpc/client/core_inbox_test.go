@@ -2,6 +2,7 @@ package client_test
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -60,6 +61,49 @@ func TestCoreTradesAfterAnExit(t *testing.T) {
 			eventually(t, "cancel, exit and deposit", func() bool { return machine.Status().Heads.Applied == before+3 })
 			held.trades(command.Transition{Kind: command.Withdraw, Account: 2, Asset: 1, Amount: 50, Address: owner})
 		})
+	}
+}
+
+// exitDropper is a core that leaves out what an exit request pays.
+type exitDropper struct{ nativeCore }
+
+func (d *exitDropper) Apply(sequence uint64, t command.Transition) error {
+	if t.Kind == command.InboxExit {
+		return nil
+	}
+	return d.nativeCore.Apply(sequence, t)
+}
+
+// No claim follows the pause of an idle core, and after the reload the core agrees again.
+func TestDifferenceAfterAnExitIsReported(t *testing.T) {
+	t.Parallel()
+	g, _ := startExchange(t, 1)
+	machine := g.leader().machine
+	c := newClient(t, client.Config{Endpoints: g.endpoints(), TryTimeout: patientTry})
+	propose := func(kind command.Type, body []byte) {
+		if r, err := g.leader().node.Propose(t.Context(), kind, body); err != nil || r.Err != nil {
+			t.Errorf("%s: %v %v", kind, err, r)
+		}
+	}
+	activate := command.Activate{MinVersion: fsm.Version, ProgramVersion: 2, AtBatch: machine.Status().Open.Number}
+	propose(command.TypeActivate, activate.Append(nil))
+	ctx, stop := context.WithCancel(within(t, time.Minute))
+	defer stop()
+	trade := func(ctx context.Context, _ *client.Tenure) error {
+		at := cursor.BlockRef{Number: 1, Hash: [32]byte{1}}
+		exit := cursor.Deposit{Asset: 2, Address: command.Address{0xb}, Account: 2, DeadlineMs: 1, Block: at}
+		exit.Hash = exit.Extend(cursor.Hash{})
+		observed := cursor.L1Observed{Latest: at, Safe: at, Finalized: at, Ring: []cursor.BlockRef{at}}
+		propose(command.TypeCursor, cursor.Append(nil, observed))
+		propose(command.TypeCursor, cursor.Append(nil, cursor.InboxEvent([]cursor.Deposit{exit})))
+		<-ctx.Done()
+		g.seal()
+		return nil
+	}
+	cfg := client.CoreConfig{Name: "a", Checked: true, Trade: trade, Diverged: func(uint64) { stop() }}
+	err := c.RunCore(ctx, &exitDropper{}, cfg)
+	if _, disputed := machine.Cursor().Dispute(); !disputed || !errors.Is(err, context.Canceled) {
+		t.Errorf("disputed %t after %v", disputed, err)
 	}
 }
 

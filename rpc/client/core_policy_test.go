@@ -94,7 +94,7 @@ func TestGateKnowsAddressesAndAFullState(t *testing.T) {
 		{Kind: command.OpenAccount, Address: own}:             state.StateFull,
 		{Kind: command.Place, TIF: command.PostOnly}:          state.StateFull,
 		{Kind: command.Place, TIF: command.IOC}:               state.Accepted,
-		{Kind: command.Place, Type: command.Market}:      state.Accepted,
+		{Kind: command.Place, Type: command.Market}:           state.Accepted,
 	} {
 		offer(t, g, tr, want)
 	}

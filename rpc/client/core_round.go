@@ -30,6 +30,9 @@ type coreRound struct {
 	sealedAt   uint64         // its accepted sequence
 	stated     *pb.Checksums  // the core's checksums at that seal
 
+	mark    *pb.StreamMark // of the last item that was taken whole
+	differs bool           // the core has differed within a batch, and no attestation has said so
+
 	tenure  *Tenure // nil before Lead
 	trading bool    // the core has reached the state in which the lease began
 	// unclaimed is the core's checksums at sequence, while it matches: where the lease began, or the last pause ended.
@@ -53,6 +56,9 @@ func (l *coreLoop) round(parent context.Context) error {
 			}
 			r.diverged(differs.sealed)
 		}
+		if err == nil && m.GetMark() != nil {
+			r.mark = m.GetMark()
+		}
 		return err
 	})
 	if reason := wire.ErrorDetails(err).Reason; reason == wire.ReasonMarkReleased || reason == wire.ReasonLineageChanged {
@@ -61,7 +67,11 @@ func (l *coreLoop) round(parent context.Context) error {
 	end(err)
 	r.unpause()
 	r.workers.Wait()
-	return context.Cause(ctx)
+	cause := context.Cause(ctx)
+	if r.differs && (errors.Is(cause, errReload) || errors.Is(cause, errResigned)) {
+		r.reportAtSeal(parent)
+	}
+	return cause
 }
 
 // diverged calls the hook for a core that differs at a seal.
@@ -126,19 +136,26 @@ func (r *coreRound) apply(ctx context.Context, accepted []*pb.AcceptedTransition
 		if r.gate.streamed(a.GetTransition(), own); own {
 			continue
 		}
-		t, err := wire.AcceptedTransition(a.GetTransition())
-		if err == nil {
-			err = r.core.Apply(a.GetSequence(), t, a.GetReceipt())
-		}
-		if err != nil {
-			return fmt.Errorf("apply transition %d: %w", a.GetSequence(), err)
-		}
-		if t.Kind.FromInbox() {
-			r.nextInbox = t.Inbox + 1
-		}
-		if err = r.reached(ctx, a.GetSequence()); err != nil {
+		if err := r.applyOne(a); err != nil {
 			return err
 		}
+		if err := r.reached(ctx, a.GetSequence()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *coreRound) applyOne(a *pb.AcceptedTransition) error {
+	t, err := wire.AcceptedTransition(a.GetTransition())
+	if err == nil {
+		err = r.core.Apply(a.GetSequence(), t, a.GetReceipt())
+	}
+	if err != nil {
+		return fmt.Errorf("apply transition %d: %w", a.GetSequence(), err)
+	}
+	if t.Kind.FromInbox() {
+		r.nextInbox = t.Inbox + 1
 	}
 	return nil
 }
@@ -163,6 +180,7 @@ func (r *coreRound) seal(s *pb.Sealed) error {
 	if s.GetBatch() == 0 || s.GetChecksums() == nil {
 		return nil
 	}
+	r.differs = false
 	r.sealed, r.sealedAt, r.stated = s, r.sequence, r.core.Checksums()
 	if !sameChecksums(r.stated, s.GetChecksums()) {
 		return &differsError{statement{s, r.stated}}
@@ -187,6 +205,7 @@ func (r *coreRound) caughtUp(ctx context.Context, now *pb.CaughtUp, mark *pb.Str
 	case r.sealed != nil && r.sealedAt == r.sequence: // no transition is open, so no seal will come
 		return r.seal(r.sealed)
 	default: // the next seal reports the difference, and until then the core does not lead
+		r.differs = true
 		return nil
 	}
 	if r.tenure != nil || !mayLead {
@@ -231,6 +250,7 @@ func (r *coreRound) beginTrading(ctx context.Context) error {
 	}
 	r.unclaimed = r.core.Checksums()
 	if want := t.Granted.GetChecksums(); !sameChecksums(r.unclaimed, want) {
+		r.differs = true
 		return reload("its checksums at the start of the lease are {%v} instead of {%v}", r.unclaimed, want)
 	}
 	r.client.log.InfoContext(ctx, "trading core leads", "core", r.cfg.Name, "epoch", t.Granted.GetLease().GetEpoch())

@@ -83,7 +83,7 @@ func TestFormsOfTransitions(t *testing.T) {
 		lines = append(lines, fmt.Sprintln(verdict, text))
 	}
 	add(&pb.Transition{})
-	for _, text := range strings.Fields(strings.ReplaceAll(validForms, "@", strings.Repeat("A", 27)+"=")) {
+	for text := range strings.FieldsSeq(strings.ReplaceAll(validForms, "@", strings.Repeat("A", 27)+"=")) {
 		base := &pb.Transition{}
 		if err := protojson.Unmarshal([]byte(text), base); err != nil {
 			t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -291,6 +292,39 @@ func TestLeasesAndClaimsNeedTheirVersion(t *testing.T) {
 	for _, err := range []error{led, claimed} {
 		if wire.ErrorDetails(err).Reason != wire.ReasonRefused || g.leader().machine.AppliedIndex() != before {
 			t.Errorf("%v, at index %d after %d", err, g.leader().machine.AppliedIndex(), before)
+		}
+	}
+}
+
+// An adapter that checks nothing submits an order of size 0 between two good ones, at a follower and at the leader.
+func TestInvalidSubmissionOfALease(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, options{replicas: 3, minVersion: fsm.Version})
+	ctx, c := within(t, 2*time.Minute), g.client(nil)
+	openWith(t, c, setup()...)
+	for protocol, want := range map[uint32][]string{
+		0: {"accepted", string(wire.ReasonInvalid)},
+		2: {"accepted", "malformed", "accepted"},
+	} {
+		for _, at := range []*replica{g.follower(), g.leader()} {
+			lease := mustLead(t, c, &pb.LeadRequest{Holder: "adapter", TakeOver: true, Protocol: protocol})
+			var got []string
+			for i, size := range []uint64{1, 0, 1} {
+				order, _ := wire.TransitionProto(new(bid(100, 1, 0)))
+				order.GetPlace().Size = size
+				r, err := client.AskAt(ctx, c, at.rpc, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOne,
+					&pb.SubmitOneRequest{
+						Session: lease.Granted.GetSession(), Submission: &pb.Submission{Sequence: uint64(i + 1), Transition: order},
+					})
+				if err != nil {
+					got = append(got, string(wire.ErrorDetails(err).Reason))
+					break
+				}
+				got = append(got, r.GetReceipt().GetCodeName())
+			}
+			if err := lease.Renew(ctx); err != nil || !slices.Equal(got, want) {
+				t.Errorf("protocol %d at %s: %v, want %v; renewal: %v", protocol, at.rpc, got, want, err)
+			}
 		}
 	}
 }

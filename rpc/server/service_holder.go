@@ -40,8 +40,6 @@ func (h *holderService) Credit(ctx context.Context, req *pb.CreditRequest) (*pb.
 }
 
 // ListUsedIds implements pb.HolderServiceServer.
-//
-//nolint:revive // the name is generated
 func (h *holderService) ListUsedIds(ctx context.Context, req *pb.ListUsedIdsRequest) (*pb.ListUsedIdsResponse, error) {
 	if _, err := h.core.cfg.Cluster.ReadBarrier(ctx); err != nil {
 		return nil, readError(err)

@@ -54,6 +54,11 @@ func (q *sequencerService) serviceDesc() *grpc.ServiceDesc {
 // submitOne serves SubmitOne: it checks the request, and submits it on the leader or forwards it there.
 func (q *sequencerService) submitOne(ctx context.Context, raw *wire.Raw) (*wire.Raw, error) {
 	req, err := wire.DecodeSubmitOne(*raw)
+	if req.OnlyTransitionsInvalid && !q.cfg.Cluster.IsLeader() {
+		if leader, _ := q.cfg.Cluster.Leader(); leader != "" {
+			return q.forwardOne(ctx, raw) // this replica may not have applied the session's lease yet
+		}
+	}
 	if err = q.declineInvalid(&req, err); err != nil {
 		return nil, err
 	}

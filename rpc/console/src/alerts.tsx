@@ -50,7 +50,7 @@ const wordings: Record<string, Wording> = {
   HoldfastLeaseEnded: {
     title: "The sequencer's lease has ended", says: 'Nobody trades until a sequencer takes it.', urgent: true,
   },
-  HoldfastCoreDiffers: { title: 'A trading core has differed', urgent: false },
+  HoldfastCoreDiffers: { title: 'A trading core has differed' },
   HoldfastCoreMissing: { title: 'The trading core does not attest', urgent: true },
   HoldfastDiskFull: { title: ids => `The disk of ${listed(ids)} is full`, urgent: true },
   HoldfastBacklogFull: { title: 'Too many batches are not final, so orders are refused', urgent: true },

@@ -18,6 +18,7 @@ type news struct {
 	lease fsm.Lease // in the last CaughtUp, without the fields that change with each submission
 
 	inbox              inboxState           // for which deposits was made
+	readAt             time.Time            // when it was made
 	deposits           []command.Transition // creditable in the captured state
 	sentDeposits       []command.Transition
 	forced, sentForced bool   // an exit request or a return is due after the deposits
@@ -40,10 +41,10 @@ type inboxState struct {
 func (n *news) readDeposits(state *fsm.Reader, h *fsm.History) {
 	c := state.Cursor()
 	inbox := inboxState{h.Deposits, c.Creditable(h.Genesis.DepositDepth), c.Inbox().ToHash, len(h.Rollbacks)}
-	if inbox == n.inbox && time.Now().Before(n.due) {
+	if inbox == n.inbox && time.Since(n.readAt) < Heartbeat {
 		return
 	}
-	n.inbox, n.deposits = inbox, state.CreditableDeposits()
+	n.inbox, n.deposits, n.readAt = inbox, state.CreditableDeposits(), time.Now()
 	due := state.Creditable()
 	n.forced = due.From+uint64(len(n.deposits)) < due.To
 }

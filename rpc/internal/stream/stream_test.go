@@ -512,7 +512,7 @@ func TestMarkBehindACutBatch(t *testing.T) {
 	lineage := w.machine.Position().Lineage
 	mark := &pb.StreamMark{Lineage: lineage[:], Sequence: w.applied(), Batch: 1}
 	req := &pb.FollowRequest{After: mark, WithReceipts: true}
-	if items := w.read(req); len(items) != 2 {
+	if items := w.read(req); len(items) != 3 { // Creditable, Policy and CaughtUp
 		t.Errorf("at the end of the stream: %v", items)
 	}
 	w.seal()

@@ -34,10 +34,12 @@ async def test_a_checked_core_trades_through_an_exit(devnet: Devnet, client: Cli
 
     async def trade(tenure: Tenure) -> None:
         epochs.append(tenure.granted.lease.epoch)
+        assert len(epochs) == 1, "the lease has ended"
         before = core.sequence
-        await on_l1(devnet, "deposit", "1000", "--asset", "1")
+        await on_l1(devnet, "deposit", "1000000", "--asset", "1")
         await until(lambda: core.sequence > before)
-        resting = await tenure.submit(order(core.account(b""), pb.SIDE_BID, 1))
+        (credit,) = await rig.history(client, before)
+        resting = await tenure.submit(order(credit.transition.deposit.account, pb.SIDE_BID, 1))
         request = asyncio.ensure_future(on_l1(devnet, "exit", "request"))
         while core.orders[resting.order_id][1]:  # until the core has followed the exit's cancel
             assert all(map(accepted, await asyncio.gather(tenure.submit(bid()), tenure.submit(bid()))))
@@ -46,6 +48,29 @@ async def test_a_checked_core_trades_through_an_exit(devnet: Devnet, client: Cli
 
     await run_core(client, core, name="a", trade=trade, checked=True, with_receipts=True, lease_duration=120)
     assert len(epochs) == 1 and core.loads == 1
+
+
+async def test_a_difference_after_an_exit_is_reported(devnet: Devnet, client: Client) -> None:
+    class Drifting(rig.Mirror):
+        def apply(self, accepted: pb.AcceptedTransition) -> None:
+            super().apply(accepted)
+            self.drift += accepted.transition.HasField("inbox_exit")
+
+    async def trade(_: Tenure) -> None:
+        await on_l1(devnet, "exit", "request", "--account", "1", "--asset", "1")
+        await asyncio.Event().wait()
+
+    async def reported() -> bool:
+        layers = await client.call(lambda channel: pb.VerifyServiceStub(channel).Layers(pb.LayersRequest()))
+        return layers.cores.last_difference.core == "drifting"
+
+    loop = run_core(client, Drifting(), name="drifting", trade=trade, checked=True, with_receipts=True)
+    running = asyncio.ensure_future(loop)
+    while not await reported():
+        assert not running.done(), running.exception()
+        await asyncio.sleep(0.1)
+    running.cancel()
+    await asyncio.wait([running])
 
 
 async def test_a_rejection_by_policy_keeps_the_lease(devnet: Devnet, client: Client) -> None:

@@ -26,6 +26,9 @@ interface Past { sawLease: boolean, hasLed: boolean }
 /** The newest protocol of the lease that this loop implements. An older cluster grants the first one. */
 const protocol = 2
 
+/** How long a core that differs follows the stream after its run, for a seal to report that at. */
+const sealWaitMs = 10_000
+
 const ms = (value = 0) => BigInt(Math.ceil(value))
 
 function asMatcher(core: Core): Matcher {
@@ -57,11 +60,13 @@ export class Run<C extends Core> {
   private pause: { waiting: (() => void)[], consumed?: CreditResponse } | undefined
   private lease: Tenure | undefined
   private primary = false
+  /** The core has differed within a batch, and no attestation has said so. */
+  private differs = false
   private unattested: { headerHash: Uint8Array, checksums: Sums } | undefined
   private attesting = Promise.resolve()
 
   constructor(
-    private readonly cluster: Cluster, private readonly options: Options<C>, stop: AbortSignal,
+    private readonly cluster: Cluster, private readonly options: Options<C>, private readonly stop: AbortSignal,
     private readonly exit: AbortSignal, private readonly past: Past,
   ) {
     this.core = options.newCore()
@@ -100,6 +105,8 @@ export class Run<C extends Core> {
     })
   }
 
+  private get withReceipts() { return this.options.withReceipts ?? !this.matcher }
+
   private get matches() { return this.primary && this.matcher !== undefined }
 
   /** Whether the holder applies the policy, and serves the whole L1 queue. */
@@ -111,8 +118,7 @@ export class Run<C extends Core> {
   }
 
   private async live(): Promise<unknown> {
-    const { withReceipts = !this.matcher } = this.options
-    const stream = follow(this.cluster, { withReceipts }, { signal: this.signal, timeoutMs: Infinity })
+    const stream = follow(this.cluster, { withReceipts: this.withReceipts }, { signal: this.signal, timeoutMs: Infinity })
     let cause: unknown
     try {
       for await (const response of stream) {
@@ -126,7 +132,23 @@ export class Run<C extends Core> {
     const closed = this.lease?.close(messageOf(cause))
     this.unpause() // the waiting calls find the lease closed
     await closed
+    if (this.differs) await this.reportAtSeal().catch((error: unknown) => { this.options.log(messageOf(error)) })
     return cause
+  }
+
+  /**
+   * Follows to the end of the batch in which the core has differed, and attests it. The cluster would never hear of the
+   * difference otherwise, because a new core agrees again.
+   */
+  private async reportAtSeal() {
+    const request = { after: this.mark, withReceipts: this.withReceipts }
+    const signal = AbortSignal.any([this.stop, AbortSignal.timeout(sealWaitMs)])
+    for await (const { item, mark } of follow(this.cluster, request, { signal, timeoutMs: Infinity })) {
+      if (item.case === 'rolledBack' || item.case === 'records') return
+      if (item.case === 'sealed' && mark?.sequence === this.sequence) return this.sealed(item.value)
+      if (item.case !== 'transitions') continue
+      for (const accepted of item.value.accepted) if (accepted.sequence > this.sequence) this.apply(accepted)
+    }
   }
 
   /** Calls that the loop cannot do without. They continue after `stop`, so that a lease is known and resigned. */
@@ -184,6 +206,7 @@ export class Run<C extends Core> {
    * the reload.
    */
   private async sealed({ batch, headerHash, checksums }: Sealed) {
+    this.differs = false
     this.unattested = { headerHash, checksums: this.core.checksums() }
     this.attesting = this.attesting.then(async () => {
       const statement = this.unattested
@@ -202,6 +225,7 @@ export class Run<C extends Core> {
   private async caughtUp({ checksums, lease }: CaughtUp) {
     const { epoch = 0n, state, endDetail } = lease ?? {}, own = this.lease?.granted.lease?.epoch
     this.past.sawLease ||= state !== LeaseState.FREE
+    const agrees = this.matches || this.agreesWith(checksums)
     if (own) {
       // A replica that lags may still show an earlier lease.
       if (epoch > own) throw new Error(`${lease?.holder} has taken the lease`)
@@ -209,7 +233,7 @@ export class Run<C extends Core> {
       await this.serveInbox()
       return
     }
-    if (!checksums || !this.equals(checksums)) return // the next seal reports it
+    if (!agrees) return // the next seal reports it
     if (!this.agreed) this.options.log(`standby at sequence ${this.sequence}`)
     this.agreed = true
     if (this.options.mode && this.mayLead(state, epoch)) await this.lead(epoch)
@@ -265,7 +289,7 @@ export class Run<C extends Core> {
       throw new Error('the lease began in another history')
     }
     if (mark.sequence > this.sequence) return false
-    if (!this.equals(checksums)) throw new Error('it differs from the state in which the lease began')
+    if (!this.agreesWith(checksums)) throw new Error('it differs from the state in which the lease began')
     this.primary = true
     this.unclaimed = this.sequence
     this.options.log(`primary in epoch ${lease?.epoch}, at sequence ${this.sequence}`)
@@ -281,14 +305,22 @@ export class Run<C extends Core> {
     const { matcher, lease, creditable } = this
     if (!this.primary || !matcher || !lease || !creditable || this.pause) return
     for (const deposit of creditable.deposits) {
-      if (!lease.open || deposit.inbox !== this.nextInbox) continue
+      if (deposit.inbox !== this.nextInbox) continue
+      if (!lease.open) { // traders must not keep the window full until the deposit counts as ignored
+        this.pause ??= { waiting: [] }
+        await lease.drained(this.signal)
+      }
+      if (!lease.open) break
       const value = { ...deposit, account: matcher.accountFor(deposit) }
       this.nextInbox++
       this.match(matcher, lease, create(TransitionSchema, { kind: { case: 'deposit', value } }))
         .catch((error: unknown) => { this.options.log(`credit deposit ${deposit.inbox}: ${messageOf(error)}`) })
     }
-    if (!this.gated || creditable.forcedInbox !== this.nextInbox) return
-    this.pause = { waiting: [] }
+    if (!this.gated || creditable.forcedInbox !== this.nextInbox) {
+      this.unpause()
+      return
+    }
+    this.pause ??= { waiting: [] }
     this.pause.consumed = await lease.force(this.nextInbox, this.signal)
     this.resume(this.pause.consumed) // if nothing was consumed, as during a halt; the next caughtUp tries again
   }
@@ -296,7 +328,7 @@ export class Run<C extends Core> {
   /** Ends the pause if the core has followed what Holdfast has consumed. */
   private resume({ mark, afterSequence, checksums }: CreditResponse): boolean {
     if (mark?.sequence !== afterSequence && mark?.sequence !== this.sequence) return false
-    if (!checksums || !this.equals(checksums)) throw new Error('it differs after an entry of the L1 queue')
+    if (!this.agreesWith(checksums)) throw new Error('it differs after an entry of the L1 queue')
     this.unclaimed = this.sequence
     this.unpause()
     return true
@@ -306,6 +338,13 @@ export class Run<C extends Core> {
     const waiting = this.pause?.waiting ?? []
     this.pause = undefined
     for (const submit of waiting) submit()
+  }
+
+  /** Compares the core with a state within a batch. */
+  private agreesWith(theirs: Sums | undefined): boolean {
+    const agrees = theirs !== undefined && this.equals(theirs)
+    this.differs ||= !agrees
+    return agrees
   }
 
   private equals(theirs: Sums) {

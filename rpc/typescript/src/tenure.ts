@@ -57,11 +57,17 @@ export class Tenure {
     }
   }
 
-  /** Waits for all receipts, and has the cluster consume an entry of the L1 queue. Submit nothing meanwhile. */
-  async force(inbox: bigint, signal: AbortSignal): Promise<CreditResponse> {
-    const wait = this.cluster.scope(signal), request = { session: this.granted.session, inbox }
+  /** Waits for all receipts, or for the signal. */
+  async drained(signal: AbortSignal) {
+    const wait = this.cluster.scope(signal)
     await Promise.race([this.submitter.drained(), aborted(wait.signal)])
     wait.end()
+  }
+
+  /** Waits for all receipts, and has the cluster consume an entry of the L1 queue. Submit nothing meanwhile. */
+  async force(inbox: bigint, signal: AbortSignal): Promise<CreditResponse> {
+    const request = { session: this.granted.session, inbox }
+    await this.drained(signal)
     return this.cluster.call(
       (replica, options) => createClient(HolderService, replica).credit(request, options), { ...this.options, signal })
   }

@@ -16,15 +16,28 @@ type Item = NonNullable<MessageInitShape<typeof FollowResponseSchema>['item']>
 
 const cancel = (orderId: bigint) => ({ kind: { case: 'cancel' as const, value: { account: 1n, orderId } } })
 
-test('the core follows an exit between two orders, under the same lease', async () => {
+const exit = { kind: { case: 'inboxExit' as const, value: { inbox: 0n } } }
+
+/** A primary at a replica that holds back its first answer. `drift` is added to the core's checksum at an exit. */
+async function primary(drift = 0n) {
   const events = new EventEmitter(), stop = new AbortController(), seen: string[] = []
   const items = on(events, 'item') as AsyncIterable<[Item]>, send = (item: Item) => events.emit('item', item)
   const state = (sequence: bigint) => ({ mark: { sequence }, checksums: { orders: sequence } })
   const transport = createRouterTransport(router => {
-    router.service(StreamService, { async* follow() { for await (const [item] of items) yield { mark: {}, item } } })
+    router.service(StreamService, {
+      async* follow({ after }) {
+        if (after) yield { mark: { sequence: 3n }, item: { case: 'sealed', value: { checksums: { orders: 3n } } } }
+        else for await (const [item] of items) yield { mark: {}, item }
+      },
+    })
     router.service(CoreService, {
       lead: () => ({ ...state(0n), maxInFlight: 8, lease: { epoch: 1n, protocol: 2, durationMs: 600_000n } }),
       resign: () => ({}),
+      attest({ checksums }) {
+        seen.push(`attest ${checksums?.orders}`)
+        stop.abort()
+        return {}
+      },
     })
     router.service(HolderService, {
       credit() {
@@ -45,7 +58,10 @@ test('the core follows an exit between two orders, under the same lease', async 
   let orders = 0n
   const core: Matcher = {
     load: () => undefined, checksums: () => ({ orders }), accountFor: () => 0n,
-    follow(_, sequence) { seen.push(`follow ${orders = sequence}`) },
+    follow({ kind }, sequence) {
+      seen.push(`follow ${sequence}`)
+      orders = sequence + (kind.case === 'inboxExit' ? drift : 0n)
+    },
     match(_, sequence) { seen.push(`match ${orders = sequence}`); return 1 },
   }
   const client = new Client(new Cluster([{ endpoint: 'replica', transport }], true, {}))
@@ -54,19 +70,49 @@ test('the core follows an exit between two orders, under the same lease', async 
   send({ case: 'records', value: { first: true } })
   send({ case: 'caughtUp', value: { checksums: {}, lease: { state: LeaseState.FREE } } })
   await expect.poll(() => sequencer.status?.role).toBe('primary')
+  const answer = async () => {
+    await expect.poll(() => events.listenerCount('answer')).toBe(1)
+    events.emit('answer')
+  }
+  const end = () => {
+    stop.abort()
+    send({ case: 'policy', value: {} })
+    return served
+  }
+  return { sequencer, seen, send, answer, end }
+}
 
+const accepted = [cancel(1n), cancel(9n), exit].map((transition, i) => ({ transition, sequence: BigInt(i + 1) }))
+
+test('the core follows an exit between two orders, under the same lease', async () => {
+  const { sequencer, seen, send, answer, end } = await primary()
   const receipts = [sequencer.submit(cancel(1n))]
   send({ case: 'creditable', value: { forcedInbox: 0n } })
-  await expect.poll(() => events.listenerCount('answer')).toBe(1)
-  events.emit('answer')
+  await answer()
   await expect.poll(() => seen).toContain('credit')
   receipts.push(sequencer.submit(cancel(2n)), sequencer.submit(cancel(3n)))
-  const exit = { kind: { case: 'inboxExit' as const, value: { inbox: 0n } } }
-  const accepted = [cancel(1n), cancel(9n), exit].map((transition, i) => ({ transition, sequence: BigInt(i + 1) }))
   send({ case: 'transitions', value: { accepted } })
   await Promise.all(receipts)
   expect(seen).toEqual(['match 1', 'receipts', 'credit', 'follow 2', 'follow 3', 'match 4', 'match 5', 'receipts'])
-  stop.abort()
-  send({ case: 'policy', value: {} })
-  await served
+  await end()
+})
+
+test('a difference after an exit is attested at the next seal', async () => {
+  const { sequencer, seen, send, answer, end } = await primary(100n)
+  const receipt = sequencer.submit(cancel(1n))
+  send({ case: 'creditable', value: { forcedInbox: 0n } })
+  await Promise.all([answer(), receipt])
+  await expect.poll(() => seen).toContain('credit')
+  send({ case: 'transitions', value: { accepted } })
+  await expect.poll(() => seen).toContain('attest 103')
+  await end()
+})
+
+test('a deposit goes before the orders that find the window full', async () => {
+  const { sequencer, seen, send, answer, end } = await primary()
+  const receipts = Array.from({ length: 8 }, () => sequencer.submit(cancel(1n)))
+  send({ case: 'creditable', value: { deposits: [{ inbox: 0n, asset: 1, amount: 5n }] } })
+  await Promise.all([answer(), ...receipts])
+  await expect.poll(() => seen).toContain('match 9')
+  await end()
 })

@@ -10,7 +10,7 @@ import math
 import os
 import time
 from collections.abc import Awaitable, Callable
-from contextlib import aclosing
+from contextlib import aclosing, suppress
 from dataclasses import dataclass
 
 from . import v1 as pb
@@ -23,6 +23,7 @@ from .tenure import FROM_INBOX, Reload, Tenure
 
 ATTEST_INTERVAL = 0.25  # an attestation is a log entry, and covers all earlier batches
 PROTOCOL = 2  # the newest one of the lease that this loop implements; an older cluster grants the first one
+SEAL_WAIT = 10  # how long a core that differs follows the stream after its round, for a seal to report that at
 STEADY_ROUND = 10  # a round that lasts this long resets the backoff
 
 Trade = Callable[[Tenure], Awaitable[None]]
@@ -133,6 +134,8 @@ class Round:
         self.statement: pb.AttestRequest | None = None  # the core's checksums at that seal
         self.unsent = asyncio.Event()  # the statement waits for the attester
         self.disputed: pb.AttestRequest | None = None
+        self.mark = pb.StreamMark()  # of the last item that was taken whole
+        self.differs = False  # the core has differed within a batch, and no attestation has said so
         self.tenure: Tenure | None = None
         # The core's checksums at self.sequence, once it trades: where the lease began, or the last pause ended.
         self.unclaimed: pb.Checksums | None = None
@@ -153,8 +156,33 @@ class Round:
             finally:
                 if self.tenure:
                     await self.tenure._resign()
+        if self.differs and (cause is None or isinstance(cause, Reload)):
+            try:
+                await asyncio.wait_for(self.report_at_seal(), SEAL_WAIT)
+            except (TimeoutError, CallError) as error:
+                log.error("trading core %s has differed, and could not report it: %r", self.role.terms.holder, error)
         if cause:
             raise cause
+
+    async def report_at_seal(self) -> None:
+        """Follows to the end of the batch in which the core has differed, and attests it.
+
+        The cluster would never hear of the difference otherwise, because a reloaded core agrees again.
+        """
+        request = pb.FollowRequest(after=self.mark, with_receipts=self.role.with_receipts)
+        async with aclosing(self.client.follow(request)) as stream:
+            async for message in stream:
+                if message.WhichOneof("item") in ("rolled_back", "records"):
+                    return
+                for accepted in message.transitions.accepted:
+                    if accepted.sequence > self.sequence:
+                        self.core.apply(accepted)
+                if message.HasField("sealed") and message.mark.sequence >= self.sequence:
+                    with suppress(Reload):
+                        self.seal(message.sealed)
+                    if self.statement:
+                        await self.attest(self.statement)
+                    return
 
     def spawn(self, work: Callable[[], Awaitable[None]]) -> None:
         """Runs a task whose end is the end of the round."""
@@ -189,6 +217,8 @@ class Round:
             async with aclosing(self.client.follow(pb.FollowRequest(with_receipts=self.role.with_receipts))) as stream:
                 async for message in stream:
                     await self.take(message)
+                    if message.HasField("mark"):
+                        self.mark = message.mark
         except CallError as error:
             if error.reason in ("MARK_RELEASED", "LINEAGE_CHANGED"):
                 raise Reload(f"the stream cannot continue at its mark: {error}") from error
@@ -240,6 +270,7 @@ class Round:
             return False
         self.sequence, self.unclaimed = reached, self.core.checksums()
         if not same(self.unclaimed, pause.checksums):
+            self.differs = True
             raise Reload(f"after an entry of the L1 queue, {difference(self.unclaimed, pause.checksums)}")
         self.unpause()
         return True
@@ -281,6 +312,7 @@ class Round:
         if sealed.batch == 0 or not sealed.HasField("checksums"):
             return
         self.sealed, self.sealed_at, own = sealed, self.sequence, self.core.checksums()
+        self.differs = False
         self.state(sealed, own)
         if not same(own, sealed.checksums):
             self.disputed = self.statement
@@ -303,6 +335,7 @@ class Round:
         if self.matching:
             return
         if not same(self.core.checksums(), now.checksums):
+            self.differs = True
             if self.sealed_at == self.sequence:  # no transition is open, so no seal will come to report it
                 self.seal(self.sealed)
         elif may_lead and not self.tenure:
@@ -335,6 +368,7 @@ class Round:
             return False
         self.unclaimed = self.core.checksums()
         if not same(self.unclaimed, tenure.granted.checksums):
+            self.differs = True
             raise Reload(f"at the start of the lease, {difference(self.unclaimed, tenure.granted.checksums)}")
         log.info("trading core %s leads in epoch %d", self.role.terms.holder, tenure.granted.lease.epoch)
         self.spawn(lambda: trade(tenure))
