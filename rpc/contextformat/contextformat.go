@@ -72,10 +72,11 @@ func Read[Key any](place string, finish func(*Context[Key], ast.Node) error) (*C
 	}
 	c.Path = path
 	c.Credentials = c.Absolute(c.Credentials)
-	if len(c.Endpoints) == 0 {
-		err = errors.New("endpoints must list the RPC addresses of the replicas, or that of a watcher")
-	} else if finish != nil {
+	if finish != nil {
 		err = finish(c, body)
+	}
+	if err == nil && len(c.Endpoints) == 0 {
+		err = errors.New("endpoints must list the RPC addresses of the replicas, or that of a watcher")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("context %s: %w", path, err)
