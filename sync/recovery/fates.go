@@ -52,7 +52,7 @@ var fates = []fateRow{
 	{name: "settings", fields: "settings", fate: fateKept, value: outcome.settings},
 	{name: "withdrawal limits", fields: "outflows", fate: fateKept, value: outcome.limits},
 	{name: "safeguards", fields: "genesis core", fate: fateKept, value: outcome.safeguards},
-	{name: "lease", fields: "lease", fate: fateKept, value: outcome.lease},
+	{name: "lease", fields: "lease holders", fate: fateKept, value: outcome.lease},
 	{name: "symbols", fields: "symbols", fate: fateKept, value: outcome.symbols},
 	{name: "versions", fields: "minVersion activations", fate: fateKept, value: outcome.versions},
 	{name: keysPart, fate: fateKept, value: outcome.keys},
