@@ -156,13 +156,17 @@ func TestKilledReplicasStayDownUntilRestarted(t *testing.T) {
 	}
 }
 
+// underNohup says whether a devnet inherits that SIGHUP is ignored. It is read before the tests run, because a command
+// in this process changes the answer while it handles the signal.
+var underNohup = signal.Ignored(syscall.SIGHUP)
+
 func TestDevnetWithoutAMajorityRestartsOneForItsAudit(t *testing.T) {
 	t.Parallel()
 	net := newTerminal(t).start(smallDevnet + "--processes --replicas 1 --speed 20")
 	net.signal("node1", syscall.SIGKILL)
 	net.await("^no majority runs")
-	end := syscall.SIGHUP    // of a terminal that closes
-	if signal.Ignored(end) { // the devnet inherits that from nohup
+	end := syscall.SIGHUP // of a terminal that closes
+	if underNohup {
 		end = syscall.SIGTERM
 	}
 	if s := net.audit(end); len(s.ReplicasDown)+len(s.ReplicasRestarted) > 0 {
