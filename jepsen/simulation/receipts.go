@@ -146,6 +146,13 @@ func (s *simulation) unanswered(history []command.Transition, answered []record)
 	for _, r := range answered {
 		known[r.receipt.GetAcceptedSequence()] = true
 	}
+	for _, r := range answered { // the receipt of a cancel-all has only the number of its last cancel
+		n := r.receipt.GetAcceptedSequence() - 1
+		for ; r.transition.Kind == command.CancelAll && n > 0 && n < uint64(len(history)) && !known[n] &&
+			history[n-1].Kind == command.Cancel; n-- {
+			known[n] = true
+		}
+	}
 	var recovered uint64
 	for l := s.first; l != nil; l = l.next {
 		recovered = max(recovered, l.kept)
