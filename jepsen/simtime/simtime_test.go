@@ -3,6 +3,7 @@ package simtime
 import (
 	"context"
 	crypto "crypto/rand"
+	"crypto/tls"
 	"fmt"
 	"hash/fnv"
 	"io"
@@ -41,7 +42,7 @@ func TestAScheduleReplays(t *testing.T) {
 	hashes := func(schedule uint64, env ...string) []string {
 		out, err := Rerun(t, schedule, append(env, childVariable+"=1"), "-test.run=^TestSources$")
 		found := regexp.MustCompile(`(?m)^source .*`).FindAllString(out, -1)
-		if err != nil || len(found) != 9 {
+		if err != nil || len(found) != 10 {
 			t.Fatalf("%d sources, %v:\n%s", len(found), err, out)
 		}
 		return found
@@ -147,6 +148,20 @@ func TestSources(t *testing.T) {
 		}
 		note(io.ReadAll(answer.Body))
 		_ = answer.Body.Close()
+	})
+	secure := httptest.NewTLSServer(http.NotFoundHandler())
+	defer secure.Close()
+	trusting, collects := secure.Client().Transport.(*http.Transport).TLSClientConfig, os.Getenv("GOGC") == "50"
+	provoke("certificates", 1, func(note func(...any)) {
+		conn, err := (&tls.Dialer{Config: trusting}).DialContext(t.Context(), "tcp", secure.Listener.Addr().String())
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		note(conn.Close(), rand.Int())
+		if time.Sleep(time.Second); collects {
+			runtime.GC()
+		}
 	})
 	synctest.Test(t, func(*testing.T) {
 		provoke("nested", 8, func(note func(...any)) { time.Sleep(time.Second); note() })

@@ -70,6 +70,10 @@ var chanceEdits = []edit{
 		"if b := getg().bubble; b != nil && simSeed != 0 { return b.now };",
 	},
 	{"runtime/mgc.go", "func clearpools(", "", "if simSeed != 0 { return };"},
+	{ // the cache loses a certificate when the collector runs, and parsing one draws a seed for a map
+		"crypto/tls/cache.go", "func (wcc *weakCertCache) newCert(", "",
+		"if runtime.Simulated() { return x509.ParseCertificate(der) };",
+	},
 }
 
 const syscalls = "syscall/zsyscall_linux_" + runtime.GOARCH + ".go"
