@@ -5,6 +5,7 @@ package da
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -19,6 +20,9 @@ type Carrier struct {
 	Block  cursor.BlockRef
 	Hashes [][32]byte // versioned hashes of its blobs, in order
 	Input  []byte     // call data
+	// Recommit, if not nil, finds out whether the guardian reverted the batch and the same header was committed again.
+	// If so, it returns the newest commit with its reference; otherwise ErrAbsent. It may take many requests.
+	Recommit func(context.Context) (Carrier, cursor.Ref, error)
 }
 
 // Chain finds the transactions that carry envelopes. Implementations may be called concurrently.
@@ -59,6 +63,30 @@ func openEnvelope(provider, object string, ref cursor.Ref, header batch.Header, 
 	return nil, wrong
 }
 
+// fetchCarried finds the commit of a batch, and has open read the payload from it. A reference names a place in one
+// transaction. If the header was committed more than once, the reference and the commit that was found may be of
+// different ones, and a reverted one may hold other bytes. The newest one counts then.
+func fetchCarried(
+	ctx context.Context, chain Chain, ref cursor.Ref, header batch.Header,
+	open func(context.Context, Carrier, cursor.Ref, batch.Header) ([]byte, error),
+) ([]byte, error) {
+	carrier, err := chain.Carrier(ctx, header)
+	if err != nil {
+		return nil, fmt.Errorf("da: transaction of batch %d: %w", header.Number, err)
+	}
+	payload, err := open(ctx, carrier, ref, header)
+	if _, wrong := errors.AsType[*WrongBytesError](err); !wrong || carrier.Recommit == nil {
+		return payload, err
+	}
+	switch newest, named, failed := carrier.Recommit(ctx); {
+	case failed == nil && named.Provider == ref.Provider:
+		return open(ctx, newest, named, header)
+	case failed != nil && !errors.Is(failed, ErrAbsent):
+		return nil, fmt.Errorf("da: other commits of batch %d: %w", header.Number, failed)
+	}
+	return nil, err
+}
+
 // carrierOf names a commit transaction in errors.
 func carrierOf(c Carrier) string { return fmt.Sprintf("transaction %x", c.TxHash) }
 
@@ -93,13 +121,16 @@ func (p *Blobs) Name() string { return ProviderBlob.String() }
 // Fetch implements Fetcher. It looks up the transaction on the canonical chain each time, because a reorganization may have
 // moved it.
 func (p *Blobs) Fetch(ctx context.Context, ref cursor.Ref, header batch.Header) ([]byte, error) {
+	if _, err := SpanOf(ref); err != nil {
+		return nil, fmt.Errorf("da: batch %d: %w", header.Number, err)
+	}
+	return fetchCarried(ctx, p.chain, ref, header, p.open)
+}
+
+func (p *Blobs) open(ctx context.Context, carrier Carrier, ref cursor.Ref, header batch.Header) ([]byte, error) {
 	span, err := SpanOf(ref)
 	if err != nil {
 		return nil, fmt.Errorf("da: batch %d: %w", header.Number, err)
-	}
-	carrier, err := p.chain.Carrier(ctx, header)
-	if err != nil {
-		return nil, fmt.Errorf("da: transaction of batch %d: %w", header.Number, err)
 	}
 	end := int(span.First) + int(span.Count)
 	if len(carrier.Hashes) < end {
@@ -180,10 +211,10 @@ func (p *Calldata) Fetch(ctx context.Context, ref cursor.Ref, header batch.Heade
 	if ProviderID(ref.Provider) != ProviderCalldata {
 		return nil, fmt.Errorf("%w: %s", ErrForeignReference, ProviderID(ref.Provider))
 	}
-	carrier, err := p.chain.Carrier(ctx, header)
-	if err != nil {
-		return nil, fmt.Errorf("da: transaction of batch %d: %w", header.Number, err)
-	}
+	return fetchCarried(ctx, p.chain, ref, header, p.open)
+}
+
+func (p *Calldata) open(_ context.Context, carrier Carrier, ref cursor.Ref, header batch.Header) ([]byte, error) {
 	wrong := &WrongBytesError{Provider: p.Name(), Object: carrierOf(carrier), Want: ref.Commitment}
 	encoded, err := cutCalldata(ref, carrier.Input)
 	if err != nil {

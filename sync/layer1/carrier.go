@@ -13,6 +13,8 @@ import (
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/ethereum/go-ethereum/crypto"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -24,7 +26,8 @@ import (
 // commit's event.
 func (c *Contract) Carrier(ctx context.Context, header batch.Header) (da.Carrier, error) {
 	sealed := func(context.Context, uint64, [32]byte) (int64, bool) { return header.SealTimeMs, true }
-	event, err := c.Hinted(sealed).CommitOfBatch(ctx, header.Number)
+	c = c.Hinted(sealed)
+	event, err := c.CommitOfBatch(ctx, header.Number)
 	if errors.Is(err, errUncommitted) || err == nil && event.HeaderHash != header.Hash() {
 		return da.Carrier{}, fmt.Errorf("%w: batch %d is not committed with header %x", da.ErrAbsent, header.Number, header.Hash())
 	}
@@ -40,7 +43,50 @@ func (c *Contract) CarrierOf(ctx context.Context, event CommitEvent) (da.Carrier
 	if err != nil {
 		return da.Carrier{}, err
 	}
-	return da.Carrier{TxHash: event.TxHash, Block: block.Ref(), Hashes: tx.blobs, Input: tx.input}, nil
+	recommit := func(ctx context.Context) (da.Carrier, cursor.Ref, error) {
+		commits, err := c.commitsOfHeader(ctx, event)
+		if err != nil || len(commits) < 2 {
+			return da.Carrier{}, cursor.Ref{}, cmp.Or(err, da.ErrAbsent)
+		}
+		newest := commits[len(commits)-1]
+		carrier, err := c.CarrierOf(ctx, newest)
+		return carrier, newest.Ref, err
+	}
+	return da.Carrier{
+		TxHash: event.TxHash, Block: block.Ref(), Hashes: tx.blobs, Input: tx.input, Recommit: recommit,
+	}, nil
+}
+
+// commitsOfHeader returns the commits of the header that one event names, in the chain's order. A revert and a second
+// commit of the same header leave no trace in the contract's state, so a search may find either commit. This function
+// reads the logs of all blocks from the batch's seal, or else from the known commit, up to the batch's verification.
+func (c *Contract) commitsOfHeader(ctx context.Context, one CommitEvent) (commits []CommitEvent, _ error) {
+	seen, err := c.Inspect(ctx, one.Number, Latest)
+	if err != nil {
+		return nil, err
+	}
+	created, err := c.createdBlock(ctx, seen.Block)
+	if err != nil {
+		return nil, err
+	}
+	q := query{from: one.Block, to: seen.Block.Number, topics: []any{append(verifyTopics(), commitTopic())}}
+	if sealed, ok := c.earliest(ctx, one.Number, one.HeaderHash, min(created, one.Block), one.Block); ok {
+		q.from = min(sealed, one.Block)
+	}
+	err = c.scan(ctx, q, func(logs []types.Log) (verified bool, _ error) {
+		events, err := c.commitsIn(logs)
+		other := func(e CommitEvent) bool { return e.HeaderHash != one.HeaderHash }
+		commits = append(commits, slices.DeleteFunc(events, other)...)
+		for i := 0; i < len(logs) && !verified && err == nil; i++ {
+			verified, err = c.verifies(&logs[i], seen)
+		}
+		return verified, err
+	})
+	return commits, err
+}
+
+func commitTopic() common.Hash {
+	return crypto.Keccak256Hash([]byte("BatchCommitted(uint64,bytes32,bytes32,(uint8,uint8,bytes32,uint32,bytes))"))
 }
 
 // transactionOf reads the transaction of a commit, and the canonical block that holds it.

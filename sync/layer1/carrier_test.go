@@ -2,6 +2,7 @@ package layer1_test
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"errors"
 	"math/big"
@@ -32,7 +33,7 @@ type rawSender struct {
 
 	headers  []batch.Header
 	payloads [][]byte
-	nonces   [2]uint64 // of submitter and prover
+	nonces   [3]uint64 // of submitter, prover and guardian
 	last     []byte    // transaction that was sent last, signed, without blobs
 }
 
@@ -91,7 +92,8 @@ func (w *rawSender) commitData(cargo da.Cargo) []byte {
 	return append(w.binding.PackCommitBatches(1, headers, refs), cargo.Tail...)
 }
 
-// send sends call data, with blobs if there are any, from the submitter (0) or the prover (1), and mines a block.
+// send sends call data, with blobs if there are any, from the submitter (0), the prover (1) or the guardian (2), and mines a
+// block.
 func (w *rawSender) send(role int, data []byte, blobs []da.Blob) *types.Receipt {
 	w.t.Helper()
 	receipt, _ := w.sendRaw(role, data, blobs)
@@ -226,4 +228,47 @@ func TestCarriedEnvelopesComeBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	check(3, calldata.Refs)
+}
+
+// The guardian reverts a batch, and its header is committed again next to another one. A search may find either commit, and
+// a reader may have the reference of either. All four combinations give the payload.
+func TestPayloadOfAHeaderThatWasCommittedTwice(t *testing.T) {
+	t.Parallel()
+	w := newRawSender(t)
+	var refs []cursor.Ref
+	var envelopes []da.Envelope
+	for range 2 {
+		envelopes = append(envelopes, w.seal(100))
+		cargo, err := da.LoadCalldata(envelopes, 100_000)
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.send(0, w.commitData(cargo), nil)
+		if refs = append(refs, cargo.Refs[0]); len(refs) == 1 {
+			w.send(guardianKey-submitterKey, w.contract.RevertOrder(1, nil).Data, nil)
+		}
+	}
+	events, err := w.contract.Commits(t.Context(), 0, w.chain.Head().Number)
+	if err != nil || len(events) != 3 {
+		t.Fatalf("%d commits, %v", len(events), err)
+	}
+	sealed := func(context.Context, uint64, [32]byte) (int64, bool) { return w.headers[0].SealTimeMs, true }
+	for found, event := range events[:2] {
+		for named, ref := range refs {
+			got, err := da.NewCalldata(foundCommit{w.contract.Hinted(sealed), event}, 0).Fetch(t.Context(), ref, w.headers[0])
+			if err != nil || !bytes.Equal(got, w.payloads[0]) {
+				t.Errorf("commit %d with the reference of commit %d: %v", found+1, named+1, err)
+			}
+		}
+	}
+}
+
+// foundCommit is a chain on which the search for a batch's commit has a given result.
+type foundCommit struct {
+	contract *layer1.Contract
+	event    layer1.CommitEvent
+}
+
+func (c foundCommit) Carrier(ctx context.Context, _ batch.Header) (da.Carrier, error) {
+	return c.contract.CarrierOf(ctx, c.event)
 }

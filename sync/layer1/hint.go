@@ -5,6 +5,7 @@ package layer1
 // must have the header hash that the contract holds, or else all blocks are read.
 //
 // If the guardian reverted a commit and the same header was committed again, a hint may lead to the earlier of the two.
+// So may a search by states. commitsOfHeader finds both.
 
 import (
 	"context"
