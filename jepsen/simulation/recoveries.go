@@ -53,13 +53,19 @@ func loseCluster(s *simulation) {
 func useCheckpoint(s *simulation) {
 	var answer struct {
 		Checkpoint struct {
-			Name  string `json:"name"`
-			Batch uint64 `json:"batch"`
+			Name   string `json:"name"`
+			Batch  uint64 `json:"batch"`
+			Header string `json:"header_hash"`
 		} `json:"checkpoint"`
 	}
 	s.must(json.Unmarshal(s.insist("backup checkpoint create -o json"), &answer))
 	made := answer.Checkpoint
-	if await(4*reportLimit, func() bool { return s.newest().Cursor().Heads().Proven > made.Batch }) {
+	proven := func() bool { return s.newest().Cursor().Heads().Proven > made.Batch }
+	anchored := func() bool { // a rollback may have replaced its batch
+		held := s.l1.state().committed
+		return made.Batch-1 < uint64(len(held)) && fmt.Sprintf("%x", held[made.Batch-1].Hash()) == made.Header
+	}
+	if await(4*reportLimit, proven) && anchored() {
 		s.recoverBy(s.loseAll(), "recover checkpoint "+made.Name+withConfig+s.takeOver())
 	}
 }

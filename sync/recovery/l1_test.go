@@ -336,6 +336,10 @@ func TestRecoverFromCheckpoint(t *testing.T) {
 	if _, _, err = w.run("latest", newer.Name(), nil); !errors.Is(err, recovery.ErrDamaged) {
 		t.Errorf("a damaged checkpoint by name: %v", err)
 	}
+	_, _, err = w.run("batch 1", newer.Name(), nil)
+	if !errors.Is(err, recovery.ErrNoCheckpoint) || !strings.Contains(err.Error(), "is above the target") {
+		t.Errorf("a checkpoint that does not lead to the target: %v", err)
+	}
 }
 
 // DA that returns the wrong bytes is treated as absent and the next source is tried. Here the archive is

@@ -43,7 +43,9 @@ func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 	}
 	if from != "genesis" || book {
 		list, err := NewCheckpoints(p.config.Set.Archive()).List(ctx)
-		if err != nil {
+		if err != nil && named {
+			return fmt.Errorf("recovery: look for checkpoint %s: %w", from, err)
+		} else if err != nil {
 			p.Report.refuse("checkpoints", err)
 		}
 		for _, l := range list {
@@ -51,6 +53,10 @@ func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 				continue
 			}
 			if err := p.chain.checkStart(l); err != nil {
+				if named {
+					return fmt.Errorf("%w on the way to batch %d: %s: %v; without a name, `holdfast recover l1` "+
+						"takes the nearest checkpoint that fits", ErrNoCheckpoint, p.chain.last(), from, err)
+				}
 				p.Report.refuse("checkpoint "+l.Name, err)
 				continue
 			}
