@@ -73,11 +73,17 @@ func (s *simulation) mislead(other *chain.Chain, kind cursor.HaltKind) bool {
 const versionsKept = 32
 
 // lateReorg has L1 miss slots and then stall, until the replicas have released the state from before the newest
-// deposits. Then a reorg takes those deposits out, and no rollback can follow it.
+// deposits. Then a reorg takes those deposits out, and no rollback can follow it. The operator deals with this at once,
+// because it is rare, and the loss of the cluster would end its halt without a remedy.
 func lateReorg(s *simulation) {
-	if !s.frugal || s.newest().Cursor().Halted(cursor.ScopeIntake|cursor.ScopeAnchoring) {
-		return
+	halted := func() bool { return s.newest().Cursor().Halted(cursor.ScopeIntake | cursor.ScopeAnchoring) }
+	if s.frugal && !halted() && s.reorgLate() && await(reportLimit, halted) {
+		s.mend()
 	}
+}
+
+// reorgLate reports whether it found the moment for the reorg.
+func (s *simulation) reorgLate() bool {
 	l := s.l1
 	l.with(func() { l.stopped = true })
 	defer l.with(func() { l.stopped = false })
@@ -87,9 +93,10 @@ func lateReorg(s *simulation) {
 		if depth, before := s.irreversibleCredit(); depth > 0 {
 			await(settleLimit, func() bool { return s.newest().Position().Batch > before+versionsKept })
 			l.with(func() { l.reorganize(depth) })
-			return
+			return true
 		}
 	}
+	return false
 }
 
 // irreversibleCredit returns the depth of a reorg after which the cluster would have to roll back to a batch whose

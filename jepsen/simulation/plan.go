@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/state"
@@ -43,6 +44,9 @@ func planOf(seed uint64) plan {
 		bad.incidents = append(bad.incidents, pick(d, recoveries...))
 	}
 	p.freezes = p.program >= state.Version2 && d.chance(10)
+	if p.frugal && d.chance(30) { // no other deployment allows it, and it needs a cluster that is not halted
+		bad.incidents = slices.Insert(bad.incidents, 0, lateReorg)
+	}
 	return p
 }
 
