@@ -12,7 +12,7 @@ const (
 	HaltCoreDispute                            // the required trading core stated other checksums for Batch
 	HaltL1Differs                              // L1 differs from this history; Batch, Obstacle and Verified
 	HaltAnotherChain                           // the endpoints serve another chain
-	HaltSuperseded                             // the contract is another lineage's; Batch and Verified, if L1 is ahead
+	HaltSuperseded                             // the contract is another lineage's; Batch, Verified and Obstacle
 	HaltFinalityReorg                          // L1 contradicts what it had finalized
 	HaltOrphanedDeposits                       // a reorg removed deposits that no rollback can remove
 	HaltOlderCopy                              // the state is behind the high-water mark of MarkMs
@@ -88,7 +88,7 @@ type HaltDetails struct {
 // Obstacle is what keeps a reconciliation from ending a difference from L1. It is 0 until the leader has surveyed L1.
 type Obstacle uint8
 
-// Obstacles.
+// Obstacles. With HaltSuperseded, ObstacleOlderLineage says that a reorg gave the contract back to that lineage.
 const (
 	ObstacleConsent      Obstacle = 1 + iota // there is a plan, and only an operator may start it
 	ObstacleUnvouched                        // no rule vouches for L1's batch

@@ -218,8 +218,11 @@ func (remedyFacts) anotherChain() []Remedy {
 // superseded relies on two rules of the contract: it is handed over only at its newest batch, and it reverts no batch
 // that is verified.
 func (f remedyFacts) superseded() []Remedy {
-	if f.c.epoch.Counter != 0 { // otherwise it never had the contract: it was recovered
+	if f.c.epoch.Counter != 0 && f.Obstacle != ObstacleOlderLineage { // otherwise it was recovered, and awaits the contract
 		return []Remedy{remedy("stop this cluster: another one has taken its place")}
+	}
+	if v, _ := f.c.LastVerdict(LocalL1); f.Batch == 0 && v.Finding == Foreign { // an old halt is never brought up to date
+		f.Batch = v.Batch
 	}
 	last, _ := f.c.Batch(f.c.heads.Committed)
 	takeOver := fmt.Sprintf("holdfast contract take-over --lineage %x --last %d --header-hash %x",

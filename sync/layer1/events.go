@@ -28,6 +28,7 @@ type CommitEvent struct {
 	Ref                  cursor.Ref
 	TxHash               [32]byte
 	Block                uint64
+	BlockHash            [32]byte
 }
 
 // Commits returns every BatchCommitted event in blocks from to to, inclusive, in the chain's order.
@@ -171,7 +172,7 @@ func (c *Contract) commitsIn(logs []types.Log) ([]CommitEvent, error) {
 				Provider: e.Ref.Provider, Codec: e.Ref.Codec, Commitment: e.Ref.Commitment,
 				Bytes: e.Ref.Size, Extra: e.Ref.Extra,
 			},
-			TxHash: logs[i].TxHash, Block: logs[i].BlockNumber,
+			TxHash: logs[i].TxHash, Block: logs[i].BlockNumber, BlockHash: logs[i].BlockHash,
 		})
 	}
 	return out, nil

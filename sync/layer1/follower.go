@@ -104,10 +104,11 @@ type Follower struct {
 	log      *slog.Logger
 
 	// Poll alone uses these.
-	finalityRead uint64 // number of the head at which the finality tags were last read
-	version1     bool   // the contract has no terms
-	unreadable   uint64 // lowest batch whose commit this poll could not read back; 0 for none
-	rotated      bool   // this poll left an endpoint because of its nonces
+	finalityRead   uint64 // number of the head at which the finality tags were last read
+	version1       bool   // the contract has no terms
+	unreadable     uint64 // lowest batch whose commit this poll could not read back; 0 for none
+	rotated        bool   // this poll left an endpoint because of its nonces
+	inheritedStand bool   // the inclusions that a recovery recorded are on the followed branch
 
 	mu      sync.Mutex // guards the fields below
 	status  FollowerStatus
@@ -220,12 +221,29 @@ func (f *Follower) follow(ctx context.Context, head Block) error {
 		}
 		cur = f.cursors()
 	}
-	safe, finalized, err := f.finality(ctx, cur, head)
+	stray, err := f.checkInherited(ctx, cur, head)
 	if err != nil {
 		return err
 	}
-	ev := cursor.L1Observed{Latest: head.Ref(), Safe: safe, Finalized: finalized, Ring: ring}
 	was := cur.Follow()
+	ev := cursor.L1Observed{Latest: head.Ref(), Safe: was.Safe, Finalized: was.Finalized, Ring: ring}
+	if f.inheritedStand {
+		if ev.Safe, ev.Finalized, err = f.finality(ctx, cur, head); err != nil {
+			return err
+		}
+	}
+	if err = f.recordObserved(ctx, ev, was); err != nil || stray == 0 {
+		return err
+	}
+	below, err := f.client.Ancestor(ctx, head.Ref(), stray-1)
+	if err == nil {
+		err = f.recordReorg(ctx, below.Ref(), head)
+	}
+	return cmp.Or(err, ErrReorged)
+}
+
+// recordObserved moves the follow point, if that changes it.
+func (f *Follower) recordObserved(ctx context.Context, ev cursor.L1Observed, was cursor.Follow) error {
 	if ev.Latest == was.Latest && ev.Safe == was.Safe && ev.Finalized == was.Finalized {
 		return nil
 	}

@@ -48,9 +48,6 @@ type L1Config struct {
 
 const defaultBatchesPerAnchor = 8
 
-// ErrSuperseded says that the contract is of another cluster's history.
-var ErrSuperseded = errors.New("superseded: the contract belongs to another lineage")
-
 // Anchorer follows L1, credits its deposits, and commits and verifies batches there. Without an L1 it is nil, and its exported
 // methods say so.
 type Anchorer struct {
@@ -255,28 +252,6 @@ func (a *Anchorer) checkCanAnchor(ctx context.Context, kind cursor.Kind) error {
 	}
 	a.checked[kind] = term
 	return nil
-}
-
-// checkLineage reads the contract, and checks that it belongs to this lineage.
-func (a *Anchorer) checkLineage(ctx context.Context) (layer1.Inspection, error) {
-	seen, err := a.l1.contract.InspectHead(ctx, a.parts.Machine.Cursor().Follow().Latest)
-	if err != nil {
-		return seen, fmt.Errorf("read the lineage of the contract: %w", err)
-	}
-	return seen, a.haltIfSuperseded(ctx, seen)
-}
-
-// haltIfSuperseded halts intake and anchoring while the contract belongs to another lineage, because accepted transitions could
-// not reach L1. A reconciliation ends the halt when the contract belongs to this lineage.
-func (a *Anchorer) haltIfSuperseded(ctx context.Context, seen layer1.Inspection) error {
-	lineage := a.parts.Machine.Status().Lineage
-	if seen.State.Lineage == ([16]byte{}) || seen.State.Lineage == lineage {
-		return nil
-	}
-	err := fmt.Errorf("%w: contract %x has %x, this cluster is %x", ErrSuperseded, a.l1.config.Contract, seen.State.Lineage, lineage)
-	h := halting(bothScopes, cursor.HaltSuperseded, err.Error())
-	h.HaltDetails = supersededDetails(a.parts.Machine.Cursor(), seen.State)
-	return errors.Join(err, a.halt(ctx, h))
 }
 
 // commitNext sends one commit of the next batches that may go out, if there are any.

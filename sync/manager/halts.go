@@ -5,7 +5,6 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // halt proposes a halt, unless the cursor has it. A safeguard calls it at every step at which its condition holds.
@@ -25,14 +24,4 @@ const bothScopes = command.ScopeIntake | command.ScopeAnchoring
 // halting returns a halt without details. Its reason has the mark by which earlier releases know who may end it.
 func halting(scopes command.Scope, kind cursor.HaltKind, reason string) cursor.Halting {
 	return cursor.Halting{Scope: scopes, Kind: kind, Reason: kind.EndedBy().Mark(reason)}
-}
-
-// supersededDetails says how far a contract of another lineage has moved on from this history.
-func supersededDetails(cur *cursor.Cursor, l1 layer1.State) cursor.HaltDetails {
-	last, _ := cur.Batch(cur.Heads().Committed)
-	if l1.LastCommitted == last.Number && l1.LastHash == last.HeaderHash {
-		return cursor.HaltDetails{}
-	}
-	revertible := l1.LastCommitted > last.Number && l1.LastVerified <= last.Number
-	return cursor.HaltDetails{Batch: last.Number + 1, Verified: !revertible}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
+	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
@@ -97,18 +98,65 @@ func TestARecoveredClusterWaitsForTheContract(t *testing.T) {
 		t.Errorf("L1 holds batch %d, exit %q", head, exit)
 	}
 	r.guardianReverts(head, &parent.Header)
+	r.check(r.takeOverAs(exit))
+	r.eventually("nothing halted", func() bool { return len(r.cursor().Halts()) == 0 })
+	r.submit(100)
+	r.proveAll()
+	r.awaitFinalAndConsistent()
+}
+
+// takeOverAs has the guardian send the take-over that a halt's exit names.
+func (r *rig) takeOverAs(exit string) error {
 	var lineage, hash []byte
 	var last uint64
 	_, order, _ := strings.Cut(exit, "`holdfast contract take-over ")
 	if _, err := fmt.Sscanf(order, "--lineage %x --last %d --header-hash %x`", &lineage, &last, &hash); err != nil {
-		t.Fatalf("exit %q: %v", exit, err)
+		return fmt.Errorf("exit %q: %w", exit, err)
 	}
-	contract := r.l1Contract()
-	_, err := contract.Send(t.Context(), r.signer(guardianKey), contract.TakeOverOrder([16]byte(lineage), last, [32]byte(hash)))
+	c := r.l1Contract()
+	_, err := c.Send(r.t.Context(), r.signer(guardianKey), c.TakeOverOrder([16]byte(lineage), last, [32]byte(hash)))
+	return err
+}
+
+// A reorg between a recovery and the first start of its cluster moves the lost cluster's anchors to other blocks. The new
+// cluster finds them there. A second reorg removes the take-over, and the halt asks for that again.
+func TestReorgsAroundARecovery(t *testing.T) {
+	t.Parallel()
+	r := startRig(&rig{t: t, strategy: consistency.L1Wins, finalized: 60})
+	r.submit(200)
+	r.awaitSealed()
+	head := r.heads().Sealed
+	r.eventually("all batches proven", func() bool { return r.heads().Proven == head })
+	r.chain.Stall(true)
+	before, _ := r.cursor().Batch(head)
+	r.loseAllReplicas()
+	r.recoverDirectories(recovery.Target{Kind: recovery.ToLatest}, "", nil)
+	r.reorgFrom(before.Commit.Block.Number)
+	r.eventually("the commit in another block", func() bool { return r.onL1(head).Committed() })
+	r.openAll()
+	r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
+	r.eventually("the commit recorded in its new block", func() bool {
+		now, _ := r.cursor().Batch(head)
+		if r.heads().Finalized == head {
+			t.Fatalf("batch %d is finalized in the blocks of another branch: %+v", head, now.Commit)
+		}
+		return now.Commit != nil && now.Commit.Block.Number > before.Commit.Block.Number
+	})
+
+	exit := r.cursor().Halts()[0].Exit
+	r.mineAlone(guardianKey, func() error { return r.takeOverAs(exit) })
+	takenOver := r.chain.Head().Number
+	_, err := r.chain.Mine(2)
 	r.check(err)
+	r.eventually("an epoch", func() bool { return r.cursor().Epoch().Counter > 0 })
+	r.reorgAndStall(takenOver)
+	r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
+	if again := r.cursor().Halts()[0].Exit; again != exit {
+		t.Errorf("without the take-over the exit is %q, want %q", again, exit)
+	}
+	r.chain.Stall(false) // the guardian's transaction is back in the pool
 	r.eventually("nothing halted", func() bool { return len(r.cursor().Halts()) == 0 })
 	r.submit(100)
-	r.proveAll()
 	r.awaitFinalAndConsistent()
 }
 
@@ -154,7 +202,22 @@ func (r *rig) loseAllReplicas() {
 
 // recoverFromL1 brings the state back from L1 into a directory for each replica, and starts them. Without a guardian the
 // contract is not taken over.
-func (r *rig) recoverFromL1(to recovery.Target, evidence string, guardian layer1.Signer) (report *recovery.Report) {
+func (r *rig) recoverFromL1(to recovery.Target, evidence string, guardian layer1.Signer) *recovery.Report {
+	r.t.Helper()
+	report := r.recoverDirectories(to, evidence, guardian)
+	r.openAll()
+	return report
+}
+
+func (r *rig) openAll() {
+	r.t.Helper()
+	for _, x := range r.replicas {
+		r.open(x)
+	}
+}
+
+// recoverDirectories is recoverFromL1, but starts no replica.
+func (r *rig) recoverDirectories(to recovery.Target, evidence string, guardian layer1.Signer) (report *recovery.Report) {
 	r.t.Helper()
 	seed := filepath.Join(r.t.TempDir(), "seed")
 	genesis := command.Genesis{ChainID: r.chain.ChainID(), Contract: r.contract, Limits: command.DefaultLimits(), DepositDepth: r.depth}
@@ -174,7 +237,6 @@ func (r *rig) recoverFromL1(to recovery.Target, evidence string, guardian layer1
 	r.check(err)
 	for _, x := range r.replicas {
 		r.check(os.CopyFS(x.dir, os.DirFS(seed)))
-		r.open(x)
 	}
 	r.session, r.sequence, r.accepted = 0, 0, 0
 	return report

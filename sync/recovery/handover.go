@@ -107,6 +107,7 @@ func (p *Plan) readStanding(ctx context.Context, s *fsm.Standing) error {
 			at = b.Ref()
 			blocks[e.Block] = at
 		}
+		at.Hash = e.BlockHash // if a reorg has replaced it since the plan, the cluster's follower must see that
 		s.Commits = append(s.Commits, fsm.Commit{
 			Number: n, HeaderHash: e.HeaderHash, Ref: e.Ref,
 			Inclusion: cursor.Inclusion{Account: account, TxHash: e.TxHash, Block: at, AtDepth: true},
