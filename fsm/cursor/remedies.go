@@ -218,10 +218,11 @@ func (remedyFacts) anotherChain() []Remedy {
 // superseded relies on two rules of the contract: it is handed over only at its newest batch, and it reverts no batch
 // that is verified.
 func (f remedyFacts) superseded() []Remedy {
-	if f.c.epoch.Counter != 0 && f.Obstacle != ObstacleOlderLineage { // otherwise it was recovered, and awaits the contract
+	if f.c.epoch.Counter != 0 && f.Obstacle != ObstacleOlderLineage { // otherwise it still awaits the contract
 		return []Remedy{remedy("stop this cluster: another one has taken its place")}
 	}
-	if v, _ := f.c.LastVerdict(LocalL1); f.Batch == 0 && v.Finding == Foreign { // an old halt is never brought up to date
+	v, _ := f.c.LastVerdict(LocalL1)
+	if f.Batch == 0 && v.Finding == Foreign { // an old halt is never updated
 		f.Batch = v.Batch
 	}
 	last, _ := f.c.Batch(f.c.heads.Committed)
@@ -229,7 +230,7 @@ func (f remedyFacts) superseded() []Remedy {
 		f.c.epoch.Lineage, last.Number, last.HeaderHash)
 	again := remedy("recover again from L1, which has moved on", recoverL1)
 	switch {
-	case f.Verified:
+	case f.Verified, v.Finding == Reverted:
 		return []Remedy{again}
 	case f.Batch != 0:
 		const text = "revert L1's later batches before they are verified"

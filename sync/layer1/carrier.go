@@ -74,13 +74,13 @@ func (c *Contract) commitsOfHeader(ctx context.Context, one CommitEvent) (commit
 		q.from = min(sealed, one.Block)
 	}
 	err = c.scan(ctx, q, func(logs []types.Log) (verified bool, _ error) {
-		events, err := c.commitsIn(logs)
+		events, malformed := c.commitsIn(logs)
 		other := func(e CommitEvent) bool { return e.HeaderHash != one.HeaderHash }
 		commits = append(commits, slices.DeleteFunc(events, other)...)
-		for i := 0; i < len(logs) && !verified && err == nil; i++ {
-			verified, err = c.verifies(&logs[i], seen)
+		for i := 0; i < len(logs) && !verified && malformed == nil; i++ {
+			verified, malformed = c.verifies(&logs[i], seen)
 		}
-		return verified, err
+		return verified, malformed
 	})
 	return commits, err
 }

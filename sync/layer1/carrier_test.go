@@ -92,8 +92,8 @@ func (w *rawSender) commitData(cargo da.Cargo) []byte {
 	return append(w.binding.PackCommitBatches(1, headers, refs), cargo.Tail...)
 }
 
-// send sends call data, with blobs if there are any, from the submitter (0), the prover (1) or the guardian (2), and mines a
-// block.
+// send sends call data, with blobs if there are any, from the submitter (0), the prover (1) or the guardian (2),
+// and mines a block.
 func (w *rawSender) send(role int, data []byte, blobs []da.Blob) *types.Receipt {
 	w.t.Helper()
 	receipt, _ := w.sendRaw(role, data, blobs)
@@ -230,8 +230,8 @@ func TestCarriedEnvelopesComeBack(t *testing.T) {
 	check(3, calldata.Refs)
 }
 
-// The guardian reverts a batch, and its header is committed again next to another one. A search may find either commit, and
-// a reader may have the reference of either. All four combinations give the payload.
+// The guardian reverts a batch, and its header is committed again next to another one. A search may find either
+// commit, and a reader may have the reference of either. All four combinations give the payload.
 func TestPayloadOfAHeaderThatWasCommittedTwice(t *testing.T) {
 	t.Parallel()
 	w := newRawSender(t)
@@ -255,7 +255,8 @@ func TestPayloadOfAHeaderThatWasCommittedTwice(t *testing.T) {
 	sealed := func(context.Context, uint64, [32]byte) (int64, bool) { return w.headers[0].SealTimeMs, true }
 	for found, event := range events[:2] {
 		for named, ref := range refs {
-			got, err := da.NewCalldata(foundCommit{w.contract.Hinted(sealed), event}, 0).Fetch(t.Context(), ref, w.headers[0])
+			chain := foundCommit{w.contract.Hinted(sealed), event}
+			got, err := da.NewCalldata(chain, 0).Fetch(t.Context(), ref, w.headers[0])
 			if err != nil || !bytes.Equal(got, w.payloads[0]) {
 				t.Errorf("commit %d with the reference of commit %d: %v", found+1, named+1, err)
 			}

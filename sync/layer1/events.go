@@ -149,6 +149,11 @@ func (c *Contract) GenesisRoot(ctx context.Context, at Block) ([32]byte, error) 
 	return root, nil
 }
 
+// LineageUsed reports whether the contract belongs to a lineage, or ever has.
+func (c *Contract) LineageUsed(ctx context.Context, lineage [16]byte, at Block) (bool, error) {
+	return read(ctx, c, at.View(), c.binding.PackLineageUsed(lineage), c.binding.UnpackLineageUsed)
+}
+
 // ofBatch returns the topics that select the events of one batch.
 func ofBatch(number uint64) []any {
 	topic := common.BigToHash(new(big.Int).SetUint64(number))

@@ -221,19 +221,22 @@ func (f *Follower) follow(ctx context.Context, head Block) error {
 		}
 		cur = f.cursors()
 	}
-	stray, err := f.checkInherited(ctx, cur, head)
+	stand, stray, err := f.checkInherited(ctx, cur, head)
 	if err != nil {
 		return err
 	}
 	was := cur.Follow()
 	ev := cursor.L1Observed{Latest: head.Ref(), Safe: was.Safe, Finalized: was.Finalized, Ring: ring}
-	if f.inheritedStand {
+	if stand {
 		if ev.Safe, ev.Finalized, err = f.finality(ctx, cur, head); err != nil {
 			return err
 		}
 	}
-	if err = f.recordObserved(ctx, ev, was); err != nil || stray == 0 {
+	if err = f.recordObserved(ctx, ev, was); err != nil {
 		return err
+	}
+	if f.inheritedStand = stand; stray == 0 { // from here on, parent hashes show a reorganization
+		return nil
 	}
 	below, err := f.client.Ancestor(ctx, head.Ref(), stray-1)
 	if err == nil {

@@ -6,18 +6,20 @@ package layer1
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// checkInherited returns the lowest block of an inclusion that head's branch lacks; 0 if there is none. It sets
-// inheritedStand once the branch has all of them.
-func (f *Follower) checkInherited(ctx context.Context, cur *cursor.Cursor, head Block) (stray uint64, _ error) {
+// checkInherited reports whether head's branch has the blocks of all inclusions. stray is the lowest one that it has
+// replaced; 0 if there is none.
+func (f *Follower) checkInherited(
+	ctx context.Context, cur *cursor.Cursor, head Block,
+) (stand bool, stray uint64, _ error) {
 	if f.inheritedStand || cur.Follow().Finalized != (cursor.BlockRef{}) {
-		f.inheritedStand = true
-		return 0, nil
+		return true, 0, nil
 	}
-	stand := true
+	stand = true
 	for _, kind := range []cursor.Kind{cursor.Commit, cursor.Verify} {
 		for _, block := range includingBlocks(cur, kind) {
 			if block.Number > head.Number {
@@ -25,19 +27,27 @@ func (f *Follower) checkInherited(ctx context.Context, cur *cursor.Cursor, head 
 				continue
 			}
 			b, err := f.client.Ancestor(ctx, head.Ref(), block.Number)
-			if pruned(err) || err == nil && b.Hash == block.Hash {
-				break // the inclusions of one kind were read from one branch
+			if pruned(err) && head.Number-block.Number > MaxReorg && f.verifiedAt(ctx, cur.Heads().Proven, head) {
+				break // the block has expired, and no batch can become final that L1 has not verified
 			}
 			if err != nil {
-				return 0, err
+				return false, 0, fmt.Errorf("compare the recovered batches with L1: %w", err)
+			}
+			if b.Hash == block.Hash {
+				break // the inclusions of one kind were read from one branch
 			}
 			if stand = false; stray == 0 || block.Number < stray {
 				stray = block.Number
 			}
 		}
 	}
-	f.inheritedStand = stand
-	return stray, nil
+	return stand, stray, nil
+}
+
+// verifiedAt reports whether the contract is known to have verified a batch at a block.
+func (f *Follower) verifiedAt(ctx context.Context, n uint64, at Block) bool {
+	seen, err := f.contract.Inspect(ctx, 0, at.View())
+	return err == nil && seen.State.LastVerified >= n
 }
 
 // includingBlocks returns the blocks that commit, or verify, the batches that are not final, the newest first.

@@ -176,7 +176,7 @@ func TestSupersededExit(t *testing.T) {
 		"ahead":           {layer1.State{LastCommitted: 2}, true, true},
 		"ahead, verified": {layer1.State{LastCommitted: 2, LastVerified: 1}, false, false},
 	} {
-		h := cursor.HaltRecord{Kind: cursor.HaltSuperseded, HaltDetails: supersededDetails(cursor.New(), c.l1)}
+		h := cursor.HaltRecord{Kind: cursor.HaltSuperseded, HaltDetails: supersededDetails(cursor.New(), 0, c.l1)}
 		exit := cursor.Advice(cursor.New().Remedies(h))
 		if strings.Contains(exit, "take-over") != c.takeOver || strings.Contains(exit, "contract revert") != c.back {
 			t.Errorf("%s: %s", name, exit)

@@ -32,15 +32,22 @@ func (a *Anchorer) haltIfSuperseded(ctx context.Context, seen layer1.Inspection)
 		return nil
 	}
 	err := fmt.Errorf("%w: contract %x has %x, this cluster is %x", ErrSuperseded, a.l1.config.Contract, theirs, own)
-	details, inherited := supersededDetails(cur, seen.State), a.continues(cur, theirs)
-	if inherited && cur.Epoch().Counter != 0 { // the contract itself lets no lineage return
-		err = fmt.Errorf("%w; a reorg removed the take-over from the lineage before this one", err)
-		details.Obstacle = cursor.ObstacleOlderLineage
+	inherited := a.newestInherited(cur, own)
+	details := supersededDetails(cur, inherited, seen.State)
+	if inherited > 0 && cur.Epoch().Counter != 0 {
+		had, failed := a.l1.contract.LineageUsed(ctx, own, seen.Block)
+		if failed != nil {
+			return errors.Join(err, failed)
+		}
+		if !had {
+			err = fmt.Errorf("%w; a reorg removed the take-over from the lineage before this one", err)
+			details.Obstacle = cursor.ObstacleOlderLineage
+		}
 	}
 	h := halting(bothScopes, cursor.HaltSuperseded, err.Error())
 	h.HaltDetails = details
 	err = errors.Join(err, a.halt(ctx, h))
-	if inherited && seen.State.LastCommitted > cur.Heads().Committed {
+	if min(inherited, seen.State.LastCommitted) > cur.Heads().Committed {
 		// A reorg may have moved commits of that lineage to other blocks, and the take-over must name the last one.
 		_, failed := a.recordAllHeld(ctx, cursor.Commit)
 		err = errors.Join(err, failed)
@@ -48,23 +55,24 @@ func (a *Anchorer) haltIfSuperseded(ctx context.Context, seen layer1.Inspection)
 	return err
 }
 
-// continues reports whether a lineage sealed a batch that the cursor records.
-func (r *replica) continues(cur *cursor.Cursor, lineage [16]byte) bool {
-	for n := max(cur.Heads().Finalized, 1); n <= cur.Heads().Sealed; n++ {
-		if sealed, err := r.parts.Machine.SealedHeader(n); err == nil && sealed.Header.Lineage == lineage {
-			return true
+// newestInherited returns the newest batch of an earlier lineage that the cursor records; 0 if there is none.
+func (r *replica) newestInherited(cur *cursor.Cursor, own [16]byte) uint64 {
+	for n := cur.Heads().Sealed; n >= max(cur.Heads().Finalized, 1); n-- {
+		if sealed, err := r.parts.Machine.SealedHeader(n); err == nil && sealed.Header.Lineage != own {
+			return n
 		}
 	}
-	return false
+	return 0
 }
 
-// supersededDetails says how far a contract of another lineage has moved on from this history.
-func supersededDetails(cur *cursor.Cursor, l1 layer1.State) cursor.HaltDetails {
-	last := cur.Heads().Committed
-	if same, _ := cur.Batch(l1.LastCommitted); l1.LastCommitted >= last && l1.LastCommitted == same.Number &&
-		l1.LastHash == same.HeaderHash {
+// supersededDetails says how far a contract of another lineage has moved on from this history. The committed head may
+// not have followed a reorg yet, so it compares the records. It names no inherited batch for a revert, because such a
+// batch cannot be sent again.
+func supersededDetails(cur *cursor.Cursor, inherited uint64, l1 layer1.State) cursor.HaltDetails {
+	if same, _ := cur.Batch(l1.LastCommitted); l1.LastCommitted == same.Number && l1.LastHash == same.HeaderHash {
 		return cursor.HaltDetails{}
 	}
+	last := max(cur.Heads().Committed, inherited)
 	revertible := l1.LastCommitted > last && l1.LastVerified <= last
 	return cursor.HaltDetails{Batch: last + 1, Verified: !revertible}
 }

@@ -118,8 +118,8 @@ func (r *rig) takeOverAs(exit string) error {
 	return err
 }
 
-// A reorg between a recovery and the first start of its cluster moves the lost cluster's anchors to other blocks. The new
-// cluster finds them there. A second reorg removes the take-over, and the halt asks for that again.
+// A reorg between a recovery and the first start of its cluster moves the lost cluster's anchors to other blocks.
+// The new cluster finds them there. A second reorg removes the take-over, and the halt asks for that again.
 func TestReorgsAroundARecovery(t *testing.T) {
 	t.Parallel()
 	r := startRig(&rig{t: t, strategy: consistency.L1Wins, finalized: 60})
@@ -217,8 +217,9 @@ func (r *rig) openAll() {
 }
 
 // recoverDirectories is recoverFromL1, but starts no replica.
-func (r *rig) recoverDirectories(to recovery.Target, evidence string, guardian layer1.Signer) (report *recovery.Report) {
+func (r *rig) recoverDirectories(to recovery.Target, evidence string, guardian layer1.Signer) *recovery.Report {
 	r.t.Helper()
+	var report *recovery.Report
 	seed := filepath.Join(r.t.TempDir(), "seed")
 	genesis := command.Genesis{ChainID: r.chain.ChainID(), Contract: r.contract, Limits: command.DefaultLimits(), DepositDepth: r.depth}
 	if r.exitDeadline > 0 {

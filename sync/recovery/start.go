@@ -43,10 +43,11 @@ func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 	}
 	if from != "genesis" || book {
 		list, err := NewCheckpoints(p.config.Set.Archive()).List(ctx)
-		if err != nil && named {
-			return fmt.Errorf("recovery: look for checkpoint %s: %w", from, err)
-		} else if err != nil {
+		if err != nil {
 			p.Report.refuse("checkpoints", err)
+			if named && !slices.ContainsFunc(list, func(l Listed) bool { return l.Name == from }) {
+				return fmt.Errorf("%w among those that could be listed: %s: %w", ErrNoCheckpoint, from, err)
+			}
 		}
 		for _, l := range list {
 			if named && l.Name != from || from == "genesis" && (l.Manifest == nil || l.Manifest.Batch != 0) {
