@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"encoding/binary"
 	"encoding/hex"
+	"errors"
 	"io"
 	"math"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os/exec"
 	"path"
 	"slices"
 	"sync"
@@ -23,8 +25,8 @@ import (
 
 // Values of SP1's protocol.
 const (
-	assigned, fulfilled, unfulfillable = 2, 3, 4 // the status of a request
-	reservedCapacity, auction          = 2, 3    // its strategy
+	requested, assigned, fulfilled, unfulfillable = 1, 2, 3, 4 // the status of a request
+	reservedCapacity, auction                     = 2, 3       // its strategy
 )
 
 // network stands in for SP1's prover network. A proof costs a base fee of 2 PROVE, and 1 wei for a unit of gas.
@@ -37,9 +39,16 @@ type network struct {
 	requests []request // a request's id is its index, in each of 32 bytes
 	listed   bool      // whether the account's requests can be found
 	denials  int       // further status calls that fail
+	fates    []uint64  // the statuses of the next requests; those after them are fulfilled
+	broke    bool      // whether the account cannot pay
 }
 
-type request struct{ strategy, cycles, status uint64 }
+type request struct {
+	strategy, cycles, status uint64
+	bidder                   string // the first one on its whitelist
+}
+
+const reliableProver = "a prover's 20 bytes."
 
 // startNetwork starts a network that answers each request with the same artifact.
 func startNetwork(t *testing.T, artifact []byte) *network {
@@ -79,15 +88,29 @@ func (n *network) answer(method string, in []byte) ([]byte, error) {
 	case "GetProofRequestParams":
 		address := string(make([]byte, 20))
 		return encode(fields{2: address, 3: address, 4: address, 5: "1", 6: "2000000000000000000", 7: address}), nil
-	case "GetProgram", "GetNonce", "GetProversByUptime":
+	case "GetProgram", "GetNonce":
 		return nil, nil
+	case "GetProversByUptime":
+		if onlyReliable := field(in, 1); onlyReliable != nil {
+			return encode(fields{1: reliableProver}), nil
+		}
+		return nil, nil
+	case "CancelRequest":
+		n.requests[len(n.requests)-1].status = unfulfillable
+		return encode(fields{1: id(0)}), nil
 	case "CreateArtifact":
 		return encode(fields{1: "input", 2: n.storage}), nil
 	case "RequestProof":
-		body := field(in, 3)
+		if n.broke {
+			return nil, status.Error(codes.FailedPrecondition, "insufficient balance")
+		}
+		body, fate := field(in, 3), uint64(fulfilled)
+		if len(n.fates) > 0 {
+			fate, n.fates = n.fates[0], n.fates[1:]
+		}
 		strategy, _ := protowire.ConsumeVarint(field(body, 5))
 		cycles, _ := protowire.ConsumeVarint(field(body, 8))
-		n.requests = append(n.requests, request{strategy, cycles, fulfilled})
+		n.requests = append(n.requests, request{strategy, cycles, fate, string(field(body, 11))})
 		return encode(fields{1: id(0), 2: string(encode(fields{1: id(len(n.requests) - 1)}))}), nil
 	case "GetFilteredProofRequests":
 		list := encode(fields{1: string(encode(fields{1: id(99), 9: uint64(1), 11: uint64(assigned)}))}) // another job's
@@ -204,4 +227,44 @@ func TestNetworkIsPaidOnce(t *testing.T) {
 	gets("on another machine", line+" --requests "+t.TempDir(), auction)
 	n.with(func() { n.requests[0].status = unfulfillable })
 	gets("after the request failed", "groth16 SP1_PROVER=reserved"+n.env+account+here, auction, reservedCapacity)
+}
+
+// A request without a prover goes to a second auction. Only a job that provers took and did not finish is a failure.
+func TestNetworkFailures(t *testing.T) {
+	r := newRig(t, 1)
+	input, journal := r.batch(1)
+	public, err := hex.DecodeString(journal)
+	must(t, err)
+	artifact := bincode(bincode(groth16Artifact(3, []byte("selector and proof")), string(public)), "v6.1.0")
+	const proved, failed, unavailable = 0, 1, 75
+	for _, c := range []struct {
+		name, limit string
+		broke       bool
+		fates       []uint64
+		status      int
+		bidders     []string
+	}{
+		{"nobody bids", "3", false, []uint64{requested}, proved, []string{"", reliableProver}},
+		{"no reliable prover bids", "3", false, []uint64{unfulfillable, requested}, unavailable, []string{"", reliableProver}},
+		{"two provers give up", "3", false, []uint64{unfulfillable, unfulfillable}, failed, []string{"", reliableProver}},
+		{"the account is empty", "3", true, nil, unavailable, nil},
+		{"the base fee is too high", "1", false, nil, unavailable, nil},
+		{"a smaller job would be cheap enough", "2", false, nil, failed, nil},
+	} {
+		n := startNetwork(t, artifact)
+		n.with(func() { n.broke, n.fates = c.broke, c.fates })
+		_, _, err = r.run("groth16 SP1_PROVER=network --max-cost "+c.limit+" --requests "+t.TempDir()+n.env+account, input)
+		got := proved
+		if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+			got = exit.ExitCode()
+		} else {
+			must(t, err)
+		}
+		n.with(func() {
+			same := slices.EqualFunc(n.requests, c.bidders, func(r request, bidder string) bool { return r.bidder == bidder })
+			if got != c.status || !same {
+				t.Errorf("%s: exit status %d after the requests %+v", c.name, got, n.requests)
+			}
+		})
+	}
 }

@@ -28,6 +28,9 @@ use std::path::PathBuf;
 use std::process::{Command, ExitCode};
 use std::{env, fs, io};
 
+/// Tells the worker that the failure is not the job's: EX_TEMPFAIL of sysexits.h.
+const EXIT_UNAVAILABLE: u8 = 75;
+
 /// Proves Holdfast's program with the SP1 zkVM. Reads the input of a batch or range, or an earlier mode's result, from
 /// standard input.
 #[derive(Parser)]
@@ -97,7 +100,7 @@ fn main() -> ExitCode {
         }
         Err(error) => {
             eprintln!("prover-sp1: {error:#}");
-            ExitCode::FAILURE
+            if error.is::<network::Unavailable>() { ExitCode::from(EXIT_UNAVAILABLE) } else { ExitCode::FAILURE }
         }
     }
 }
