@@ -24,6 +24,8 @@ const (
 	changeAge = 24 * time.Hour
 	// changeOverlap is how many blocks each poll reads again, because an endpoint's logs may trail its blocks.
 	changeOverlap = 4
+	// eventsEvery is after how many blocks the events of an idle contract are read, on a chain with slots.
+	eventsEvery = 4
 	// MaxReorg is a number of blocks beyond which L1 is final: four of Ethereum's epochs.
 	MaxReorg = 128
 	// maxChanges bounds the list. The newest ones stay.
@@ -40,6 +42,7 @@ type ChangeWatch struct {
 	known   watched
 	saved   watched // Head and Changes, as the file has them
 	running bool    // all controls were compared since the start
+	state   State   // of the contract, when the events were last read and the controls compared
 }
 
 // watched is what a watch knows, and the content of its file.
@@ -100,8 +103,14 @@ func (w *ChangeWatch) Poll(ctx context.Context) {
 			err = w.begin(ctx, seen.Block)
 		}
 	}
-	if err == nil && seen.Block.Number >= k.Head.Number { // the state is compared even if no endpoint serves the logs
-		err = errors.Join(w.readNew(ctx, seen.Block), w.compare(ctx, seen), w.readOld(ctx))
+	if err == nil && seen.Block.Number >= k.Head.Number {
+		if !w.mayRest(seen) { // the state is compared even if no endpoint serves the logs
+			w.state = seen.State
+			if err = errors.Join(w.readNew(ctx, seen.Block), w.compare(ctx, seen)); err != nil {
+				w.state = State{} // a failure is tried again, and reported, at every poll
+			}
+		}
+		err = errors.Join(err, w.readOld(ctx))
 	}
 	nowMs := k.BeganMs
 	if w.path == "" {
@@ -113,6 +122,13 @@ func (w *ChangeWatch) Poll(ctx context.Context) {
 	slices.SortStableFunc(k.Changes, func(a, b Change) int { return cmp.Compare(a.Block, b.Block) })
 	k.Changes = k.Changes[max(0, len(k.Changes)-maxChanges):]
 	w.result.Store(&changeList{slices.Clone(k.Changes), paused, errors.Join(err, w.save())})
+}
+
+// mayRest reports whether the newest events can wait for a few blocks. A role that has changed is in the state, so it
+// never waits.
+func (w *ChangeWatch) mayRest(seen Inspection) bool {
+	return w.running && seen.State == w.state && w.contract.client.slot(seen.Block) > 0 &&
+		seen.Block.Number < w.known.Head.Number+eventsEvery
 }
 
 // save writes the file if the changes are others, and now and then for the progress alone.

@@ -411,7 +411,7 @@ func (f *Follower) newBlocks(ctx context.Context, ancestor cursor.BlockRef, head
 
 // finalityEvery is after how many blocks the finality tags of a chain with slots are read again. On Ethereum they move
 // once in 32.
-const finalityEvery = 4
+const finalityEvery = 8
 
 // finality returns the safe and the finalized block of head's branch.
 func (f *Follower) finality(

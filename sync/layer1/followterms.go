@@ -43,12 +43,32 @@ func (c *Contract) CheckNotFrozen(ctx context.Context) error {
 	return err
 }
 
+// mayBeFrozen reports whether the queue may have an entry that no verified batch has consumed. A freeze needs one.
+func (s *State) mayBeFrozen() bool {
+	return s.LastVerified < s.LastCommitted || s.InboxConsumed < s.InboxLength
+}
+
+// frozen reports whether the contract is frozen at a view. For an idle contract, the state that all readers share tells.
+func (c *Contract) frozen(ctx context.Context, at Tag) (bool, error) {
+	seen, err := c.Inspect(ctx, 0, at)
+	if err != nil || !seen.State.mayBeFrozen() {
+		return false, err
+	}
+	terms, err := c.Terms(ctx, at)
+	return terms.Frozen, err
+}
+
 // recordContract records the contract's terms at the follow point, and with them a freeze.
 func (f *Follower) recordContract(ctx context.Context) error {
 	cur := f.cursors()
 	head := cur.Follow().Latest
 	if f.version1 {
 		return nil
+	}
+	if was := cur.Contract(); was.Version != 0 && !was.Frozen { // only a freeze changes the terms
+		if frozen, err := f.contract.frozen(ctx, ViewOf(head)); err == nil && !frozen {
+			return nil
+		}
 	}
 	now, err := f.contract.Record(ctx, ViewOf(head))
 	switch {

@@ -24,6 +24,9 @@ const (
 	// A chain has slots if its last steadyBlocks blocks came at one interval, from minSlot to maxSlot.
 	steadyBlocks     = 3
 	minSlot, maxSlot = 4 * time.Second, 13 * time.Second
+	// On such a chain the client looks for a block when one is due, and then at intervals of betweenLooks. Each time that
+	// its first look succeeds, the next one is due lookEarlier sooner, so most blocks cost one look.
+	betweenLooks, lookEarlier = time.Second, 200 * time.Millisecond
 	// oldHead is the age from which a head suggests that its endpoint is stuck.
 	oldHead = 2 * time.Minute
 )
@@ -59,7 +62,7 @@ func older(a, b cursor.BlockRef) bool {
 func (c *Client) Head(ctx context.Context, after cursor.BlockRef) (head Block, err error) {
 	h := &c.heads
 	h.mu.Lock()
-	last, resting := h.newest, !h.due.IsZero() && (time.Now().Before(h.due) || time.Since(h.asked) < time.Second)
+	last, resting := h.newest, !h.due.IsZero() && (time.Now().Before(h.due) || time.Since(h.asked) < betweenLooks)
 	h.mu.Unlock()
 	floor := last.Ref()
 	if older(floor, after) {
@@ -95,7 +98,7 @@ func (c *Client) Head(ctx context.Context, after cursor.BlockRef) (head Block, e
 func (h *heads) note(last, head Block, slot time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	switch early := h.due.Add(-time.Second); {
+	switch early := h.due.Add(-lookEarlier); {
 	case head.Hash == h.newest.Hash:
 	case last.Hash != h.newest.Hash && older(head.Ref(), h.newest.Ref()):
 		return // a concurrent call has found a newer one
@@ -104,7 +107,7 @@ func (h *heads) note(last, head Block, slot time.Duration) {
 	case early.After(h.asked) && early.Before(time.Now()): // it was there at the first look, so look earlier next time
 		h.due = early.Add(slot)
 	default: // it appeared after the last look
-		h.due = h.asked.Add(slot)
+		h.due = h.asked.Add(betweenLooks + slot)
 	}
 	h.newest, h.asked = head, time.Now()
 }

@@ -190,7 +190,7 @@ func TestHeadWaitsForASlowQuorum(t *testing.T) {
 	})
 }
 
-// However many callers poll, the client asks a few times in a slot, and sees each block at the first poll after it.
+// However many callers poll, the client asks about once in a slot, and sees each block at the first poll after it.
 func TestHeadRestsBetweenSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, client := newSlotChain(t, 1, 1, 1)
@@ -202,7 +202,7 @@ func TestHeadRestsBetweenSlots(t *testing.T) {
 				}
 			}
 		}
-		if s.asked > 300 {
+		if s.asked > 54+120 { // every call asks until three slots have shown the interval
 			t.Errorf("%d requests in 100 slots", s.asked)
 		}
 	})

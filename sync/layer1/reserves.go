@@ -57,8 +57,7 @@ func (r *Reserve) Payable() uint64 {
 // frozen.
 func (c *Contract) Reserves(ctx context.Context, at Block) (reserves []Reserve, frozen bool, err error) {
 	tag := at.View()
-	terms, err := c.Terms(ctx, tag)
-	if err != nil {
+	if frozen, err = c.frozen(ctx, tag); err != nil {
 		return nil, false, err
 	}
 	listings, err := c.Listings(ctx, at)
@@ -72,7 +71,7 @@ func (c *Contract) Reserves(ctx context.Context, at Block) (reserves []Reserve, 
 		r := &reserves[i]
 		r.Listing = listings[i]
 		tokens.Go(func() (failed error) {
-			if r.Err = c.readToken(ctx, r, tag); terms.Frozen {
+			if r.Err = c.readToken(ctx, r, tag); frozen {
 				r.Released, failed = c.Released(ctx, r.Asset, tag)
 			}
 			return failed
@@ -81,7 +80,7 @@ func (c *Contract) Reserves(ctx context.Context, at Block) (reserves []Reserve, 
 	if err = tokens.Wait(); err != nil {
 		return nil, false, fmt.Errorf("read the contract's balances: %w", err)
 	}
-	return reserves, terms.Frozen, nil
+	return reserves, frozen, nil
 }
 
 func (c *Contract) readToken(ctx context.Context, r *Reserve, at Tag) (err error) {
