@@ -59,9 +59,15 @@ func (e *AnswerError) rateLimited() bool {
 	return e.Code == codeLimitExceeded && !containsAny(e.Message, "range", "result", "block", "gas", "log", "size")
 }
 
-// reverted says whether the node executed a call, and the call reverted.
+// reverted says whether the node executed a call, and the call reverted. Nethermind says only "VM execution error". With
+// more text after them, the same words are ethrex's for faults of its own.
 func (e *AnswerError) reverted() bool {
-	return e.Code == codeReverted || containsAny(e.Message, "revert", "vmexecutionerror")
+	return e.Code == codeReverted || containsAny(e.Message, "revert") || normalize(e.Message) == "vmexecutionerror"
+}
+
+// refusesContractSender says whether an endpoint, like ethrex, simulates no call from a contract (EIP-3607).
+func refusesContractSender(err error) bool {
+	return err != nil && containsAny(err.Error(), "shouldntbeacontract", "sendernotaneoa")
 }
 
 // unhealthy says whether the endpoint has trouble of its own or refuses our key, so that another one may answer the same

@@ -106,6 +106,8 @@ func (c *Contract) blocked(ctx context.Context, t *Token, at Tag) (bool, error) 
 		out, err := c.client.execute(ctx, callArgs{From: &from, To: &token, Data: data, Gas: tokenGas}, at)
 		switch {
 		case failedInEVM(err):
+		case refusesContractSender(err): // the balance is still compared
+			return false, nil
 		case err != nil:
 			return false, fmt.Errorf("simulate a transfer of token %x: %w", t.Address, err)
 		case len(out) == 0 || len(out) >= 32 && common.Hash(out[:32]) == common.Hash{31: 1}: // the contract's own rule
@@ -117,11 +119,16 @@ func (c *Contract) blocked(ctx context.Context, t *Token, at Tag) (bool, error) 
 
 // HasCode reports whether a contract is deployed at an address.
 func (c *Client) HasCode(ctx context.Context, address [20]byte, at Tag) (bool, error) {
+	code, err := c.code(ctx, address, at)
+	return len(code) > 0, err
+}
+
+func (c *Client) code(ctx context.Context, address [20]byte, at Tag) ([]byte, error) {
 	code, err := stated[hexutil.Bytes](ctx, c, "eth_getCode", common.Address(address), at)
 	if err != nil {
-		return false, fmt.Errorf("read the code at %x: %w", address, err)
+		return nil, fmt.Errorf("read the code at %x: %w", address, err)
 	}
-	return len(code) > 0, nil
+	return code, nil
 }
 
 // Claimed reports for each of these withdrawals whether it is paid. It sends one request for ClaimsPerCall of them.

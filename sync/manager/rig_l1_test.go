@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 )
@@ -173,5 +174,8 @@ func (r *rig) reorgAndStall(block uint64) {
 	r.chain.Stall(true) // no block comes between Head and Reorg
 	deep := r.chain.Head().Number - block + 1
 	_, err := r.chain.Reorg(deep, int(deep)+1)
+	if errors.Is(err, counterpart.ErrCannot) { // ethrex never leaves a finalized block
+		r.t.Skip(err)
+	}
 	r.check(err)
 }
