@@ -2,6 +2,8 @@ package solvency_test
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -13,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 	"github.com/holdfast-rollup/holdfast/sync/solvency"
@@ -95,6 +98,14 @@ func TestDepositReturnedUnderAnUnlistedAsset(t *testing.T) {
 	w.expect(9, "shortfall: 40 (0) of 0", "held under another id")
 }
 
+// A surplus of one asset is no sign that the money of another was diverted, unless that one was withdrawn.
+func TestSurplusBlamesNoOtherAsset(t *testing.T) {
+	w := newWorld(t, 1)
+	w.seal(command.Transition{Kind: command.RegisterAsset, Asset: 3, Decimals: 6, Address: [20]byte{3}}, imported(3, 40))
+	w.fund(ether, 1)
+	w.expect(3, "unmatched: 40 (0) of 0", "does not list it")
+}
+
 // An asset that is never listed fails no check, and hides no shortfall of a listed one.
 func TestUnlistedAssetIsAWarning(t *testing.T) {
 	w := newWorld(t, 1)
@@ -137,6 +148,26 @@ func TestTokenLosesOrBlocksMoney(t *testing.T) {
 	w.expect(coin, "shortfall: 500 (500) of 0", "refuses the contract's transfers")
 }
 
+// ethrex puts its own troubles under the words with which Nethermind reports a revert.
+func TestNodesFaultIsNoShortfall(t *testing.T) {
+	w := newWorld(t, 1)
+	w.seal(w.deposit(coin, 500))
+	for _, c := range []struct{ message, want, detail string }{
+		{"Vm execution error: Invalid Transaction: Sender account 0x01 shouldn't be a contract", "solvent: 500 (500) of 500", ""},
+		{"Vm execution error: DB error: disk failure", "unknown: 500 (500) of 500", "disk failure"},
+		{"VM execution error", "shortfall: 500 (500) of 0", "refuses"},
+	} {
+		w.endpoint.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
+			if q.Method == "eth_call" && strings.Contains(string(q.Params[0]), `"0xa9059cbb`) { // transfer
+				return quirk.Error(-32015, c.message)
+			}
+			return nil
+		}))
+		w.monitor = w.restart()
+		w.expect(coin, c.want, c.detail)
+	}
+}
+
 func TestRegistriesAreCompared(t *testing.T) {
 	w := newWorld(t, 1)
 	register := func(id uint32, token [20]byte, decimals uint8) command.Transition {
@@ -159,6 +190,7 @@ func TestRegistriesAreCompared(t *testing.T) {
 
 	for want, asset := range map[string]state.Asset{
 		"":                             {Token: fifth, Decimals: 2},
+		"8: ":                          {Token: fifth, Decimals: 6},
 		"there is no code":             {Token: [20]byte{0xcc}},
 		"the token has only 6":         {Token: fifth, Decimals: 7},
 		"lists this token as asset 1":  {Decimals: 9},
@@ -166,8 +198,8 @@ func TestRegistriesAreCompared(t *testing.T) {
 		"3: the contract lists token ": {Token: fifth, Decimals: 6},
 	} {
 		id := uint32(9)
-		if rest, ok := strings.CutPrefix(want, "3: "); ok {
-			id, want = 3, rest
+		if digit, rest, ok := strings.Cut(want, ": "); ok {
+			id, want = uint32(digit[0]-'0'), rest
 		}
 		problems, err := w.monitor.CheckAsset(t.Context(), id, asset)
 		if err != nil || len(problems) != min(len(want), 1) || !strings.Contains(strings.Join(problems, ""), want) {
@@ -417,6 +449,53 @@ func TestChangesOfRolesAndPrograms(t *testing.T) {
 	_, err := w.chain.Mine(1)
 	w.check(err)
 	expect(0, "")
+}
+
+// On a chain with slots, the events of an idle contract are read once in four blocks, and a new role holder at once.
+func TestChangesOfAnIdleContract(t *testing.T) {
+	const slot = 12
+	if !simtime.Active() {
+		t.Skip("it waits for ten slots")
+	}
+	w := newWorld(t, 2)
+	w.endpoint.With(quirk.Edited("eth_getBlockByNumber", func(_ quirk.Request, result []byte) []byte {
+		var b map[string]any
+		if json.Unmarshal(result, &b) != nil || b == nil {
+			return result
+		}
+		number, _ := strconv.ParseUint(b["number"].(string), 0, 64)
+		b["timestamp"] = fmt.Sprintf("%#x", 2_000_000_000+number*slot)
+		result, _ = json.Marshal(b) // it came from JSON
+		return result
+	}))
+	watch := layer1.NewChangeWatch(layer1.NewContract(w.dial(w.endpoint.URL), w.bank.Address()))
+	block := func(orders ...layer1.Order) (changes int) {
+		if time.Sleep((slot + 2) * time.Second); len(orders) > 0 {
+			w.send(orders[0])
+		} else {
+			_, err := w.chain.Mine(1)
+			w.check(err)
+		}
+		watch.Poll(t.Context())
+		recent, err := watch.Recent(0)
+		w.check(err)
+		return len(recent)
+	}
+	for range 4 {
+		block()
+	}
+	me, asked := w.owner.Address(), w.endpoint.Asked("eth_getLogs")
+	block(w.bank.OfferOwnershipOrder([20]byte{6}))
+	block()
+	block()
+	if changes, more := block(), w.endpoint.Asked("eth_getLogs")-asked; changes != 1 || more != 1 {
+		t.Errorf("%d changes after four blocks, and %d requests for logs", changes, more)
+	}
+	for i := range 2 { // in one of these blocks the events were not due
+		if changes := block(w.bank.RolesOrder([20]byte{6, byte(i)}, w.prover.Address(), me)); changes != 2+i {
+			t.Errorf("%d changes after %d new submitters", changes, i+1)
+		}
+	}
 }
 
 // twoDaysLater moves the time of one block.

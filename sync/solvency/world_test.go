@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"math/big"
 	"os"
 	"slices"
@@ -45,6 +46,7 @@ type rollup struct {
 	tree    *tree.Tree
 	batches []sealed // batch 0 is the empty state
 	views   int      // how many were opened
+	oldest  uint64   // the states of earlier batches are not kept
 }
 
 func (r *rollup) Position() fsm.Position { return fsm.Position{Batch: uint64(len(r.batches) - 1)} }
@@ -59,6 +61,9 @@ func (r *rollup) SealedHeader(n uint64) (*fsm.SealedBatch, error) {
 func (r *rollup) View(n uint64) (*tree.View, error) {
 	if n >= uint64(len(r.batches)) {
 		return nil, fsm.ErrUnknownBatch
+	}
+	if n < r.oldest {
+		return nil, fsm.ErrVersionReleased
 	}
 	r.views++
 	return r.tree.View(r.batches[n].version)
@@ -77,6 +82,8 @@ type world struct {
 	monitor       *solvency.Monitor
 	open          []command.Transition // of the next batch
 	followed      uint64               // the newest block that the leader is said to have seen
+	comparisons   int                  // that the monitors have begun
+	log           strings.Builder      // of the monitors
 }
 
 // newWorld returns a world in which both sides have ether and the coin. Contract and program have the same version.
@@ -147,7 +154,8 @@ func (w *world) dial(url string) *layer1.Client {
 func (w *world) restart() *solvency.Monitor {
 	return solvency.NewMonitor(solvency.Config{
 		Rollup: w.rollup, Client: w.dial(w.endpoint.URL), Contract: w.bank.Address(),
-		Followed: func() uint64 { return w.followed },
+		Followed: func() uint64 { w.comparisons++; return w.followed },
+		Logger:   slog.New(slog.NewTextHandler(&w.log, nil)),
 		Unregistered: func(_ context.Context, asset uint32) bool {
 			return !slices.ContainsFunc(w.open, func(t command.Transition) bool { return t.Asset == asset })
 		},
