@@ -107,6 +107,33 @@ func (f *forwarder) toLeader(ctx context.Context) (context.Context, *grpc.Client
 	return ctx, conn, nil
 }
 
+// leaderCheck is how often a forwarded submission that is still open looks who leads.
+const leaderCheck = 50 * time.Millisecond
+
+// whileLeads returns a context for forwarded submissions, which ends once another replica has led at two checks. A former
+// leader that still runs has answered by then. One that has lost power never answers, and its connection fails only after
+// 25 seconds. The caller learns that the outcome is unknown; a session or a key makes it safe to repeat the submission.
+func (f *forwarder) whileLeads(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	first, _ := f.cluster.Leader()
+	slow := time.AfterFunc(leaderCheck, func() {
+		for replaced := false; ; {
+			now, _ := f.cluster.Leader()
+			if other := now != "" && now != first; other && replaced {
+				cancel()
+			} else {
+				replaced = other
+			}
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(leaderCheck):
+			}
+		}
+	})
+	return ctx, func() { slow.Stop(); cancel() }
+}
+
 // leaderConn returns an identity's connection to the leader, if another replica leads.
 func (f *forwarder) leaderConn(who string) (*grpc.ClientConn, error) {
 	id, addr := f.cluster.Leader()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -134,6 +135,53 @@ func TestForwardedCallIsNotForwardedAgain(t *testing.T) {
 	again := metadata.NewIncomingContext(t.Context(), metadata.Pairs(forwardedKey, "n3"))
 	if _, _, err := s.forwarder.toLeader(again); reasonOf(err) != wire.ReasonNotLeader {
 		t.Errorf("the second time: %v", err)
+	}
+	if err := s.forwarder.close(); err != nil {
+		t.Error(err)
+	}
+}
+
+// frozenLeader takes a submission and never answers it. Meanwhile another replica is elected.
+type frozenLeader struct {
+	pb.UnimplementedSequencerServiceServer
+	address  string
+	replaced atomic.Bool
+}
+
+func (l *frozenLeader) Leader() (string, string) {
+	if l.replaced.Load() {
+		return "n3", "127.0.0.1:1"
+	}
+	return "n2", l.address
+}
+
+// frozenCluster is the view of its follower.
+type frozenCluster struct {
+	followerOnly
+	leader *frozenLeader
+}
+
+func (c frozenCluster) Leader() (string, string) { return c.leader.Leader() }
+
+func (l *frozenLeader) SubmitOne(ctx context.Context, _ *pb.SubmitOneRequest) (*pb.SubmitOneResponse, error) {
+	l.replaced.Store(true)
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func TestForwardedSubmissionEndsWithItsLeader(t *testing.T) {
+	frozen, leader := &frozenLeader{}, grpc.NewServer()
+	pb.RegisterSequencerServiceServer(leader, frozen)
+	frozen.address = serveOnLoopback(t, leader)
+	s, err := New(Config{NodeID: "n1", Cluster: frozenCluster{leader: frozen}, Machine: fsm.New(fsm.Config{NodeID: "n1"})})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	_, err = (&sequencerService{Server: s}).forwardOne(ctx, &wire.Raw{1 << 3, 1})
+	if _, unknown := errors.AsType[*cluster.UnknownOutcomeError](err); !unknown || ctx.Err() != nil || !frozen.replaced.Load() {
+		t.Errorf("%v; the caller's deadline: %v", err, ctx.Err())
 	}
 	if err := s.forwarder.close(); err != nil {
 		t.Error(err)

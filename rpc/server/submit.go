@@ -77,6 +77,8 @@ func (q *sequencerService) submitOne(ctx context.Context, raw *wire.Raw) (*wire.
 
 // forwardOne passes a SubmitOne on to the leader, in its encoded form.
 func (q *sequencerService) forwardOne(ctx context.Context, raw *wire.Raw) (*wire.Raw, error) {
+	ctx, cancel := q.forwarder.whileLeads(ctx)
+	defer cancel()
 	ctx, conn, err := q.forwarder.toLeader(ctx)
 	if err != nil {
 		return nil, err

@@ -45,7 +45,12 @@ func (q *sequencerService) SubmitOnce(
 	if q.cfg.Cluster.IsLeader() {
 		resp, err = q.onceOnLeader(ctx, req.GetKey(), req.GetLineage(), one)
 	} else {
-		resp, err = forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce, req)
+		led, cancel := q.forwarder.whileLeads(ctx)
+		defer cancel()
+		if head := req.GetWaitFor(); head != pb.Head_HEAD_UNSPECIFIED && head != pb.Head_HEAD_APPLIED {
+			led = ctx // a former leader finishes that wait, and a caller over HTTP may not repeat it
+		}
+		resp, err = forward(led, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce, req)
 	}
 	if resp.GetReceipt().GetStatus() == pb.ReceiptStatus_RECEIPT_STATUS_CONFLICT &&
 		len(metadata.ValueFromIncomingContext(ctx, wire.HeaderRefuseReusedKey)) > 0 {

@@ -174,7 +174,7 @@ func receiveGroups(ctx context.Context, stream grpc.ServerStream, p protocol, wi
 
 // forwardStream connects a stream that came to a follower with a stream to the leader.
 func (q *sequencerService) forwardStream(stream grpc.ServerStream) error {
-	ctx, cancel := context.WithCancel(stream.Context())
+	ctx, cancel := q.forwarder.whileLeads(stream.Context())
 	defer cancel()
 	fctx, conn, err := q.forwarder.toLeader(ctx)
 	if err != nil {
