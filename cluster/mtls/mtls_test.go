@@ -250,6 +250,26 @@ func TestConnectionEndsWithItsCertificate(t *testing.T) {
 	})
 }
 
+func TestStatusHasEveryExpiry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, own := authority(t), t.TempDir()
+		issue(t, a, own, node("n1"), 30*time.Minute)
+		server := open(t, own)
+		for id, life := range map[mtls.Identity]time.Duration{
+			node("n2"): time.Minute, client("alice"): 5 * time.Minute, client("bob"): 9 * time.Minute,
+		} {
+			dir := t.TempDir()
+			issue(t, a, dir, id, life)
+			meet(t, server, open(t, dir), mtls.IsAnyone, mtls.IsAnyNode)
+		}
+		s := server.Status()
+		if time.Until(s.NotAfter) != 30*time.Minute || time.Until(s.AuthorityNotAfter) != time.Hour ||
+			time.Until(s.ClientsNotAfter) != 5*time.Minute {
+			t.Errorf("%+v at %v", s, time.Now())
+		}
+	})
+}
+
 func TestReload(t *testing.T) {
 	a := authority(t)
 	dir := t.TempDir()

@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -37,6 +38,7 @@ type material struct {
 	cert        tls.Certificate
 	authorities *x509.CertPool
 	identity    Identity
+	chainEnds   time.Time // when the first authority of cert's chain expires
 }
 
 // Store holds credentials and every connection that was opened with them.
@@ -57,6 +59,10 @@ type Status struct {
 	Reloads  uint64    // how often new material was taken
 	// Failure says why the files as they are now are not in use; nil if they are.
 	Failure error
+	// AuthorityNotAfter is when the first authority in the chain of the certificate expires.
+	AuthorityNotAfter time.Time
+	// ClientsNotAfter is when the first certificate of a connected client expires; zero without clients.
+	ClientsNotAfter time.Time
 }
 
 // Open reads the credentials in dir.
@@ -83,7 +89,13 @@ func (s *Store) Status() Status {
 	m := s.current.Load()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return Status{NotAfter: m.cert.Leaf.NotAfter, Reloads: s.reloads, Failure: s.failure}
+	status := Status{NotAfter: m.cert.Leaf.NotAfter, AuthorityNotAfter: m.chainEnds, Reloads: s.reloads, Failure: s.failure}
+	for c := range s.conns {
+		if first := &status.ClientsNotAfter; c.peer.Kind != Node && (first.IsZero() || c.peer.NotAfter.Before(*first)) {
+			*first = c.peer.NotAfter
+		}
+	}
+	return status
 }
 
 // Watch looks at the files every interval until ctx ends. It reports changes in
@@ -204,6 +216,13 @@ func (f files) load() (*material, error) {
 			return nil, fmt.Errorf("%w: %s is not valid under %s: %w", ErrMaterial, CertificateFile, AuthorityFile, err)
 		}
 	}
+	verified, _ := m.verify(chain, usages[0]) // as above
+	for _, c := range verified {              // a renewed authority gives a further chain, and the longest one counts
+		first := slices.MinFunc(c[min(1, len(c)-1):], func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+		if first.NotAfter.After(m.chainEnds) {
+			m.chainEnds = first.NotAfter
+		}
+	}
 	return m, nil
 }
 
@@ -234,18 +253,24 @@ func Authorities(bundle []byte) ([]*x509.Certificate, error) {
 	return out, nil
 }
 
+// verify returns the chains that lead from a certificate to an authority.
+func (m *material) verify(certs []*x509.Certificate, usage x509.ExtKeyUsage) ([][]*x509.Certificate, error) {
+	intermediates := x509.NewCertPool()
+	for _, c := range certs[1:] {
+		intermediates.AddCert(c)
+	}
+	return certs[0].Verify(x509.VerifyOptions{
+		Roots: m.authorities, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{usage},
+	})
+}
+
 // chain verifies the certificates that a peer showed, and returns the peer.
 func (m *material) chain(certs []*x509.Certificate, usage x509.ExtKeyUsage) (Peer, error) {
 	if len(certs) == 0 {
 		return Peer{}, fmt.Errorf("%w: the peer showed no certificate", ErrIdentity)
 	}
-	intermediates := x509.NewCertPool()
-	for _, c := range certs[1:] {
-		intermediates.AddCert(c)
-	}
 	leaf := certs[0]
-	options := x509.VerifyOptions{Roots: m.authorities, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{usage}}
-	_, err := leaf.Verify(options)
+	_, err := m.verify(certs, usage)
 	if err != nil {
 		return Peer{}, fmt.Errorf("mtls: certificate %q: %w", leaf.Subject, err)
 	}

@@ -16,6 +16,7 @@ recommends: [ca-certificates]
 contents:
   - {src: "${BINARY}", dst: /usr/bin/holdfast, expand: true, file_info: {mode: 0755}}
   - {src: deploy/systemd/holdfast@.service, dst: /usr/lib/systemd/system/holdfast@.service, file_info: {mode: 0644}}
+  - {src: deploy/systemd/holdfast-prover.service, dst: /usr/lib/systemd/system/holdfast-prover.service, file_info: {mode: 0644}}
   - {src: deploy/systemd/sysusers.conf, dst: /usr/lib/sysusers.d/holdfast.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/tmpfiles.conf, dst: /usr/lib/tmpfiles.d/holdfast.conf, file_info: {mode: 0644}}
   - {src: "${PAGES}/", dst: /usr/share/doc/holdfast, expand: true, file_info: {mode: 0644}}

@@ -66,7 +66,8 @@ func (x *examination) certificate(context.Context) []Finding {
 	case c.Problem != nil:
 		return []Finding{wrong(key, issue, "no replica accepts these credentials: %v", c.Problem)}
 	}
-	if _, err = node.OpenCredentials(x.cfg); err != nil { // the certificate is another replica's
+	store, err := node.OpenCredentials(x.cfg)
+	if err != nil { // the certificate is another replica's
 		return []Finding{wrong(key, issue, "%v", err)}
 	}
 	days := int(left / (24 * time.Hour))
@@ -74,6 +75,10 @@ func (x *examination) certificate(context.Context) []Finding {
 		return []Finding{wrong(key, rotate, "the certificate in %s expires in %d days", dir, days)}
 	}
 	out := []Finding{good(key, "the certificate of %s is valid for %d days", c.Identity, days)}
+	if left := time.Until(store.Status().AuthorityNotAfter); left < FewDays*24*time.Hour {
+		out = append(out, note(key, "the certificate's authority expires in %d days, and all connections with it: "+
+			"see deploy/manual/runbooks/HoldfastCertificateExpiring.md", int(left/(24*time.Hour))))
+	}
 	host, _, _ := net.SplitHostPort(x.cfg.HTTP.Bind)
 	if ip := net.ParseIP(host); x.cfg.HTTP.TLS && (ip == nil || !ip.IsUnspecified()) && c.Leaf.VerifyHostname(host) != nil {
 		out = append(out, note("http.tls", "the certificate does not name %s: programs that check the name, "+

@@ -38,6 +38,12 @@ func reloadCredentials(ctx context.Context, s *mtls.Store, cfg *config.Config, l
 
 func (w writer) credentials(s mtls.Status, now time.Time) {
 	w.gauge("tls_certificate_expires_seconds", "Time until this replica's certificate expires.", s.NotAfter.Sub(now).Seconds())
+	w.gauge("tls_authority_expires_seconds", "Time until the authority of this replica's certificate expires.",
+		s.AuthorityNotAfter.Sub(now).Seconds())
+	if !s.ClientsNotAfter.IsZero() {
+		w.gauge("tls_clients_expire_seconds", "Time until the first certificate of a connected client expires.",
+			s.ClientsNotAfter.Sub(now).Seconds())
+	}
 	w.flag("tls_reload_failing", "Whether the files of tls.directory are unusable, so that the replica keeps its old credentials.", s.Failure != nil)
 	w.counter("tls_reloads_total", "How often the replica has loaded new credentials.", s.Reloads)
 }

@@ -38,6 +38,8 @@ func (w writer) proofs(m *manager.Manager, policy string, now time.Time) {
 	w.gauge("proof_queue_age_seconds", "Age of the oldest batch that waits for a proof, as the leader has it; 0 when none waits.", oldest)
 	w.gauge("proof_leases", "Batches that provers hold, as the leader has them.", float64(held))
 	w.gauge("proof_provers", "Provers that the leader has heard of since it leads.", float64(len(s.Provers)))
+	w.gauge("proof_prover_silence_seconds",
+		"Time since a prover last asked the leader for work or reported on it; 0 on the other replicas.", s.Silence.Seconds())
 	for _, x := range []struct {
 		outcome string
 		count   uint64

@@ -141,6 +141,7 @@ type Queue struct {
 
 	mu       sync.Mutex // guards the fields below; only Waiting is called while it is held
 	term     uint64     // 0 while this replica does not lead
+	began    time.Time  // of this term
 	number   uint64     // of the last lease of this term
 	attempts map[key]*attempts
 	byID     map[uint64]*Lease
@@ -161,7 +162,7 @@ func New(config Config) *Queue { return &Queue{config: config.withDefaults()} }
 func (q *Queue) Begin(term uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.term, q.number = term, 0
+	q.term, q.began, q.number = term, time.Now(), 0
 	q.attempts, q.byID = map[key]*attempts{}, map[uint64]*Lease{}
 	q.ends, q.ended, q.recorded = map[uint64]End{}, nil, map[uint64]Job{}
 	q.provers = map[string]*prover{}

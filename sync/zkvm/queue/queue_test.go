@@ -106,6 +106,22 @@ func TestTakeIsIdempotent(t *testing.T) {
 	})
 }
 
+// Both a heartbeat and a request that finds no job end the provers' silence.
+func TestSilence(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBench(t, queue.Config{Lease: time.Hour}, 1)
+		var l queue.Lease
+		for i, sign := range []func(){
+			func() {}, func() { l = b.take("a", 1) }, func() { _, _ = b.Extend(l.ID) }, func() { b.waits("b", 2) },
+		} {
+			sign()
+			if time.Sleep(time.Minute); b.State().Silence != time.Minute {
+				t.Errorf("step %d: %v", i, b.State().Silence)
+			}
+		}
+	})
+}
+
 // Heartbeats extend a lease. Without them it expires, and the job goes to the next prover.
 func TestExpiry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

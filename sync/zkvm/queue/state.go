@@ -45,6 +45,8 @@ type State struct {
 	Totals  Counts        // of this process, over all terms
 	Leases  []Lease       // on the waiting jobs, in their order; a job may have several
 	Grace   time.Duration // for which jobs are still kept for workers that resume them
+	// Silence is the time since a prover last asked for a job or reported on one, or since the term began.
+	Silence time.Duration
 }
 
 // State shows the queue.
@@ -56,7 +58,7 @@ func (q *Queue) State() State {
 	}
 	now := time.Now()
 	jobs := q.sweep(now)
-	s := State{Term: q.term, Totals: q.totals}
+	s := State{Term: q.term, Totals: q.totals, Silence: now.Sub(q.began)}
 	if len(q.inherited) > 0 {
 		s.Grace = q.graceEnd.Sub(now)
 	}
@@ -79,6 +81,7 @@ func (q *Queue) State() State {
 		}
 	}
 	for name, p := range q.provers {
+		s.Silence = min(s.Silence, now.Sub(p.heard))
 		s.Provers = append(s.Provers, Prover{Name: name, Leases: held[name], Backoff: max(0, p.until.Sub(now)), Counts: p.counts})
 	}
 	slices.SortFunc(s.Provers, func(a, b Prover) int { return strings.Compare(a.Name, b.Name) })

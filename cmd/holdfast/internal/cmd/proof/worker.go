@@ -25,7 +25,7 @@ import (
 
 type workerFlags struct {
 	name, prover, exec string
-	sp1Flags           string
+	sp1Flags, http     string
 	sp1, dry           bool
 	parallel, jobs     int
 	timeout            time.Duration
@@ -52,7 +52,8 @@ prints the batch's cost, gives the job back and ends.
                    HOLDFAST_SYSTEM, HOLDFAST_PROGRAM, HOLDFAST_PROGRAM_VERSION,
                    HOLDFAST_PUBLIC_VALUES, HOLDFAST_MAX_PROOF_BYTES
                    (hashes and public values in hexadecimal)
-  exit status      0 with a proof; any other without one is a failure
+  exit status      0 with a proof; 75 if the prover is unavailable, whatever the job;
+                   any other without a proof is a failure
 The program and all its children get SIGTERM when the job is lost or has timed out, and
 SIGKILL 10 s later. The leader counts failures; "holdfast proof queue" shows them.
 
@@ -71,6 +72,7 @@ JSON.`,
 	c.Flags().IntVar(&f.parallel, "parallel", 1, fmt.Sprintf("jobs at a time, 1 to %d", queue.MaxParallel))
 	c.Flags().DurationVar(&f.timeout, "job-timeout", prover.DefaultJobTimeout,
 		"time after which a job's prover is stopped, and has failed")
+	c.Flags().StringVar(&f.http, "http", "", "address to serve Prometheus metrics at, in plaintext (default: none)")
 	c.Flags().IntVar(&f.jobs, "jobs", 0, "number of proofs after which to end (default: never end)")
 	return c
 }
@@ -129,9 +131,17 @@ func runProveWorker(ctx context.Context, a *app.App, f workerFlags) (err error) 
 		return err
 	}
 	defer func() { err = cmp.Or(err, c.Close()) }()
+	count := func(prover.Event) {}
+	if f.http != "" {
+		var stop func() error
+		if count, stop, err = serveMetrics(ctx, f.http); err != nil {
+			return err
+		}
+		defer func() { err = cmp.Or(err, stop()) }()
+	}
 	_, err = prover.Run(ctx, c, prover.Config{
 		Name: f.name, Parallel: f.parallel, Jobs: f.jobs, Prover: p, DryRun: f.dry, Ranges: true, JobTimeout: f.timeout,
-		Report: func(e prover.Event) { printProverEvent(a.Printer, e) },
+		Report: func(e prover.Event) { count(e); printProverEvent(a.Printer, e) },
 	})
 	return err
 }
