@@ -17,12 +17,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/child"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -284,14 +286,59 @@ func (c *cluster) depositAndWithdraw(l *load) (payee func() (int64, error)) {
 	}
 }
 
-// By runbooks/contract-migration.md a new cluster under a new contract continues the old cluster's order book, with
-// every market unchanged. The tokens move to the new contract, and no withdrawal stays unpaid in the old one.
+// By runbooks/contract-migration.md one command moves the tokens and writes the book, under a sequencer's lease and during
+// a forced exit. A withdrawal limit interrupts it.
+func TestContractMigrationByOneCommand(t *testing.T) {
+	skipWithoutRunbooks(t)
+	if release != "" {
+		t.Skip("no release has this form yet")
+	}
+	page := runbook(t, "contract-migration.md", 6)
+	c, l := finalizedCluster(t)
+	exchange := checkModel(t, c.anchoredChain(), l.histories())
+	c.depositAndWithdraw(l)
+	const at = " --config cluster/node1/holdfast.yaml --endpoints 127.0.0.1:7101"
+	c.runBlock([]string{
+		"holdfast account open 77777 " + c.key("leaver", 5) + " --endpoints 127.0.0.1:7101",
+		"holdfast account transfer 95 --asset 100 --from 4294967296 --to 77777 --endpoints 127.0.0.1:7101",
+		"holdfast config set risk.daily_withdrawals.100 10 --endpoints 127.0.0.1:7101",
+	})
+	_, err := c.client.Lead(t.Context(), &pb.LeadRequest{Holder: "core", Mode: pb.CoreMode_CORE_MODE_CHECKED, DurationMs: 600_000})
+	must(t, err)
+	c.runBlock([]string{"holdfast exit request --account 77777 --asset 100 --key-file keys/leaver" + at})
+	if out, failed := c.runLine(page[0][0]); failed == nil || !strings.Contains(out, "run this again") {
+		t.Fatalf("under a withdrawal limit: %v: %s", failed, out)
+	}
+	if out, failed := c.runLine(strings.Replace(page[0][0], "treasury", "trader", 1)); !strings.Contains(out, "sign with "+devAddress(4)) {
+		t.Errorf("by another account: %v: %s", failed, out)
+	}
+	c.operate("config unset risk.daily_withdrawals.100")
+	out := c.runBlock(page[0])
+	c.expectOutput(page[0][0], "swept") // a further run takes nothing more
+	old, err := c.contract.Token(t.Context(), 100, layer1.Latest)
+	must(t, err)
+	next := c.succeed(page[1], page[2])
+	moved, err := next.contract.Token(t.Context(), 100, layer1.Latest)
+	// The exit came before the transfer of that balance, or after it. 5 units are an unclaimed withdrawal.
+	if must(t, err); moved.Held != 900 && moved.Held != 995 || moved.Held+old.Held != 1000 {
+		t.Errorf("the old contract holds %d units, and the new one %d:\n%s", old.Held, moved.Held, out)
+	}
+	next.expectOutput("grep -c '^order,100,4294967296,ask,' book.txt", "1")
+	next.checkBooks(exchange, l)
+	next.checkConsistent()
+}
+
+// With an exported book too, a new cluster under a new contract continues the old cluster's order book, with every market
+// unchanged. The tokens move to the new contract, and no withdrawal stays unpaid in the old one.
 func TestContractMigration(t *testing.T) {
 	skipWithoutRunbooks(t)
 	if before030() {
 		t.Skip("TestContractMigrationWithoutASweep runs this release's page")
 	}
-	page := runbook(t, "contract-migration.md", 5)
+	page := commandBlocks(t, "contract-migration.md")
+	if release == "" {
+		page = slices.Concat(page[3:], page[1:3])
+	}
 	halt, export, sweep, begin, after := page[0], page[1], page[2], page[3], page[4]
 	c, l := finalizedCluster(t)
 	exchange := checkModel(t, c.anchoredChain(), l.histories())

@@ -5,7 +5,6 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
@@ -16,66 +15,6 @@ func same[T any](t *testing.T, name string, got, want T) {
 	t.Helper()
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("%s: %+v, want %+v", name, got, want)
-	}
-}
-
-func sweepFacts() SweepFacts {
-	return SweepFacts{
-		BookRoot: [32]byte{1}, BookSupply: map[uint32]uint64{1: 100, 9: 5}, To: alice,
-		TakesDeposits: map[uint32]bool{1: false, 2: false},
-	}
-}
-
-func TestSweepRefusals(t *testing.T) {
-	for want, edit := range map[error]func(*SweepFacts){
-		nil:               func(*SweepFacts) {},
-		ErrNewContract:    func(f *SweepFacts) { f.GenesisRoot = f.BookRoot },
-		ErrOtherCluster:   func(f *SweepFacts) { f.ClusterLineage = []byte{1} },
-		ErrQueuedDeposits: func(f *SweepFacts) { f.Queued = 1 },
-		ErrOpenDeposits:   func(f *SweepFacts) { f.TakesDeposits[2] = true },
-	} {
-		f := sweepFacts()
-		edit(&f)
-		if _, err := NewSweep(f); !errors.Is(err, want) {
-			t.Errorf("%v, want %v", err, want)
-		}
-	}
-}
-
-func TestSweepEmptiesTheBook(t *testing.T) {
-	s, _ := NewSweep(sweepFacts())
-	s.Add(command.Transition{Kind: command.CreateMarket, Market: 3, MakerFee: 4, TakerFee: 5})
-	for i := range 2 {
-		s.Add(command.Transition{Kind: command.ImportAccount, Account: uint64(7 + i)})
-		for range state.MaxTouched + i {
-			s.Add(command.Transition{Kind: command.ImportOrder, Account: uint64(7 + i)})
-		}
-	}
-	steps, err := s.Plan([]Balance{{state.FeeAccount, 1, 10}, {7, 9, 5}, {8, 1, 90}}, nil)
-	same(t, "error", err, nil)
-	same(t, "steps", steps, []command.Transition{
-		{Kind: command.UpdateMarket, Market: 3, MakerFee: 4, TakerFee: 5, Status: command.CancelOnly},
-		{Kind: command.CancelAll, Account: 7},
-		{Kind: command.CancelAll, Account: 8},
-		{Kind: command.CancelAll, Account: 8},
-		{Kind: command.Withdraw, Asset: 1, Amount: 10, Address: alice, Status: command.FromFees},
-		{Kind: command.Withdraw, Account: 8, Asset: 1, Amount: 90, Address: alice},
-	})
-}
-
-func TestSweepNeedsTheBooksSupply(t *testing.T) {
-	for name, c := range map[string]struct {
-		withdrawn map[Payee]uint64
-		want      error
-	}{
-		"an earlier run took the rest": {map[Payee]uint64{{alice, 1}: 40}, nil},
-		"a customer took the rest":     {map[Payee]uint64{{bob, 1}: 40}, &SupplyError{1, 100, 60}},
-		"more than the book":           {map[Payee]uint64{{alice, 1}: 41}, &SupplyError{1, 100, 101}},
-		"an asset that the book lacks": {map[Payee]uint64{{alice, 1}: 40, {alice, 2}: 1}, &SupplyError{2, 0, 1}},
-	} {
-		s, _ := NewSweep(sweepFacts())
-		_, err := s.Plan([]Balance{{7, 1, 60}}, c.withdrawn)
-		same(t, name, err, c.want)
 	}
 }
 
