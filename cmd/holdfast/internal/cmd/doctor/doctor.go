@@ -24,6 +24,7 @@ type doctorReport struct {
 func New(a *app.App) *cobra.Command {
 	var flags cli.ConfigFlags
 	var production bool
+	var bundlePath string
 	c := &cobra.Command{
 		Use: "doctor", Short: "Check a replica's machine, configuration and peers", Args: cli.NoArgs,
 		Annotations: cli.Traits(cli.OnlyReads),
@@ -57,7 +58,12 @@ or with --credentials.`,
 				}
 			}
 			r.Well = faults == 0
-			if err = a.Print(r, func(w io.Writer) { doctorTable(w, r) }); err != nil || r.Well {
+			if err = a.Print(r, func(w io.Writer) { doctorTable(w, r) }); err == nil && bundlePath != "" {
+				if err = writeBundle(cmd.Context(), a, bundlePath, cfg, r); err != nil {
+					return fmt.Errorf("--bundle: %w", err)
+				}
+			}
+			if err != nil || r.Well {
 				return err
 			}
 			return &exitcode.Error{
@@ -68,6 +74,8 @@ or with --credentials.`,
 	}
 	flags.Add(c)
 	c.Flags().BoolVar(&production, "production", false, "count what is lacking for a real chain as a fault, on any chain")
+	c.Flags().StringVar(&bundlePath, "bundle", "",
+		"new file for a support bundle: the findings, the configuration without secrets, and the state of --endpoints")
 	return c
 }
 
