@@ -34,7 +34,7 @@ func LoadBlobs(envelopes []Envelope, maxBlobs int, hash BlobHasher) (Cargo, erro
 	if err != nil {
 		return Cargo{}, err
 	}
-	c := Cargo{Blobs: fillBlobs(data)}
+	c := Cargo{Blobs: FillBlobs(data)}
 	for i := range c.Blobs {
 		h, err := hash(&c.Blobs[i])
 		if err != nil {

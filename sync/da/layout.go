@@ -81,8 +81,8 @@ func blobSpan(start, size int) BlobSpan {
 	return BlobSpan{First: uint8(first), Count: uint8(last - first + 1), Offset: uint32(start % BlobCapacity)}
 }
 
-// fillBlobs lays data over as many blobs as it needs.
-func fillBlobs(data []byte) []Blob {
+// FillBlobs lays data over as many blobs as it needs.
+func FillBlobs(data []byte) []Blob {
 	blobs := make([]Blob, (len(data)+BlobCapacity-1)/BlobCapacity)
 	for i := range blobs {
 		blobs[i].fill(data[i*BlobCapacity : min((i+1)*BlobCapacity, len(data))])

@@ -114,7 +114,8 @@ type Set struct {
 
 	config  Config
 	archive *Archive
-	altda   *AltDA // nil without one
+	altda   *AltDA  // nil without one
+	beacon  *Beacon // likewise
 	hash    BlobHasher
 }
 
@@ -152,11 +153,11 @@ func Open(ctx context.Context, config Config, chain Chain, hash BlobHasher) (*Se
 func (s *Set) remote(chain Chain) ([]Fetcher, error) {
 	var out []Fetcher
 	if chain != nil && s.hash != nil && len(s.config.Beacon.Endpoints) > 0 {
-		beacon, err := NewBeacon(s.config.Beacon, s.hash)
-		if err != nil {
+		var err error
+		if s.beacon, err = NewBeacon(s.config.Beacon, s.hash); err != nil {
 			return nil, err
 		}
-		out = append(out, NewBlobs(chain, beacon, s.config.LimitBytes))
+		out = append(out, NewBlobs(chain, s.beacon, s.config.LimitBytes))
 	}
 	if chain != nil {
 		out = append(out, NewCalldata(chain, s.config.LimitBytes))
@@ -187,6 +188,9 @@ func (s *Set) PayloadLimit() int {
 
 // AltDA returns the alt-DA server; nil without one.
 func (s *Set) AltDA() *AltDA { return s.altda }
+
+// Beacon returns the consensus clients; nil without one.
+func (s *Set) Beacon() *Beacon { return s.beacon }
 
 // Archive returns the archive, for recovery by header hash.
 func (s *Set) Archive() *Archive { return s.archive }

@@ -123,11 +123,12 @@ func (c *Contract) decodeRevert(err error) error {
 	if !errors.As(err, &a) || len(a.Data) < 4 {
 		return err
 	}
-	if decoded, uerr := c.binding.UnpackError(a.Data); uerr == nil {
-		return &RevertError{Reason: decoded, Answer: a}
-	}
-	if decoded, uerr := binding2().UnpackError(a.Data); uerr == nil {
-		return &RevertError{Reason: decoded, Answer: a}
+	for _, unpack := range []func([]byte) (any, error){
+		c.binding.UnpackError, binding2().UnpackError, ownerBinding().UnpackError,
+	} {
+		if decoded, uerr := unpack(a.Data); uerr == nil {
+			return &RevertError{Reason: decoded, Answer: a}
+		}
 	}
 	for _, signature := range verifierErrors {
 		if [4]byte(crypto.Keccak256([]byte(signature))) == [4]byte(a.Data) {

@@ -45,8 +45,8 @@ func (c *Contract) controls(ctx context.Context, seen Inspection, all bool) (map
 	if err != nil {
 		return nil, err
 	}
-	pending, err := read(ctx, c, at, c.binding.PackPendingOwner(), c.binding.UnpackPendingOwner)
-	if now["pendingOwner"] = nil; pending != (common.Address{}) {
+	pending, err := c.PendingOwner(ctx, at)
+	if now["pendingOwner"] = nil; pending != ([20]byte{}) {
 		now["pendingOwner"] = one(pending)
 	}
 	for v := uint32(1); err == nil && v <= comparedPrograms; v++ {
@@ -88,13 +88,26 @@ func (c *control) explainedBy(changes []Change, name string, holders []string) b
 	return !slices.ContainsFunc(holders, unnamed) && (len(holders) >= len(c.Holders) || mentioned(lost))
 }
 
-// compare adds a change for each control that differs without an event.
+// compare adds a change for each control that differs without an event, and for each approval of a delayed owner.
 func (w *ChangeWatch) compare(ctx context.Context, seen Inspection) error {
 	k, head := &w.known, seen.Block
 	first, compared := k.Controls[programControl+"1"]
-	now, err := w.contract.controls(ctx, seen, !compared || !w.running || head.Number-first.Compared >= adaptersEvery)
+	// Whoever reviews a change reviews all earlier blocks, so everything in them must be listed with it.
+	fresh := slices.ContainsFunc(k.Changes, func(c Change) bool { return c.Block > first.Compared })
+	all := !compared || !w.running || fresh || head.Number-first.Compared >= adaptersEvery
+	now, err := w.contract.controls(ctx, seen, all)
+	var owner DelayedOwner
+	if err == nil && all {
+		owner, _, err = w.contract.DelayedOwnerAt(ctx, seen.State.Owner, head.View())
+		now["admin"] = owner.admins()
+	}
 	if err != nil {
 		return fmt.Errorf("read the contract's roles and adapters: %w", err)
+	}
+	for _, a := range owner.changes() {
+		if !slices.Contains(k.Changes, a) {
+			k.Changes = append(k.Changes, a)
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(now)) {
 		c, known := k.Controls[name]

@@ -140,6 +140,9 @@ func (e *RevertError) Error() string {
 		}
 		return fmt.Sprintf("L1 contract refused: TransferReverted{Token:%s Reason:%s}", failed.Token, reason)
 	}
+	if text := ownerRefusal(e.Reason); text != "" {
+		return "the delayed owner refused: " + text
+	}
 	name := strings.TrimPrefix(strings.TrimPrefix(fmt.Sprintf("%T", e.Reason), "*contract.Holdfast"), "2")
 	return fmt.Sprintf("L1 contract refused: %s%s", name, strings.TrimPrefix(fmt.Sprintf("%+v", e.Reason), "&"))
 }

@@ -76,6 +76,10 @@ func sendCall(ctx context.Context, client *Client, signer Signer, call *types.Dy
 	if err != nil {
 		return sentCall{}, err
 	}
+	return sendSigned(ctx, client, tx)
+}
+
+func sendSigned(ctx context.Context, client *Client, tx *types.Transaction) (sentCall, error) {
 	raw, err := tx.MarshalBinary()
 	if err != nil {
 		return sentCall{}, fmt.Errorf("encode transaction: %w", err)

@@ -1,8 +1,9 @@
-// Compiles the contracts with the pinned solc and writes four artifacts, with ABI,
+// Compiles the contracts with the pinned solc and writes five artifacts, with ABI,
 // creation code and runtime code per contract:
 //
 //   Holdfast.json           version 1 of the contract, and the verifiers
 //   Holdfast2.json          version 2, with the part of its ABI that version 1 lacks
+//   Companions.json         optional contracts next to it: the bulletin and the delayed owner
 //   Tools.json              helpers of Holdfast's own programs
 //   testdata/Fixtures.json  what the tests put on their chains
 //
@@ -27,10 +28,15 @@ const defaults = {
   optimizer: { enabled: true, runs: 1000 },
   viaIR: true,
   metadata: { bytecodeHash: "none", appendCBOR: false },
-  outputSelection: { "*": { "*": ["abi", "evm.bytecode.object", "evm.deployedBytecode.object"] } },
 };
 
+// Code is generated only for the named contracts of a source.
+const outputs = ["abi", "evm.bytecode.object", "evm.deployedBytecode.object"];
+const selected = ([path, list]) => [path, Object.fromEntries(list.map((name) => [name, outputs]))];
+
 const read = (path) => readFileSync(join(here, path), "utf8");
+
+const imported = (path) => ({ contents: read(path.startsWith("@") ? join("node_modules", path) : path) });
 
 // names: which contracts of which source to return.
 function compile(names, settings = defaults) {
@@ -39,8 +45,9 @@ function compile(names, settings = defaults) {
       JSON.stringify({
         language: "Solidity",
         sources: Object.fromEntries(Object.keys(names).map((path) => [path, { content: read(path) }])),
-        settings,
+        settings: { ...settings, outputSelection: Object.fromEntries(Object.entries(names).map(selected)) },
       }),
+      { import: imported },
     ),
   );
   const messages = output.errors ?? [];
@@ -84,5 +91,6 @@ const small = { ...defaults, optimizer: { enabled: true, runs: 200 } };
 const second = compile({ "Holdfast.sol": ["Holdfast2"], "Verifiers.sol": [] }, small)["Holdfast.sol:Holdfast2"];
 write("Holdfast2.json", { "Holdfast.sol:Holdfast2": { ...second, abi: additions(second.abi, first.abi) } }, small);
 
+write("Companions.json", compile({ "Bulletin.sol": ["Bulletin"], "Owner.sol": ["DelayedOwner"] }));
 write("Tools.json", compile({ "Tools.sol": ["ClaimsReader", "DevelopmentToken"] }));
 write("testdata/Fixtures.json", compile({ "testdata/Fixtures.sol": ["TestGateway", "TestToken", "TestRecipient", "TestVerifier", "UnrulyToken"] }));

@@ -14,6 +14,9 @@
 // build needs only Go. Run "make generate" to make them anew (it needs Node); CI checks that this changes nothing. "make gas"
 // prints the gas of the calls.
 //
+// Bulletin.sol and Owner.sol are optional companions, in Companions.json. Readers recognize them by their code, so a
+// test pins that too.
+//
 // The source is version 2 of the contract. The code of version 1 is pinned in Holdfast.json, and never compiled again.
 // [Holdfast] creates version 1, and binds what both versions have. [Holdfast2] creates version 2, and binds what it adds.
 //
@@ -57,3 +60,4 @@ package contract
 //go:generate go tool -modfile=../../../.tools/go.mod abigen --v2 --combined-json Holdfast.json --pkg contract --out bindings.go
 //go:generate go tool -modfile=../../../.tools/go.mod abigen --v2 --combined-json Holdfast2.json --pkg contract --out bindings2.go
 //go:generate go tool -modfile=../../../.tools/go.mod abigen --v2 --combined-json Tools.json --pkg contract --out bindings_tools.go
+//go:generate go tool -modfile=../../../.tools/go.mod abigen --v2 --combined-json Companions.json --pkg contract --out bindings_companions.go

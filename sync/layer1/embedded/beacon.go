@@ -61,11 +61,17 @@ func (c *Chain) keepBlobs(number uint64, hash common.Hash, bundle *engine.BlobsB
 	if number < c.cfg.BlobRetention {
 		return nil
 	}
+	return c.ExpireBlobs(number - c.cfg.BlobRetention)
+}
+
+// ExpireBlobs drops the blobs of all blocks up to a number, as if their time were over.
+func (c *Chain) ExpireBlobs(last uint64) error {
+	db := c.backend.ChainDb()
 	old := db.NewIterator([]byte(blobPrefix), nil)
 	defer old.Release()
 	for old.Next() {
 		key := old.Key()
-		if binary.BigEndian.Uint64(key[len(blobPrefix):]) > number-c.cfg.BlobRetention {
+		if binary.BigEndian.Uint64(key[len(blobPrefix):]) > last {
 			break
 		}
 		if err := db.Delete(bytes.Clone(key)); err != nil {

@@ -1,0 +1,153 @@
+package layer1
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"math/big"
+	"slices"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/params"
+
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
+)
+
+const (
+	// calldataPart is the size of a part in call data, in bytes. Nodes refuse transactions above 128 KiB.
+	calldataPart = 100_000
+	// gasPerPart is about what the bulletin takes for a part, and gasPerDataByte the floor of EIP-7623.
+	gasPerPart, gasPerDataByte = 80_000, 40
+)
+
+// Posting is a checkpoint that is to be published.
+type Posting struct {
+	Batch uint64
+	Data  []byte
+	Blobs bool // instead of call data
+}
+
+// Parts returns the data of each transaction.
+func (p *Posting) Parts() [][]byte {
+	if p.Blobs {
+		return slices.Collect(slices.Chunk(p.Data, da.MaxBlobs*da.BlobCapacity))
+	}
+	return slices.Collect(slices.Chunk(p.Data, calldataPart))
+}
+
+// Estimate returns roughly what all transactions use.
+func (p *Posting) Estimate() cost.Estimate {
+	if p.Blobs {
+		blobs := (len(p.Data) + da.BlobCapacity - 1) / da.BlobCapacity
+		return cost.Estimate{Gas: uint64(len(p.Parts()) * gasPerPart), BlobGas: uint64(blobs) * params.BlobTxBlobGasPerBlob}
+	}
+	return cost.Estimate{Gas: uint64(len(p.Parts())*gasPerPart + len(p.Data)*gasPerDataByte)}
+}
+
+// Post publishes a checkpoint of this contract's history, and creates the bulletin first if the chain lacks it. It sends
+// only the parts that the signer has not posted yet, and calls sent after each.
+func (c *Contract) Post(ctx context.Context, signer Signer, p *Posting, sent func(part int, r Receipt)) error {
+	if err := c.client.createBulletin(ctx, signer); err != nil {
+		return err
+	}
+	parts := p.Parts()
+	title := contract.BulletinTitle{
+		Rollup: c.address, Batch: p.Batch, Size: uint32(len(p.Data)), Parts: uint16(len(parts)), Blobs: p.Blobs,
+		Digest: sha256.Sum256(p.Data),
+	}
+	posted, err := c.posted(ctx, signer.Address(), title, Latest)
+	if err != nil {
+		return err
+	}
+	for i := len(posted.Blocks); i < len(parts); i++ {
+		var r Receipt
+		if call := bulletinBinding().PackPost(title, uint16(i)); p.Blobs {
+			r, err = transactBlobs(ctx, c.client, signer, bulletinAddress(), call, da.FillBlobs(parts[i]))
+		} else {
+			r, err = Transact(ctx, c.client, signer, new(bulletinAddress()), nil, append(call, parts[i]...))
+		}
+		if err != nil {
+			return fmt.Errorf("post part %d of %d: %w", i+1, len(parts), err)
+		}
+		sent(i+1, r)
+	}
+	return nil
+}
+
+func (c *Client) createBulletin(ctx context.Context, signer Signer) error {
+	if there, err := c.HasCode(ctx, bulletinAddress(), Latest); there || err != nil {
+		return err
+	}
+	factory := [20]byte(params.DeterministicFactoryAddress)
+	there, err := c.HasCode(ctx, factory, Latest)
+	if err == nil && !there {
+		err = errors.New("the chain lacks the CREATE2 factory of EIP-7997, " + params.DeterministicFactoryAddress.String())
+	}
+	if err == nil {
+		var salt [32]byte
+		_, err = Transact(ctx, c, signer, &factory, nil, append(salt[:], common.FromHex(contract.BulletinMetaData.Bin)...))
+	}
+	if err != nil {
+		return fmt.Errorf("create the bulletin: %w", err)
+	}
+	return nil
+}
+
+// transactBlobs is [Transact] for a call with blobs.
+func transactBlobs(
+	ctx context.Context, client *Client, signer Signer, to common.Address, data []byte, blobs []da.Blob,
+) (Receipt, error) {
+	version, err := client.SidecarVersion(ctx)
+	if err != nil {
+		return Receipt{}, err
+	}
+	sidecar, err := kzg.NewProver().Sidecar(ctx, version, blobs)
+	if err != nil {
+		return Receipt{}, err
+	}
+	from, call := common.Address(signer.Address()), content{to: to, data: data, hashes: sidecar.BlobHashes()}
+	gas, err := client.estimateCall(ctx, callArgs{From: &from, To: &to, Data: data, BlobHashes: call.hashes})
+	if err != nil {
+		return Receipt{}, err
+	}
+	call.gas = gas + gas/5
+	f, err := client.blobMarket(ctx, call)
+	if err != nil {
+		return Receipt{}, err
+	}
+	nonce, err := client.Nonce(ctx, from, "pending")
+	if err != nil {
+		return Receipt{}, err
+	}
+	tx, err := signer.Sign(ctx, call.transaction(new(big.Int).SetUint64(client.ChainID()), nonce, f), client.ChainID())
+	if err != nil {
+		return Receipt{}, err
+	}
+	sent, err := sendSigned(ctx, client, tx.WithBlobTxSidecar(sidecar))
+	if err != nil {
+		return Receipt{}, err
+	}
+	return sent.await(ctx, client)
+}
+
+// blobMarket returns the market's fees for a call with blobs. As in every transaction, they sum to at most one ether.
+func (c *Client) blobMarket(ctx context.Context, call content) (fees, error) {
+	baseFee, tip, _, err := c.market(ctx)
+	if err != nil {
+		return fees{}, err
+	}
+	blob, err := c.BlobBaseFee(ctx)
+	if err != nil {
+		return fees{}, err
+	}
+	blob.Lsh(blob, 1)
+	limit := nodeFeeLimit(call.gas, new(big.Int).Mul(blob, big.NewInt(int64(len(call.hashes))*params.BlobTxBlobGasPerBlob)))
+	if limit.Cmp(baseFee) < 0 {
+		return fees{}, fmt.Errorf("one transaction could cost more than an ether: %w", ErrFeeCap)
+	}
+	return fees{tip: tip, fee: minBig(feeCap(baseFee, tip), limit), blob: blob}, nil
+}
