@@ -6,6 +6,7 @@ package onchain
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"io"
 
@@ -52,35 +53,51 @@ func (f *OrderFlags) Run(
 		if err != nil {
 			return err
 		}
-		if f.Dry {
-			return dryRunOrder(ctx, a.Printer, x, o)
-		}
-		r, err := SendOrder(ctx, a.Printer, x, o)
+		to, o, err := x.Contract.Route(ctx, x.Now, o)
 		if err != nil {
 			return err
 		}
-		return printSent(a.Printer, o, r)
+		return f.Send(ctx, a.Printer, to, x.Signer, o)
 	})
 }
 
-// dryRunOrder estimates an order and prints it.
-func dryRunOrder(ctx context.Context, out *output.Printer, x *Wallet, o layer1.Order) error {
-	estimate, prices, err := x.Contract.Estimate(ctx, x.Signer.Address(), o)
+// Send sends an order to a contract, or with --dry-run only estimates it, and prints the result.
+func (f *OrderFlags) Send(
+	ctx context.Context, out *output.Printer, to *layer1.Contract, signer layer1.Signer, o layer1.Order,
+) error {
+	if !f.Dry {
+		r, err := sendTo(ctx, out, to, signer, o)
+		if err != nil {
+			return err
+		}
+		return printSent(out, o, r)
+	}
+	estimate, prices, err := to.Estimate(ctx, signer.Address(), o)
+	if _, refused := errors.AsType[*layer1.RevertError](err); refused { // a multisig may prepare it for later
+		out.Progress("L1 would refuse this call now; it goes to %s, with the call data 0x%x",
+			output.AddressText(to.Address()), o.Data)
+	}
 	if err != nil {
 		return err
 	}
-	return PrintDryRun(out, o, output.AddressText(x.Contract.Address()), x.Signer.Address(), estimate, prices)
+	return PrintDryRun(out, o, output.AddressText(to.Address()), signer.Address(), estimate, prices)
 }
 
 // SendOrder estimates an order, reports its cost, sends it, and waits until it is in a block.
 func SendOrder(ctx context.Context, out *output.Printer, x *Wallet, o layer1.Order) (layer1.Receipt, error) {
-	estimate, prices, err := x.Contract.Estimate(ctx, x.Signer.Address(), o)
+	return sendTo(ctx, out, x.Contract, x.Signer, o)
+}
+
+func sendTo(
+	ctx context.Context, out *output.Printer, to *layer1.Contract, signer layer1.Signer, o layer1.Order,
+) (layer1.Receipt, error) {
+	estimate, prices, err := to.Estimate(ctx, signer.Address(), o)
 	if err != nil {
 		return layer1.Receipt{}, err
 	}
 	out.Progress("%s from %s: %d gas, %s ether",
-		o.Name, output.AddressText(x.Signer.Address()), estimate.Gas, cost.Ether(estimate.Wei(prices)))
-	return x.Contract.Send(ctx, x.Signer, o)
+		o.Name, output.AddressText(signer.Address()), estimate.Gas, cost.Ether(estimate.Wei(prices)))
+	return to.Send(ctx, signer, o)
 }
 
 func printSent(out *output.Printer, o layer1.Order, r layer1.Receipt) error {

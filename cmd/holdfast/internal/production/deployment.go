@@ -1,8 +1,10 @@
 package production
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -17,6 +19,11 @@ type Deployment struct {
 	ImportsOpen bool
 	NoSpare     bool // a program version depends on one verifier, which somebody can withdraw
 	OwnerIsKey  bool // the owner's account has no code, so it is no multisig
+
+	// Under a delayed owner, Contract.Owner and OwnerIsKey are about its admin.
+	NoSpareKey []layer1.Role // that it cannot replace at once
+	ShortDelay bool          // users may not get out before a new role holder comes
+	NextOwner  bool          // it has approved another owner, who would not have to wait
 }
 
 // Read reads the deployment of a configuration's contract. It takes imports to be open unless the history began with a
@@ -36,13 +43,21 @@ func Read(ctx context.Context, client *layer1.Client, cfg *config.Config) (*Depl
 		return nil, err
 	}
 	s := seen.State
+	owner, delayed, err := c.DelayedOwnerAt(ctx, s.Owner, seen.Block.View())
+	if err != nil {
+		return nil, err
+	}
 	d, err := Planned(ctx, client, cfg, layer1.DeployParams{
-		Owner: s.Owner, Submitter: s.Submitter, Prover: s.Prover, Guardian: s.Guardian, GenesisRoot: genesis,
+		Owner: cmp.Or(owner.Admin, s.Owner), Submitter: s.Submitter, Prover: s.Prover, Guardian: s.Guardian, GenesisRoot: genesis,
 		ContractVersion: terms.Version, ProgramDelay: terms.ProgramDelay, ExitDeadline: terms.ExitDeadline,
 		Treasury: terms.Treasury, Rollup: terms.Rollup,
 	})
 	if err == nil {
 		d.NoSpare, err = lacksSpare(ctx, c)
+	}
+	if err == nil && delayed {
+		d.NoSpareKey, d.ShortDelay = owner.MissingSpares(seen), owner.Delay <= terms.ExitDeadline+layer1.ClaimsHold
+		d.NextOwner = slices.ContainsFunc(owner.Approvals, func(a layer1.Approval) bool { return a.Role == layer1.RoleOwner })
 	}
 	return d, err
 }

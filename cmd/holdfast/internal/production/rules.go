@@ -1,6 +1,7 @@
 package production
 
 import (
+	"fmt"
 	"net"
 	"slices"
 	"time"
@@ -45,7 +46,14 @@ func lacks(rules []rule) (out []Lack) {
 
 // Lacks returns everything that the deployment lacks for a real chain.
 func (d *Deployment) Lacks() []Lack {
-	return lacks(slices.Concat(termRules(&d.Contract, false), d.contractRules(), configRules(d.Config)))
+	rules := slices.Concat(termRules(&d.Contract, false), d.contractRules(), configRules(d.Config))
+	if Rehearses(d.Config) {
+		rules = slices.DeleteFunc(rules, func(r rule) bool {
+			return slices.Contains([]string{"zkvm.proofs", "batches.max_age", "exit deadline"}, r.Key)
+		})
+		rules = append(rules, advised("rehearsal", true, RehearsalNotice, "never give it real money"))
+	}
+	return lacks(rules)
 }
 
 // TermLacks returns the lacks in a new contract's roles and terms. Every deployment warns of them.
@@ -95,7 +103,17 @@ func (d *Deployment) contractRules() []rule {
 			"imports are open, so a client can create balances that nobody deposited",
 			"the first deposit or order closes them, and so does the transition end_import"),
 		advised("owner", d.OwnerIsKey,
-			"the owner is a single key, and its thief can take all funds at once", "use a multisig with a delay"),
+			"the owner is a single key, and its thief can take all funds or end the exchange",
+			"use a multisig, behind `holdfast contract owner deploy`"),
+		advised("owner", len(d.NoSpareKey) > 0,
+			fmt.Sprintf("the delayed owner has no usable spare for the roles %v, so a stolen key can end in a freeze", d.NoSpareKey),
+			"approve one with `holdfast contract owner approve`"),
+		advised("owner", d.ShortDelay,
+			"the owner's delay does not exceed the exit deadline and a pause's hold on claims together",
+			"move to another delayed owner (deploy/manual/operate/owner.md)"),
+		advised("owner", d.NextOwner,
+			"another owner is approved, who would not have to wait for anything",
+			"finish the move, or run `holdfast contract owner revoke owner ADDRESS`"),
 		advised("data", exits && !d.Contract.Rollup,
 			"the contract accepts batches whose data is off chain, and an exit needs that data",
 			"replicate the archive (deploy/manual/operate/backups.md), "+

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/pace"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 const (
@@ -13,6 +14,8 @@ const (
 	confirmations = 3
 	// proofTime is how long a real proof may take before that counts as lag.
 	proofTime = time.Hour
+	// rehearsalSpeed is by how much a rehearsal shortens the waits for batches, commits and ranges.
+	rehearsalSpeed = 60
 )
 
 // Configure writes the settings for a chain with 12-second blocks into c.
@@ -26,3 +29,15 @@ func Configure(c *config.Config) {
 	// 4,096 full batches are an hour at 20,000 transitions a second.
 	c.Consistency.ToleranceThreshold = config.Tolerance{Batches: 4096, Blocks: uint64(2 * time.Hour / blockTime)}
 }
+
+// Rehearses reports whether a cluster has the production settings, but development proofs on a development chain.
+func Rehearses(c *config.Config) bool {
+	return c.Recovery.ConfirmDecisions && c.ZKVM.RangeAge > 0 &&
+		c.ZKVM.Proofs == config.ProofsDevelopment && layer1.IsDevelopmentChain(c.L1.ChainID)
+}
+
+// Shorten shortens the waits of the production settings for a rehearsal.
+func Shorten(c *config.Config) { pace.Production(c, rehearsalSpeed) }
+
+// RehearsalNotice says how a rehearsal differs.
+const RehearsalNotice = "this is a REHEARSAL, with proofs that prove nothing and shortened waits"

@@ -19,7 +19,7 @@ func New(a *app.App) *cobra.Command {
 	c := cli.Group("contract", "Deploy the contract, inspect it, or act in one of its roles",
 		newContractDeploy(a), newContractVerifier(a), newContractInspect(a), newContractRoles(a), newContractPause(a), newContractUnpause(a),
 		newContractTakeOver(a), newContractRevert(a), newContractListToken(a), newContractDeposits(a), newContractFund(a), newContractProgram(a),
-		newContractSweep(a))
+		newContractSweep(a), newContractOwner(a))
 	c.Annotations = cli.Traits(cli.TakesL1)
 	return c
 }
@@ -57,7 +57,10 @@ func newContractRoles(a *app.App) *cobra.Command {
 		Use: "roles", Short: "Change the submitter, prover, guardian or owner (the owner)", Args: cli.NoArgs,
 		Long: `Roles changes the accounts of the named roles and keeps the others. The
 owner signs. Ownership moves in two steps: --offer-ownership by the owner, then
---accept-ownership by the new one. ` + "`holdfast contract inspect`" + ` shows the roles.`,
+--accept-ownership by the new one. ` + "`holdfast contract inspect`" + ` shows the roles.
+
+Under a delayed owner its admin signs, and each new account must have been approved
+(` + "`holdfast contract owner approve`" + `).`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if arg.CountGiven(roles != [3]string{}, offer != "", accept) != 1 {
 				return exitcode.Usagef("name roles to change (--submitter, --prover, --guardian), or --offer-ownership, or --accept-ownership: one of the three")
@@ -69,10 +72,10 @@ owner signs. Ownership moves in two steps: --offer-ownership by the owner, then
 			if err := setRoles(roles, &layer1.State{}); err != nil { // checked before L1 is asked
 				return err
 			}
-			return f.Run(cmd.Context(), a, func(_ context.Context, x *onchain.Wallet) (layer1.Order, error) {
+			return f.Run(cmd.Context(), a, func(ctx context.Context, x *onchain.Wallet) (layer1.Order, error) {
 				switch s := x.Now.State; {
 				case accept:
-					return x.Contract.AcceptOwnershipOrder(), nil
+					return x.Contract.AcceptOwnershipOrder(), checkSpares(ctx, x)
 				case offer != "":
 					return x.Contract.OfferOwnershipOrder(next), nil
 				default:

@@ -81,7 +81,7 @@ func (d *termsDocument) write(w io.Writer) {
 	}
 	mode := "data may stay off chain"
 	if d.Rollup {
-		mode = "rollup: every batch's data is on L1"
+		mode = "rollup: every batch's data goes to L1"
 	}
 	output.Row(w, "mode", mode)
 	frozen := "no"

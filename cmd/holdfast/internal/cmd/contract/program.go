@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/deploy"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
@@ -165,51 +164,6 @@ func scheduleOrder(
 			"make sure that both are of the same program", adapter.Kind, adapter.Key, first.Kind, first.Key)
 	}
 	return x.Contract.ScheduleVerifierOrder(version, address), nil
-}
-
-func newProgramRetire(a *app.App) *cobra.Command {
-	var verifier string
-	var version uint32
-	c := newVersionOrder(a, &version, "retire", "End a program version or one of its verifiers, at once (the owner)",
-		"Retire ends a version whose verifier or key turned out to be wrong, for good. Its unverified batches can only be\n"+
-			"reverted. Halt intake (`holdfast cluster halt --reason WHY`). Then run `holdfast contract revert`, "+
-			"`holdfast recover reconcile --batch`, and\n"+
-			"`holdfast cluster upgrade activate --program` with the version for later batches. "+
-			"End with `holdfast cluster resume --scope all --reason WHY`.\n\n"+
-			"On contract version 2, --verifier ends only that adapter, and the version continues with its others.",
-		func(ctx context.Context, x *onchain.Wallet) (layer1.Order, error) {
-			if verifier == "" {
-				return x.Contract.RetireProgramOrder(version), nil
-			}
-			var address [20]byte
-			if err := arg.Address("--verifier", verifier, &address); err != nil {
-				return layer1.Order{}, err
-			}
-			return retireVerifierOrder(ctx, a.Printer, x, version, address)
-		})
-	c.Flags().StringVar(&verifier, "verifier", "", "address of the one adapter to retire (default: the whole version)")
-	return c
-}
-
-func retireVerifierOrder(
-	ctx context.Context, out *output.Printer, x *onchain.Wallet, version uint32, address [20]byte,
-) (layer1.Order, error) {
-	all, spares, err := x.Contract.Adapters(ctx, version)
-	switch {
-	case err != nil:
-		return layer1.Order{}, err
-	case !spares:
-		return layer1.Order{}, exitcode.Usagef(
-			"--verifier needs contract version 2; this contract can only retire a whole program version")
-	case len(all) == 0 || all[0].Adapter != address: // a spare, or something that the contract refuses
-	case len(all) == 1:
-		return layer1.Order{}, exitcode.Usagef("%s is the only adapter of version %d, which would end for good: "+
-			"schedule a spare first, or leave out --verifier", output.AddressText(address), version)
-	case int64(all[1].ActiveFrom)*1000 > x.Now.Block.TimeMs:
-		out.Progress("warning: no batch of version %d can be committed or verified until its spare is active, at %s",
-			version, output.TimeText(int64(all[1].ActiveFrom)*1000))
-	}
-	return x.Contract.RetireVerifierOrder(version, address), nil
 }
 
 // newVersionOrder is a command that calls the contract about a program version.
