@@ -57,6 +57,41 @@ func ReplayFrom(config Config, snapshot io.Reader) (*Replayer, error) {
 	return p, nil
 }
 
+// ReplayAt begins at the end of the batch with this header, from the records of its state as tree.View.WriteTo writes them.
+// They must have the header's root. For a zero header they are the state at batch 0, whose root the caller compares. The
+// replayer has the batch as one whose payload was released.
+func ReplayAt(config Config, header batch.Header, records io.Reader) (*Replayer, error) {
+	config = config.withDefaults()
+	r := bareReplica(&config)
+	r.genesis.Limits = command.DefaultLimits()
+	if err := r.tree.Load(records); err != nil {
+		return nil, fmt.Errorf("replay: %w", err)
+	}
+	first := keptVersion{batch: header.Number}
+	if first.version, first.root = r.tree.Seal(); header.Number > 0 && first.root != header.PostRoot {
+		return nil, fmt.Errorf("replay: batch %d: %w", header.Number, errWrongRoot)
+	}
+	r.versions.kept, r.size = []keptVersion{first}, r.tree.Stats()
+	err := r.readBase()
+	if err == nil {
+		err = r.reload()
+	}
+	if err == nil {
+		r.addresses, err = loadAddressBook(r.store)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("replay: %w", err)
+	}
+	p := &Replayer{r: r}
+	if header.Number > 0 { // its withdrawals count as those of earlier batches, which are found in the same way
+		b := &SealedBatch{Header: header, Hash: header.Hash(), FirstWithdrawal: r.base.counters.Withdrawals}
+		r.sealed = sealedBatches{b}.withNewestChecksums(r.store.Checksums())
+		p.noteHour(b)
+	}
+	r.summarize()
+	return p, nil
+}
+
 // ReplayOn begins at a kept version, on a scratch tree above it. The state that the view belongs to does not change.
 // parent is the batch at whose end the version was made, nil for the empty state. The view stays open while the replayer
 // is used, and the replayer keeps every version.

@@ -36,6 +36,11 @@ type batchFinder interface {
 	BatchOf(ctx context.Context, of state.Ascender, index uint64) (uint64, error)
 }
 
+// batchLister is an Archive that can do without a batch's payload: *recovery.Claims.
+type batchLister interface {
+	Listed(ctx context.Context, of state.Ascender, index uint64) (batch.Header, []batch.Withdrawal, error)
+}
+
 // listSearchTimeout bounds how long a list looks in the archive for the batches of its withdrawals.
 const listSearchTimeout = time.Second
 
@@ -100,7 +105,7 @@ func (v *verifyService) batchOfWithdrawal(index uint64) (n, atMost uint64) {
 			return n, n
 		}
 	}
-	return 0, 0
+	return 0, min(1, v.cfg.Machine.Position().Batch) // a published checkpoint of batch 1 does not count its withdrawals
 }
 
 // searchArchive finds the batch of a withdrawal that this replica has not seen sealed.
@@ -174,10 +179,27 @@ func (v *verifyService) withdrawalsOf(ctx context.Context, index, n uint64) (bat
 	}
 	header, payload, err := v.archivedBatch(ctx, n)
 	if err != nil {
+		if listed, ws := v.listedWithdrawals(ctx, index); len(ws) > 0 && listed.Number == n {
+			return listed, ws, nil
+		}
 		return batch.Header{}, nil, err
 	}
 	ws, err := v.archivedWithdrawals(ctx, &header, payload, index)
 	return header, ws, err
+}
+
+// listedWithdrawals returns the batch of a withdrawal as a published checkpoint has listed it, if one has.
+func (v *verifyService) listedWithdrawals(ctx context.Context, index uint64) (h batch.Header, ws []batch.Withdrawal) {
+	lister, ok := v.cfg.Archive.(batchLister)
+	view, err := v.cfg.Machine.View(v.cfg.Machine.Position().Batch)
+	if err != nil {
+		return h, nil
+	}
+	defer view.Close()
+	if ok {
+		h, ws, _ = lister.Listed(ctx, view, index) // the caller reports why the payload is missing
+	}
+	return h, ws
 }
 
 // archivedBatch reads the header and the payload of batch n from the archive, by the header hash that L1 has.

@@ -91,6 +91,9 @@ func (w *withdrawalIndex) rescan(m Machine) error {
 		}
 		oldest--
 	}
+	w.mu.Lock()
+	w.next = 0 // the oldest batch may be that of a published checkpoint, which says nothing of the batch before it
+	w.mu.Unlock()
 	for n := oldest; ; n++ {
 		b, err := m.SealedHeader(n)
 		if err != nil {

@@ -20,6 +20,7 @@ type Recoverable struct {
 	Missing              []uint64 // the first of those that no provider has
 	Alone                []uint64 // those of the newest that only one provider has
 	Unprovable           []uint64 // the first of the unclaimed withdrawals whose batches the archive lacks
+	FromL1               string   // what a rebuild without the archive needs, in words; empty without an L1
 	Reconciliation       *cursor.Reconciliation
 }
 
@@ -66,6 +67,7 @@ func (m *Manager) RecoverStatus(ctx context.Context, progress Progress) (Recover
 	if err == nil && m.l1 != nil {
 		out.Unprovable, err = recovery.NewClaims(m.l1.contract, m.parts.DA.Archive()).Unprovable(ctx, m.parts.Machine)
 		out.Unprovable = out.Unprovable[:min(len(out.Unprovable), maxMissing)]
+		out.FromL1 = recovery.NewPublished(m.l1.contract, m.parts.DA.Beacon()).Describe(ctx)
 	}
 	return out, err
 }

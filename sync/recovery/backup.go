@@ -30,7 +30,7 @@ const (
 )
 
 // copiedPrefixes begin the names of the objects that a backup holds besides checkpoints and payloads.
-var copiedPrefixes = []string{prunedPrefix, "audit/"}
+var copiedPrefixes = []string{prunedPrefix, spansPrefix, "audit/"}
 
 // Errors about backups.
 var (

@@ -16,20 +16,22 @@ import (
 // Check loads the state that the replay would begin at, and fetches every payload after it. It executes no batch and writes
 // nothing. If payloads are missing, it returns an error, and the report names them and the ways back that remain.
 func (p *Plan) Check(ctx context.Context) error {
-	s, state, err := p.firstIntact(ctx)
-	if err == nil && p.Report.Way != "range" {
-		err = p.inheritAfterReplay(ctx, s, state)
-	}
-	if err != nil {
-		return err
-	}
-	p.measure(s)
-	gaps, err := p.gaps(ctx, s.batch)
-	if err != nil || len(gaps) == 0 {
-		return err
-	}
-	p.Report.Missing, p.Report.Next = gaps, p.waysBack(ctx, gaps)
-	return fmt.Errorf("recovery: %s: %w", describeGaps(gaps), gaps[0].err)
+	next := p.Report.Next
+	_, err := p.fromIntact(ctx, func(s start, state *fsm.Replayer) error {
+		if p.Report.Missing, p.Report.Next = nil, next; p.Report.Way != "range" {
+			if err := p.inheritAfterReplay(ctx, s, state); err != nil {
+				return err
+			}
+		}
+		p.measure(s)
+		gaps, err := p.gaps(ctx, s.batch)
+		if err != nil || len(gaps) == 0 {
+			return err
+		}
+		p.Report.Missing, p.Report.Next = gaps, p.waysBack(ctx, gaps)
+		return fmt.Errorf("recovery: %s: %w", describeGaps(gaps), gaps[0].err)
+	})
+	return err
 }
 
 // withWaysBack returns the error of a replay that could not fetch its next batch, with the ways back.

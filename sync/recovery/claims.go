@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/published"
 )
 
 // ErrUnprovable says that no archive has the batch of a withdrawal.
@@ -32,13 +33,15 @@ type Claims struct {
 	contract *layer1.Contract
 	archives []*da.Archive
 
-	scans  singleflight.Group
-	seen   map[[32]byte]bool // of the scan in flight: the headers that were read
-	rested time.Time         // likewise: the earliest time for another
+	scans     singleflight.Group
+	seen      map[[32]byte]bool // of the scan in flight: the headers that were read
+	seenSpans map[string]bool   // likewise: the objects with spans
+	rested    time.Time         // likewise: the earliest time for another
 
 	mu      sync.Mutex     // guards the fields below
 	batches []claimedBatch // by number; replaced, never written
 	spans   map[[32]byte]claimSpan
+	listed  map[[32]byte]published.Span // by published checkpoints
 	// own has the headers of the state that Unprovable checks. They count although a reorg or a revert has taken them
 	// off L1, because that state commits them again.
 	own map[[32]byte]bool
@@ -53,10 +56,20 @@ type claimedBatch struct {
 // claimSpan is the withdrawals of a batch, from first up to, but not including, end.
 type claimSpan struct{ first, end uint64 }
 
+// foundBatch is the result of a search. Its number is 0 if no batch was found. The result is the same for all later
+// withdrawals below end.
+type foundBatch struct {
+	claimedBatch
+	claimSpan
+}
+
 // NewClaims returns a finder for the history that a contract holds. Without a contract, any batch counts whose
 // withdrawals the state has.
 func NewClaims(contract *layer1.Contract, archives ...*da.Archive) *Claims {
-	return &Claims{contract: contract, archives: archives, seen: map[[32]byte]bool{}, spans: map[[32]byte]claimSpan{}}
+	return &Claims{
+		contract: contract, archives: archives, seen: map[[32]byte]bool{}, seenSpans: map[string]bool{},
+		spans: map[[32]byte]claimSpan{}, listed: map[[32]byte]published.Span{},
+	}
 }
 
 // Claims returns a finder in the follower's archive and in its source. A follower that began at a borrowed checkpoint
@@ -84,15 +97,20 @@ func (c *Claims) Archived(ctx context.Context, headerHash [32]byte) (_ batch.Hea
 
 // BatchOf returns the number of the batch that holds a withdrawal of a state.
 func (c *Claims) BatchOf(ctx context.Context, of state.Ascender, index uint64) (uint64, error) {
-	if n, _, err := c.search(ctx, of, index); n > 0 || err != nil {
-		return n, err
+	b, err := c.find(ctx, of, index)
+	return b.number, err
+}
+
+func (c *Claims) find(ctx context.Context, of state.Ascender, index uint64) (foundBatch, error) {
+	if b, err := c.search(ctx, of, index); b.number > 0 || err != nil {
+		return b, err
 	}
 	unread := c.scan(ctx)
-	n, _, err := c.search(ctx, of, index)
-	if n > 0 {
-		return n, nil
+	b, err := c.search(ctx, of, index)
+	if b.number > 0 {
+		return b, nil
 	}
-	return 0, cmp.Or(err, unread, ErrUnprovable)
+	return b, cmp.Or(err, unread, ErrUnprovable)
 }
 
 // scan reads the headers of the objects that are new. The first scan of a large archive takes longer than a call may,
@@ -109,7 +127,7 @@ func (c *Claims) scan(ctx context.Context) error {
 				failed = unread.err()
 			}
 			c.add(found)
-			err = errors.Join(err, failed)
+			err = errors.Join(err, failed, c.scanSpans(context.WithoutCancel(ctx), archive))
 		}
 		if took := time.Since(began); took > time.Second && err == nil {
 			c.rested = began.Add(10 * took)
@@ -129,19 +147,19 @@ func (c *Claims) add(found map[[32]byte]batch.Header) {
 	defer c.mu.Unlock()
 	all, none := slices.Clone(c.batches), batch.WithdrawalsRoot(nil)
 	for hash, h := range found {
-		if c.seen[hash] = true; h.WithdrawalsRoot != none && h.PayloadKind == batch.PayloadTransitions {
+		_, listed := c.listed[hash]
+		if c.seen[hash] = true; listed || h.WithdrawalsRoot != none && h.PayloadKind == batch.PayloadTransitions {
 			all = append(all, claimedBatch{h.Number, hash})
 		}
 	}
 	slices.SortFunc(all, func(a, b claimedBatch) int {
 		return cmp.Or(cmp.Compare(a.number, b.number), compareHashes(a.hash, b.hash))
 	})
-	c.batches = all
+	c.batches = slices.Compact(all)
 }
 
-// search returns the batch of a withdrawal among those that were scanned, or 0. The answer is the same for all later
-// withdrawals below end.
-func (c *Claims) search(ctx context.Context, of state.Ascender, index uint64) (n, end uint64, _ error) {
+// search returns the batch of a withdrawal among those that were scanned.
+func (c *Claims) search(ctx context.Context, of state.Ascender, index uint64) (foundBatch, error) {
 	c.mu.Lock()
 	left := slices.Clone(c.batches)
 	c.mu.Unlock()
@@ -150,7 +168,7 @@ func (c *Claims) search(ctx context.Context, of state.Ascender, index uint64) (n
 		i := len(left) / 2
 		switch span, err := c.spanOf(ctx, of, left[i], within); {
 		case err != nil:
-			return 0, 0, fmt.Errorf("batch %d: %w", left[i].number, err)
+			return foundBatch{}, fmt.Errorf("batch %d: %w", left[i].number, err)
 		case span == claimSpan{}:
 			left = slices.Delete(left, i, i+1)
 		case index < span.first:
@@ -158,10 +176,10 @@ func (c *Claims) search(ctx context.Context, of state.Ascender, index uint64) (n
 		case index >= span.end:
 			left, within.first = left[i+1:], span.end
 		default:
-			return left[i].number, span.end, nil
+			return foundBatch{left[i], span}, nil
 		}
 	}
-	return 0, within.end, nil
+	return foundBatch{claimSpan: within}, nil
 }
 
 // spanOf returns a batch's withdrawals; zero if it is damaged, of another history, or newer than the state.
@@ -181,14 +199,7 @@ func (c *Claims) spanOf(ctx context.Context, of state.Ascender, b claimedBatch, 
 		}
 		lasting = b.number <= seen.State.LastVerified
 	}
-	header, payload, err := c.Archived(ctx, b.hash)
-	if errors.Is(err, da.ErrAbsent) {
-		return span, nil
-	}
-	if err != nil {
-		return span, err
-	}
-	ws, err := fsm.WithdrawalsAmong(&header, payload, of, within.first, within.end)
+	ws, err := c.withdrawalsOf(ctx, of, b, within)
 	if len(ws) == 0 {
 		return span, err
 	}
@@ -199,6 +210,22 @@ func (c *Claims) spanOf(ctx context.Context, of state.Ascender, b claimedBatch, 
 		c.spans[b.hash] = span
 	}
 	return span, nil
+}
+
+func (c *Claims) withdrawalsOf(
+	ctx context.Context, of state.Ascender, b claimedBatch, within claimSpan,
+) ([]batch.Withdrawal, error) {
+	if s, ok := c.listedSpan(b.hash); ok {
+		return s.Withdrawals(of)
+	}
+	header, payload, err := c.Archived(ctx, b.hash)
+	if errors.Is(err, da.ErrAbsent) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return fsm.WithdrawalsAmong(&header, payload, of, within.first, within.end)
 }
 
 // SealedStates reads the sealed states of a *fsm.Machine.
@@ -234,26 +261,37 @@ func (c *Claims) Unprovable(ctx context.Context, m SealedStates) (indices []uint
 	c.mu.Lock()
 	c.own = own
 	c.mu.Unlock()
-	unpaid, err := c.unpaid(ctx, counters.Withdrawals)
+	_, indices, err = c.locateUnpaid(ctx, view, counters.Withdrawals)
+	return indices, err
+}
+
+// locateUnpaid returns the batches that hold the unpaid withdrawals below count, and the withdrawals that are in none.
+func (c *Claims) locateUnpaid(
+	ctx context.Context, of state.Ascender, count uint64,
+) (found []foundBatch, lost []uint64, _ error) {
+	unpaid, err := c.unpaid(ctx, count)
 	if len(unpaid) == 0 {
-		return nil, err
+		return nil, nil, err
 	}
 	unread := c.scan(ctx)
-	var end uint64
+	var b foundBatch
 	for _, index := range unpaid {
-		if index >= end {
-			if n, end, err = c.search(ctx, view, index); err != nil {
-				return nil, err
+		if index >= b.end {
+			if b, err = c.search(ctx, of, index); err != nil {
+				return nil, nil, err
+			}
+			if b.number > 0 {
+				found = append(found, b)
 			}
 		}
-		if n == 0 {
-			indices = append(indices, index)
+		if b.number == 0 {
+			lost = append(lost, index)
 		}
 	}
-	if len(indices) == 0 {
-		return nil, nil
+	if len(lost) == 0 {
+		return found, nil, nil
 	}
-	return indices, unread
+	return found, lost, unread
 }
 
 // unpaid returns the indices below count that L1 has not paid.

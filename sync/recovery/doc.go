@@ -70,6 +70,7 @@
 //	chunks/<first byte>/<SHA-256>
 //	audit/<lineage>/<number of the last entry, 20 digits>.jsonl
 //	backups/<lineage>
+//	claims/<batch, 20 digits>-<SHA-256>
 //	decisions/<lineage>/<term, 16 hex digits>
 //	marks/<lineage>/<term, 16 hex digits>
 //	pins/<name of a checkpoint>
@@ -83,6 +84,12 @@
 // during pruning may lack a chunk in the end. Then the writer or the pruner, whichever finishes last, removes it, and the next
 // checkpoint replaces it. A reader of a checkpoint that is pruned finds a chunk missing. Clusters may share a bucket, because
 // names are unique there. Pruning keeps the same number of checkpoints for each lineage.
+//
+// # Published checkpoints
+//
+// [PackFinalized] packs the state of a finalized batch for L1, together with the header and the indices of each batch
+// that has unclaimed withdrawals (claims_spans.go). [Published] finds and checks such checkpoints, and says what a rebuild
+// from L1 alone needs (needs.go). They have no decisions, sessions or symbols, because no root covers those.
 //
 // # Retention of payloads
 //

@@ -40,13 +40,14 @@ type FollowerConfig struct {
 // Follower keeps a machine at the newest batch that L1 holds, without keys and without a cluster. It states what it
 // finds as verdicts in the machine's cursor. One goroutine calls Run, or Step and Save; any may call the other methods.
 type Follower struct {
-	config  FollowerConfig
-	log     *slog.Logger
-	set     *da.Set
-	mirror  *fsm.Mirror
-	carrier knownCommits
-	current atomic.Bool
-	readMs  atomic.Int64
+	config    FollowerConfig
+	log       *slog.Logger
+	set       *da.Set
+	mirror    *fsm.Mirror
+	carrier   knownCommits
+	published *Published
+	current   atomic.Bool
+	readMs    atomic.Int64
 
 	seen     layer1.Inspection // the newest reading of the contract
 	terms    layer1.Terms
@@ -71,6 +72,7 @@ func OpenFollower(ctx context.Context, c FollowerConfig) (*Follower, error) {
 	if f.set, err = da.Open(ctx, c.DA, &f.carrier, c.Hash); err != nil {
 		return nil, err
 	}
+	f.published = NewPublished(c.Contract, f.set.Beacon())
 	return f, nil
 }
 
@@ -85,6 +87,9 @@ func (f *Follower) Archive() *da.Archive { return f.set.Archive() }
 
 // Current reports whether the follower has, since its start, once executed every batch that it could get.
 func (f *Follower) Current() bool { return f.current.Load() }
+
+// Beacon returns the consensus clients; nil without one.
+func (f *Follower) Beacon() *da.Beacon { return f.set.Beacon() }
 
 // LastRead returns when the follower last read the contract.
 func (f *Follower) LastRead() time.Time { return time.UnixMilli(f.readMs.Load()) }
@@ -164,6 +169,9 @@ func (f *Follower) read(ctx context.Context) error {
 	}
 	if !f.loaded {
 		if err := f.load(ctx); err != nil {
+			return err
+		}
+		if err := f.dropReplaced(ctx); err != nil { // a saved state may have batches that were voided since
 			return err
 		}
 	}

@@ -76,6 +76,12 @@ func (f *Follower) advance(ctx context.Context) (behind bool, err error) {
 		if skipped, failed := f.borrowCheckpoint(ctx, stop.Batch); skipped || failed != nil {
 			return skipped, failed
 		}
+		switch failed := f.loadPublished(ctx, stop.Batch, true); {
+		case failed == nil:
+			return true, nil
+		case !errors.Is(failed, errNonePublished):
+			stop.Detail += "; " + failed.Error()
+		}
 	}
 	n, last := f.newest(), f.seen.State.LastCommitted
 	roots := cursor.Verdict{Pair: cursor.LocalL1, Batch: n, Finding: cursor.Consistent, Cause: cursor.CauseNone}

@@ -1,8 +1,9 @@
 package recovery
 
 // A follower saves its state as checkpoints in its own archive, next to the payloads. That archive has the operator's
-// format, so another follower or a recovery can start from it. A follower starts from somebody else's checkpoint only
-// where payloads are missing, because a checkpoint proves a state but not that its batches were executed correctly.
+// format, so another follower or a recovery can start from it. A new follower starts at the newest checkpoint that is
+// published on L1. Otherwise it takes somebody else's checkpoint only where payloads are missing, because a checkpoint
+// proves a state but not that its batches were executed correctly.
 
 import (
 	"context"
@@ -23,7 +24,8 @@ const (
 	savesKept = 2
 )
 
-// load loads the newest of the follower's checkpoints that L1 confirms, or else the state at batch 0.
+// load loads the newest of the follower's checkpoints that L1 confirms, or else the book that it was given, a
+// published checkpoint, or the state at batch 0.
 func (f *Follower) load(ctx context.Context) error {
 	genesis, err := f.config.Contract.GenesisRoot(ctx, f.seen.Block)
 	if err != nil {
@@ -38,21 +40,61 @@ func (f *Follower) load(ctx context.Context) error {
 			return failed
 		}
 	}
-	switch {
-	case !needsBook(genesis):
+	if needsBook(genesis) && f.config.Book != nil {
+		return f.loadBook(ctx, genesis)
+	}
+	unpublished := f.loadPublished(ctx, 0, false)
+	if unpublished == nil || ctx.Err() != nil {
+		return unpublished
+	}
+	if !needsBook(genesis) {
 		state, failed := genesisState(f.config.Machine, genesis)
 		if failed == nil {
 			f.begin(ctx, state, "the empty state")
 		}
 		return failed
-	case f.config.Book != nil:
-		return f.loadBook(ctx, genesis)
 	}
 	if loaded, failed := f.borrowCheckpoint(ctx, 0); loaded || failed != nil {
 		return failed
 	}
-	return fmt.Errorf("%w, of root %x: name its file (--book), or an archive that has it (--archive)",
-		ErrNoBook, genesis)
+	if unpublished = f.loadPublished(ctx, 0, true); !errors.Is(unpublished, errNonePublished) { // waiting may help
+		return unpublished
+	}
+	return fmt.Errorf("%w, of root %x: name its file (--book), or an archive that has it (--archive); %w",
+		ErrNoBook, genesis, unpublished)
+}
+
+// loadPublished loads the newest checkpoint on L1 of a finalized batch from n on, and keeps it in the archive.
+func (f *Follower) loadPublished(ctx context.Context, n uint64, lastResort bool) error {
+	found, err := f.published.newest(ctx, search{n, f.l1.Finalized, lastResort}, func(what string, err error) {
+		f.log.WarnContext(ctx, "the replay cannot begin at this state, the next one is tried", "start", what, "error", err)
+	})
+	if err != nil {
+		return err
+	}
+	state, err := found.load(f.config.Machine)
+	if err == nil {
+		err = keepSpans(ctx, f.Archive(), found.Header.Number, found.Spans)
+	}
+	if err != nil {
+		return err
+	}
+	if found.Header.Number == 0 {
+		return f.beginAtBook(ctx, state, found.name)
+	}
+	m, err := f.create(ctx, state.Save)
+	if err == nil {
+		err = f.pin(ctx, m)
+	}
+	if err == nil {
+		f.begin(ctx, state, found.name)
+	}
+	return err
+}
+
+// pin keeps a checkpoint for ever, because the payloads before it are not in the archive.
+func (f *Follower) pin(ctx context.Context, m *Manifest) error {
+	return f.Archive().Put(ctx, pinPrefix+m.Name(), []byte("earlier payloads are missing\n"))
 }
 
 func (f *Follower) begin(ctx context.Context, state *fsm.Replayer, from string) {
@@ -89,9 +131,25 @@ func (f *Follower) loadCheckpoint(ctx context.Context, l Listed) (loaded bool, _
 	if err != nil {
 		return false, err
 	}
+	// A reorg, a revert or the freeze may have voided the newest batches. L1 must then confirm the finalized one.
+	m, final := l.Manifest, f.l1.Finalized
+	voided := m != nil && m.Batch > final && p.chain.hashOf(m.Batch) != m.HeaderHash
+	var parent [32]byte
+	if voided {
+		p.chain.wanted[0].HeaderHash = m.HeaderHash
+		if parent, err = f.heldHash(ctx, final); err != nil {
+			return false, err
+		}
+	}
 	var state *fsm.Replayer
 	if err = p.chain.checkStart(l); err == nil {
-		state, err = p.loadStart(ctx, start{batch: l.Manifest.Batch, manifest: l.Manifest})
+		state, err = p.loadStart(ctx, start{batch: m.Batch, manifest: m})
+	}
+	if err == nil && voided {
+		// Without a finalized batch, nothing ties the state to this contract.
+		if next, lacks := state.Sealed(final + 1); final == 0 || lacks != nil || next.Header.ParentHash != parent {
+			err = fmt.Errorf("%w: it does not continue the finalized batch %d", ErrUnanchored, final)
+		}
 	}
 	if err == nil && !state.Keeps(min(f.l1.Finalized, l.Manifest.Batch)) {
 		err = errors.New("it lacks the states of batches that are not finalized")
@@ -148,7 +206,7 @@ func (f *Follower) borrow(ctx context.Context, theirs *Checkpoints, l Listed) (l
 		return loaded, err
 	}
 	f.log.WarnContext(ctx, "payloads are missing, so the watcher continues at a checkpoint", "batch", m.Batch)
-	return true, f.Archive().Put(ctx, pinPrefix+m.Name(), []byte("earlier payloads are missing\n"))
+	return true, f.pin(ctx, m)
 }
 
 // loadBook imports the book, and archives it as the checkpoint of batch 0.
@@ -160,29 +218,34 @@ func (f *Follower) loadBook(ctx context.Context, root [32]byte) error {
 	if _, got := state.Newest(); got != root {
 		return fmt.Errorf("%w, of root %x: the file is another book, of root %x", ErrNoBook, root, got)
 	}
+	return f.beginAtBook(ctx, state, "the book")
+}
+
+func (f *Follower) beginAtBook(ctx context.Context, state *fsm.Replayer, from string) error {
+	_, root := state.Newest()
 	genesis := command.Genesis{ // a replay uses only the state, so the lineage merely names the checkpoint
 		Lineage: [16]byte(root[16:]), PayloadKind: uint8(batch.PayloadTransitions), Limits: command.DefaultLimits(),
 	}
-	if err = f.create(ctx, func(w io.Writer) error { return state.WriteGenesis(w, genesis) }); err != nil {
+	if _, err := f.create(ctx, func(w io.Writer) error { return state.WriteGenesis(w, genesis) }); err != nil {
 		return err
 	}
-	f.begin(ctx, state, "the book")
+	f.begin(ctx, state, from)
 	return nil
 }
 
 // create makes a checkpoint of the snapshot that write writes.
-func (f *Follower) create(ctx context.Context, write func(io.Writer) error) error {
+func (f *Follower) create(ctx context.Context, write func(io.Writer) error) (*Manifest, error) {
 	r, w := io.Pipe()
 	written := make(chan struct{})
 	go func() {
 		defer close(written)
 		_ = w.CloseWithError(write(w)) // the reader gets the error
 	}()
-	_, _, err := NewCheckpoints(f.Archive()).Create(ctx,
+	m, _, err := NewCheckpoints(f.Archive()).Create(ctx,
 		Source{Snapshot: r, Node: "watcher", NowMs: time.Now().UnixMilli()})
 	err = errors.Join(err, r.Close())
 	<-written // the state must not change while it is read
-	return err
+	return m, err
 }
 
 // Save makes a checkpoint, unless the newest one has the present state, and removes older ones.
@@ -192,7 +255,7 @@ func (f *Follower) Save(ctx context.Context) error {
 	if !f.loaded || hash == f.saved || f.newest() == 0 {
 		return nil
 	}
-	if err := f.create(ctx, f.mirror.Save); err != nil {
+	if _, err := f.create(ctx, f.mirror.Save); err != nil {
 		return fmt.Errorf("save batch %d: %w", f.newest(), err)
 	}
 	f.saved = hash

@@ -94,6 +94,7 @@ type Plan struct {
 	lineage [16]byte // lineage that wrote the newest batch
 	warned  sync.Once
 
+	published  *Published     // nil unless the replay may begin at a checkpoint on L1
 	unanchored []batch.Header // the end of the chain that L1 lacks; only in a restore
 	learned    *learned
 	inherits   fsm.Inheritance
@@ -116,8 +117,8 @@ func (p *Plan) want(n uint64) {
 	p.Report.Batch, p.Report.HeaderHash, p.Report.Root = n, hexOf(e.HeaderHash[:]), hexOf(e.PostRoot[:])
 }
 
-// PlanL1 plans the recovery of a state that L1 anchors. from is "" for the nearest start, "genesis" for the state at
-// batch 0 (empty, or a book's in the archive), or the name of the only checkpoint to use.
+// PlanL1 plans the recovery of a state that L1 anchors. from is "" for the nearest start, which may be a checkpoint that is published on L1,
+// "genesis" for the state at batch 0 (empty, or a book's in the archive), or the name of the only checkpoint to use.
 func PlanL1(ctx context.Context, c Config, target Target, from string) (*Plan, error) {
 	p := newPlan(c, "l1", target.String())
 	if from != "" && from != "genesis" {
@@ -144,6 +145,9 @@ func PlanL1(ctx context.Context, c Config, target Target, from string) (*Plan, e
 		p.lineage = before
 	}
 	p.Report.OldLineage = hexOf(p.lineage[:])
+	if from == "" {
+		p.published = NewPublished(c.Contract, c.Set.Beacon())
+	}
 	if err := p.chooseStarts(ctx, from); err != nil {
 		return nil, err
 	}

@@ -12,15 +12,19 @@ import (
 
 // rebuild replays from the first start that is intact.
 func (p *Plan) rebuild(ctx context.Context) (*fsm.Replayer, error) {
-	s, state, err := p.firstIntact(ctx)
-	if err == nil && p.Report.Way != "range" {
-		err = p.inheritAfterReplay(ctx, s, state)
-	}
-	if err != nil {
-		return nil, err
-	}
-	p.Report.From, p.Report.FromBatch, p.Report.Batches = s.name, s.batch, p.chain.last()-s.batch
-	return state, p.replay(ctx, state, s.batch)
+	return p.fromIntact(ctx, func(s start, state *fsm.Replayer) (err error) {
+		if p.Report.Way != "range" {
+			err = p.inheritAfterReplay(ctx, s, state)
+		}
+		if err == nil && s.published {
+			err = p.adoptPublished(ctx, s)
+		}
+		if err != nil {
+			return err
+		}
+		p.Report.From, p.Report.FromBatch, p.Report.Batches = s.name, s.batch, p.chain.last()-s.batch
+		return p.replay(ctx, state, s.batch)
+	})
 }
 
 // replay executes every batch after the given one, archives those that came from elsewhere, and saves the state

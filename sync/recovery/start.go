@@ -3,6 +3,7 @@ package recovery
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/published"
 )
 
 // start is where a replay can begin.
@@ -19,6 +21,10 @@ type start struct {
 	manifest *Manifest   // nil for a saved state and for the empty one
 	path     string      // file of a saved state
 	archive  *da.Archive // that holds the checkpoint; nil for the cluster's
+
+	published  bool             // it is on L1; until it is loaded, batch is only what its publisher says
+	lastResort bool             // it may then leave out unclaimed withdrawals
+	spans      []published.Span // of such a checkpoint
 }
 
 // open streams the snapshot of a checkpoint or of a saved state.
@@ -68,34 +74,47 @@ func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 		p.starts = append(p.starts, start{name: "genesis"})
 	}
 	slices.SortStableFunc(p.starts, func(a, b start) int { return cmp.Compare(b.batch, a.batch) }) // a checkpoint may be nearer than the saved state
+	p.addPublishedStart(ctx)
 	switch {
 	case len(p.starts) > 0:
 		return nil
 	case named:
 		return fmt.Errorf("%w: %s", ErrNoCheckpoint, from)
 	default:
-		return fmt.Errorf("%w, of root %x: if you have its file, put it there with "+
-			"`holdfast market book archive FILE --config CONFIG`", ErrNoBook, p.chain.genesis)
+		return p.noBook()
 	}
+}
+
+func (p *Plan) noBook() error {
+	return fmt.Errorf("%w, of root %x: if you have its file, put it there with "+
+		"`holdfast market book archive FILE --config CONFIG`", ErrNoBook, p.chain.genesis)
 }
 
 // firstIntact tries the starts in order, and returns the first whose state it can load.
 func (p *Plan) firstIntact(ctx context.Context) (start, *fsm.Replayer, error) {
 	var failed error
 	for _, s := range p.starts {
-		state, err := p.loadStart(ctx, s)
+		var state *fsm.Replayer
+		var err error
+		if s.published {
+			s, state, err = p.loadPublished(ctx, 0, s.lastResort)
+		} else {
+			state, err = p.loadStart(ctx, s)
+		}
 		if err != nil {
 			if ctx.Err() != nil {
 				return s, nil, err
 			}
 			p.Report.refuse(s.name, err)
 			p.config.Logger.Warn("the replay cannot begin at this state, the next one is tried", "start", s.name, "error", err)
-			failed = err
+			if !errors.Is(err, errNonePublished) { // a stranger's false checkpoint explains nothing
+				failed = err
+			}
 			continue
 		}
 		return s, state, nil
 	}
-	return start{}, nil, failed
+	return start{}, nil, cmp.Or(failed, p.noBook())
 }
 
 // loadStart loads the state at which a replay begins, and compares it with L1.

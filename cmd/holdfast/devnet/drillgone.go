@@ -1,7 +1,8 @@
 package devnet
 
 // In the drill operator-gone the cluster never comes back. Its traders get their money with the commands that users
-// have, and the drill compares what they receive with amounts that it knows from their trades.
+// have, and the drill compares what they receive with amounts that it knows from their trades. The history begins with a
+// book, and its blobs expire, so they need the checkpoint that was published on L1.
 
 import (
 	"context"
@@ -49,11 +50,11 @@ type goneDrill struct {
 func operatorGone(ctx context.Context, d *drill, dir string) (_ *DrillReport, err error) {
 	defer func() { err = errors.Join(err, d.close()) }()
 	d.run.o.Program, d.run.o.Rollup, d.run.o.ExitDeadline = 2, true, goneDeadline
-	d.run.o.DA, d.run.o.core.Required, d.run.o.core.Name = da.ProviderCalldata.String(), false, ""
+	d.run.o.DA, d.run.o.core.Required, d.run.o.core.Name = da.ProviderBlob.String(), false, ""
 	d.round, d.began = 1, time.Now()
 	g := &goneDrill{drill: d, dir: dir, accounts: map[party]uint64{}}
 	for _, step := range []func(context.Context) error{
-		g.startExchange, g.trade, g.forceExit, g.leaveUnverified, g.destroy, g.startWatcher, g.freeze,
+		g.startExchange, g.trade, g.forceExit, g.publish, g.leaveUnverified, g.destroy, g.startWatcher, g.freeze,
 	} {
 		limit, cancel := context.WithTimeout(ctx, max(d.o.Settle, startLimit))
 		err = step(limit)
@@ -101,7 +102,7 @@ func (g *goneDrill) startWatcher(ctx context.Context) error {
 		return fmt.Errorf("open the watcher's log: %w", err)
 	}
 	process := exec.Command(g.o.Executable, g.onL1("exit", "watcher", "--dir", dir,
-		"--rpc", first.RPC.Bind, "--http", first.HTTP.Bind, "--poll", g.o.BlockTime.String())...)
+		"--beacon", g.chain.beacon, "--rpc", first.RPC.Bind, "--http", first.HTTP.Bind, "--poll", g.o.BlockTime.String())...)
 	process.Stdout, process.Stderr, process.SysProcAttr = log, log, ownGroup()
 	ended := make(chan error, 1)
 	if err = child.Start(process, func(end error) { ended <- errors.Join(end, log.Close()) }); err != nil {
@@ -126,7 +127,7 @@ func (g *goneDrill) startWatcher(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	g.event("a new watcher has executed %d batches from L1, of which %d are verified",
+	g.event("a new watcher has the state of batch %d from L1 alone; %d batches are verified",
 		status.GetHeads().GetSealed(), status.GetHeads().GetProven())
 	return g.awaitAlert(ctx, "HoldfastContractChanged") // the prover's role was taken away to stop verification
 }

@@ -7,7 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/seed"
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -38,6 +41,7 @@ func (p party) String() string {
 const (
 	ether, dollars uint32 = 1, 2
 	coin, dollar   uint64 = 1e9, 1e6
+	imports               = 10 * coin // Alice's balance in the book
 )
 
 // owed is everybody's money at the last verified batch. Bob bought 4 ether from Alice for 8,000 dollars. She paid 0.1%
@@ -59,6 +63,13 @@ func (p party) signer() layer1.Signer {
 
 // startExchange starts the L1 and the cluster, with one market.
 func (g *goneDrill) startExchange(ctx context.Context) (err error) {
+	book, imported, err := fsm.ImportBook(fsm.Config{}, strings.NewReader(fmt.Sprintf(
+		"holdfast book 1\nasset,%d,9,eth,%d\naccount,1,0x%x\nbalance,1,%[1]d,%[2]d\nend,3\n",
+		ether, imports, embedded.DevAddress(int(alice)))))
+	if err != nil {
+		return err
+	}
+	g.run.o.Beginning = &Beginning{Root: imported.Root, Write: seed.Book{State: book}.Write}
 	// the L1 outlives the step
 	if g.chain, err = startL1(context.WithoutCancel(ctx), g.run.o, g.dir, g.log); err != nil {
 		return err
@@ -72,7 +83,10 @@ func (g *goneDrill) startExchange(ctx context.Context) (err error) {
 	if g.atClose(g.replicas.close); err != nil {
 		return err
 	}
-	if err = g.replicas.startAll(); err != nil {
+	if err = g.replicas.begin(ctx); err == nil {
+		err = g.replicas.startAll()
+	}
+	if err != nil {
 		return err
 	}
 	if g.client, err = client.New(client.Config{Endpoints: g.replicas.endpoints(), Logger: g.log}); err != nil {
@@ -82,9 +96,8 @@ func (g *goneDrill) startExchange(ctx context.Context) (err error) {
 	if g.session, err = g.client.OpenSession(ctx, "drill"); err != nil {
 		return err
 	}
-	g.event("%d replicas run on contract 2, in rollup mode", g.o.Replicas)
+	g.event("%d replicas run on contract 2, in rollup mode with blobs; alice's ether is in the first book", g.o.Replicas)
 	return g.submit(ctx, pb.Head_HEAD_APPLIED,
-		command.Transition{Kind: command.RegisterAsset, Asset: ether, Decimals: 9},
 		command.Transition{
 			Kind: command.RegisterAsset, Asset: dollars, Decimals: 6, Address: g.tokens[dollars].Address,
 		},
@@ -111,6 +124,9 @@ func (g *goneDrill) prepareL1(ctx context.Context) error {
 		if err == nil {
 			g.tokens[asset], err = g.contract.Token(ctx, asset, layer1.Latest)
 		}
+	}
+	if err == nil {
+		send(treasury, g.contract.FundOrder(layer1.Listing{Asset: ether, Token: g.tokens[ether]}, imports))
 	}
 	for _, p := range []party{stranger, alice, carol} {
 		err = errors.Join(err, layer1.WriteRawKey(g.keyFile(p), embedded.DevKey(int(p))))
@@ -176,11 +192,9 @@ func (g *goneDrill) withdrawal(p party, asset uint32, units uint64) command.Tran
 	}
 }
 
-// trade has three traders deposit and trade. Each keeps a resting order, and Bob leaves a withdrawal unclaimed.
+// trade has two more traders deposit, and all three trade. Each keeps a resting order, and Bob leaves a withdrawal unclaimed.
 func (g *goneDrill) trade(ctx context.Context) error {
-	err := errors.Join(
-		g.deposit(ctx, alice, ether, 10*coin), g.deposit(ctx, bob, dollars, 50_000*dollar),
-		g.deposit(ctx, carol, ether, 3*coin))
+	err := errors.Join(g.deposit(ctx, bob, dollars, 50_000*dollar), g.deposit(ctx, carol, ether, 3*coin))
 	for _, p := range []party{alice, bob, carol} {
 		if err == nil {
 			err = g.awaitAccount(ctx, p)
@@ -193,7 +207,7 @@ func (g *goneDrill) trade(ctx context.Context) error {
 			g.order(carol, command.Ask, 1, 2500), g.withdrawal(bob, ether, coin))
 	}
 	if err == nil {
-		g.event("alice, bob and carol deposited and traded; each has a resting order, and bob an unclaimed withdrawal")
+		g.event("bob and carol deposited, and all traded; each has a resting order, and bob an unclaimed withdrawal")
 	}
 	return err
 }
@@ -218,6 +232,23 @@ func (g *goneDrill) forceExit(ctx context.Context) error {
 		g.event("carol requested her exit on L1, and a verified batch has honoured it")
 	}
 	return err
+}
+
+// publish has the stranger publish the finalized state, and lets all earlier blobs expire.
+func (g *goneDrill) publish(ctx context.Context) error {
+	err := g.client.Synchronize(ctx, &pb.SynchronizeRequest{Until: pb.Head_HEAD_FINALIZED},
+		func(*pb.SynchronizeResponse) error { return nil })
+	if err != nil {
+		return err
+	}
+	old := g.chain.embedded.Head().Number
+	err = g.signed(ctx, stranger, "backup", "checkpoint", "publish",
+		"--archive", g.replicas.members[0].config.DA.Archive, "--beacon", g.chain.beacon)
+	if err != nil {
+		return err
+	}
+	g.event("a stranger published the finalized state on L1; the blobs of all batches so far have expired")
+	return g.chain.embedded.ExpireBlobs(old)
 }
 
 // leaveUnverified takes the prover's role away, so that the last batches are committed and never verified. They have a

@@ -118,6 +118,7 @@ func (x *examination) parts(ctx context.Context, limit time.Duration) []Finding 
 		{"verifiers", x.verifiers},
 		{"payloads", x.payloads},
 		{"recovery", x.recovery},
+		{"rebuild", x.rebuild},
 		{"members", x.members},
 		{"money", x.money},
 		{"production", x.production},

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
@@ -49,6 +50,45 @@ func (x *examination) recovery(ctx context.Context) (out []Finding) {
 	}
 	policy := manager.CheckpointPolicy{Interval: x.cfg.Checkpoints.Interval, Batches: x.cfg.Checkpoints.Batches}
 	return append(out, checkpointAge(m, policy, newest, time.Now()))
+}
+
+// rebuild checks that a contract in rollup mode keeps its promise: that users need only L1.
+func (x *examination) rebuild(ctx context.Context) []Finding {
+	const key = "rebuild"
+	if x.l1 == nil {
+		return nil
+	}
+	c := layer1.NewContract(x.l1, x.cfg.ContractAddress())
+	if terms, err := c.Terms(ctx, layer1.Latest); err != nil || !terms.Rollup { // the check of L1 reports an error
+		return nil
+	}
+	if deadline, ok := ctx.Deadline(); ok { // a large checkpoint must not make the part fail
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)*3/4)
+		defer cancel()
+	}
+	found := make(chan Finding, 1)
+	go func() { // the first use of KZG takes seconds, and cannot be interrupted
+		var needs recovery.Needs
+		beacon, err := node.OpenBeacon(x.cfg)
+		if err == nil {
+			needs, err = recovery.NewPublished(c, beacon).Needs(ctx)
+		}
+		switch {
+		case err != nil:
+			found <- note(key, "not examined: %v", err)
+		case needs.Left() < recovery.RebuildWarning:
+			found <- note(key, "without the operator it needs %s; run `holdfast backup checkpoint publish`", needs)
+		default:
+			found <- good(key, "without the operator it needs %s", needs)
+		}
+	}()
+	select {
+	case f := <-found:
+		return []Finding{f}
+	case <-ctx.Done():
+		return []Finding{note(key, "not examined: this needs a longer --timeout")}
+	}
 }
 
 func (x *examination) listCheckpoints(ctx context.Context) ([]recovery.Listed, error) {

@@ -66,6 +66,7 @@ type source struct {
 	credentials *mtls.Store
 	archive     *archiveSpace
 	money       *server.Money // nil without an L1
+	rebuild     *rebuildWatch
 }
 
 // latencyBuckets span 100 us to 10 s.
@@ -156,6 +157,7 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 	w.flag("anchoring", "Whether an L1 is configured.", s.anchoring)
 	w.archive(s.archive)
 	w.money(s.money, s.machine.Cursor())
+	w.rebuild(s.rebuild)
 	w.duties(s.manager)
 	w.recovery(s, status.Accepting)
 	w.proofs(s.manager, s.policy, time.Now())

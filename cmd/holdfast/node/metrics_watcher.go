@@ -25,6 +25,7 @@ func (w *watcher) collector() prometheus.Collector {
 		out.l1Blocks(c.Follow(), time.Now())
 		out.contract(c, time.Now())
 		out.money(w.money, c)
+		out.rebuild(&w.rebuild)
 		out.archive(archive)
 	})
 }

@@ -59,12 +59,16 @@ func newMoney(
 	}
 }
 
+func moneyInterval(configured time.Duration) time.Duration {
+	return min(max(configured, minMoneyInterval), maxMoneyInterval)
+}
+
 // watchMoney polls until ctx ends.
 func watchMoney(ctx context.Context, m *server.Money, interval time.Duration) {
 	if m == nil {
 		return
 	}
-	interval = min(max(interval, minMoneyInterval), maxMoneyInterval)
+	interval = moneyInterval(interval)
 	var changes sync.WaitGroup
 	defer changes.Wait()
 	changes.Go(func() { m.Changes.Run(ctx, interval) })

@@ -134,15 +134,16 @@ func Run(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	money := newMoney(layers.l1, machine, raft, o.Config.Node.DataDir, log)
+	rebuild := new(rebuildWatch)
 	metrics.source.Store(&source{
 		machine: machine, cluster: raft, manager: mgr, anchoring: cfg.Anchoring(), policy: cfg.ZKVM.Proofs, credentials: credentials,
 		archive: newArchiveSpace(cfg.ArchiveDirectory(), storage.FileSystemOf), money: money,
-		archiveOnly: cfg.ArchiveIsOnlyCopy(),
+		archiveOnly: cfg.ArchiveIsOnlyCopy(), rebuild: rebuild,
 	})
 
 	p := &parts{
 		machine: machine, cluster: raft, layers: layers, manager: mgr, metrics: metrics, credentials: credentials, sockets: sockets, log: log,
-		money: money,
+		money: money, rebuild: rebuild,
 	}
 	return p.serve(ctx, o, closeCluster)
 }
@@ -154,6 +155,7 @@ type parts struct {
 	layers      *layers
 	manager     *manager.Manager
 	money       *server.Money // nil without an L1
+	rebuild     *rebuildWatch
 	metrics     *metrics
 	credentials *mtls.Store
 	sockets     *sockets
@@ -185,6 +187,12 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 	g.Go(func() error { return api.Run(work) })
 	g.Go(func() error { p.manager.Watch(work); return nil })
 	g.Go(func() error { watchMoney(work, p.money, cfg.Consistency.VerificationInterval); return nil })
+	if p.money != nil {
+		g.Go(func() error {
+			p.rebuild.run(work, p.money.Contract, p.layers.da.Beacon(), cfg.Consistency.VerificationInterval, log)
+			return nil
+		})
+	}
 	g.Go(func() error { p.layers.warmKZG(log); return nil })
 	g.Go(func() error { p.layers.watchVerifiers(work, log); return nil })
 	g.Go(func() error { return compareGenesis(work, machine, cfg) })

@@ -63,6 +63,7 @@ type watcher struct {
 	symbols  atomic.Pointer[map[uint32]string] // by asset; nil until L1 was asked
 	anchors  *anchorReader
 	follower *recovery.Follower
+	rebuild  rebuildWatch
 	closers  []func() error
 }
 
@@ -195,6 +196,9 @@ func (w *watcher) serve(ctx context.Context) error {
 	g.Go(func() error { return api.Run(ctx) })
 	g.Go(func() error { return w.follower.Run(ctx, w.Poll) })
 	g.Go(func() error { watchMoney(ctx, w.money, w.Poll); return nil })
+	if w.money != nil {
+		g.Go(func() error { w.rebuild.run(ctx, w.money.Contract, w.follower.Beacon(), w.Poll, w.Logger); return nil })
+	}
 	g.Go(func() error { w.watchSymbols(ctx); return nil })
 	g.Go(func() error { return serveRPC(grpcServer, w.RPC) })
 	g.Go(func() error { return httpAPI.serve(ctx, w.HTTP) })

@@ -37,6 +37,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // Flags name the places of the rollup's data, in addition to those in the configuration of --config.
@@ -46,13 +47,18 @@ type Flags struct {
 	dir                  string
 }
 
-// Add adds the flags. dirHelp describes --dir, whose use differs between commands.
-func (h *Flags) Add(flags *pflag.FlagSet, dirHelp string) {
+// AddSources adds the flags that name providers and an archive.
+func (h *Flags) AddSources(flags *pflag.FlagSet) {
 	flags.StringSliceVar(&h.beacon, "beacon", nil,
 		"Beacon API URLs (URL, env:NAME or file:PATH), if the data is in blobs")
 	flags.StringVar(&h.altda, "altda", "", "URL of the alt-DA server, if the data is there")
 	flags.StringVar(&h.archive, "archive", "",
 		"directory or bucket URL of an archive to read: the operator's, or a watcher's")
+}
+
+// Add adds all flags. dirHelp describes --dir, whose use differs between commands.
+func (h *Flags) Add(flags *pflag.FlagSet, dirHelp string) {
+	h.AddSources(flags)
 	flags.StringVar(&h.book, "book", "", "file of the book that the history began with, if it began with one")
 	flags.StringVar(&h.dir, "dir", "", dirHelp)
 }
@@ -109,6 +115,43 @@ func archiveFlag(ctx context.Context, text string) (string, error) {
 		text = filepath.Join(text, "archive")
 	}
 	return filepath.Abs(text)
+}
+
+// WithReader runs fn with L1 and the DA providers.
+func (h *Flags) WithReader(
+	ctx context.Context, a *app.App, chain *onchain.Flags, fn func(*offline.DAReader) error,
+) (err error) {
+	cfg, err := h.config(ctx, a, chain)
+	if err != nil {
+		return err
+	}
+	if cfg.DA.Archive == "" { // the providers need an archive, so they get the watcher's, or an empty one
+		if cfg.DA.Archive, err = archiveFlag(ctx, h.dir); err != nil {
+			if cfg.DA.Archive, err = os.MkdirTemp("", "holdfast-archive-"); err != nil {
+				return fmt.Errorf("make an empty archive: %w", err)
+			}
+			defer os.RemoveAll(cfg.DA.Archive) //nolint:errcheck // temporary
+		}
+	}
+	reader, err := offline.NewDAReader(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, reader.Close()) }()
+	return fn(reader)
+}
+
+// RebuildNeeds says what a rebuild of the state needs without the operator, or why that is unknown.
+func (h *Flags) RebuildNeeds(ctx context.Context, a *app.App, chain *onchain.Flags, c *layer1.Contract) string {
+	var beacon *da.Beacon
+	cfg, err := h.config(ctx, a, chain)
+	if err == nil {
+		beacon, err = node.OpenBeacon(cfg)
+	}
+	if err != nil {
+		return fmt.Sprintf("unknown: %v", err)
+	}
+	return recovery.NewPublished(c, beacon).Describe(ctx)
 }
 
 // WatcherOptions returns the options of a watcher, without its listeners.

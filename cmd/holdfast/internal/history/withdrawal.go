@@ -6,8 +6,6 @@ package history
 import (
 	"context"
 	"errors"
-	"fmt"
-	"os"
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
@@ -83,33 +81,24 @@ func proveFromBatch(
 	ctx context.Context, a *app.App, h *Flags, chain *onchain.Flags, index, number uint64,
 ) (claim client.Claim, err error) {
 	a.Progress("reading batch %d from L1 and its data", number)
-	cfg, err := h.config(ctx, a, chain)
-	if err != nil {
-		return claim, err
-	}
-	if cfg.DA.Archive == "" { // the providers need an archive, so they get the watcher's, or an empty one
-		if cfg.DA.Archive, err = archiveFlag(ctx, h.dir); err != nil {
-			if cfg.DA.Archive, err = os.MkdirTemp("", "holdfast-archive-"); err != nil {
-				return claim, fmt.Errorf("make an empty archive: %w", err)
-			}
-			defer os.RemoveAll(cfg.DA.Archive) //nolint:errcheck // temporary
-		}
-	}
 	ctx, cancel := context.WithTimeout(ctx, chain.Timeout)
 	defer cancel()
-	reader, err := offline.NewDAReader(ctx, cfg)
-	if err != nil {
-		return claim, err
-	}
-	defer func() { err = errors.Join(err, reader.Close()) }()
+	err = h.WithReader(ctx, a, chain, func(reader *offline.DAReader) (failed error) {
+		claim, failed = proveFromPayload(ctx, reader, index, number)
+		return failed
+	})
+	return claim, err
+}
+
+func proveFromPayload(ctx context.Context, reader *offline.DAReader, index, number uint64) (claim client.Claim, _ error) {
 	header, commit, err := reader.Committed(ctx, number)
 	if err != nil {
 		return claim, err
 	}
 	got, err := reader.Set.Reader.Fetch(ctx, header, offline.RefsOf(header, commit))
 	if err != nil {
-		return claim, exitcode.NotFoundf("the payload of batch %d cannot be read: %s: %w",
-			number, recovery.SourceHint(commit.Ref), err)
+		return claim, exitcode.NotFoundf("the payload of batch %d cannot be read: %s, or leave out --batch "+
+			"to use a published checkpoint: %w", number, recovery.SourceHint(commit.Ref), err)
 	}
 	all, err := fsm.WithdrawalsWith(&header, got.Payload, index,
 		func(batch.Withdrawal) (bool, error) { return true, ctx.Err() })

@@ -2,6 +2,7 @@ package payer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/pflag"
@@ -131,7 +132,10 @@ func requestableBalances(ctx context.Context, p *Payer) (all []payout.Balance, e
 			return failed
 		}
 		verified, failed := p.Balances(ctx, c, p.Owner)
-		all = append(all, verified...)
+		if all = append(all, verified...); errors.Is(failed, payout.ErrNoGenesis) && len(all) > 0 {
+			p.app.Progress("only the balances of the newest state are requested: %v", failed)
+			return nil
+		}
 		return failed
 	})
 	return payplan.Requestable(all), err

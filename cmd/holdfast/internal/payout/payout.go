@@ -14,11 +14,13 @@ package payout
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payplan"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
@@ -28,6 +30,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
+
+// ErrNoGenesis means that the verified state is still the genesis book, and the server is a replica, which has left it.
+var ErrNoGenesis error = &exitcode.Error{Code: exitcode.NotFound, Err: errors.New("no batch is verified yet, and only " +
+	"a watcher serves the genesis book: name one with --endpoints, or none with --endpoints=")}
 
 // Reading is the contract at one block.
 type Reading struct {
@@ -98,6 +104,15 @@ func (r *Reading) Queue(ctx context.Context) ([]cursor.Deposit, error) {
 		return nil, err
 	}
 	return r.contract.Entries(ctx, first, r.State.InboxLength, 0, r.Block)
+}
+
+// recentEntries is how many consumed entries of the queue are searched for requests.
+const recentEntries = 1024
+
+// ServedRequests returns an address's exit requests among the entries that verified batches have consumed last.
+func (r *Reading) ServedRequests(ctx context.Context, address [20]byte) ([]cursor.Deposit, error) {
+	all, err := r.contract.Entries(ctx, r.InboxVerified-min(r.InboxVerified, recentEntries), r.InboxVerified, 0, r.Block)
+	return slices.DeleteFunc(all, func(e cursor.Deposit) bool { return !e.IsExit() || e.Address != address }), err
 }
 
 // Late reports whether an entry of the queue is an exit request past its deadline.
@@ -248,6 +263,9 @@ func (r *Reading) Balances(ctx context.Context, c *client.Client, address [20]by
 		Consistency: pb.Consistency_CONSISTENCY_ANCHORED, Head: pb.Head_HEAD_PROVEN, Batch: r.State.LastVerified,
 	}
 	all, err := balances(ctx, c, accounts, read, root[:])
+	if r.State.LastVerified == 0 && wire.ErrorDetails(err).Reason == wire.ReasonNotSealed {
+		return nil, ErrNoGenesis
+	}
 	if err != nil || !r.Frozen {
 		return all, err
 	}

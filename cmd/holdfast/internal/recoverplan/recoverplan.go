@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/offline"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/seed"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -101,7 +102,7 @@ func (f *Flags) Open(ctx context.Context, a *app.App, l1 bool) (*Sources, error)
 	}
 	c := &s.Config
 	c.Set, c.Machine, c.Directory, c.Evidence, c.Unfinal = s.set, offline.MachineConfig(), f.dir, f.Evidence, f.unfinal
-	c.Genesis, c.Cluster = node.Genesis(cfg), offline.SeedConfig(cfg)
+	c.Genesis, c.Cluster = node.Genesis(cfg), seed.Config(cfg)
 	c.ConfirmDecisions = cfg.Recovery.ConfirmDecisions
 	c.Progress = recoveryProgress(a.Printer)
 	c.Logger = slog.New(slog.NewTextHandler(textfile.Escape(a.Stderr), &slog.HandlerOptions{Level: slog.LevelWarn}))

@@ -206,3 +206,31 @@ func checkExitNamesItsOwner(t *testing.T, contract *layer1.Contract, endpoint st
 		t.Errorf("an exit of somebody else's account: %v", err)
 	}
 }
+
+// A replica has left the genesis book, but that does not stop a request. The account has an id as after a rollback, so
+// a request for another id is pointed out.
+func TestExitRequestsAtAReplicaOfABook(t *testing.T) {
+	t.Parallel()
+	const holder, account = 4, "8589934592"
+	book := filepath.Join(t.TempDir(), "book.csv")
+	text := fmt.Sprintf("holdfast book 1\nasset,1,9,eth,5\naccount,%s,%s\nbalance,%[1]s,1,5\nend,3\n", account, devAddress(holder))
+	if err := os.WriteFile(book, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	chain := startChain(t, embedded.Config{Interval: 100 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4})
+	x := initReplica(t, chain, "--book", book, "--owner", devAddress(2))
+	startNode(t, x.config)
+	on := func(line string) []string {
+		return append(strings.Fields(line), "--config", x.config, "--endpoints", x.endpoint)
+	}
+	by := func(key int, line string) []string {
+		return append(on(line), "--key-file", writeKey(t, embedded.DevKey(key)))
+	}
+	mustRun(t, by(2, "contract list-token --asset 1 --token eth --scale 9")...)
+	mustRefuse(t, exitcode.NotFound, "only a watcher serves the genesis book", on("exit status "+devAddress(holder))...)
+	if orders := mustRun(t, by(holder, "exit request --dry-run")...)["orders"].([]any); len(orders) != 1 {
+		t.Errorf("requests: %v", orders)
+	}
+	mustRun(t, by(holder, "exit request --account 4294967296 --asset 1")...)
+	awaitText(t, "your request for account 4294967296 had no effect", true, on("exit status "+devAddress(holder))...)
+}

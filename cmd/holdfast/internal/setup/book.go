@@ -2,10 +2,7 @@ package setup
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
@@ -14,8 +11,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/offline"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/seed"
 	"github.com/holdfast-rollup/holdfast/fsm"
-	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
@@ -85,42 +82,9 @@ func (f *Options) writeBook(ctx context.Context, dir string, b *InitialBook, bas
 	for i := range dirs {
 		dirs[i] = f.dataPath(dir, i)
 	}
-	err := b.Write(ctx, base, dirs)
+	err := seed.Book{State: b.State}.Write(ctx, base, dirs)
 	if err != nil && base.L1.Contract != "" {
 		err = fmt.Errorf("%w; the contract is deployed: run init again with --contract %s and another --dir", err, base.L1.Contract)
 	}
 	return err
-}
-
-// makeArchive opens a configuration's archive. If that is a directory, it makes it first.
-func makeArchive(ctx context.Context, base *config.Config) (*da.Set, error) {
-	if dir := base.ArchiveDirectory(); dir != "" {
-		create := func(dir string) (any, error) { return nil, os.MkdirAll(dir, 0o750) }
-		if _, err := da.InDirectory(ctx, dir, create); err != nil {
-			return nil, fmt.Errorf("make the archive: %w", err)
-		}
-	}
-	return offline.OpenArchive(ctx, base)
-}
-
-// Write puts the book into the configuration's archive, and makes each replica's data directory from it.
-func (b *InitialBook) Write(ctx context.Context, base *config.Config, dataDirs []string) (err error) {
-	set, err := makeArchive(ctx, base)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, set.Close()) }()
-	genesis := bookfile.NewGenesis(base)
-	if _, err = bookfile.Archive(ctx, recovery.NewCheckpoints(set.Archive()), b.State, genesis); err != nil {
-		return err
-	}
-	seed := offline.SeedConfig(base)
-	seed.Lineage, seed.Index, seed.Term = genesis.Lineage, 1, 1
-	for _, dir := range dataDirs {
-		if err = storage.Seed(dir, seed,
-			func(w io.Writer) error { return b.State.WriteGenesis(w, genesis) }); err != nil {
-			return err
-		}
-	}
-	return nil
 }

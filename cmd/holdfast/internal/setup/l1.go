@@ -16,9 +16,11 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/poll"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/seed"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
@@ -158,12 +160,11 @@ func initContract(ctx context.Context, out *output.Printer, f *Options,
 		return err
 	}
 	if begin != nil { // an archive that cannot take the book is found before the contract is paid for
-		set, failed := makeArchive(ctx, base)
-		if failed != nil {
-			return failed
+		if err = seed.TryArchive(ctx, base); err != nil {
+			return err
 		}
-		_ = set.Close() // nothing was written
 	}
+	warnOfRebuild(out, p, base)
 	out.Progress("deploying the contract on chain %d from %s", f.ChainID, report.Submitter)
 	if report.Verifier, p.Verifier, err = f.Proofs.Deploy(ctx, out, client, submitter); err != nil {
 		return err
@@ -175,6 +176,15 @@ func initContract(ctx context.Context, out *output.Printer, f *Options,
 	base.L1.Contract = output.AddressText(d.Contract)
 	report.Contract = base.L1.Contract
 	return err
+}
+
+// warnOfRebuild warns if a contract in rollup mode will not keep its promise by itself.
+func warnOfRebuild(out *output.Printer, p layer1.DeployParams, base *config.Config) {
+	provider, _ := da.ParseProvider(base.DA.Primary) // the configuration is valid
+	if needs := recovery.PlannedNeeds(p.GenesisRoot, provider, time.Now()); p.Rollup && needs.Left() != recovery.Forever {
+		out.Progress("warning: without the operator, a rebuild of the state needs %s: "+
+			"`holdfast backup checkpoint publish` changes that", needs)
+	}
 }
 
 // followTerms makes the configuration fit the contract: its program version, and its rollup mode.

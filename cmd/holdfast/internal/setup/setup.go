@@ -157,6 +157,9 @@ func (f *Options) configuration(out *output.Printer, dir string) (base config.Co
 	if f.Production {
 		production.Configure(&base)
 	}
+	if f.Production && f.Proofs.System == config.ProofsDevelopment { // validate has refused that on other chains
+		production.Shorten(&base)
+	}
 	if err = f.Proofs.Configure(&base.ZKVM, f.ChainID); err != nil {
 		return base, err
 	}
@@ -223,6 +226,9 @@ func (f *Options) writeConfigs(dir string, base config.Config, report *initRepor
 		}
 		text = fmt.Sprintf("# Replica %s of cluster %s. Keys that are not here have their defaults:\n"+
 			"# `holdfast config print --config FILE` shows every effective value. Relative paths begin at this file's directory.\n%s", c.Node.ID, c.Node.Cluster, text)
+		if production.Rehearses(c) {
+			text = "# Never give this cluster real money: " + production.RehearsalNotice + ".\n" + text
+		}
 		if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
 			return fmt.Errorf("make directory: %w", err)
 		}

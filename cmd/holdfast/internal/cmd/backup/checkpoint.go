@@ -24,8 +24,9 @@ import (
 // All of these commands but create read the archive themselves, so they work while no replica runs.
 
 func newCheckpoint(a *app.App) *cobra.Command {
-	return cli.Group("checkpoint", "Make, list, verify, export and remove checkpoints in the archive",
-		newCheckpointCreate(a), newCheckpointList(a), newCheckpointInspect(a), newCheckpointVerify(a), newCheckpointExport(a), newCheckpointPrune(a))
+	return cli.Group("checkpoint", "Make, list, verify, export, publish and remove checkpoints",
+		newCheckpointCreate(a), newCheckpointList(a), newCheckpointInspect(a), newCheckpointVerify(a), newCheckpointExport(a), newCheckpointPrune(a),
+		newCheckpointPublish(a))
 }
 
 func newCheckpointCreate(a *app.App) *cobra.Command {

@@ -26,7 +26,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/setup"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/seed"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/sync/usercache"
 )
@@ -202,9 +202,7 @@ func runDevnet(ctx context.Context, a *app.App, o devnet.Options, book, logLevel
 		if err != nil {
 			return err
 		}
-		o.Beginning = &devnet.Beginning{
-			Root: imported.Root, Write: (&setup.InitialBook{State: state, Imported: imported}).Write,
-		}
+		o.Beginning = &devnet.Beginning{Root: imported.Root, Write: seed.Book{State: state}.Write}
 	}
 	log, err := localcluster.OptionalLogger(a.Printer, logLevel)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math/big"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -40,6 +41,7 @@ type exitStatus struct {
 	Block           uint64 `json:"block"`        // of L1, at which all was read
 	BlockTimeMs     int64  `json:"block_time_ms"`
 	Items           []item `json:"items"`
+	RebuildNeeds    string `json:"rebuild_needs"` // without the operator, in words
 	// Complete is false if the state could not be read. Items then lacks balances and withdrawals.
 	Complete bool `json:"complete"`
 }
@@ -130,6 +132,7 @@ func runExitStatus(
 	s.ContractVersion, s.Rollup, s.Frozen, s.Complete = r.Version, r.Rollup, r.Frozen, unread == nil
 	s.Verified, s.Committed = r.State.LastVerified, r.State.LastCommitted
 	s.PausedSince, s.Block, s.BlockTimeMs = r.State.PausedSince, r.Block.Number, r.Block.TimeMs
+	s.RebuildNeeds = h.RebuildNeeds(ctx, a, chain, x.Contract)
 	return errors.Join(a.Print(s, func(w io.Writer) { s.table(w, a.Known()) }), unread)
 }
 
@@ -148,6 +151,7 @@ func (s *exitStatus) addState(ctx context.Context, c *client.Client, r *payout.R
 	for _, b := range balances {
 		s.Items = append(s.Items, item{Kind: "balance", ID: b.Account, Asset: b.Asset, Amount: b.Amount, Next: next})
 	}
+	s.noteVoidRequests(ctx, c, r, address)
 	withdrawals, err := r.Withdrawals(ctx, c, address)
 	for _, w := range withdrawals {
 		if next = fmt.Sprintf("holdfast claim %d", w.GetIndex()); !r.Claimable(w) {
@@ -158,6 +162,34 @@ func (s *exitStatus) addState(ctx context.Context, c *client.Client, r *payout.R
 			item{Kind: "withdrawal", ID: w.GetIndex(), Asset: w.GetAsset(), Amount: w.GetAmount(), Next: next})
 	}
 	return err
+}
+
+// firstRenumbered is the lowest id that a deposit gives an account after a rollback.
+const firstRenumbered = 2 << 32
+
+// noteVoidRequests says so if a balance is still there because its request named an account that a rollback has given
+// another id. It is only a hint, so a failed read leaves it out.
+func (s *exitStatus) noteVoidRequests(ctx context.Context, c *client.Client, r *payout.Reading, address [20]byte) {
+	if r.Frozen || !slices.ContainsFunc(s.Items, func(x item) bool { return x.ID >= firstRenumbered }) {
+		return
+	}
+	accounts, unknown := payout.Accounts(ctx, c, address)
+	served, unread := r.ServedRequests(ctx, address)
+	if unknown != nil || unread != nil {
+		return
+	}
+	for i, x := range s.Items {
+		for _, e := range slices.Backward(served) {
+			if e.Asset != x.Asset {
+				continue
+			}
+			if !slices.Contains(accounts, e.Account) {
+				s.Items[i].Next = fmt.Sprintf(
+					"your request for account %d had no effect, because that id is not yours: holdfast exit request", e.Account)
+			}
+			break // only the newest request for the asset counts
+		}
+	}
 }
 
 // addQueue adds the deposits and the exit requests.
@@ -234,7 +266,7 @@ func (s *exitStatus) addTokens(ctx context.Context, r *payout.Reading, l1 *layer
 func (s *exitStatus) table(w io.Writer, names units.Catalog) {
 	contract := []string{fmt.Sprintf("version %d", s.ContractVersion), "its data may be off chain"}
 	if s.Rollup {
-		contract[1] = "all data on L1"
+		contract[1] = "every batch's data goes to L1"
 	}
 	switch {
 	case s.ContractVersion == layer1.ContractVersion1:
@@ -249,6 +281,7 @@ func (s *exitStatus) table(w io.Writer, names units.Catalog) {
 	}
 	output.Row(w, "address", s.Address)
 	output.Row(w, "contract", strings.Join(contract, "; "))
+	output.Row(w, "a rebuild needs", s.RebuildNeeds)
 	output.Row(w, "batches", fmt.Sprintf("%d verified, %d committed", s.Verified, s.Committed))
 	output.Row(w, "L1 block", fmt.Sprintf("%d of %s", s.Block, output.TimeText(s.BlockTimeMs)))
 	if warning := layer1.AgeWarning(s.BlockTimeMs); warning != "" {

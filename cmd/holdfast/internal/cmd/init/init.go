@@ -54,7 +54,9 @@ batch 0. Without this checkpoint a cluster cannot be recovered from L1.
 --production makes --tls and --proofs sp1 the defaults, closes imports, and
 writes ranges, batches, confirmations and tolerances for 12-second blocks. It needs --owner,
 --guardian, signers other than plain keys, and --rollup or --off-chain-data. It lists what
-is unsafe, and then deploys nothing. deploy/manual/operate/production.md leads through it.`,
+is unsafe, and then deploys nothing. deploy/manual/operate/production.md leads through it.
+On a development chain, --production --proofs development is a rehearsal: its waits are 60
+times shorter, and --exit-deadline may be short.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if f.Production {
 				takeProductionDefaults(&f, cmd)

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/offline"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/seed"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // A book is the text form of a whole order book (fsm/book). Its root identifies it on L1, in the archive and in a file.
@@ -101,8 +101,7 @@ created with this book's root.`,
 					return err
 				}
 			}
-			m, err := bookfile.Archive(cmd.Context(), recovery.NewCheckpoints(h.Set.Archive()),
-				state, bookfile.NewGenesis(cfg))
+			m, err := seed.Book{State: state}.Archive(cmd.Context(), h.Set.Archive(), seed.NewGenesis(cfg))
 			if err != nil {
 				return err
 			}

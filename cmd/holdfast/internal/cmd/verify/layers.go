@@ -94,6 +94,9 @@ func newVerifyRecoverable(a *app.App) *cobra.Command {
 				if unprovable := result.GetUnprovableWithdrawals(); len(unprovable) > 0 {
 					output.Row(w, "unprovable withdrawals", batchesText(unprovable))
 				}
+				if needs := result.GetRebuildNeeds(); needs != "" {
+					output.Row(w, "without the archive, a rebuild needs", needs)
+				}
 				if result.GetReconciliation() > 0 {
 					output.Row(w, "last reconciliation", result.GetReconciliation(),
 						result.GetOutcome(), result.GetDetail())

@@ -1,0 +1,83 @@
+package node
+
+import (
+	"context"
+	"log/slog"
+	"math"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+// A rebuild's needs are read after so many polls of the contract's money: about ten minutes in production while they
+// are at risk or unknown, and otherwise two hours.
+const rebuildSoon, rebuildEvery = 50, 500
+
+// rebuildWatch follows for how long L1 alone can rebuild the state of a contract in rollup mode, which promises that.
+// The zero value is ready.
+type rebuildWatch struct {
+	last atomic.Pointer[rebuildReading]
+}
+
+type rebuildReading struct {
+	needs recovery.Needs
+	at    time.Time
+}
+
+// run reads the needs until ctx ends.
+func (w *rebuildWatch) run(
+	ctx context.Context, c *layer1.Contract, beacon *da.Beacon, interval time.Duration, log *slog.Logger,
+) {
+	published := recovery.NewPublished(c, beacon)
+	for polls := 1; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(time.Duration(polls) * moneyInterval(interval)):
+		}
+		terms, err := c.Terms(ctx, layer1.Latest)
+		if err == nil && !terms.Rollup {
+			return
+		}
+		var needs recovery.Needs
+		if err == nil {
+			needs, err = published.Needs(ctx)
+		}
+		if polls = rebuildSoon; err == nil && needs.Left() >= recovery.RebuildWarning {
+			polls = rebuildEvery
+		}
+		if err == nil {
+			w.last.Store(&rebuildReading{needs, time.Now()})
+		} else if terms.Rollup && ctx.Err() == nil {
+			log.WarnContext(ctx, "what a rebuild from L1 needs cannot be read", "error", err)
+		}
+	}
+}
+
+// rebuild reports the last reading, aged by the time since, so that failing reads do not hide an expiry.
+func (w writer) rebuild(watch *rebuildWatch) {
+	r := watch.last.Load()
+	if r == nil {
+		return
+	}
+	left := math.Inf(1)
+	if r.needs.Left() != recovery.Forever {
+		left = max(0, r.needs.Left()-time.Since(r.at)).Seconds()
+	}
+	w.gauge("rebuild_left_seconds",
+		"For how long L1 alone is enough to rebuild the state; 0 if it is not; only in rollup mode.", left)
+}
+
+// OpenBeacon returns a reader of a configuration's consensus clients; nil if it names none.
+func OpenBeacon(cfg *config.Config) (*da.Beacon, error) {
+	providers, err := DAConfig(cfg)
+	if err != nil || len(providers.Beacon.Endpoints) == 0 {
+		return nil, err
+	}
+	return da.NewBeacon(providers.Beacon, kzg.NewProver().Hash)
+}
