@@ -94,7 +94,7 @@ soak-deploy: build ## two hours of a steady load under Prometheus, recorded in b
 
 runbooks: ## README.md, the tutorials and every procedure of deploy/manual, by running its commands, on clusters of processes; rolling upgrades from the release, and to the next version
 	HOLDFAST_RUNBOOKS=1 $(GO) test -count 1 -v -timeout 40m \
-		-run 'Bootstrap|Lost|Disputed|Corrupted|Migration|Rolling|Replace|RotateKeys|StolenKeys|WithdrawnVerifier|Production|Path|ProofsAndBack' ./jepsen/process
+		-run 'Bootstrap|Lost|Disputed|Corrupted|Migration|Rolling|Replace|RotateKeys|StolenKeys|WithdrawnVerifier|Production|Rehearsal|Path|ProofsAndBack' ./jepsen/process
 
 properties: ## the packages with property tests, with CASES new cases of each; a failure prints its seed
 	RAPID_SEED=0 RAPID_CHECKS=$(CASES) $(GO) test -count 1 -timeout 0 \

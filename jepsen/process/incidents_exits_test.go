@@ -19,6 +19,14 @@ func exitIncidents() []incident {
 			return func() { w.operate("resume --scope all --reason test") }
 		},
 	}, {
+		name: "book is not on L1", fires: []string{"HoldfastRebuildAtRisk"}, standing: true, book: true,
+		options: options{init: []string{"--rollup"}, env: []string{"HOLDFAST_CONSISTENCY_VERIFICATION_INTERVAL=1s"}},
+		cause: func(w *watched) func() {
+			return func() {
+				w.operate("backup checkpoint publish --key-file keys/guardian --config cluster/node1/holdfast.yaml")
+			}
+		},
+	}, {
 		name: "contract is frozen", fires: []string{"HoldfastContractFrozen"}, spares: []string{"HoldfastDivergence"},
 		options: options{init: []string{"--program", "2", "--exit-deadline", "1s"}},
 		cause: func(w *watched) func() {

@@ -38,6 +38,7 @@ type incident struct {
 	options       options
 	prepare       func(w *watched) // before the replicas start; may be nil
 	standing      bool             // every watched cluster has the fault from its start
+	book          bool             // the history begins with a book, instead of imports
 	// cause does the fault. heal is nil if the fault is an event, whose alerts end by themselves.
 	cause func(w *watched) (heal func())
 }
@@ -257,7 +258,8 @@ func proofIncidents() []incident {
 		w.operate("contract revert --from 3 --key-file keys/guardian --config cluster/node1/holdfast.yaml")
 	}
 	return []incident{{
-		name: "no prover runs", fires: []string{"HoldfastProofsWaiting"}, spares: []string{"HoldfastProofsRefused"}, options: proofs,
+		name: "no prover runs", fires: []string{"HoldfastProofsWaiting", "HoldfastNoProver"},
+		spares: []string{"HoldfastProofsRefused"}, options: proofs,
 		cause: func(w *watched) func() { return func() { prover(w, "--prover", "development") } },
 	}, {
 		name: "prover is broken", fires: []string{"HoldfastProofsRefused"}, options: proofs,

@@ -8,10 +8,12 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract/testdata"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
@@ -30,12 +32,7 @@ func TestGoingToProduction(t *testing.T) {
 	must(t, err)
 	t.Cleanup(func() { _ = chain.Close() })
 	c := &cluster{t: t, dir: workDir(t), l1: chain}
-	keys := filepath.Join(c.dir, "keys")
-	must(t, os.Mkdir(keys, 0o700))
-	must(t, os.WriteFile(filepath.Join(keys, "passphrase"), []byte("secret"), 0o600))
-	for i, name := range []string{"submitter.json", "prover.json"} {
-		must(t, os.WriteFile(filepath.Join(keys, name), testdata.Keystore(embedded.DevKey(i), "secret"), 0o600))
-	}
+	c.writeKeystores()
 	proofKey := filepath.Join(specimen.Directory(t), "sp1_v6.1.0_groth16_vk.hex")
 	if _, err = zkvm.SP1Key(zkvm.NewestVersion); errors.Is(err, zkvm.ErrNoKey) {
 		proofKey += fmt.Sprintf(" --custom-prover --program %d:0x%064x", zkvm.NewestVersion, 1)
@@ -65,4 +62,67 @@ func TestGoingToProduction(t *testing.T) {
 	c.runBlock(first)
 	awaitWorker("leased batch 1")
 	c.expectOutput(list[0], "call data")
+}
+
+// writeKeystores writes those of the submitter and the prover.
+func (c *cluster) writeKeystores() {
+	keys := filepath.Join(c.dir, "keys")
+	must(c.t, os.Mkdir(keys, 0o700))
+	must(c.t, os.WriteFile(filepath.Join(keys, "passphrase"), []byte("secret"), 0o600))
+	for i, name := range []string{"submitter.json", "prover.json"} {
+		must(c.t, os.WriteFile(filepath.Join(keys, name), testdata.Keystore(embedded.DevKey(i), "secret"), 0o600))
+	}
+}
+
+// By deploy/manual/operate/rehearsal.md a withdrawal is paid under the production settings, with data in blobs. The same
+// cluster gets a delayed owner and a published checkpoint by their pages. Then it is lost, with its archive and its blobs.
+func TestRehearsal(t *testing.T) {
+	skipWithoutRunbooks(t)
+	if release != "" {
+		t.Skip("no release has these pages yet")
+	}
+	c := &cluster{t: t, dir: workDir(t), l1: startL1(t, blockInterval)}
+	c.writeKeystores()
+	here := strings.NewReplacer("--rollup", "--rollup --beacon "+c.l1.BeaconURL(), "OWNER", c.key("owner", 2),
+		"SUBMITTER2", devAddress(6), "PROVER2", devAddress(7), "GUARDIAN2", fmt.Sprintf("0x%040d", 8), "GUARDIAN3", fmt.Sprintf("0x%040d", 9),
+		"GUARDIAN", devAddress(3))
+	page := func(name string, blocks int) [][]string {
+		all := readerPath(t, "deploy/manual/operate/"+name, blocks)
+		for _, commands := range all {
+			for i := range commands {
+				commands[i] = here.Replace(commands[i])
+			}
+		}
+		return all
+	}
+	rehearsal, owner, publish := page("rehearsal.md", 4), page("owner.md", 3), page("published-checkpoints.md", 2)
+	user := c.key("user", 4)
+	c.key("publisher", 5)
+	c.initialize("cluster", rehearsal[0], options{tls: true, shipped: true})
+	c.runBlock(rehearsal[1])
+	metrics := fmt.Sprintf("127.0.0.1:%d", freePorts(t)+1)
+	c.startLine(adapted(c.replicas[0], rehearsal[2])[0] + " --http " + metrics)
+	c.runBlock(rehearsal[3])
+	if token, err := c.contract.Token(t.Context(), 1, layer1.Latest); err != nil || token.Held != 600 {
+		t.Fatalf("the contract holds %d units after the claim, %v", token.Held, err)
+	}
+	c.repeat("curl -s " + metrics + `/metrics | grep 'holdfast_prover_events_total{event="proved"} [1-9]'`)
+	c.expectOutput("holdfast doctor --production --config cluster/node1/holdfast.yaml || true", "REHEARSAL")
+
+	delayed := regexp.MustCompile(`delayed owner +(0x\w+)`).FindStringSubmatch(c.runBlock(owner[0]))
+	c.runBlock(adapted(c.replicas[0], slices.Concat(owner[1], owner[2]), "DELAYED", delayed[1]))
+	c.repeat("holdfast cluster top --count 1 | grep -i 'Approved " + fmt.Sprintf("0x%040d", 9) + " as guardian'")
+
+	c.runBlock([]string{rehearsal[3][4], rehearsal[3][6]}) // a withdrawal that stays unclaimed
+	old := c.l1.Head().Number
+	c.runBlock(publish[0])
+	c.expectOutput(publish[1][0], "none is due")
+	c.killAll()
+	must(t, c.l1.ExpireBlobs(old))
+	alone := fmt.Sprintf(" --endpoints= --l1 %s --contract 0x%x --beacon %s", c.l1.URL(), c.contract.Address(), c.l1.BeaconURL())
+	c.runBlock([]string{"rm -r cluster", "export HOLDFAST_CONTEXT=", "holdfast claim all --key-file keys/user" + alone})
+	if token, err := c.contract.Token(t.Context(), 1, layer1.Latest); err != nil || token.Held != 200 {
+		t.Errorf("the contract holds %d units after the second claim, %v", token.Held, err)
+	}
+	c.expectOutput("holdfast exit status "+user+alone, "only L1 and a consensus client")
 }

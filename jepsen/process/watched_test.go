@@ -62,6 +62,9 @@ func watch(t *testing.T, x *incident) *watched {
 		"HOLDFAST_BATCHES_MAX_AGE=2s", "HOLDFAST_L1_POLL_INTERVAL=1s",
 		"HOLDFAST_RAFT_HEARTBEAT_TIMEOUT=2s", "HOLDFAST_RAFT_ELECTION_TIMEOUT=2s", "HOLDFAST_DISK_SLOW_LIMIT=10s", // node1 stays leader on a busy machine
 	}, o.env...)
+	if x.book {
+		o.init = append(o.init, "--book", writeWatchedBook(t))
+	}
 	w := &watched{cluster: initCluster(t, o)}
 	w.node1, w.node2, w.node3 = w.replicas[0], w.replicas[1], w.replicas[2]
 	var err error
@@ -80,7 +83,7 @@ func watch(t *testing.T, x *incident) *watched {
 	if w.awaitLeader() != w.node1 {
 		w.operate("leader transfer --to node1")
 	}
-	w.trade()
+	w.trade(x.book)
 	w.pager = w.monitor()
 	w.awaitHeads("a committed batch", func(h *pb.Heads) bool { return h.GetCommitted() > 0 })
 	return w
@@ -133,16 +136,21 @@ func (w *watched) submit(owner string, all ...command.Transition) {
 }
 
 // trade makes a market, and places four orders a second until the test ends.
-func (w *watched) trade() {
-	w.submit("setup",
-		command.Transition{Kind: command.RegisterAsset, Asset: quoteAsset, Decimals: 9},
-		command.Transition{Kind: command.RegisterAsset, Asset: quoteAsset + 1, Decimals: 8, Address: command.Address{2}},
-		command.Transition{Kind: command.CreateMarket, Market: probeMarket, Asset: quoteAsset + 1, Quote: quoteAsset, Tick: probeTick, Lot: probeTick},
-		command.Transition{Kind: command.ImportAccount, Account: probeAccount, Address: command.Address{0xee}},
-		command.Transition{Kind: command.ImportBalance, Account: probeAccount, Asset: quoteAsset, Amount: funds},
-		command.Transition{Kind: command.ImportAccount, Account: markedAccount, Address: command.Address{0xef}},
-		command.Transition{Kind: command.ImportBalance, Account: markedAccount, Asset: quoteAsset, Amount: markedBalance},
-		command.Transition{Kind: command.EndImport})
+func (w *watched) trade(book bool) {
+	setup := []command.Transition{
+		{Kind: command.RegisterAsset, Asset: quoteAsset, Decimals: 9},
+		{Kind: command.RegisterAsset, Asset: quoteAsset + 1, Decimals: 8, Address: command.Address{2}},
+		{Kind: command.CreateMarket, Market: probeMarket, Asset: quoteAsset + 1, Quote: quoteAsset, Tick: probeTick, Lot: probeTick},
+		{Kind: command.ImportAccount, Account: probeAccount, Address: command.Address{0xee}},
+		{Kind: command.ImportBalance, Account: probeAccount, Asset: quoteAsset, Amount: funds},
+		{Kind: command.ImportAccount, Account: markedAccount, Address: command.Address{0xef}},
+		{Kind: command.ImportBalance, Account: markedAccount, Asset: quoteAsset, Amount: markedBalance},
+		{Kind: command.EndImport},
+	}
+	if book {
+		setup = setup[1:3]
+	}
+	w.submit("setup", setup...)
 	ctx := w.t.Context()
 	var flow sync.WaitGroup
 	w.t.Cleanup(flow.Wait)
@@ -156,6 +164,16 @@ func (w *watched) trade() {
 			}
 		}
 	})
+}
+
+// writeWatchedBook writes a book with the account that trades, and returns its path.
+func writeWatchedBook(t *testing.T) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "book.txt")
+	must(t, os.WriteFile(path, fmt.Appendf(nil,
+		"holdfast book 1\nasset,%d,9,eth,%d\naccount,%d,0x%040x\nbalance,%[3]d,%[1]d,%[2]d\nend,3\n",
+		quoteAsset, funds, probeAccount, 0xee), 0o600))
+	return path
 }
 
 // faultyServer is a server whose handler a fault can wrap or replace.

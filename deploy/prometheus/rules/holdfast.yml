@@ -433,6 +433,17 @@ groups:
             Nothing becomes final without a proof, and provers do not keep up or do not work. `holdfast proof queue`
             shows the batches that wait, who holds them, and what each prover did.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastProofsWaiting.md
+      - alert: HoldfastNoProver
+        expr: >-
+          max by (job) (holdfast_proof_prover_silence_seconds) > 300
+          and on (job) max by (job) (holdfast_proof_policy{policy!="execution"}) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: no prover has asked for work for {{ $value | humanizeDuration }}"
+          description: >-
+            Nothing becomes final without a proof. Start `holdfast proof worker`, or read its log.
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastProofsWaiting.md
       - alert: HoldfastProofStuck
         expr: max by (job) (holdfast_proof_jobs_overdue) > 0 or max by (job) (holdfast_proof_job_failures) > 2
         for: 1m
@@ -665,6 +676,16 @@ groups:
           description: >-
             Losing the disks and the archive would lose more. Run `holdfast backup`, and check the job that should.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastBackupOld.md
+      - alert: HoldfastRebuildAtRisk
+        # A failed read can only lower this, and is repeated after about ten minutes.
+        expr: max by (job) (holdfast_rebuild_left_seconds) < 7 * 24 * 3600
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: L1 alone can rebuild the state for only {{ $value | humanizeDuration }}"
+          description: >-
+            After that, users who exit without the operator need an archive. Run `holdfast backup checkpoint publish`.
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastRebuildAtRisk.md
       - alert: HoldfastAnchorPending
         expr: min by (job, kind) (holdfast_anchor_pending_seconds) > 300
         for: 1m
@@ -734,14 +755,17 @@ groups:
   - name: holdfast-security
     rules:
       - alert: HoldfastCertificateExpiring
-        expr: holdfast_tls_certificate_expires_seconds < 14 * 24 * 3600
+        expr: >-
+          holdfast_tls_certificate_expires_seconds < 14 * 24 * 3600
+          or label_replace(holdfast_tls_authority_expires_seconds < 14 * 24 * 3600, "of", "authority", "", "")
+          or label_replace(holdfast_tls_clients_expire_seconds < 14 * 24 * 3600, "of", "client", "", "")
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "the certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          summary: "the certificate of {{ with $labels.of }}the {{ . }} of {{ end }}{{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: >-
-            When it does, the replica's connections close and it is out of the cluster. Put a new certificate into its
-            tls.directory: it is loaded within tls.reload_interval, without a restart.
+            When it does, the connections that rest on it close. A replica loads a new certificate from its
+            tls.directory within tls.reload_interval, without a restart.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastCertificateExpiring.md
       - alert: HoldfastCertificateReloadFailing
         expr: holdfast_tls_reload_failing == 1

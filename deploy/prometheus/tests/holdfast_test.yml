@@ -799,6 +799,48 @@ tests:
           - {labels: 'ALERTS{alertname="HoldfastCertificateExpiring",alertstate="firing",job="holdfast",instance="n1",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastCertificateReloadFailing",alertstate="firing",job="holdfast",instance="n2",severity="warning"}', value: 1}
 
+  - name: an authority and a client's certificate that run out before the replica's
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_tls_certificate_expires_seconds{job="holdfast",instance="n1"}', values: '7776000x10'}
+      - {series: 'holdfast_tls_authority_expires_seconds{job="holdfast",instance="n1"}', values: '86400x10'}
+      - {series: 'holdfast_tls_clients_expire_seconds{job="holdfast",instance="n1"}', values: '86400x10'}
+      - {series: 'holdfast_tls_authority_expires_seconds{job="holdfast",instance="n2"}', values: '1300000x10'}
+      - {series: 'holdfast_tls_clients_expire_seconds{job="holdfast",instance="n2"}', values: '1300000x10'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 8m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastCertificateExpiring",alertstate="firing",job="holdfast",instance="n1",of="authority",severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="HoldfastCertificateExpiring",alertstate="firing",job="holdfast",instance="n1",of="client",severity="warning"}', value: 1}
+
+  - name: provers that are silent, where proofs are needed
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_proof_prover_silence_seconds{job="a",instance="n1"}', values: '0+60x10'}
+      - {series: 'holdfast_proof_policy{job="a",instance="n1",policy="sp1"}', values: '1x10'}
+      - {series: 'holdfast_proof_prover_silence_seconds{job="b",instance="n1"}', values: '0+60x10'}
+      - {series: 'holdfast_proof_policy{job="b",instance="n1",policy="execution"}', values: '1x10'}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 5m, exp_samples: []}
+      - expr: ALERTS
+        eval_time: 8m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastNoProver",alertstate="firing",job="a",severity="warning"}', value: 1}
+
+  - name: blobs that expire within a week, and one replica that could not read the newest checkpoint
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_rebuild_left_seconds{job="a",instance="n1"}', values: '605100-60x60'}
+      - {series: 'holdfast_rebuild_left_seconds{job="b",instance="n1"}', values: '0x60'}
+      - {series: 'holdfast_rebuild_left_seconds{job="b",instance="n2"}', values: '1500000x60'}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 5m, exp_samples: []}
+      - expr: ALERTS
+        eval_time: 40m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastRebuildAtRisk",alertstate="firing",job="a",severity="warning"}', value: 1}
+
   - name: a clock that is ahead, one that is behind for a moment, and a log whose time is ahead
     interval: 15s
     input_series:

@@ -23,8 +23,8 @@ var (
 		"AnchorPending", "BackupOld", "CertificateExpiring", "CertificateReloadFailing", "CheckpointOld",
 		"ClockSkewed", "DepositsWaiting", "DiskSlow",
 		"DutyHangs", "ExecutionFailing", "IntakeSlowed", "L1AnotherChain", "L1BudgetLow", "L1FeeCapReached", "L1FundsLow",
-		"L1Stalled", "MemoryHigh", "ProofStuck", "ProofsWaiting", "ReplicaForgot", "ReplicaQuarantined", "SessionsFull", "SingleCopy", "StateFilling",
-		"VerificationSlow",
+		"L1Stalled", "MemoryHigh", "NoProver", "ProofStuck", "ProofsWaiting", "RebuildAtRisk", "ReplicaForgot",
+		"ReplicaQuarantined", "SessionsFull", "SingleCopy", "StateFilling", "VerificationSlow",
 	}
 )
 
