@@ -57,7 +57,8 @@ func (e exports) missing(expr string) (out []string) {
 		}
 	}
 	for _, name := range metricName.FindAllString(expr, -1) {
-		if !strings.HasPrefix(name, "holdfast_tls_") { // of replicas with TLS: jepsen/process reads them
+		// These need TLS or rollup mode, so jepsen/process reads them.
+		if !strings.HasPrefix(name, "holdfast_tls_") && name != "holdfast_rebuild_left_seconds" {
 			want(name)
 		}
 	}

@@ -762,10 +762,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "the certificate of {{ with $labels.of }}the {{ . }} of {{ end }}{{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          summary: "a certificate at {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: >-
-            When it does, the connections that rest on it close. A replica loads a new certificate from its
-            tls.directory within tls.reload_interval, without a restart.
+            It is the replica's own, unless the label "of" says authority or client. When it expires, the connections
+            that rest on it close. A replica loads a new one from its tls.directory, without a restart.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastCertificateExpiring.md
       - alert: HoldfastCertificateReloadFailing
         expr: holdfast_tls_reload_failing == 1

@@ -44,10 +44,13 @@ func TestRules(t *testing.T) {
 		{"spare verifier", false, func(d *Deployment) { d.NoSpare = true }},
 		{"imports", false, func(d *Deployment) { d.ImportsOpen = true }},
 		{"owner", true, func(d *Deployment) { d.OwnerIsKey = true }},
+		{"owner", true, func(d *Deployment) { d.NoSpareKey = []layer1.Role{layer1.RoleGuardian} }},
+		{"owner", true, func(d *Deployment) { d.ShortDelay = true }},
+		{"owner", true, func(d *Deployment) { d.NextOwner = true }},
 		{"data", true, func(d *Deployment) { d.Contract.Rollup = false }},
 		{"tls.directory", false, func(d *Deployment) { d.Config.TLS.Directory = "" }},
 		{"http.insecure", false, func(d *Deployment) { d.Config.HTTP.Insecure = true }},
-		{"zkvm.proofs", false, func(d *Deployment) { d.Config.ZKVM.Proofs = config.ProofsDevelopment }},
+		{"zkvm.proofs", false, func(d *Deployment) { d.Config.ZKVM.Proofs, d.Config.L1.ChainID = config.ProofsDevelopment, 1 }},
 		{"zkvm.proofs", false, func(d *Deployment) { d.Config.ZKVM.Rehearsal = true }},
 		{"zkvm.range_age", false, func(d *Deployment) { d.Config.ZKVM.RangeAge = 0 }},
 		{"l1.submitter_key", false, func(d *Deployment) { d.Config.L1.SubmitterKey = config.Key{File: "k"} }},
@@ -72,5 +75,16 @@ func TestRules(t *testing.T) {
 	d := sound()
 	if all := slices.Concat(termRules(&d.Contract, false), d.contractRules(), configRules(d.Config)); len(found) != len(all) {
 		t.Errorf("the cases break %d of %d rules", len(found), len(all))
+	}
+}
+
+// A rehearsal is excused its proofs and its waits, and nothing else.
+func TestRehearsalKeepsTheOtherRules(t *testing.T) {
+	d := sound()
+	d.Config.ZKVM.Proofs, d.Config.TLS.Directory, d.Contract.ExitDeadline = config.ProofsDevelopment, "", time.Minute
+	Shorten(d.Config)
+	got := d.Lacks()
+	if len(got) != 2 || got[0].Key != "tls.directory" || got[0].Advice || got[1].Key != "rehearsal" || !got[1].Advice {
+		t.Errorf("%+v", got)
 	}
 }
