@@ -149,6 +149,7 @@ linters:
             - "!**/sync/layer1/counterpart/**"
             - "!**/sync/zkvm/proof/specimen/**"
           allow:
+            - github.com/holdfast-rollup/holdfast/jepsen/engine
             - github.com/holdfast-rollup/holdfast/jepsen/harness
             - github.com/holdfast-rollup/holdfast/jepsen/loopback
             - github.com/holdfast-rollup/holdfast/jepsen/models
@@ -163,13 +164,9 @@ linters:
             - {pkg: github.com/holdfast-rollup/holdfast/sync/zkvm/proof/specimen, desc: only for tests}
         jepsen:
           # The models are independent of what they check.
-          files: ["**/jepsen/**/*.go", "!**/jepsen/simulation/*.go", "!**/jepsen/groups/*.go"]
+          files: ["**/jepsen/**/*.go", "!**/jepsen/simulation/*.go", "!**/jepsen/groups/*.go", "!**/jepsen/engine/*_test.go"]
           deny:
             - {pkg: github.com/holdfast-rollup/holdfast/fsm/state, desc: models and checkers are independent of the state-transition function}
-        engine:
-          files: ["**/cmd/holdfast/internal/engine/*.go", "!$test"]
-          deny:
-            - {pkg: github.com/holdfast-rollup/holdfast/fsm/state, desc: the devnet's trading core is independent of the state-transition function}
         command-groups:
           # The groups of commands meet only in package root.
           files: ["**/cmd/holdfast/**", "!**/cmd/holdfast/internal/root/*.go"]

@@ -6,7 +6,7 @@ package devnet
 import (
 	"context"
 
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/engine"
+	"github.com/holdfast-rollup/holdfast/jepsen/engine"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )

@@ -1,4 +1,4 @@
-// Package engine is the devnet's trading core. It stands for the matching engine of a real sequencer, so it shares no
+// Package engine is the trading core of devnets and tests. It stands for a real sequencer's engine, so it shares no
 // code with fsm/state: it matches with the order book of jepsen/models, keeps its own ledger, and computes the
 // checksums from their specification in deploy/manual/reference/formats.md.
 //
