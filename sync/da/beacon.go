@@ -22,7 +22,8 @@ type BeaconConfig struct {
 	// Endpoints are base URLs, in order of preference.
 	Endpoints []string
 	// SlotIsBlock is for development nodes that use block numbers as slots, such as anvil. Otherwise a block's slot is
-	// computed from its timestamp and the chain's genesis time and slot duration.
+	// computed from its timestamp and the chain's genesis time and slot duration. An endpoint that has no specification of
+	// its chain is tried with the block's number too, but then no answer of it counts as "absent".
 	SlotIsBlock bool
 	Web         WebOptions
 }
@@ -104,24 +105,37 @@ func (b *Beacon) Blobs(ctx context.Context, at cursor.BlockRef, hashes [][32]byt
 	return nil, &failed
 }
 
-// ask asks one endpoint for blobs, and for blob sidecars if it does not know the newer route.
+// ask asks one endpoint for the blobs of a block.
 func (b *Beacon) ask(ctx context.Context, e *beaconEndpoint, at cursor.BlockRef, hashes [][32]byte) ([]Blob, error) {
-	slot, err := b.slot(ctx, e, at)
-	if err != nil {
-		return nil, err
+	if b.config.SlotIsBlock {
+		return b.askSlot(ctx, e, at.Number, nil, hashes)
 	}
+	slot, err := e.slot(ctx, at)
+	if err == nil {
+		query := url.Values{}
+		for _, h := range hashes {
+			query.Add("versioned_hashes", fmt.Sprintf("0x%x", h))
+		}
+		return b.askSlot(ctx, e, slot, query, hashes)
+	}
+	if status, ok := errors.AsType[*StatusError](err); ok && status.Status == http.StatusNotFound {
+		if blobs, failed := b.askSlot(ctx, e, at.Number, nil, hashes); failed == nil { // their hashes confirm the guess
+			return blobs, nil
+		}
+	}
+	return nil, err
+}
+
+// askSlot asks for blobs, and for blob sidecars if the endpoint does not know the newer route. Without a query it gets all
+// blobs of the slot; anvil reads only one of several hashes.
+func (b *Beacon) askSlot(ctx context.Context, e *beaconEndpoint, slot uint64, query url.Values, hashes [][32]byte) ([]Blob, error) {
 	id := strconv.FormatUint(slot, 10)
 	newer := request{
 		method: http.MethodGet, path: "/eth/v1/beacon/blobs/" + id, accept: "application/octet-stream;q=1,application/json;q=0.9",
-	}
-	if !b.config.SlotIsBlock { // anvil reads only one of several hashes, so it gets none and returns all blobs
-		newer.query = url.Values{}
-		for _, h := range hashes {
-			newer.query.Add("versioned_hashes", fmt.Sprintf("0x%x", h))
-		}
+		query: query,
 	}
 	var wanted *blobCollector
-	err = e.web.do(ctx, newer, func(contentType string, body io.Reader) error {
+	err := e.web.do(ctx, newer, func(contentType string, body io.Reader) error {
 		wanted = newBlobCollector(b.hash, hashes)
 		return decodeBlobs(contentType, body, wanted.take)
 	})
@@ -156,10 +170,7 @@ func (e *StatusError) absent() bool {
 	return e.Status == http.StatusNotFound || e.Status == http.StatusBadRequest
 }
 
-func (b *Beacon) slot(ctx context.Context, e *beaconEndpoint, at cursor.BlockRef) (uint64, error) {
-	if b.config.SlotIsBlock {
-		return at.Number, nil
-	}
+func (e *beaconEndpoint) slot(ctx context.Context, at cursor.BlockRef) (uint64, error) {
 	e.mu.Lock()
 	clock := e.clock
 	e.mu.Unlock()

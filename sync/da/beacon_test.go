@@ -210,13 +210,15 @@ func TestBeaconReadsAnvil(t *testing.T) {
 	mux.HandleFunc("/eth/v1/beacon/blob_sidecars/", func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "deprecated", http.StatusGone)
 	})
-	b := beacon(t, quickHash, da.BeaconConfig{Endpoints: []string{serve(t, mux)}, SlotIsBlock: true})
-	got, err := b.Blobs(t.Context(), cursor.BlockRef{Number: 7}, hashes)
-	if err != nil || got[0] != blobs[0] || got[1] != blobs[1] {
-		t.Fatalf("blobs: %v", err)
-	}
-	if _, err := b.Blobs(t.Context(), cursor.BlockRef{Number: 8}, hashes); !errors.Is(err, da.ErrAbsent) {
-		t.Fatalf("unknown block: %v", err)
+	for _, told := range []bool{true, false} { // a slot that is only guessed shows no absence
+		b := beacon(t, quickHash, da.BeaconConfig{Endpoints: []string{serve(t, mux)}, SlotIsBlock: told})
+		got, err := b.Blobs(t.Context(), cursor.BlockRef{Number: 7}, hashes)
+		if err != nil || got[0] != blobs[0] || got[1] != blobs[1] {
+			t.Fatalf("SlotIsBlock %v: blobs: %v", told, err)
+		}
+		if _, err := b.Blobs(t.Context(), cursor.BlockRef{Number: 8}, hashes); err == nil || errors.Is(err, da.ErrAbsent) != told {
+			t.Fatalf("SlotIsBlock %v: unknown block: %v", told, err)
+		}
 	}
 }
 

@@ -335,7 +335,8 @@ type DA struct {
 	// Beacon are the base URLs of consensus clients' Beacon APIs, the preferred one first. The replica reads blobs back from
 	// there. Since the Fusaka upgrade a client keeps whole blobs only with a flag: --semi-supernode in Lighthouse and Prysm.
 	Beacon []Endpoint `yaml:"beacon"`
-	// BeaconSlotIsBlock is for development nodes, such as anvil, that use a block's number as its slot.
+	// BeaconSlotIsBlock is for development nodes, such as anvil, that use a block's number as its slot. Their blobs
+	// are found without it too, but a missing one then counts as unknown.
 	BeaconSlotIsBlock bool `yaml:"beacon_slot_is_block"`
 	// AltDA is the URL of an alt-DA server.
 	AltDA Endpoint `yaml:"altda"`

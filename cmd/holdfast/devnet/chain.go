@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -51,8 +50,7 @@ type l1 struct {
 	submitter string // key files
 	prover    string
 
-	slotIsBlock bool          // the value of da.beacon_slot_is_block
-	poll        time.Duration // the value of l1.poll_interval; 0 for the default
+	poll time.Duration // the value of l1.poll_interval; 0 for the default
 }
 
 func startL1(ctx context.Context, o Options, dir string, log *slog.Logger) (_ *l1, err error) {
@@ -90,11 +88,6 @@ func startL1(ctx context.Context, o Options, dir string, log *slog.Logger) (_ *l
 	if err = x.client.CheckChain(ctx); err != nil {
 		return nil, fmt.Errorf("ask the L1 for its chain: %w", err)
 	}
-	if o.DA == da.ProviderBlob.String() {
-		if x.slotIsBlock, err = slotIsBlock(ctx, x.beacon); err != nil {
-			return nil, err
-		}
-	}
 	submitter, err := layer1.LoadRawKey(x.submitter)
 	if err != nil {
 		return nil, err
@@ -123,20 +116,6 @@ func startL1(ctx context.Context, o Options, dir string, log *slog.Logger) (_ *l
 	}
 	x.contract, x.deployed = d.Contract, d.Block
 	return x, nil
-}
-
-// slotIsBlock reports whether a Beacon API uses block numbers as slots, as anvil's does. Such an API has no
-// specification of the chain.
-func slotIsBlock(ctx context.Context, beacon string) (bool, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(beacon, "/")+"/eth/v1/config/spec", http.NoBody)
-	if err != nil {
-		return false, fmt.Errorf("the Beacon API's URL: %w", err)
-	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return false, fmt.Errorf("ask the Beacon API how it counts slots: %w", err)
-	}
-	return resp.StatusCode == http.StatusNotFound, resp.Body.Close()
 }
 
 func (x *l1) startEmbedded(ctx context.Context, o Options, dir string, log *slog.Logger) error {

@@ -132,7 +132,7 @@ func (x *l1) configure(c *config.Config, primary string) {
 	c.DA.Primary = cmp.Or(primary, c.DA.Primary)
 	switch c.DA.Primary {
 	case da.ProviderBlob.String():
-		c.DA.Beacon, c.DA.BeaconSlotIsBlock = []config.Endpoint{config.Endpoint(x.beacon)}, x.slotIsBlock
+		c.DA.Beacon = []config.Endpoint{config.Endpoint(x.beacon)}
 	case da.ProviderAltDA.String():
 		c.DA.AltDA = config.Endpoint(x.altURL)
 	}
