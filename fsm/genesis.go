@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -89,7 +90,7 @@ type Imported struct {
 	Markets  uint64
 	Orders   uint64
 	Assets   []ImportedAsset // in the book's order
-	// Warnings name the symbols that were left out. They are not part of the root, so they do not fail an import.
+	// Warnings name what fails no import: symbols that were left out, and accounts with the zero address.
 	Warnings []string
 }
 
@@ -136,6 +137,8 @@ type importer struct {
 	scratch []command.Transition
 	changes []tree.Change
 	bytes   []byte
+
+	keyless, firstKeyless uint64 // how many accounts have the zero address, and the line of the first
 }
 
 func (i *importer) add(record *book.Record) error {
@@ -164,6 +167,9 @@ func (i *importer) add(record *book.Record) error {
 		i.out.Markets++
 	case command.ImportAccount:
 		i.out.Accounts++
+		if t.Address == (command.Address{}) {
+			i.keyless, i.firstKeyless = i.keyless+1, cmp.Or(i.firstKeyless, record.Line)
+		}
 	case command.ImportOrder:
 		i.out.Orders++
 	}
@@ -204,6 +210,10 @@ func (i *importer) finish() error {
 		if held, _ := i.r.store.Asset(a.ID); held.Supply != a.Supply {
 			return &book.LineError{Line: a.line, Reason: fmt.Errorf("%w: asset %d has a supply of %d, its balances sum up to %d", ErrBook, a.ID, a.Supply, held.Supply)}
 		}
+	}
+	if i.keyless > 0 {
+		i.out.Warnings = append(i.out.Warnings, fmt.Sprintf("line %d: the account has the zero address (%d accounts in all). "+
+			"Nobody can force an exit from such an account, and a freeze locks its balances for good", i.firstKeyless, i.keyless))
 	}
 	if err := i.apply(&command.Transition{Kind: command.EndImport}); err != nil {
 		return err

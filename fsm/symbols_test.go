@@ -3,6 +3,7 @@ package fsm_test
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -119,5 +120,13 @@ func TestABookHasSymbolsOutsideItsRoot(t *testing.T) {
 		if !strings.Contains(exported.String(), want) {
 			t.Errorf("the exported book lacks %q:\n%s", want, &exported)
 		}
+	}
+}
+
+func TestBookWarnsOfTheZeroAddress(t *testing.T) {
+	text := fmt.Sprintf("holdfast book 1\naccount,1,0x%040d\naccount,2,0x%040d\naccount,3,0x%040d\nend,3\n", 1, 0, 0)
+	_, got, err := fsm.ImportBook(fsm.Config{}, strings.NewReader(text))
+	if err != nil || len(got.Warnings) != 1 || !strings.HasPrefix(got.Warnings[0], "line 3: the account has the zero address (2 ") {
+		t.Errorf("warnings %q; %v", got.Warnings, err)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,12 +45,7 @@ func initL1(
 	ctx context.Context, out *output.Printer, f Options, dir string, begin *InitialBook,
 	base *config.Config, report *initReport,
 ) error {
-	endpoint := config.Endpoint(f.L1)
-	u, err := endpoint.Resolve()
-	if err != nil {
-		return exitcode.Usagef("--l1: %v", err)
-	}
-	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{u}, ChainID: f.ChainID})
+	client, err := f.takeEndpoints(&base.L1)
 	if err != nil {
 		return exitcode.Usagef("--l1: %v", err)
 	}
@@ -56,7 +53,6 @@ func initL1(
 	if err = awaitChain(ctx, client, f.Wait); err != nil {
 		return fmt.Errorf("ask the L1 for its chain: %w", err)
 	}
-	base.L1.Endpoints, base.L1.ChainID = []config.Endpoint{endpoint}, f.ChainID
 	submitter, err := takeKey("--submitter-key", f.Keys[0], filepath.Join(dir, "submitter.key"), &base.L1.SubmitterKey)
 	if err != nil {
 		return err
@@ -92,6 +88,26 @@ func initL1(
 		return err
 	}
 	return refuseLacks(out, d)
+}
+
+// nextEndpoint matches a comma between two endpoints. Any other comma is part of a URL.
+var nextEndpoint = regexp.MustCompile(`\s*,\s*(https?://|env:|file:)`)
+
+// takeEndpoints writes the endpoints of --l1 into l1, with their majority as the quorum, and returns their client.
+func (f *Options) takeEndpoints(l1 *config.L1) (*layer1.Client, error) {
+	var urls []string
+	for name := range strings.SplitSeq(nextEndpoint.ReplaceAllString(f.L1, "\x00$1"), "\x00") {
+		u, err := config.Endpoint(name).Resolve()
+		if err != nil {
+			return nil, err
+		}
+		if slices.Contains(urls, u) {
+			return nil, errors.New("an endpoint is named twice, and would agree with itself")
+		}
+		l1.Endpoints, urls = append(l1.Endpoints, config.Endpoint(name)), append(urls, u)
+	}
+	l1.ChainID, l1.Quorum = f.ChainID, len(urls)/2+1
+	return layer1.NewClient(layer1.ClientConfig{Endpoints: urls, Quorum: l1.Quorum, ChainID: f.ChainID})
 }
 
 // awaitChain repeats the request until the L1 answers, for at most limit.

@@ -84,7 +84,8 @@ func addFlags(f *setup.Options, c *cobra.Command) {
 		"URL or directory for payloads and checkpoints, which all replicas must reach (default: a directory in --dir)")
 	c.Flags().BoolVar(&f.Once, "once", false, "exit with status 0 and change nothing if --dir holds a cluster already")
 	c.Flags().BoolVar(&f.TLS, "tls", false, "mutual TLS, with a development authority")
-	c.Flags().StringVar(&f.L1, "l1", "", "L1 JSON-RPC URL (URL, env:NAME or file:PATH)")
+	c.Flags().StringVar(&f.L1, "l1", "",
+		"L1 JSON-RPC URLs (URL, env:NAME or file:PATH), separated by commas; a majority of them must agree")
 	c.Flags().DurationVar(&f.Wait, "wait", 0, "how long to wait until the L1 answers")
 	c.Flags().Uint64Var(&f.ChainID, "chain-id", 1337, "chain id of the L1; 1337 and 31337 are development chains")
 	c.Flags().StringVar(&f.Contract, "contract", "", "address of an existing contract")

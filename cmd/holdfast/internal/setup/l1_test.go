@@ -1,0 +1,30 @@
+package setup
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+)
+
+func TestEndpointsOfInit(t *testing.T) {
+	t.Setenv("THIRD", "http://c")
+	for flag, want := range map[string]string{
+		"http://a":                      "1 of 1",
+		"http://a/?chains=1,2":          "1 of 1",
+		"http://a,https://b":            "2 of 2",
+		"http://a, https://b,env:THIRD": "2 of 3",
+		"http://c,https://b,env:THIRD":  "an endpoint is named twice, and would agree with itself",
+	} {
+		var l1 config.L1
+		client, err := (&Options{L1: flag, ChainID: 1}).takeEndpoints(&l1)
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = fmt.Sprintf("%d of %d", l1.Quorum, len(l1.Endpoints))
+			client.Close()
+		}
+		if got != want {
+			t.Errorf("--l1 %s: %s, want %s", flag, got, want)
+		}
+	}
+}
