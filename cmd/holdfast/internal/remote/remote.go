@@ -58,9 +58,12 @@ func (rem *Cluster) NewClient() (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	if rem.Credentials != "" {
+		dial = nil // the client reads them itself, and again when they are renewed
+	}
 	c, err := client.New(client.Config{
-		Endpoints: rem.Endpoints, DialOptions: dial, L1: rem.l1, TryTimeout: max(rem.Timeout/3, time.Second),
-		RefuseUsedIDs: rem.RefuseUsed,
+		Endpoints: rem.Endpoints, Credentials: rem.Credentials, DialOptions: dial, L1: rem.l1,
+		TryTimeout: max(rem.Timeout/3, time.Second), RefuseUsedIDs: rem.RefuseUsed,
 	})
 	if err != nil {
 		return nil, exitcode.Usagef("%v; give --endpoints host:port", err)
