@@ -369,7 +369,9 @@ func (f *Follower) recordAtDepth(ctx context.Context, a cursor.Anchor, latest cu
 		return f.recheckMisplaced(ctx, a, block, latest)
 	}
 	if a.Kind == cursor.Commit && f.cfg.Readable != nil {
-		if err = f.cfg.Readable(ctx, a); err != nil {
+		if err = f.cfg.Readable(ctx, a); err != nil && ctx.Err() != nil {
+			return err // the poll was ended, which says nothing about the data
+		} else if err != nil {
 			f.unreadable = a.First
 			f.alarm(fmt.Errorf("batches %d to %d do not count as committed: %w", a.First, a.Last, err))
 			return nil

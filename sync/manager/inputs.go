@@ -96,7 +96,7 @@ func (p *Prover) keepInputsOnce(ctx context.Context, failed map[inputs.Key]time.
 			if errors.Is(err, inputs.ErrFull) || ctx.Err() != nil {
 				break // the store is full for later batches too
 			}
-			if err != nil && !before {
+			if err != nil && !before && k.Batch > p.parts.Machine.Cursor().Heads().Proven { // a replay passes proven batches
 				p.log.WarnContext(ctx, "the input of a batch cannot be kept for provers", slog.Uint64("batch", k.Batch),
 					slog.Any("error", err))
 			}
