@@ -2,7 +2,7 @@
 //
 //	go run . -o RESULTS.md          everything, in about twelve minutes
 //	go run . -short                 a quick look, to standard output
-//	go run . -only tree,codec       some of the topics: replication, cloud, sustained, alone, tree, codec
+//	go run . -only tree,codec       some of the topics: replication, cloud, sustained, failover, alone, tree, codec
 //	go run . -contenders 'etcd v|wal'  some of the contenders of replication and cloud
 //	go run . -limit 5m              as many rounds as fit
 //	go run . delayed COMMAND...     any command under cloud conditions; -sync and -round-trip set the delays
@@ -30,6 +30,8 @@
 //
 // Sustained: `holdfast devnet --processes` with the L1, the archive and the executor on. Alone: figures without a peer,
 // by `holdfast debug bench`, such as the leader's CPU time for an order, keyed orders over HTTP, streams and a restart.
+//
+// Failover: the leader is frozen, and a client that knows all members writes. A killed leader is easier for both.
 //
 // Tree: a batch of changes and the root after it, on the same records and changes, turn by turn in one process. Codec:
 // the accepted transitions of the flows, as rows and as columns, through each packing.

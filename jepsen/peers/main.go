@@ -30,7 +30,7 @@ func main() {
 
 // topics in the order in which they run.
 func topics() []string {
-	return []string{topicReplication, topicCloud, topicSustained, topicAlone, topicTree, topicCodec}
+	return []string{topicReplication, topicCloud, topicSustained, topicFailover, topicAlone, topicTree, topicCodec}
 }
 
 // Topics.
@@ -38,6 +38,7 @@ const (
 	topicReplication = "replication"
 	topicCloud       = "cloud"
 	topicSustained   = "sustained"
+	topicFailover    = "failover"
 	topicAlone       = "alone"
 	topicTree        = "tree"
 	topicCodec       = "codec"
@@ -190,6 +191,8 @@ func measure(ctx context.Context, s settings, to io.Writer) (*report, error) {
 			r.cloud, failed = measureCloud(ctx, s, to)
 		case topicSustained:
 			r.measureSustained(ctx, say)
+		case topicFailover:
+			r.failovers, failed = measureFailovers(ctx, s, say)
 		case topicAlone:
 			r.measureAlone(ctx, say)
 		case topicTree:

@@ -20,6 +20,7 @@ type report struct {
 	replication *comparison
 	cloud       string // the section, as the process under the delays wrote it
 	sustained   []sustained
+	failovers   *failovers
 	alone       *alone
 	trees       *treeResults
 	codecs      *codecResults
@@ -73,6 +74,9 @@ func (r *report) write(w io.Writer) error {
 	}
 	b.WriteString(r.cloud)
 	r.writeSustained(line)
+	if r.failovers != nil {
+		r.failovers.write(line)
+	}
 	if r.trees != nil {
 		r.trees.write(line)
 	}

@@ -33,6 +33,12 @@ func Ask[S, Q, A any](ctx context.Context, c *Client, service func(grpc.ClientCo
 			method = withinLineage(c, once, method)
 		}
 		method = whileKeyKept(once.GetKey(), method)
+		if until := once.GetWaitFor(); once.GetKey() != "" && (until == pb.Head_HEAD_UNSPECIFIED || until == pb.Head_HEAD_APPLIED) {
+			keyed := func(ctx context.Context, fn func(context.Context, grpc.ClientConnInterface) error) error {
+				return c.call(ctx, keyedCall, fn)
+			}
+			return ask(ctx, keyed, service, method, req)
+		}
 	}
 	return ask(ctx, c.Read, service, method, req)
 }

@@ -27,7 +27,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// Each try has a deadline of its own, so a replica that hangs costs one try, not the whole call.
+// Each try has a deadline of its own, so a replica that hangs costs one try, not the whole call. A write leaves it sooner
+// (lookout.go).
 
 // ErrUnknownOutcome says that a write may or may not have taken effect. Repeat it with the same sequence number.
 var ErrUnknownOutcome = errors.New("outcome unknown")
@@ -105,6 +106,8 @@ type Client struct {
 
 	members []string // learned addresses that are no endpoints; replaced, never changed
 	detour  string   // the member that stands in for the endpoints; empty if none does
+
+	questions map[string]*question // the newest one to each address
 }
 
 // maxConnect is the longest time to connect to a replica, even if the try itself may take longer.
@@ -128,7 +131,7 @@ func New(cfg Config) (*Client, error) {
 	}
 	c := &Client{
 		cfg: cfg, log: log, codec: grpc.ForceCodecV2(wire.NewCodec()), tls: insecure.NewCredentials(),
-		conns: map[string]*grpc.ClientConn{}, order: slices.Clone(cfg.Endpoints),
+		conns: map[string]*grpc.ClientConn{}, order: slices.Clone(cfg.Endpoints), questions: map[string]*question{},
 	}
 	c.life, c.end = context.WithCancel(context.Background())
 	if cfg.Credentials != "" {
@@ -300,18 +303,33 @@ func refusedForContent(err error) bool {
 	}
 }
 
+// callKind says where a call goes, and what its failure means.
+type callKind uint8
+
+const (
+	readCall  callKind = iota
+	keyedCall          // goes to any replica, like a read, but waits for the leader
+	writeCall
+)
+
 // call tries until fn succeeds, fails for good, or ctx ends.
-func (c *Client) call(ctx context.Context, write bool, fn func(ctx context.Context, conn grpc.ClientConnInterface) error) error {
-	return c.repeat(ctx, write, false, func(ctx context.Context, conn grpc.ClientConnInterface) error { return c.try(ctx, conn, fn) })
+func (c *Client) call(ctx context.Context, kind callKind, fn func(ctx context.Context, conn grpc.ClientConnInterface) error) error {
+	return c.repeat(ctx, kind, false, func(ctx context.Context, conn grpc.ClientConnInterface) error { return c.try(ctx, conn, fn) })
 }
 
 // repeat is call for tries that have a deadline of their own. applied says that an earlier call may have taken effect.
-func (c *Client) repeat(ctx context.Context, write, applied bool, try func(ctx context.Context, conn grpc.ClientConnInterface) error) error {
-	for n := 0; ; n++ {
-		addr := c.target(write)
+func (c *Client) repeat(ctx context.Context, kind callKind, applied bool, try func(ctx context.Context, conn grpc.ClientConnInterface) error) error {
+	write, look := kind == writeCall, lookout{client: c}
+	for n := 0; ; {
+		addr := look.target(write)
 		conn, err := c.conn(addr)
 		if err == nil {
-			if err = try(ctx, conn); err == nil {
+			if kind == readCall {
+				err = try(ctx, conn)
+			} else {
+				err = look.during(ctx, addr, func(ctx context.Context) error { return try(ctx, conn) })
+			}
+			if err == nil {
 				return nil
 			}
 			applied = applied || write && perhapsApplied(err)
@@ -322,9 +340,15 @@ func (c *Client) repeat(ctx context.Context, write, applied bool, try func(ctx c
 			}
 			return err
 		}
-		c.failed(addr, err)
 		c.log.DebugContext(ctx, "try failed", "address", addr, "try", n+1, "error", err)
-		if werr := c.wait(ctx, n, err); werr != nil {
+		var werr error
+		if kind == readCall {
+			c.failed(addr, err)
+			n, werr = n+1, c.wait(ctx, n, err)
+		} else {
+			n, werr = look.failed(ctx, addr, n, err)
+		}
+		if werr != nil {
 			_, free := errors.AsType[*notTakenError](err)
 			return gaveUp(write && (applied || !free), err, werr)
 		}
@@ -406,13 +430,13 @@ func (c *Client) findLeader(ctx context.Context) (known *pb.StatusResponse, via 
 
 // write is call on the leader.
 func (c *Client) write(ctx context.Context, fn func(ctx context.Context, conn grpc.ClientConnInterface) error) error {
-	return c.call(ctx, true, fn)
+	return c.call(ctx, writeCall, fn)
 }
 
 // Read calls fn with a connection to some replica, and tries others if that fails. fn must be safe to repeat, and uses the
 // generated clients of package holdfastv1. For one method with one answer use Ask.
 func (c *Client) Read(ctx context.Context, fn func(ctx context.Context, conn grpc.ClientConnInterface) error) error {
-	return c.call(ctx, false, fn)
+	return c.call(ctx, readCall, fn)
 }
 
 // At calls fn once with a connection to exactly the replica at addr.

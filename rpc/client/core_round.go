@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -61,7 +62,7 @@ func (l *coreLoop) round(parent context.Context) error {
 		}
 		return err
 	})
-	if reason := wire.ErrorDetails(err).Reason; reason == wire.ReasonMarkReleased || reason == wire.ReasonLineageChanged {
+	if lostMark(err) {
 		err = reload("the stream cannot continue at its mark: %w", err)
 	}
 	end(err)
@@ -72,6 +73,14 @@ func (l *coreLoop) round(parent context.Context) error {
 		r.reportAtSeal(parent)
 	}
 	return cause
+}
+
+// lostMark reports whether a replica cannot continue the stream at the reader's mark. It calls the mark invalid if it has
+// another root for that batch than the replica that gave the mark.
+func lostMark(err error) bool {
+	reason := wire.ErrorDetails(err).Reason
+	return reason == wire.ReasonMarkReleased || reason == wire.ReasonLineageChanged ||
+		reason == wire.ReasonInvalid && strings.Contains(err.Error(), "is not a mark of this history")
 }
 
 // diverged calls the hook for a core that differs at a seal.

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -21,6 +22,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 // sequencer is a RunCore in a goroutine, with a core and connections that a test can break.
@@ -532,4 +534,29 @@ func TestIdleCheckedCoreAttestsWhatItTookOver(t *testing.T) {
 	eventually(t, "the batch is attested", func() bool {
 		return g.leader().machine.Cursor().Heads().Attested == b.Header.Number
 	})
+}
+
+// otherHistory is a replica that refuses every stream as one that has another root does.
+type otherHistory struct {
+	pb.UnimplementedStreamServiceServer
+	asked atomic.Int32
+}
+
+func (o *otherHistory) Follow(*pb.FollowRequest, grpc.ServerStreamingServer[pb.FollowResponse]) error {
+	problem := "after: is not a mark of this history: batch 49 ends at sequence 1021"
+	if o.asked.Add(1) == 3 {
+		problem = "with_receipts: is unknown"
+	}
+	refusal, _ := status.New(codes.InvalidArgument, problem).WithDetails(
+		&errdetails.ErrorInfo{Reason: string(wire.ReasonInvalid), Domain: wire.Domain})
+	return refusal.Err()
+}
+
+func TestCoreReloadsIfItsMarkIsRefused(t *testing.T) {
+	replica := &otherHistory{}
+	c, _ := clientOfFake(t, client.Config{}, &pb.StreamService_ServiceDesc, replica)
+	err := c.RunCore(t.Context(), &nativeCore{}, client.CoreConfig{Name: "a"})
+	if err == nil || !strings.Contains(err.Error(), "with_receipts") {
+		t.Errorf("after %d streams: %v", replica.asked.Load(), err)
+	}
 }

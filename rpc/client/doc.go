@@ -27,6 +27,9 @@
 // answer, the client does not know whether a majority has the transition. It repeats the same number at the next leader. The
 // cluster executes a number once, and answers every repetition with the first receipt.
 //
+// A leader that has lost power closes no connection. So a write that has waited for 200 ms asks the other endpoints who
+// leads, and moves as soon as there is a new leader.
+//
 // A [Stream] does the same for many groups in flight. [Stream.Send] blocks while the window is full: that is the backpressure.
 // Receipts come back in order, each exactly once, across failovers.
 //

@@ -1,7 +1,9 @@
 package client_test
 
 import (
+	"cmp"
 	"context"
+	"net"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -41,5 +43,79 @@ func TestAReplicaThatHangsCostsOneTry(t *testing.T) {
 	mustAccept(t, s, bid(100, 5, 77))
 	if h.calls.Load() < 2 || !h.deadline.Load() || s.State().Next != 4 {
 		t.Errorf("%d calls, deadline %v, next %d", h.calls.Load(), h.deadline.Load(), s.State().Next)
+	}
+}
+
+// member is a replica whose answers a test decides.
+type member struct {
+	pb.UnimplementedSequencerServiceServer
+	pb.UnimplementedAdminServiceServer
+	status      atomic.Pointer[pb.StatusResponse]
+	asked, took atomic.Int32  // statuses, and submissions
+	answer      chan struct{} // closed once it answers submissions
+}
+
+func (m *member) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
+	m.asked.Add(1)
+	return m.status.Load(), nil
+}
+
+func (m *member) SubmitOnce(ctx context.Context, _ *pb.SubmitOnceRequest) (*pb.SubmitOnceResponse, error) {
+	m.took.Add(1)
+	select {
+	case <-m.answer:
+		return &pb.SubmitOnceResponse{}, nil
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}
+
+// A write stays with a slow leader, and leaves for a replica that leads or knows a newer leader.
+func TestAWriteLeavesASilentReplica(t *testing.T) {
+	follower := &pb.StatusResponse{Id: "b", Leader: "a", Term: 2}
+	for name, c := range map[string]struct {
+		first, later *pb.StatusResponse
+		key          string
+		leaves       bool
+	}{
+		"the leader is slow":       {follower, follower, "k", false},
+		"an election fails":        {follower, &pb.StatusResponse{Id: "b", Term: 9}, "k", false},
+		"the other one is elected": {follower, &pb.StatusResponse{Id: "b", Leader: "b", Term: 3}, "k", true},
+		"a third one is elected":   {follower, &pb.StatusResponse{Id: "b", Leader: "c", Term: 3}, "k", true},
+		"the silent one never led": {&pb.StatusResponse{Id: "b", Leader: "b", Term: 2}, nil, "k", true},
+		"it is not safe to repeat": {&pb.StatusResponse{Id: "b", Leader: "b", Term: 2}, nil, "", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, b := &member{answer: make(chan struct{})}, &member{answer: make(chan struct{})}
+			close(b.answer)
+			b.status.Store(c.first)
+			var endpoints []string
+			for _, m := range []*member{a, b} {
+				listener, err := net.Listen("tcp", "127.0.0.1:0")
+				check(err)
+				server := grpc.NewServer()
+				pb.RegisterSequencerServiceServer(server, m)
+				pb.RegisterAdminServiceServer(server, m)
+				go func() { _ = server.Serve(listener) }()
+				t.Cleanup(server.Stop)
+				endpoints = append(endpoints, listener.Addr().String())
+			}
+			cl, err := client.New(client.Config{Endpoints: endpoints, TryTimeout: time.Hour})
+			check(err)
+			defer func() { check(cl.Close()) }()
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			go func() {
+				time.Sleep(time.Second)
+				b.status.Store(cmp.Or(c.later, c.first))
+				if time.Sleep(time.Second); !c.leaves {
+					close(a.answer)
+				}
+			}()
+			_, err = client.Ask(ctx, cl, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce, &pb.SubmitOnceRequest{Key: c.key})
+			if left := b.took.Load() > 0; err != nil || left != c.leaves || a.took.Load() != 1 || b.asked.Load() > 60 {
+				t.Errorf("left %v, %d tries at the first, %d questions: %v", left, a.took.Load(), b.asked.Load(), err)
+			}
+		})
 	}
 }

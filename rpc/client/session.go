@@ -175,7 +175,7 @@ func (s *Session) SubmitClaimed(ctx context.Context, t command.Transition, claim
 	}
 	before := len(s.unsettled) > 0
 	var r *pb.Receipt
-	err = s.client.repeat(ctx, true, before, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
+	err = s.client.repeat(ctx, writeCall, before, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 		if err = s.ensureOwner(ctx, conn); err != nil {
 			return err
 		}

@@ -49,6 +49,7 @@ type Result struct {
 type Stream struct {
 	session *Session
 	cfg     StreamConfig
+	look    lookout
 	results func(Result)
 	ctx     context.Context //nolint:containedctx // the stream's own context, ended by Close
 	cancel  context.CancelCauseFunc
@@ -81,7 +82,7 @@ func (s *Session) Stream(ctx context.Context, cfg StreamConfig, results func(Res
 	cfg.StallTimeout = cmp.Or(cfg.StallTimeout, s.client.cfg.TryTimeout)
 	ctx, cancel := context.WithCancelCause(ctx)
 	st := &Stream{
-		session: s, cfg: cfg, results: results, ctx: ctx, cancel: cancel,
+		session: s, cfg: cfg, look: lookout{client: s.client}, results: results, ctx: ctx, cancel: cancel,
 		done: make(chan struct{}), more: make(chan struct{}, 1), room: make(chan struct{}),
 		acked: s.state.Next - 1,
 	}
@@ -222,8 +223,8 @@ func (st *Stream) failure() error {
 func (st *Stream) run() {
 	defer close(st.done)
 	c := st.session.client
-	for n := 0; ; n++ {
-		addr := c.target(true)
+	for n := 0; ; {
+		addr := st.look.target(true)
 		before := st.delivered()
 		err := st.connect(addr)
 		if err == nil {
@@ -236,9 +237,9 @@ func (st *Stream) run() {
 			st.end(err)
 			return
 		}
-		c.failed(addr, err)
 		c.log.DebugContext(st.ctx, "stream broke", "address", addr, "error", err)
-		werr := c.wait(st.ctx, n, err)
+		var werr error
+		n, werr = st.look.failed(st.ctx, addr, n, err)
 		if st.idle() {
 			return // closed in the meantime, and no group is left to send
 		}
@@ -268,30 +269,56 @@ func (st *Stream) connect(addr string) error {
 		return err
 	}
 	ctx, cancel := context.WithCancelCause(st.ctx)
+	var heard atomic.Int64 // answers that have come
+	var owned sync.WaitGroup
+	defer owned.Wait()
 	defer cancel(nil)
+	owned.Go(func() { st.lookWhileSilent(ctx, addr, cancel, &heard) })
 	if err = st.session.ensureOwner(ctx, conn); err != nil {
-		return err
+		return orLeft(ctx, err)
 	}
 	desc := &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}
 	up, err := conn.NewStream(ctx, desc, pb.SequencerService_Submit_FullMethodName, st.session.client.codec, grpc.StaticMethod())
 	if err != nil {
-		return err
+		return orLeft(ctx, err)
 	}
 	st.mu.Lock()
 	st.sent = 0
 	st.connections++
 	st.mu.Unlock()
-	var heard atomic.Int64 // answers that have come
-	var owned sync.WaitGroup
 	owned.Go(func() { st.sendAll(ctx, up) })
 	owned.Go(func() { st.watchStall(ctx, cancel, &heard) })
 	err = st.receiveAll(up, &heard)
 	if cause := context.Cause(ctx); err != nil && errors.Is(cause, errStalled) {
-		err = cause
+		return cause
 	}
-	cancel(nil)
-	owned.Wait()
-	return err
+	return orLeft(ctx, err)
+}
+
+// lookWhileSilent looks for another leader whenever groups have waited for lookAfter, and no answer has come.
+func (st *Stream) lookWhileSilent(ctx context.Context, addr string, leave context.CancelCauseFunc, heard *atomic.Int64) {
+	tick := time.NewTicker(lookAfter / 2)
+	defer tick.Stop()
+	stop := func() {}
+	defer func() { stop() }()
+	for last, silent := int64(-1), 0; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		st.mu.Lock()
+		waiting := len(st.queue) > 0
+		st.mu.Unlock()
+		if now := heard.Load(); !waiting || now != last {
+			stop()
+			last, silent = now, 0
+		} else if silent++; silent == 2 {
+			looking, cancel := context.WithCancel(ctx)
+			stop = cancel
+			go st.look.watch(looking, addr, leave)
+		}
+	}
 }
 
 // errStalled says that a connection was silent while groups were in flight.

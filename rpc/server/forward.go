@@ -107,27 +107,31 @@ func (f *forwarder) toLeader(ctx context.Context) (context.Context, *grpc.Client
 	return ctx, conn, nil
 }
 
-// leaderCheck is how often a forwarded submission that is still open looks who leads.
-const leaderCheck = 50 * time.Millisecond
+const (
+	// leaderCheck is how often a forwarded submission that is still open looks who leads.
+	leaderCheck = 20 * time.Millisecond
+	// formerLeaderGrace is how long a leader that was replaced, but still runs, may take to answer.
+	formerLeaderGrace = 50 * time.Millisecond
+)
 
-// whileLeads returns a context for forwarded submissions, which ends once another replica has led at two checks. A former
-// leader that still runs has answered by then. One that has lost power never answers, and its connection fails only after
-// 25 seconds. The caller learns that the outcome is unknown; a session or a key makes it safe to repeat the submission.
+// whileLeads returns a context for forwarded submissions, which ends shortly after another replica leads. A former leader
+// that has lost power never answers, and its connection fails only after 25 seconds. The caller learns that the outcome is
+// unknown; a session or a key makes it safe to repeat the submission.
 func (f *forwarder) whileLeads(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	first, _ := f.cluster.Leader()
-	slow := time.AfterFunc(leaderCheck, func() {
-		for replaced := false; ; {
+	slow := time.AfterFunc(formerLeaderGrace, func() {
+		defer cancel()
+		for replaced := false; !replaced; {
 			now, _ := f.cluster.Leader()
-			if other := now != "" && now != first; other && replaced {
-				cancel()
-			} else {
-				replaced = other
+			pause := leaderCheck
+			if replaced = now != "" && now != first; replaced {
+				pause = formerLeaderGrace
 			}
 			select {
 			case <-ctx.Done():
 				return
-			case <-time.After(leaderCheck):
+			case <-time.After(pause):
 			}
 		}
 	})

@@ -76,11 +76,13 @@ func TestConsoleAndExamples(t *testing.T) {
 func serveFaults(mux *http.ServeMux, r *run) {
 	chain := r.chain.embedded
 	for path, cause := range map[string]func(*member) error{
-		"/kill/{replica}":  r.replicas.kill,
-		"/start/{replica}": r.replicas.start,
-		"/l1/down":         func(*member) error { chain.SetFault(embedded.FaultUnavailable); return nil },
-		"/l1/up":           func(*member) error { chain.SetFault(embedded.FaultNone); return nil },
-		"/l1/reorg":        func(*member) error { _, err := chain.Reorg(reorgDepth, reorgDepth+1); return err },
+		"/kill/{replica}":   r.replicas.kill,
+		"/start/{replica}":  r.replicas.start,
+		"/freeze/{replica}": func(m *member) error { return freeze(m.process.Process, true) },
+		"/thaw/{replica}":   func(m *member) error { return freeze(m.process.Process, false) },
+		"/l1/down":          func(*member) error { chain.SetFault(embedded.FaultUnavailable); return nil },
+		"/l1/up":            func(*member) error { chain.SetFault(embedded.FaultNone); return nil },
+		"/l1/reorg":         func(*member) error { _, err := chain.Reorg(reorgDepth, reorgDepth+1); return err },
 	} {
 		mux.HandleFunc("POST "+path, func(w http.ResponseWriter, req *http.Request) {
 			if err := cause(r.replicas.byID(req.PathValue("replica"))); err != nil {

@@ -14,7 +14,7 @@
 //
 //  1. The L1 starts, and the run deploys the contract.
 //  2. The replicas start, with the book of Options.Beginning if there is one, and elect a leader. An independent
-//     trading core (internal/engine) follows them in attested mode, and no batch is anchored before it agrees. It takes
+//     trading core (jepsen/engine) follows them in attested mode, and no batch is anchored before it agrees. It takes
 //     no lease, so every session may trade.
 //  3. The run submits the flow's setup, unless there is a book, and then the flow. The flow ends after Options.Duration, by
 //     itself, or with the context. With Options.Stay everything else then runs on until the context ends.
@@ -44,6 +44,7 @@
 // a receipt. The audit at the end is the same as for other runs.
 //
 //	leader-kill      SIGKILL. The replica starts again a second after another replica has taken a write
+//	leader-freeze    SIGSTOP of the leader, whose connections stay open, and SIGCONT
 //	leader-transfer  the leader is asked to hand over
 //	partition        a relay before each replica resets every connection from and to the leader. Clients and L1 still reach it
 //	l1-outage        JSON-RPC and the Beacon API answer 503 for three seconds

@@ -53,6 +53,10 @@ func drillKinds() []drillKind {
 			name: "leader-kill", short: "SIGKILL of the leader, and a restart", movesLeader: true, hold: shortHold,
 			healed: "replica started again", inject: killLeader,
 		},
+		{
+			name: "leader-freeze", short: "the leader stops answering, as if its machine had lost power", movesLeader: true,
+			hold: shortHold, healed: "replica runs again", inject: freezeLeader,
+		},
 		{name: "leader-transfer", short: "leadership is handed over on request", movesLeader: true, inject: transferLeader},
 		{
 			name: "partition", short: "every link of the leader to its peers is cut", movesLeader: true, relays: true, hold: longHold,
@@ -109,6 +113,13 @@ func killLeader(_ context.Context, d *drill, leader *member) (heal func() error,
 		return nil, "", err
 	}
 	return sync.OnceValue(func() error { return d.replicas.start(leader) }), leader.config.Node.ID + " killed", nil
+}
+
+func freezeLeader(_ context.Context, _ *drill, leader *member) (heal func() error, what string, err error) {
+	if err = freeze(leader.process.Process, true); err != nil {
+		return nil, "", fmt.Errorf("freeze %s: %w", leader.config.Node.ID, err)
+	}
+	return sync.OnceValue(func() error { return freeze(leader.process.Process, false) }), leader.config.Node.ID + " frozen", nil
 }
 
 func transferLeader(ctx context.Context, d *drill, leader *member) (heal func() error, what string, err error) {

@@ -120,12 +120,12 @@ def starting_at(first: str, endpoints: dict[str, str]) -> list[str]:
     return [endpoints[node] for node in sorted(endpoints, key=lambda node: node != first)]
 
 
-async def leader(client: Client) -> str:
+async def leader(client: Client, other_than: str = "") -> str:
     while True:
         status = await client.call(lambda channel: pb.AdminServiceStub(channel).Status(pb.StatusRequest()))
-        if status.leader:
+        if status.leader not in ("", other_than):
             return status.leader
-        await asyncio.sleep(0.05)
+        await asyncio.sleep(0.005)
 
 
 async def lease(client: Client) -> pb.GetLeaseResponse:

@@ -1,8 +1,10 @@
 """Mutual TLS, sessions and the core's loop under faults. Each test has a new cluster."""
 
 import asyncio
+import os
 import shutil
 import signal
+import time
 from collections.abc import AsyncIterator
 from pathlib import Path
 
@@ -157,6 +159,24 @@ async def test_a_lost_answer_repeats_no_order(cluster: SecureCluster, client: Cl
             process.send_signal(signal.SIGCONT)
         assert accepted(await receipt) and accepted(await client.submit_once(bid(2), "k"))
     assert sorted(await client_ids(client)) == [1, 2]
+
+
+@pytest.mark.parametrize("_", range(int(os.environ.get("HOLDFAST_FAILOVER_ROUNDS", "1"))))
+async def test_an_order_leaves_a_frozen_leader(cluster: SecureCluster, client: Client, _: int) -> None:
+    frozen = await rig.leader(client)
+    other = next(node for node in rig.NODES if node != frozen)
+    async with cluster.client(first=frozen, try_timeout=600) as patient, cluster.client(first=other) as witness:
+        session = await patient.open_session("test")
+        await rig.leader(witness)
+        cluster.processes[frozen].send_signal(signal.SIGSTOP)
+        began, times = time.monotonic(), list[float]()
+        receipt = await session.send(bid(1))
+        receipt.add_done_callback(lambda _: times.append(time.monotonic()))
+        await rig.leader(witness, other_than=frozen)
+        elected = time.monotonic()
+        assert accepted(await asyncio.wait_for(receipt, 120))
+        assert await client_ids(witness) == [1]
+    print(f"elected after {elected - began:.3f} s, and the receipt came {times[0] - elected:.3f} s later")
 
 
 async def test_follow_leaves_a_replica_that_hangs(cluster: SecureCluster, client: Client) -> None:

@@ -4,6 +4,8 @@
 import type { Transport } from '@connectrpc/connect'
 import { Code, ConnectError } from '@connectrpc/connect'
 import { handshakeFailed, reasonOf, retryable, retryAfterMs } from './errors.js'
+import { isLeft, Lookout } from './lookout.js'
+import { sleep } from './sleep.js'
 
 export interface CallOptions {
   /** Ends the call, which then throws the signal's reason. */
@@ -29,19 +31,6 @@ const minBackoffMs = 5, maxBackoffMs = 500
 /** The header grpc-timeout has at most eight digits. */
 const maxTryMs = 99_999_999
 
-/** Resolves after a time, or as soon as the signal is aborted. */
-export function sleep(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise(resolve => {
-    const wake = () => {
-      clearTimeout(timer)
-      signal.removeEventListener('abort', wake)
-      resolve()
-    }
-    const timer = setTimeout(wake, signal.aborted ? 0 : ms)
-    signal.addEventListener('abort', wake)
-  })
-}
-
 export class Cluster {
   readonly timeoutMs: number
   readonly tryTimeoutMs: number
@@ -63,6 +52,12 @@ export class Cluster {
 
   get replicas(): Replica[] { return [...this.endpoints, ...this.members] }
 
+  /** Gives the next try to the replica after this one, unless the cluster has turned elsewhere already. */
+  turnFrom(replica: Replica) {
+    const { replicas } = this
+    if (this.current === replica) this.current = replicas[(replicas.indexOf(replica) + 1) % replicas.length] ?? replica
+  }
+
   /** Replaces the members with those that a replica has listed. An endpoint that works again gets the next call. */
   learned(members: Replica[], source: Replica) {
     const gone = this.closed ? members : this.members.filter(member => !members.includes(member))
@@ -72,15 +67,20 @@ export class Cluster {
     for (const replica of gone) replica.close?.()
   }
 
-  /** Repeats an attempt until a replica answers it. The attempt must be safe to repeat. */
-  async call<T>(attempt: Attempt<T>, options: CallOptions = {}): Promise<T> {
-    const { signal, end } = this.scope(options.signal), retries = new Retries(this, signal, options)
+  /**
+   * Repeats an attempt until a replica answers it. The attempt must be safe to repeat. If it `submits`, it leaves a silent
+   * replica as soon as another one leads.
+   */
+  async call<T>(attempt: Attempt<T>, options: CallOptions = {}, submits = false): Promise<T> {
+    const { signal, end } = this.scope(options.signal), lookout = submits ? new Lookout(this) : undefined
+    const retries = new Retries(this, signal, options, lookout)
     try {
       for (;;) {
         signal.throwIfAborted()
-        const replica = this.current
+        const replica = lookout?.next() ?? this.current
+        const send = (signal: AbortSignal) => attempt(replica.transport, { signal, timeoutMs: retries.tryTimeoutMs })
         try {
-          return await attempt(replica.transport, { signal, timeoutMs: retries.tryTimeoutMs })
+          return await (lookout ? lookout.during(replica, signal, send) : send(signal))
         } catch (error) {
           await retries.failed(replica, error)
         }
@@ -125,6 +125,7 @@ export class Retries {
 
   constructor(
     private readonly cluster: Cluster, private readonly signal: AbortSignal, private readonly options: CallOptions,
+    private readonly lookout?: Lookout,
   ) {
     this.timeoutMs = options.timeoutMs ?? cluster.timeoutMs
   }
@@ -159,9 +160,8 @@ export class Retries {
       throw error
     }
     // Overload and a full disk are the leader's, so another replica would only forward the same call to it.
-    if (cluster.current === replica && reason !== 'OVERLOADED' && reason !== 'DISK_FULL') {
-      cluster.current = replicas[(replicas.indexOf(replica) + 1) % replicas.length] ?? replica
-    }
+    if (reason !== 'OVERLOADED' && reason !== 'DISK_FULL') cluster.turnFrom(replica)
+    if (isLeft(error)) this.failures = 0
     const backoffMs = Math.min(minBackoffMs * 2 ** this.failures++, maxBackoffMs)
     const waitMs = retryAfterMs(error) || backoffMs * (1 + Math.random()) / 2
     if (waitMs >= this.leftMs) {
@@ -169,7 +169,8 @@ export class Retries {
     }
     const onRetry = this.options.onRetry ?? cluster.defaults.onRetry
     onRetry?.(error, replica.endpoint)
-    await sleep(waitMs, this.signal)
+    if (!this.lookout || !['NOT_LEADER', 'UNKNOWN_OUTCOME'].includes(reason)) await sleep(waitMs, this.signal)
+    else if (await this.lookout.pause(waitMs, this.signal)) this.failures = 0
   }
 }
 

@@ -3,7 +3,7 @@
 // the member itself has answered there, and one that leads nowhere never costs a call its time.
 import { createClient } from '@connectrpc/connect'
 import type { Cluster, Replica } from './cluster.js'
-import { sleep } from './cluster.js'
+import { sleep } from './sleep.js'
 import type { Member } from './gen/index.js'
 import { AdminService, MembersService } from './gen/index.js'
 

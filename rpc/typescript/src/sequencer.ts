@@ -2,7 +2,7 @@
 // the core and begins again with a snapshot.
 import { Code, ConnectError } from '@connectrpc/connect'
 import type { Client } from './client.js'
-import { sleep } from './cluster.js'
+import { sleep } from './sleep.js'
 import type { Core, Sums } from './core.js'
 import { invalid, messageOf, NotExecuted, notExecuted } from './errors.js'
 import { faultOf } from './form.js'
@@ -69,7 +69,9 @@ export class Sequencer<C extends Core = Core> {
       for (let pauseMs = 0; !stop.aborted;) {
         this.run = new Run(cluster, options, stop, exit.signal, this.past)
         const cause = await this.run.ended
-        if (cause !== stop.reason && cause instanceof ConnectError && fatal.includes(cause.code)) throw cause
+        // A replica calls the mark invalid if it has another root for that batch than the one that gave the mark.
+        const lostMark = messageOf(cause).includes('is not a mark of this history')
+        if (cause !== stop.reason && cause instanceof ConnectError && fatal.includes(cause.code) && !lostMark) throw cause
         log(`discarding the core: ${messageOf(cause)}`)
         pauseMs = this.run.agreed ? 0 : Math.min(2 * pauseMs + 100, 5000)
         await sleep(pauseMs, stop)

@@ -84,7 +84,7 @@ export class Submitter {
     for (let limit = most; this.queue.length;) {
       const count = Math.min(limit, this.queue.length)
       try {
-        await this.cluster.call(this.sender(count), this.options)
+        await this.cluster.call(this.sender(count), this.options, true)
         limit = Math.min(2 * limit, most)
       } catch (error) {
         // A replica refuses a whole group for one bad transition, and uses no number. Halving the group finds that one.

@@ -1,7 +1,7 @@
 // One lease, from Lead to its end: submits in order, renews when idle, and resigns.
 import { createClient } from '@connectrpc/connect'
 import type { CallOptions, Cluster } from './cluster.js'
-import { sleep } from './cluster.js'
+import { sleep } from './sleep.js'
 import type { Sums } from './core.js'
 import { messageOf, Reverted, UnknownOutcome } from './errors.js'
 import type { CreditResponse, LeadResponse, Receipt, Transition } from './gen/index.js'

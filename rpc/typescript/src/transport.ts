@@ -101,7 +101,7 @@ function repeating(cluster: Cluster): Transport {
             tries.perhapsApplied ||= !isRead(method) && perhapsApplied(ConnectError.from(error))
             throw tries.perhapsApplied && !repeatable ? unknown(method, error) : error
           }
-        }, { signal, timeoutMs: totalMs, tryTimeoutMs })
+        }, { signal, timeoutMs: totalMs, tryTimeoutMs }, repeatable && !isRead(method) && waitMs <= 1)
       } catch (error) {
         const answered = ['INVALID', 'NOT_FOUND', 'FENCED', 'STALE_SEQUENCE'].includes(reasonOf(error))
         throw tries.perhapsApplied && !answered && !(error instanceof UnknownOutcome) ? unknown(method, error) : error

@@ -1,7 +1,7 @@
 """Connections to the replicas, and the retries that move a call or a stream from one to the next."""
 
 import asyncio
-import itertools
+import contextlib
 import logging
 import math
 import random
@@ -15,7 +15,9 @@ import grpc
 from grpc import StatusCode
 from grpc.aio import Channel, UnaryStreamCall
 
+from . import v1 as pb
 from .errors import CallError, HoldfastError, UnknownOutcome
+from .lookout import LOOK_EVERY, Left, Lookout
 
 T = TypeVar("T")
 log = logging.getLogger("holdfast")
@@ -88,13 +90,15 @@ class Cluster:
         self._credentials = read_credentials(credentials) if credentials else None
         self._channels: dict[str, Channel] = {}
         self._retired: list[Channel] = []  # with earlier credentials; their calls may still be in flight
+        self._questions: dict[str, tuple[float, asyncio.Task[pb.StatusResponse | None]]] = {}  # when, and the answer
         self._closed = False
 
     async def close(self) -> None:
         self._closed = True
-        if self._learner:
-            self._learner.cancel()
-            await asyncio.wait([self._learner])
+        for task in [self._learner, *(answer for _, answer in self._questions.values())]:
+            if task:
+                task.cancel()
+                await asyncio.wait([task])
         for channel in [*self._channels.values(), *self._retired]:
             await channel.close()
 
@@ -115,19 +119,26 @@ class Cluster:
         """Repeats attempt until it succeeds, fails for good, or the timeout has passed.
 
         With submits, the error is an UnknownOutcome if one of the attempts may have taken effect. No attempt
-        begins more than resend_for seconds after the first such one.
+        begins more than resend_for seconds after the first such one, and a silent replica is left as soon as another
+        one leads.
         """
         clock, perhaps_applied = asyncio.get_running_loop().time, False
         deadline = clock() + (self.timeout if timeout is None else timeout)
-        informative, sent = "", 0.0
-        for failures in itertools.count():
+        informative, sent, lookout = "", 0.0, Lookout(self._status, self._prefer)
+        failures, left, left_at = 0, "", 0.0
+        while True:
+            if self._current == left and clock() - left_at < self.try_timeout:
+                self._turn_from(left)
             address, channel = self._connect()
             if not perhaps_applied:
                 sent = time.time()  # the wall clock also runs while the machine sleeps
             elif time.time() - sent > resend_for:
                 raise UnknownOutcome(f"the outcome is unknown, and it is too late to send again; {informative}")
+            answer = attempt(channel)
+            if submits:
+                answer = lookout.during(answer, [each for each in self._replicas if each != address])
             try:
-                return await self._within(min(self.try_timeout, deadline - clock()), attempt(channel))
+                return await self._within(min(self.try_timeout, deadline - clock()), answer)
             except CallError as failure:
                 error = failure
             perhaps_applied |= not error.reason or error.reason in PERHAPS_APPLIED
@@ -135,13 +146,19 @@ class Cluster:
                 # A request that is refused for its content was refused in each earlier attempt too.
                 perhaps_applied &= error.reason in ("", "UNAUTHENTICATED", "DENIED")
                 break
-            pause = self._fail_over(address, error, failures)
+            if isinstance(error, Left):
+                failures, left, left_at = 0, address, clock()
+            pause, failures = self._fail_over(address, error, failures), failures + 1
             if clock() < deadline or not informative:  # an attempt that the deadline cut short says little
                 informative = f"{address}: {error}"
             if clock() + pause + MIN_BACKOFF >= deadline:
                 error.args = (f"no replica served the call in time; {informative}",)
                 break
-            await asyncio.sleep(pause)
+            electing = submits and error.reason in ("NOT_LEADER", "UNKNOWN_OUTCOME")
+            try:
+                await lookout.during(asyncio.sleep(pause), self._replicas if electing else [], LOOK_EVERY)
+            except Left:
+                failures, left = 0, ""
         if submits and perhaps_applied:
             raise UnknownOutcome(f"the outcome is unknown: {error}") from error
         raise error
@@ -193,6 +210,35 @@ class Cluster:
                 raise HoldfastError("the client is closed") from None
             raise
 
+    def _status(self, address: str) -> Awaitable[pb.StatusResponse | None]:
+        """Returns the open or recent request for a replica's status, which all waiting writes share."""
+
+        async def ask() -> pb.StatusResponse | None:
+            if not self._closed:
+                with contextlib.suppress(grpc.aio.AioRpcError):
+                    status: pb.StatusResponse = await pb.AdminServiceStub(self.channel(address)).Status(
+                        pb.StatusRequest(), timeout=min(self.try_timeout, 5)
+                    )
+                    return status
+            return None
+
+        now = asyncio.get_running_loop().time()
+        asked, answer = self._questions.get(address, (0, None))
+        if not answer or (answer.done() and now - asked >= LOOK_EVERY):
+            _, answer = self._questions[address] = now, asyncio.create_task(ask())
+        return asyncio.shield(answer)
+
+    @property
+    def _replicas(self) -> list[str]:
+        return [*self.endpoints, *self.members]
+
+    def _turn_from(self, address: str) -> None:
+        ring = [*self._replicas, self.endpoints[0]]
+        self._current = ring[ring.index(address) + 1 if address in ring else 0]
+
+    def _prefer(self, address: str) -> None:
+        self._current = address
+
     def _connect(self) -> tuple[str, Channel]:
         if self._closed:
             raise HoldfastError("the client is closed")
@@ -216,8 +262,7 @@ class Cluster:
         persistent = failures >= 16 and failures.bit_count() == 1  # after about 4 s, then at doubling intervals
         log.log(logging.WARNING if persistent else logging.DEBUG, "attempt %d at %s: %s", failures + 1, address, error)
         if self._current == address and error.reason not in ("OVERLOADED", "DISK_FULL"):
-            ring = [*self.endpoints, *self.members, self.endpoints[0]]
-            self._current = ring[ring.index(address) + 1 if address in ring else 0]
+            self._turn_from(address)
         if not error.reason:
             self._reload_credentials()
         return error.retry_after or backoff(failures)

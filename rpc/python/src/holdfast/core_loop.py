@@ -220,7 +220,8 @@ class Round:
                     if message.HasField("mark"):
                         self.mark = message.mark
         except CallError as error:
-            if error.reason in ("MARK_RELEASED", "LINEAGE_CHANGED"):
+            # A replica calls the mark invalid if it has another root for that batch than the one that gave the mark.
+            if error.reason in ("MARK_RELEASED", "LINEAGE_CHANGED") or "is not a mark of this history" in str(error):
                 raise Reload(f"the stream cannot continue at its mark: {error}") from error
             raise
 

@@ -93,6 +93,24 @@ await test('the death of the leader loses and repeats no order, and leaves no ga
   await until(() => connect(t, endpoints.slice(0, 1)).service(StateService).getMarket({ market: 1 }))
 })
 
+await test('an order leaves a frozen leader as soon as another one leads', async t => {
+  for (let round = 0; round < Number(process.env.HOLDFAST_FAILOVER_ROUNDS ?? 1); round++) {
+    const { leader } = await connect(t).service(AdminService).status({}), at = Number(leader.slice(-1)) - 1
+    const endpoints = [...devnet.endpoints.slice(at), ...devnet.endpoints.slice(0, at)]
+    const session = await connect(t, endpoints, { tryTimeoutMs: 600_000, timeoutMs: 120_000 }).openSession('trader')
+    const witness = connect(t, endpoints.slice(1)).service(AdminService), before = await accepted(connect(t))
+    await witness.status({})
+    await cause(`freeze/${leader}`)
+    const began = performance.now(), receipt = session.submit(bid()).then(r => ({ r, ms: performance.now() - began }))
+    while (['', leader].includes((await witness.status({})).leader)) await new Promise(next => setTimeout(next, 5))
+    const electedMs = performance.now() - began, { r, ms } = await receipt
+    t.diagnostic(`elected after ${electedMs.toFixed()} ms, and the receipt came ${(ms - electedMs).toFixed()} ms later`)
+    assert.equal(r.acceptedSequence, before + 1n)
+    await cause(`thaw/${leader}`)
+    await until(async () => !['', leader].includes((await connect(t, endpoints).service(AdminService).status({})).leader))
+  }
+})
+
 await test('a context names the cluster, and learned members stand in for a proxy', { skip: !gate }, async t => {
   const relay = await startRelay(t), { credentials } = devnet
   writeFileSync('context.yaml', JSON.stringify({ endpoints: [relay.endpoint], credentials }))
@@ -121,10 +139,10 @@ await test("the README's program runs, and exits", { skip: !devnet.credentials }
 
 await test('a replica that executes an order and falls silent is left for another one', async t => {
   const relay = await startRelay(t), direct = connect(t), before = await accepted(direct)
-  const client = connect(t, [relay.endpoint, ...devnet.endpoints], { tryTimeoutMs: 1000 })
+  const client = connect(t, [relay.endpoint, ...devnet.endpoints], { tryTimeoutMs: 600_000, timeoutMs: 120_000 })
   const session = await client.openSession('trader')
   relay.mute = true
-  const receipt = await session.submit(bid())
+  const receipt = await session.submit(bid()) // no timeout ends that try
   assert.deepEqual([receipt.acceptedSequence, await accepted(direct)], [before + 1n, before + 1n])
 })
 
