@@ -92,8 +92,8 @@ soak-deploy: build ## two hours of a steady load under Prometheus, recorded in b
 	.ci/deploy/soak bin/holdfast bin/soak 7260
 	.ci/deploy/soak-report bin/soak
 
-runbooks: ## README.md, the tutorials and every procedure of deploy/manual, by running its commands, on clusters of processes; rolling upgrades from the release, and to the next version
-	HOLDFAST_RUNBOOKS=1 $(GO) test -count 1 -v -timeout 40m \
+runbooks: ## README.md, the tutorials and every procedure of deploy/manual, by running its commands, on clusters of processes in production's layout; installs what it needs
+	HOLDFAST_RUNBOOKS=1 .ci/with-s3 $(GO) test -count 1 -v -timeout 60m \
 		-run 'Bootstrap|Lost|Disputed|Corrupted|Migration|Rolling|Replace|RotateKeys|StolenKeys|WithdrawnVerifier|Production|Rehearsal|Path|ProofsAndBack' ./jepsen/process
 
 properties: ## the packages with property tests, with CASES new cases of each; a failure prints its seed

@@ -102,7 +102,7 @@ func TestL1DownAtStart(t *testing.T) {
 	l.awaitProgress()
 	c.l1.SetFault(embedded.FaultNone)
 	c.awaitCommit()
-	c.conclude(l)
+	l.conclude()
 }
 
 // A start with a wrong setting or directory ends with a message that names the fault. A replica with damaged stores is
@@ -168,7 +168,7 @@ func TestBadStarts(t *testing.T) {
 	c.kill(victim)
 	must(t, os.Rename(filepath.Join(victim.dir, "data"), filepath.Join(victim.dir, "aside")))
 	c.start(victim)
-	c.conclude(l)
+	l.conclude()
 }
 
 func flipBit(t *testing.T, paths ...string) {

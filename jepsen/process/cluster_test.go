@@ -144,6 +144,7 @@ type cluster struct {
 	contract *layer1.Contract
 	client   *client.Client
 	dial     []grpc.DialOption // of every client; empty for plaintext
+	mu       sync.Mutex        // guards a change of replicas under load
 	replicas []*replica
 	// shellEnv has the variables and functions that the lines of a page have defined.
 	shellEnv []string
@@ -499,6 +500,14 @@ func (c *cluster) awaitCaughtUp() {
 		}
 		return nil
 	})
+}
+
+// state returns the contract's.
+func (c *cluster) state() layer1.State {
+	c.t.Helper()
+	seen, err := c.contract.Inspect(c.t.Context(), 0, layer1.Latest)
+	must(c.t, err)
+	return seen.State
 }
 
 // awaitCommit waits until L1 holds one more batch.

@@ -21,17 +21,30 @@ import (
 func TestDisputedRoots(t *testing.T) {
 	skipWithoutRunbooks(t)
 	page := runbook(t, "disputed-roots.md", 4)
-	c, l := finalizedCluster(t)
-	w := newWriter(c, l)
-	w.write(t) // the balance is now a number that nothing else has
-	c.awaitDrained()
+	var c *cluster
+	var touch, checkRecovered func() // touch changes the account's first balance
+	account := uint64(probeAccount)
+	if release == "" {
+		x, size := openExchange(rehearse(t, options{})), uint64(0)
+		c, account, touch, checkRecovered = x.cluster, saver, func() { size++; x.lock(size) }, x.conclude
+		touch() // the balance is now a number that nothing else has
+		x.awaitProgress()
+		x.operate("batch synchronize --until sealed")
+	} else {
+		var l *load
+		c, l = finalizedCluster(t)
+		w := newWriter(c, l)
+		touch, checkRecovered = func() { w.write(t) }, func() { c.checkRecovered(l) }
+		touch()
+		c.awaitDrained()
+	}
 	if c.awaitLeader() == c.replicas[0] {
-		c.runBlock([]string{"holdfast cluster leader transfer --member node2 --endpoints 127.0.0.1:7101"})
+		c.operate("cluster leader transfer --member node2")
 	}
 	for i, r := range c.replicas[1:] {
-		r.flipInMemory(t, c.probeBalance(r), 2<<i)
+		r.flipInMemory(t, c.firstBalance(r, account), 2<<i)
 	}
-	w.write(t)
+	touch()
 	await(t, "the halt", func(ctx context.Context) error {
 		s, err := c.status(ctx, c.replicas[0])
 		if halts := strings.Join(s.GetHalts(), "\n"); err == nil && !strings.Contains(halts, "disputed-roots.md") {
@@ -46,14 +59,14 @@ func TestDisputedRoots(t *testing.T) {
 	for _, commands := range page[1:] {
 		c.runBlock(commands)
 	}
-	c.checkRecovered(l)
+	checkRecovered()
 }
 
-// probeBalance returns how much of the quote asset the probe's account has available at a replica.
-func (c *cluster) probeBalance(r *replica) uint64 {
+// firstBalance returns how much of its first asset an account has available at a replica.
+func (c *cluster) firstBalance(r *replica, account uint64) uint64 {
 	got, _ := askUntilAnswered(c, r, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ListBalancesResponse, error) {
 		return pb.NewStateServiceClient(conn).ListBalances(ctx, &pb.ListBalancesRequest{
-			Account: probeAccount, Read: &pb.ReadOptions{Consistency: pb.Consistency_CONSISTENCY_LINEARIZABLE},
+			Account: account, Read: &pb.ReadOptions{Consistency: pb.Consistency_CONSISTENCY_LINEARIZABLE},
 		})
 	})
 	return got.GetBalances()[0].GetAvailable()

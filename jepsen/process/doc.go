@@ -26,8 +26,12 @@
 // L1 endpoint, another contract, proofs, and rolling restarts and upgrades (from the release to this build, and from
 // this build to the next version).
 //
-// With HOLDFAST_RELEASE=COMMIT the same tests take their pages from that release, and two more run its example
-// programs, all with today's binary and clients. `make test-full STEPS=releases` does so for every release. If a page's
+// The procedures on a running exchange use production's layout (layout_test.go), whose S3 server `.ci/with-s3` starts.
+// Sequencers trade under a lease meanwhile, and users deposit and force exits (exchange_test.go). In the end the settings
+// must be the same, L1 must have the acknowledged orders, and every user must be paid exactly.
+//
+// With HOLDFAST_RELEASE=COMMIT the same tests take their pages from that release, and a plain cluster under the load above.
+// Two more run its example programs, all with today's binary and clients. `make test-full STEPS=releases` does so for every release. If a page's
 // blocks change, its test must keep the steps that the released pages need.
 //
 // # The alerts
@@ -58,7 +62,8 @@
 //
 // TestFailover measures the time from SIGKILL of the leader to the first
 // accepted write and prints one line; HOLDFAST_FAILOVER_ROUNDS says how often
-// (3 without it). HOLDFAST_SIM_SEED chooses another mixed sequence. If
+// (3 without it), and adds the same for a leader that is frozen or cut off.
+// HOLDFAST_SIM_SEED chooses another mixed sequence. If
 // HOLDFAST_PROCESS_KEEP names a directory, configurations, data and logs of each
 // test are copied there when it ends.
 package process

@@ -18,16 +18,16 @@ import (
 const faultLength = 2 * time.Second
 
 // fault makes a fault at one replica, waits until the others go on without it, and heals it.
-type fault func(c *cluster, l *load, victim *replica, length time.Duration)
+type fault func(c *cluster, l traffic, victim *replica, length time.Duration)
 
-func killed(c *cluster, l *load, victim *replica, _ time.Duration) {
+func killed(c *cluster, l traffic, victim *replica, _ time.Duration) {
 	c.kill(victim)
 	c.awaitLeader(victim)
 	l.awaitProgress()
 	c.start(victim)
 }
 
-func paused(c *cluster, l *load, victim *replica, length time.Duration) {
+func paused(c *cluster, l traffic, victim *replica, length time.Duration) {
 	c.signal(victim, syscall.SIGSTOP)
 	defer c.signal(victim, syscall.SIGCONT)
 	c.awaitLeader(victim)
@@ -35,15 +35,15 @@ func paused(c *cluster, l *load, victim *replica, length time.Duration) {
 	sleep(c.t, length)
 }
 
-func partitioned(c *cluster, l *load, victim *replica, length time.Duration) {
+func partitioned(c *cluster, l traffic, victim *replica, length time.Duration) {
 	c.isolateFor(l, victim, length, relay.Rule{Cut: true})
 }
 
-func silenced(c *cluster, l *load, victim *replica, length time.Duration) {
+func silenced(c *cluster, l traffic, victim *replica, length time.Duration) {
 	c.isolateFor(l, victim, length, relay.Rule{Forward: relay.Flow{Hold: true}, Back: relay.Flow{Hold: true}})
 }
 
-func (c *cluster) isolateFor(l *load, victim *replica, length time.Duration, rule relay.Rule) {
+func (c *cluster) isolateFor(l traffic, victim *replica, length time.Duration, rule relay.Rule) {
 	c.t.Helper()
 	c.cut(victim, rule)
 	defer c.cut(victim, relay.Rule{})
@@ -62,7 +62,8 @@ func underLoad(t *testing.T, o options) (*cluster, *load) {
 }
 
 // conclude waits until all replicas have caught up, ends the load, and checks everything that was acknowledged against L1.
-func (c *cluster) conclude(l *load) {
+func (l *load) conclude() {
+	c := l.c
 	c.t.Helper()
 	c.awaitCaughtUp()
 	l.awaitProgress()
@@ -84,7 +85,7 @@ func drill(t *testing.T, o options, faults ...fault) {
 		c.awaitCaughtUp()
 		l.awaitProgress()
 	}
-	c.conclude(l)
+	l.conclude()
 }
 
 // Invariants 5, 6 and 8: after SIGKILL of the leader nothing acknowledged is lost, and nothing is executed or anchored
@@ -128,5 +129,5 @@ func TestMixedFaults(t *testing.T) {
 		}
 		c.awaitLeader()
 	}
-	c.conclude(l)
+	l.conclude()
 }

@@ -51,7 +51,7 @@ type load struct {
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
-	mu    sync.Mutex // guards the fields below, and a change of c.replicas
+	mu    sync.Mutex // guards the fields below
 	errs  []error
 	reads map[string]int // checked reads by replica
 }
@@ -196,9 +196,9 @@ func (l *load) submit(ctx context.Context, s *client.Session, t command.Transiti
 
 // readEverywhere checks that every replica that answers shows the order with this remaining size, or no order for 0.
 func (l *load) readEverywhere(ctx context.Context, order, want uint64) {
-	l.mu.Lock()
+	l.c.mu.Lock()
 	replicas := l.c.replicas
-	l.mu.Unlock()
+	l.c.mu.Unlock()
 	var all sync.WaitGroup
 	for _, r := range replicas {
 		all.Go(func() {

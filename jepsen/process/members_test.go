@@ -24,11 +24,14 @@ import (
 // acknowledged is lost, and all roots are equal.
 func TestReplaceAMember(t *testing.T) {
 	skipWithoutRunbooks(t)
-	c, l := underLoad(t, options{env: []string{
+	env := []string{
 		"HOLDFAST_RAFT_SNAPSHOT_ENTRIES=200", "HOLDFAST_RAFT_TRAILING_ENTRIES=50", "HOLDFAST_RAFT_SNAPSHOT_INTERVAL=500ms",
-		"HOLDFAST_RAFT_LOG_STORE=boltdb", // raft-wal still finds deleted entries in its newest file, and sends no snapshot
-		"HOLDFAST_LOG_LEVEL=debug",       // which names each snapshot
-	}})
+		"HOLDFAST_LOG_LEVEL=debug", // which names each snapshot
+	}
+	if release != "" { // raft-wal still finds deleted entries in its newest file; only production's log begins after a snapshot
+		env = append(env, "HOLDFAST_RAFT_LOG_STORE=boltdb")
+	}
+	c, l := underTraffic(t, options{env: env})
 	c.awaitCommit()
 	leader := c.awaitLeader()
 	victim, other := c.followersOf(leader)[0], c.followersOf(leader)[1]
@@ -49,29 +52,31 @@ func TestReplaceAMember(t *testing.T) {
 		t.Errorf("%s did not get a snapshot (%v)", victim.id, err)
 	}
 	killed(c, l, other, 0) // the load goes on with the replaced one's vote
-	c.conclude(l)
+	l.conclude()
 }
 
 // A member is replaced by a replica of another name under load; the new
 // one votes before the old one goes.
 func TestReplaceByAnother(t *testing.T) {
 	skipWithoutRunbooks(t)
-	c, l := underLoad(t, options{env: []string{"HOLDFAST_RAFT_SNAPSHOT_ENTRIES=200", "HOLDFAST_RAFT_TRAILING_ENTRIES=50"}})
+	c, l := underTraffic(t, options{env: []string{"HOLDFAST_RAFT_SNAPSHOT_ENTRIES=200", "HOLDFAST_RAFT_TRAILING_ENTRIES=50"}})
 	c.awaitCommit()
 	leader := c.awaitLeader()
 	victim, other := c.followersOf(leader)[0], c.followersOf(leader)[1]
 	replacement, address := c.replacementFor(victim)
+	if len(c.dial) > 0 {
+		c.runBlock([]string{"holdfast cluster tls issue --authority cluster/ca --node node4 --out cluster/node4/tls"})
+	}
 	c.start(replacement)
-	c.runBlock([]string{"holdfast cluster members replace " + victim.id + " --with node4 --raft-address " + address +
-		" --endpoints " + other.rpc + " --wait 5m"})
+	c.runBlock([]string{"holdfast cluster members replace " + victim.id + " --with node4 --raft-address " + address + " --wait 5m"})
 	c.stop(victim)
-	l.mu.Lock()
+	c.mu.Lock()
 	c.replicas = append(c.followersOf(victim), replacement) // all but the victim
-	l.mu.Unlock()
+	c.mu.Unlock()
 	l.awaitProgress()
-	c.runBlock([]string{"holdfast cluster members list --wait 5m --endpoints " + other.rpc})
+	c.runBlock([]string{"holdfast cluster members list --wait 5m"})
 	killed(c, l, other, 0) // the load goes on with the new one's vote
-	c.conclude(l)
+	l.conclude()
 }
 
 // replacementFor copies a member's configuration for a replica named node4, on ports of its own. It returns that replica and
@@ -110,14 +115,14 @@ func (c *cluster) replacementFor(r *replica) (replacement *replica, address stri
 // A rolling restart by runbooks/rolling-upgrade.md, the leader last, loses nothing.
 func TestRollingRestart(t *testing.T) {
 	skipWithoutRunbooks(t)
-	c, l := underLoad(t, options{})
+	c, l := underTraffic(t, options{})
 	page := rollingPage(t)
 	before, handOver, healthy, after := page[0], page[1], page[2], page[4]
 	leader := c.awaitLeader()
 	c.runBlock(adapted(leader, before))
 	c.restartEach(l, leader, handOver, healthy, binary(t))
 	c.runBlock(adapted(leader, after))
-	c.conclude(l)
+	l.conclude()
 }
 
 // rollingPage returns the five blocks of the runbook: before the upgrade, hand over, wait for health, activate, and
@@ -128,7 +133,7 @@ func rollingPage(t *testing.T) [][]string {
 }
 
 // restartEach restarts every replica under load with a program, the leader last after it handed over, and waits after each.
-func (c *cluster) restartEach(l *load, leader *replica, handOver, healthy []string, program string) {
+func (c *cluster) restartEach(l traffic, leader *replica, handOver, healthy []string, program string) {
 	c.t.Helper()
 	for _, r := range append(c.followersOf(leader), leader) {
 		asked := c.followersOf(r)[0]
@@ -141,7 +146,7 @@ func (c *cluster) restartEach(l *load, leader *replica, handOver, healthy []stri
 }
 
 // restart ends a replica as an operator does, and starts it again with a program.
-func (c *cluster) restart(l *load, r *replica, program string) {
+func (c *cluster) restart(l traffic, r *replica, program string) {
 	c.t.Helper()
 	c.stop(r)
 	if status := r.process.Wait(); status != 0 {

@@ -5,7 +5,6 @@ package process_test
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -14,7 +13,6 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/layer1/contract/testdata"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/specimen"
@@ -39,6 +37,7 @@ func TestGoingToProduction(t *testing.T) {
 	}
 	here := strings.NewReplacer(
 		"a.example,b.example,c.example", "127.0.0.1", "a.example", "127.0.0.1", "s3://book", "archive",
+		"https://second.example", provider(t, chain).URL, "https://third.example", provider(t, chain).URL,
 		"--chain-id 1 ", "--chain-id 4242 ", "http://127.0.0.1:5052", chain.BeaconURL(), "groth16_vk.bin", proofKey,
 		"OWNER", devAddress(2), "GUARDIAN", devAddress(3), "--sp1", "--exec false", "--until finalized", "--until committed")
 	for _, commands := range page {
@@ -64,57 +63,33 @@ func TestGoingToProduction(t *testing.T) {
 	c.expectOutput(list[0], "call data")
 }
 
-// writeKeystores writes those of the submitter and the prover.
-func (c *cluster) writeKeystores() {
-	keys := filepath.Join(c.dir, "keys")
-	must(c.t, os.Mkdir(keys, 0o700))
-	must(c.t, os.WriteFile(filepath.Join(keys, "passphrase"), []byte("secret"), 0o600))
-	for i, name := range []string{"submitter.json", "prover.json"} {
-		must(c.t, os.WriteFile(filepath.Join(keys, name), testdata.Keystore(embedded.DevKey(i), "secret"), 0o600))
-	}
-}
-
-// By deploy/manual/operate/rehearsal.md a withdrawal is paid under the production settings, with data in blobs. The same
-// cluster gets a delayed owner and a published checkpoint by their pages. Then it is lost, with its archive and its blobs.
+// By deploy/manual/operate/rehearsal.md a withdrawal is paid in production's layout. The same cluster then runs an exchange,
+// and gets a delayed owner and a published checkpoint by their pages. In the end it is lost, with its blobs.
 func TestRehearsal(t *testing.T) {
 	skipWithoutRunbooks(t)
 	if release != "" {
 		t.Skip("no release has these pages yet")
 	}
-	c := &cluster{t: t, dir: workDir(t), l1: startL1(t, blockInterval)}
-	c.writeKeystores()
-	here := strings.NewReplacer("--rollup", "--rollup --beacon "+c.l1.BeaconURL(), "OWNER", c.key("owner", 2),
-		"SUBMITTER2", devAddress(6), "PROVER2", devAddress(7), "GUARDIAN2", fmt.Sprintf("0x%040d", 8), "GUARDIAN3", fmt.Sprintf("0x%040d", 9),
-		"GUARDIAN", devAddress(3))
-	page := func(name string, blocks int) [][]string {
-		all := readerPath(t, "deploy/manual/operate/"+name, blocks)
-		for _, commands := range all {
-			for i := range commands {
-				commands[i] = here.Replace(commands[i])
-			}
-		}
-		return all
-	}
-	rehearsal, owner, publish := page("rehearsal.md", 4), page("owner.md", 3), page("published-checkpoints.md", 2)
-	user := c.key("user", 4)
-	c.key("publisher", 5)
-	c.initialize("cluster", rehearsal[0], options{tls: true, shipped: true})
-	c.runBlock(rehearsal[1])
-	metrics := fmt.Sprintf("127.0.0.1:%d", freePorts(t)+1)
-	c.startLine(adapted(c.replicas[0], rehearsal[2])[0] + " --http " + metrics)
-	c.runBlock(rehearsal[3])
+	c := rehearse(t, options{})
+	c.runBlock(c.page[withdrawalBlock])
 	if token, err := c.contract.Token(t.Context(), 1, layer1.Latest); err != nil || token.Held != 600 {
 		t.Fatalf("the contract holds %d units after the claim, %v", token.Held, err)
 	}
-	c.repeat("curl -s " + metrics + `/metrics | grep 'holdfast_prover_events_total{event="proved"} [1-9]'`)
+	c.repeat("curl -s " + c.worker + `/metrics | grep 'holdfast_prover_events_total{event="proved"} [1-9]'`)
 	c.expectOutput("holdfast doctor --production --config cluster/node1/holdfast.yaml || true", "REHEARSAL")
+	c.runBlock(c.page[withdrawalBlock][4:5]) // a withdrawal that stays unclaimed
+	x := openExchange(c)
 
+	spare := func(n int) string { return fmt.Sprintf("0x%040d", n) }
+	owner := c.operatorsPage("owner.md", 3,
+		"SUBMITTER2", spare(6), "PROVER2", spare(7), "GUARDIAN2", spare(8), "GUARDIAN3", spare(9))
 	delayed := regexp.MustCompile(`delayed owner +(0x\w+)`).FindStringSubmatch(c.runBlock(owner[0]))
 	c.runBlock(adapted(c.replicas[0], slices.Concat(owner[1], owner[2]), "DELAYED", delayed[1]))
-	c.repeat("holdfast cluster top --count 1 | grep -i 'Approved " + fmt.Sprintf("0x%040d", 9) + " as guardian'")
+	c.repeat("holdfast cluster top --count 1 | grep -i 'Approved " + spare(9) + " as guardian'")
+	x.conclude()
 
-	c.runBlock([]string{rehearsal[3][4], rehearsal[3][6]}) // a withdrawal that stays unclaimed
-	old := c.l1.Head().Number
+	c.key("publisher", newKey)
+	publish, old := c.operatorsPage("published-checkpoints.md", 2), c.l1.Head().Number
 	c.runBlock(publish[0])
 	c.expectOutput(publish[1][0], "none is due")
 	c.killAll()
@@ -124,5 +99,5 @@ func TestRehearsal(t *testing.T) {
 	if token, err := c.contract.Token(t.Context(), 1, layer1.Latest); err != nil || token.Held != 200 {
 		t.Errorf("the contract holds %d units after the second claim, %v", token.Held, err)
 	}
-	c.expectOutput("holdfast exit status "+user+alone, "only L1 and a consensus client")
+	c.expectOutput("holdfast exit status "+devAddress(traderKey)+alone, "only L1 and a consensus client")
 }

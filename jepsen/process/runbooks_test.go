@@ -6,13 +6,10 @@ package process_test
 // page gives in words, such as stopping a node.
 
 import (
-	"bytes"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,10 +18,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/holdfast-rollup/holdfast/fsm/command"
-	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/child"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -51,6 +45,28 @@ func finalizedCluster(t *testing.T) (*cluster, *load) {
 	l.finish()
 	c.awaitDrained()
 	return c, l
+}
+
+// beforeALoss returns a cluster that is about to lose replicas, and the function that checks it after the recovery. In
+// production's layout the traffic goes on all the time. mayLose says that the recovery loses what L1 lacks.
+func beforeALoss(t *testing.T, mayLose bool) (_ *cluster, checkRecovered func()) {
+	t.Helper()
+	if release != "" {
+		c, l := finalizedCluster(t)
+		if !mayLose {
+			newWriter(c, l).write(t) // acknowledged, and not on L1 yet
+			c.awaitCaughtUp()
+		}
+		return c, func() { c.checkRecovered(l) }
+	}
+	x := openExchange(rehearse(t, options{}))
+	x.mayLose = mayLose
+	lost := x.state().Lineage
+	return x.cluster, func() {
+		if x.conclude(); x.state().Lineage == lost {
+			t.Error("the contract still has the lineage that was lost")
+		}
+	}
 }
 
 // checkRecovered writes to a recovered cluster, and checks all transitions that were acknowledged before and after the
@@ -138,18 +154,18 @@ func TestABookBootstrap(t *testing.T) {
 func TestLostQuorum(t *testing.T) {
 	skipWithoutRunbooks(t)
 	page := runbook(t, "lost-quorum.md", 4)
-	c, l := finalizedCluster(t)
-	w := newWriter(c, l)
-	w.write(t) // acknowledged, and not on L1 yet
-	c.awaitCaughtUp()
+	c, checkRecovered := beforeALoss(t, false)
 	survivor := c.replicas[0]
+	if c.awaitLeader() != survivor { // only the leader is sure to have every acknowledged transition
+		c.operate("cluster leader transfer --member node1")
+	}
 	c.killAndWipe(c.replicas[1])
 	c.killAndWipe(c.replicas[2])
 	c.stop(survivor)
 	for _, commands := range page {
 		c.runBlock(commands)
 	}
-	c.checkRecovered(l)
+	checkRecovered()
 }
 
 // By runbooks/lost-cluster.md a lost cluster comes back from L1 and DA, under a new lineage and with every anchored
@@ -157,17 +173,38 @@ func TestLostQuorum(t *testing.T) {
 func TestLostCluster(t *testing.T) {
 	skipWithoutRunbooks(t)
 	page := runbook(t, "lost-cluster.md", 4)
-	c, l := finalizedCluster(t)
+	c, checkRecovered := beforeALoss(t, true)
 	for _, r := range c.replicas {
 		c.killAndWipe(r)
 	}
 	for _, commands := range page {
 		c.runBlock(commands)
 	}
-	c.checkRecovered(l)
+	checkRecovered()
 }
 
-// damageLog flips a bit in the first entry of the replica's log, which has the members' addresses.
+// By operate/backups.md a lost cluster comes back from a backup, and from the batches that were sealed since.
+func TestLostClusterWithABackup(t *testing.T) {
+	skipWithoutRunbooks(t)
+	if release != "" {
+		t.Skip("no release tested this page")
+	}
+	page, lost := runbook(t, "../operate/backups.md", 2), runbook(t, "lost-cluster.md", 4)
+	c, checkRecovered := beforeALoss(t, true)
+	c.runBlock(page[0][:2])
+	c.awaitCommit()
+	for _, r := range c.replicas {
+		c.killAndWipe(r)
+	}
+	c.runBlock(adapted(c.replicas[0], slices.Concat(page[0][2:], page[1], lost[2], lost[3]), "restored", "recovered"))
+	out := c.runBlock([]string{"holdfast status"})
+	for _, remedy := range regexp.MustCompile("`(holdfast cluster resume [^`]+)`").FindAllStringSubmatch(out, 1) {
+		c.runBlock(remedy[1:])
+	}
+	checkRecovered()
+}
+
+// damageLog flips a bit in an early entry of the replica's log: that of the members, or of an operator's first call.
 func (r *replica) damageLog(t *testing.T) {
 	t.Helper()
 	segments, err := filepath.Glob(filepath.Join(r.dir, "data", "*", "*.wal"))
@@ -176,11 +213,11 @@ func (r *replica) damageLog(t *testing.T) {
 	}
 	b, err := os.ReadFile(segments[0])
 	must(t, err)
-	at := bytes.Index(b, []byte("127.0.0.1:"))
-	if at < 0 {
-		t.Fatalf("%s has no address", segments[0])
+	at := regexp.MustCompile(`127\.0\.0\.1:|client/operator`).FindIndex(b)
+	if at == nil {
+		t.Fatalf("%s has no such entry", segments[0])
 	}
-	b[at] ^= 0x10
+	b[at[0]] ^= 0x10
 	must(t, os.WriteFile(segments[0], b, 0o600))
 }
 
@@ -190,7 +227,7 @@ func TestCorruptedNode(t *testing.T) {
 	skipWithoutRunbooks(t)
 	page := runbook(t, "corrupted-node.md", 4)
 	look, others, start, after := page[0], page[1], page[2], page[3]
-	c, l := underLoad(t, options{})
+	c, l := underTraffic(t, options{})
 	c.awaitCommit()
 	leader := c.awaitLeader()
 	victim, other := c.followersOf(leader)[0], c.followersOf(leader)[1]
@@ -206,7 +243,7 @@ func TestCorruptedNode(t *testing.T) {
 		l.awaitProgress()
 	}
 	killed(c, l, other, 0) // the load goes on with the vote of the one that came back
-	c.conclude(l)
+	l.conclude()
 }
 
 // By runbooks/l1-migration.md the nodes go over to another endpoint under load, and do
@@ -218,20 +255,24 @@ func TestL1Migration(t *testing.T) {
 	if before030() { // those pages lack the quotes around sed's script
 		configure[0] = regexp.MustCompile(`s\|\S+`).ReplaceAllString(configure[0], "'$0'")
 	}
-	chain := startL1(t, blockInterval)
-	target, err := url.Parse(chain.URL())
-	must(t, err)
-	old, next := httptest.NewServer(httputil.NewSingleHostReverseProxy(target)), httptest.NewServer(httputil.NewSingleHostReverseProxy(target))
-	defer next.Close()
-	defer old.Close()
-	c := newCluster(t, options{chain: chain, l1: old.URL})
+	var c *cluster
+	var l traffic
+	var old *httptest.Server
+	if release == "" {
+		x := openExchange(rehearse(t, options{}))
+		c, l, old = x.cluster, x, x.providers[0]
+		x.providers[1].Close() // so that the quorum needs the new endpoint
+	} else {
+		chain := startL1(t, blockInterval)
+		old = provider(t, chain)
+		c, l = underLoad(t, options{chain: chain, l1: old.URL})
+	}
+	next := provider(t, c.l1)
 	address := c.contract.Address()
 	names := []string{
 		"http://127.0.0.1:8545", old.URL, "http://127.0.0.1:9545", next.URL,
 		"0x00000000000000000000000000000000000000cc", "0x" + hex.EncodeToString(address[:]),
 	}
-	l := newLoad(c, 1)
-	l.awaitProgress()
 	c.awaitCommit()
 	leader := c.awaitLeader()
 	c.runBlock(adapted(leader, before, names...))
@@ -240,158 +281,5 @@ func TestL1Migration(t *testing.T) {
 	old.Close() // and every connection to it
 	c.awaitCommit()
 	c.runBlock(adapted(leader, after, names...))
-	c.conclude(l)
-}
-
-// depositAndWithdraw leaves 1,000 units of ether in the contract, whose deposits it closes: 5 in an unclaimed withdrawal, 300 in
-// an order of a halted market, and the rest available. It returns a reader of the payee's balance in wei.
-func (c *cluster) depositAndWithdraw(l *load) (payee func() (int64, error)) {
-	c.t.Helper()
-	const at, account = " --config cluster/node1/holdfast.yaml --endpoints 127.0.0.1:7101", 1 << 32
-	c.key("owner", 2)
-	c.key("trader", 3)
-	c.key("treasury", 4)
-	c.runBlock([]string{
-		"holdfast market asset register --asset 100 --token eth --decimals 9 --endpoints 127.0.0.1:7101",
-		"holdfast contract list-token --asset 100 --token eth --scale 9 --key-file keys/owner" + at,
-		"holdfast deposit 1000 --asset 100 --key-file keys/trader --wait-account 2m" + at,
-		"holdfast contract deposits close --asset 100 --key-file keys/owner" + at,
-	})
-	to := command.Address{0xbe, 0xef}
-	s, err := l.client.OpenSession(c.t.Context(), "trader")
-	must(c.t, err)
-	for _, t := range []command.Transition{
-		{Kind: command.CreateMarket, Market: 100, Asset: 100, Quote: quoteAsset, Tick: 1e9, Lot: 1},
-		{Kind: command.Place, Market: 100, Account: account, Side: command.Ask, Price: 1e9, Size: 300},
-		{Kind: command.UpdateMarket, Market: 100, Status: command.Halted},
-		{Kind: command.Withdraw, Account: account, Asset: 100, Amount: 5, Address: to},
-	} {
-		if r, failed := s.Submit(c.t.Context(), t); failed != nil || r.GetCode() != 0 {
-			c.t.Fatalf("%+v: %v, %v", t, r, failed)
-		}
-	}
-	return func() (int64, error) {
-		l1, err := layer1.NewClient(layer1.ClientConfig{
-			Endpoints: []string{c.l1.URL()}, ChainID: c.l1.ChainID(), Timeout: time.Minute,
-		})
-		if err != nil {
-			return 0, err
-		}
-		defer l1.Close()
-		wei, err := l1.Balance(c.t.Context(), to, layer1.Latest)
-		if err != nil {
-			return 0, err
-		}
-		return wei.Int64(), nil
-	}
-}
-
-// By runbooks/contract-migration.md one command moves the tokens and writes the book, under a sequencer's lease and during
-// a forced exit. A withdrawal limit interrupts it.
-func TestContractMigrationByOneCommand(t *testing.T) {
-	skipWithoutRunbooks(t)
-	if release != "" {
-		t.Skip("no release has this form yet")
-	}
-	page := runbook(t, "contract-migration.md", 6)
-	c, l := finalizedCluster(t)
-	exchange := checkModel(t, c.anchoredChain(), l.histories())
-	c.depositAndWithdraw(l)
-	const at = " --config cluster/node1/holdfast.yaml --endpoints 127.0.0.1:7101"
-	c.runBlock([]string{
-		"holdfast account open 77777 " + c.key("leaver", 5) + " --endpoints 127.0.0.1:7101",
-		"holdfast account transfer 95 --asset 100 --from 4294967296 --to 77777 --endpoints 127.0.0.1:7101",
-		"holdfast config set risk.daily_withdrawals.100 10 --endpoints 127.0.0.1:7101",
-	})
-	_, err := c.client.Lead(t.Context(), &pb.LeadRequest{Holder: "core", Mode: pb.CoreMode_CORE_MODE_CHECKED, DurationMs: 600_000})
-	must(t, err)
-	c.runBlock([]string{"holdfast exit request --account 77777 --asset 100 --key-file keys/leaver" + at})
-	if out, failed := c.runLine(page[0][0]); failed == nil || !strings.Contains(out, "run this again") {
-		t.Fatalf("under a withdrawal limit: %v: %s", failed, out)
-	}
-	if out, failed := c.runLine(strings.Replace(page[0][0], "treasury", "trader", 1)); !strings.Contains(out, "sign with "+devAddress(4)) {
-		t.Errorf("by another account: %v: %s", failed, out)
-	}
-	c.operate("config unset risk.daily_withdrawals.100")
-	out := c.runBlock(page[0])
-	c.expectOutput(page[0][0], "swept") // a further run takes nothing more
-	old, err := c.contract.Token(t.Context(), 100, layer1.Latest)
-	must(t, err)
-	next := c.succeed(page[1], page[2])
-	moved, err := next.contract.Token(t.Context(), 100, layer1.Latest)
-	// The exit came before the transfer of that balance, or after it. 5 units are an unclaimed withdrawal.
-	if must(t, err); moved.Held != 900 && moved.Held != 995 || moved.Held+old.Held != 1000 {
-		t.Errorf("the old contract holds %d units, and the new one %d:\n%s", old.Held, moved.Held, out)
-	}
-	next.expectOutput("grep -c '^order,100,4294967296,ask,' book.txt", "1")
-	next.checkBooks(exchange, l)
-	next.checkConsistent()
-}
-
-// With an exported book too, a new cluster under a new contract continues the old cluster's order book, with every market
-// unchanged. The tokens move to the new contract, and no withdrawal stays unpaid in the old one.
-func TestContractMigration(t *testing.T) {
-	skipWithoutRunbooks(t)
-	if before030() {
-		t.Skip("TestContractMigrationWithoutASweep runs this release's page")
-	}
-	page := commandBlocks(t, "contract-migration.md")
-	if release == "" {
-		page = slices.Concat(page[3:], page[1:3])
-	}
-	halt, export, sweep, begin, after := page[0], page[1], page[2], page[3], page[4]
-	c, l := finalizedCluster(t)
-	exchange := checkModel(t, c.anchoredChain(), l.histories())
-	payee := c.depositAndWithdraw(l)
-	c.exportBook(halt, export)
-	c.expectOutput(strings.Replace(export[1], "book.txt", "again.txt", 1), "5 units of asset 100 are unclaimed")
-	c.runBlock(sweep)
-	c.expectOutput(sweep[1], "995 units swept, 0 left") // a second run takes nothing more
-	if paid, failed := payee(); failed != nil || paid != 5e9 {
-		t.Errorf("the unclaimed withdrawal paid %d wei, %v", paid, failed)
-	}
-	next := c.succeed(begin, after)
-	if token, failed := next.contract.Token(t.Context(), 100, layer1.Latest); failed != nil || token.Held != 995 {
-		t.Errorf("the new contract holds %d of 995 units, %v", token.Held, failed)
-	}
-	out, err := next.runLine(strings.ReplaceAll(sweep[1], "cluster/", "next/"))
-	if err == nil || !strings.Contains(out, "name the old contract") {
-		t.Errorf("a sweep of the new cluster: %v: %s", err, out)
-	}
-	next.checkBooks(exchange, l)
-	w := newWriter(next, l)
-	w.write(t)
-	next.awaitDrained()
-	next.checkRoots(next.anchoredChain())
-	next.checkConsistent()
-}
-
-// exportBook runs the blocks of a migration that halt the cluster and write its book.
-func (c *cluster) exportBook(halt, export []string) {
-	c.t.Helper()
-	c.runBlock(halt)
-	out, err := c.runLine("holdfast backup checkpoint list -o json --config cluster/node1/holdfast.yaml")
-	must(c.t, err)
-	c.runBlock(adapted(c.replicas[0], export, "CHECKPOINT",
-		regexp.MustCompile(`"name": "([^"]+)"`).FindStringSubmatch(out)[1]))
-}
-
-// succeed stops the cluster, and runs the blocks of a migration that start and check the next one.
-func (c *cluster) succeed(begin, after []string) *cluster {
-	c.t.Helper()
-	for _, r := range c.replicas {
-		c.stop(r)
-		r.process = nil // for good
-	}
-	c.key("submitter", 0)
-	c.key("prover", 1)
-	next := &cluster{t: c.t, dir: c.dir, l1: c.l1}
-	next.initialize("next", begin[:1], options{})
-	next.runBlock(begin[1:])
-	next.awaitLeader()
-	next.runBlock(after)
-	if next.contract.Address() == c.contract.Address() {
-		c.t.Error("the contract is the old one")
-	}
-	return next
+	l.conclude()
 }

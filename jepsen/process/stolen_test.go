@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -284,13 +285,6 @@ func (x *theft) reverts(key int, o layer1.Order, why string) {
 	}
 }
 
-func (x *theft) state() layer1.State {
-	x.t.Helper()
-	seen, err := x.contract.Inspect(x.t.Context(), 0, layer1.Latest)
-	must(x.t, err)
-	return seen.State
-}
-
 func (x *theft) header(number uint64) batch.Header {
 	x.t.Helper()
 	got, err := client.AskAt(x.t.Context(), x.client, x.awaitLeader().rpc, pb.NewStateServiceClient,
@@ -348,4 +342,66 @@ func (x *theft) restart() {
 		x.awaitCaughtUp()
 	}
 	x.awaitLeader()
+}
+
+// The thefts that need a revert, a rollback or a new key, in production's layout and while users trade, deposit and exit.
+func TestStolenKeysOfAnExchange(t *testing.T) {
+	skipWithoutRunbooks(t)
+	if release != "" {
+		t.Skip("no release had this layout")
+	}
+	for name, steal := range map[string]func(*theft, *exchange){
+		"sequencer": (*theft).ofLease,
+		"guardian": func(x *theft, _ *exchange) {
+			x.follow(pauseBlock)
+			x.restoreProver()
+			x.do(fmt.Sprintf("contract revert --from %d --key-file keys/guardian", x.state().LastVerified+1) + onL1)
+			x.awaitHalt("re-anchor")
+			x.follow(guardianBlock)
+			x.follow(reanchorBlock)
+		},
+		"prover": func(x *theft, _ *exchange) {
+			x.writeKeystore("new.json", newKey)
+			x.follow(pauseBlock)
+			x.follow(proverBlock, "keys/new cluster/prover.key", "keys/new.json keys/prover.json")
+			x.restart()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := openExchange(rehearse(t, options{env: []string{"HOLDFAST_TLS_RELOAD_INTERVAL=500ms"}}))
+			x := &theft{cluster: e.cluster, page: runbook(t, "stolen-keys.md", stolenBlocks)}
+			x.key("new", newKey)
+			x.do("contract roles --key-file keys/owner --prover " + devAddress(traderKey) + onL1) // see commitUnverified
+			e.awaitInFlight()
+			steal(x, e)
+			x.follow(resumeBlock)
+			e.conclude()
+		})
+	}
+}
+
+// ofLease is a thief of the sequencer's certificate who takes the lease, and withdraws a trader's money.
+func (x *theft) ofLease(e *exchange) {
+	var stolen *pb.Receipt
+	await(x.t, "the theft", func(ctx context.Context) error {
+		seen, err := x.client.GetLease(ctx)
+		must(x.t, err)
+		lease, err := x.client.Lead(ctx, &pb.LeadRequest{ExpectedEpoch: seen.GetLease().GetEpoch(), TakeOver: true, Holder: "thief"})
+		if err == nil {
+			stolen, err = lease.Session.Submit(ctx, command.Transition{
+				Kind: command.Withdraw, Account: buyer, Asset: quoteToken, Amount: stake / 2, Address: embedded.DevAddress(strangerKey),
+			})
+		}
+		return err
+	})
+	if !client.Accepted(stolen) {
+		x.t.Fatal(stolen)
+	}
+	e.mayLose = true
+	x.do("synchronize --until committed --wait 5m")
+	x.follow(pauseBlock)
+	x.restoreProver()
+	x.follow(haltBlock)
+	x.changeAuthority()
+	x.follow(rollBackBlock, "BATCH", fmt.Sprint(stolen.GetBatch()), "PREVIOUS", fmt.Sprint(stolen.GetBatch()-1))
 }

@@ -68,7 +68,7 @@ func (c *cluster) awaitMetric(name string, ok func(r *replica, v float64) bool) 
 // certificates. Nothing is lost or executed twice (invariants 6 and 8).
 func TestRotateKeysUnderLoad(t *testing.T) {
 	skipWithoutRunbooks(t)
-	c, l := underLoad(t, options{tls: true, env: []string{"HOLDFAST_TLS_RELOAD_INTERVAL=50ms"}})
+	c, l := underTraffic(t, options{tls: true, env: []string{"HOLDFAST_TLS_RELOAD_INTERVAL=50ms"}})
 	rounds := 0
 	for _, commands := range commandBlocks(t, "key-rotation.md") {
 		before := map[*replica]float64{}
@@ -103,5 +103,5 @@ func TestRotateKeysUnderLoad(t *testing.T) {
 	must(t, os.WriteFile(broken, good, 0o600))
 	c.awaitMetric("holdfast_tls_reload_failing", func(_ *replica, v float64) bool { return v == 0 })
 	killed(c, l, victim, 0)
-	c.conclude(l)
+	l.conclude()
 }

@@ -146,19 +146,19 @@ func (c *cluster) activate(r *replica, commands []string, version uint32) {
 
 // concludeUpgrade ends a test after the new version was activated: the cluster still anchors, the old build no longer runs,
 // the runbook's last commands succeed, and all checks pass.
-func (c *cluster) concludeUpgrade(l *load, old string, last []string) {
+func (c *cluster) concludeUpgrade(l traffic, old string, last []string) {
 	c.t.Helper()
 	l.awaitProgress()
 	c.awaitCommit()
 	c.refusesToRun(l, old)
 	c.awaitCaughtUp()
 	c.runBlock(last)
-	c.conclude(l)
+	l.conclude()
 }
 
 // refusesToRun starts a follower with a build that is too old, which must end and say why. Then it starts the follower's own
 // build again.
-func (c *cluster) refusesToRun(l *load, old string) {
+func (c *cluster) refusesToRun(l traffic, old string) {
 	c.t.Helper()
 	r := c.followersOf(c.awaitLeader())[0]
 	own := r.program
