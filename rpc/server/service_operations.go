@@ -221,7 +221,7 @@ func (o *operationsService) RecoverStatus(
 	result := &pb.RecoverStatusResult{
 		Finalized: found.Finalized, Committed: found.Committed, Checked: found.Checked, Missing: found.Missing, Alone: found.Alone,
 		Start: cmp.Or(found.Start, "none"), Damaged: found.Damaged, UnprovableWithdrawals: found.Unprovable,
-		RebuildNeeds: found.FromL1,
+		RebuildNeeds: found.FromL1, ExpectedMs: found.Expected.Milliseconds(),
 	}
 	if r := found.Reconciliation; r != nil {
 		result.Reconciliation, result.Outcome, result.Detail = r.Number, r.Outcome.String(), cmp.Or(r.Detail, r.Step)

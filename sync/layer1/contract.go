@@ -49,13 +49,13 @@ type Contract struct {
 	address [20]byte
 	binding *contract.Holdfast
 	sealed  SealTimes // nil for no hints
-	// blocks has the block of the commit of batch i+1 at i, as the last history found it.
-	blocks *atomic.Pointer[[]uint64]
+	// found is where the last history found its commits.
+	found *atomic.Pointer[commitBlocks]
 }
 
 // NewContract makes a reader of the contract at an address; it sends nothing yet.
 func NewContract(client *Client, address [20]byte) *Contract {
-	return &Contract{client: client, address: address, binding: contract.NewHoldfast(), blocks: new(atomic.Pointer[[]uint64])}
+	return &Contract{client: client, address: address, binding: contract.NewHoldfast(), found: new(atomic.Pointer[commitBlocks])}
 }
 
 // Address of the contract.

@@ -57,8 +57,8 @@ func (c *Contract) earliest(ctx context.Context, number uint64, hash [32]byte, f
 func (c *Contract) nearSeal(ctx context.Context, seen Inspection, q query, scan scanFunc) (done bool, err error) {
 	var first uint64
 	var ok bool
-	if blocks := c.blocks.Load(); blocks != nil && seen.Number-1 < uint64(len(*blocks)) {
-		first, ok = (*blocks)[seen.Number-1], true
+	if f := c.found.Load(); f != nil && seen.Number > f.after && seen.Number-f.after <= uint64(len(f.blocks)) {
+		first, ok = f.blocks[seen.Number-f.after-1], true
 	} else {
 		first, ok = c.earliest(ctx, seen.Number, seen.HeaderHash, q.from, q.to)
 	}
@@ -99,18 +99,18 @@ func (w *historyScan) resume(ctx context.Context, q query) uint64 {
 		return out.HeaderHash
 	}
 	// Each header names its parent, so the commits that were not reverted since are a prefix of those that were read.
-	reverted := func(i int) bool { return failed || w.commits[i].HeaderHash != held(uint64(i)+1) }
+	reverted := func(i int) bool { return failed || w.commits[i].HeaderHash != held(w.after+uint64(i)+1) }
 	have := w.newest
 	if have > 0 && reverted(int(have)-1) {
 		have = uint64(sort.Search(int(have), reverted))
 	}
-	next := mark{number: min(have+1, uint64(len(w.commits)))}
+	next := mark{number: w.after + min(have+1, uint64(len(w.commits)))}
 	next.hash = held(next.number)
 	block, ok := c.earliest(ctx, next.number, next.hash, q.from, q.to)
 	switch {
 	case failed || !ok:
 		return q.from
-	case have == next.number:
+	case w.after+have == next.number:
 		return q.to + 1 // the history is whole
 	}
 	w.awaited = next

@@ -17,14 +17,18 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
 
-// History is the commits of batches 1 to State.LastCommitted at a block.
+// History is the commits of batches After+1 to State.LastCommitted at a block.
 type History struct {
 	Block Block
 	State State
 	// GenesisRoot is the root before batch 1: zero for the empty state, else a book's.
 	GenesisRoot [32]byte
-	Commits     []CommitEvent // of batch i+1 at i
+	Commits     []CommitEvent // of batch After+i+1 at i
+	After       uint64        // 0 for the whole history
 }
+
+// Commit returns the commit of a batch that the history has.
+func (h *History) Commit(n uint64) CommitEvent { return h.Commits[n-h.After-1] }
 
 // History reads every batch that the contract holds at a block, by its events. ErrNoEvent says that the endpoint has
 // pruned some.
@@ -33,24 +37,30 @@ func (c *Contract) History(ctx context.Context, at Tag) (History, error) {
 	if err != nil {
 		return History{}, err
 	}
-	h := History{Block: seen.Block, State: seen.State, Commits: make([]CommitEvent, seen.State.LastCommitted)}
+	return c.HistoryAfter(ctx, seen, 0)
+}
+
+// HistoryAfter is History at an inspected block, for the batches above n, and at least for the last one. Its cost does not
+// depend on the earlier batches.
+func (c *Contract) HistoryAfter(ctx context.Context, seen Inspection, n uint64) (h History, err error) {
+	last := seen.State.LastCommitted
+	h = History{Block: seen.Block, State: seen.State, After: min(n, max(last, 1)-1)}
 	if h.GenesisRoot, err = c.GenesisRoot(ctx, seen.Block); err != nil {
 		return History{}, err
 	}
-	if len(h.Commits) == 0 {
+	if h.Commits = make([]CommitEvent, last-h.After); last == 0 {
 		return h, nil
 	}
-	created, err := c.createdBlock(ctx, seen.Block)
-	if err != nil {
+	q := query{to: seen.Block.Number}
+	if q.from, err = c.blockBefore(ctx, seen.Block, h.After); err != nil {
 		return History{}, err
 	}
-	q := query{from: created, to: seen.Block.Number}
 	err = c.client.explained(func() error {
 		clear(h.Commits)
-		w := historyScan{contract: c, commits: h.Commits}
+		w := historyScan{contract: c, commits: h.Commits, after: h.After}
 		failed := w.read(ctx, q, seen.State.LastHash)
 		if errors.Is(failed, ErrNoEvent) && w.skipped { // a hint may be wrong
-			w = historyScan{contract: c.Hinted(nil), commits: h.Commits}
+			w = historyScan{contract: c.Hinted(nil), commits: h.Commits, after: h.After}
 			failed = w.read(ctx, q, seen.State.LastHash)
 		}
 		return failed
@@ -58,12 +68,31 @@ func (c *Contract) History(ctx context.Context, at Tag) (History, error) {
 	if err != nil {
 		return History{}, err
 	}
-	blocks := make([]uint64, len(h.Commits))
+	found := commitBlocks{after: h.After, blocks: make([]uint64, len(h.Commits))}
 	for i, e := range h.Commits {
-		blocks[i] = e.Block
+		found.blocks[i] = e.Block
 	}
-	c.blocks.Store(&blocks)
+	c.found.Store(&found)
 	return h, nil
+}
+
+// blockBefore returns a block that is not later than the commits of the batches above n.
+func (c *Contract) blockBefore(ctx context.Context, at Block, n uint64) (uint64, error) {
+	if n == 0 {
+		return c.createdBlock(ctx, at)
+	}
+	next, err := c.Inspect(ctx, n+1, at.View())
+	if err != nil {
+		return 0, err
+	}
+	commit, err := c.CommitOf(ctx, next)
+	return commit.Block, err
+}
+
+// commitBlocks has the block of the commit of batch after+i+1 at i.
+type commitBlocks struct {
+	after  uint64
+	blocks []uint64
 }
 
 // CommitsAfter returns the end of the history at an inspected block: the commits of the batches above n. It searches
@@ -114,8 +143,9 @@ func lastCommit(s contract.InspectOutput) mark { return mark{s.State.LastCommitt
 // historyScan collects the commits of a history in the chain's order.
 type historyScan struct {
 	contract *Contract
-	commits  []CommitEvent // of batch i+1 at i
-	newest   uint64        // number of the batch whose commit was read last
+	after    uint64
+	commits  []CommitEvent // of batch after+i+1 at i
+	newest   uint64        // how many of them reach up to the commit that was read last
 	awaited  mark          // the batch that the last hint was for, until its commit is read
 	skipped  bool          // a hint left blocks out
 }
@@ -126,8 +156,8 @@ func (w *historyScan) read(ctx context.Context, q query, last [32]byte) error {
 	err := w.contract.search(ctx, q, m, func(logs []types.Log) (bool, error) {
 		events, failed := w.contract.commitsIn(logs)
 		for _, e := range events {
-			if e.Number >= 1 && e.Number <= uint64(len(w.commits)) {
-				w.commits[e.Number-1], w.newest = e, e.Number // the newest commit of a number counts
+			if n := e.Number - w.after; e.Number > w.after && n <= uint64(len(w.commits)) {
+				w.commits[n-1], w.newest = e, n // the newest commit of a number counts
 			}
 			if w.awaited == (mark{e.Number, e.HeaderHash}) {
 				w.awaited = mark{}
@@ -139,8 +169,8 @@ func (w *historyScan) read(ctx context.Context, q query, last [32]byte) error {
 		return fmt.Errorf("read the commits of blocks %d to %d: %w", q.from, q.to, err)
 	}
 	for i, e := range w.commits {
-		if e.Number != uint64(i)+1 || w.skipped && e.Number == w.awaited.number {
-			return fmt.Errorf("batch %d of %d: %w", i+1, len(w.commits), ErrNoEvent)
+		if n := w.after + uint64(i) + 1; e.Number != n || w.skipped && n == w.awaited.number {
+			return fmt.Errorf("batch %d of %d: %w", n, w.after+uint64(len(w.commits)), ErrNoEvent)
 		}
 	}
 	if e := w.commits[len(w.commits)-1]; e.HeaderHash != last {

@@ -3,6 +3,7 @@ package manager
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -13,14 +14,15 @@ import (
 
 // Recoverable says whether a recovery would find all that it needs.
 type Recoverable struct {
-	Finalized, Committed uint64   // as L1 holds this history
-	Start                string   // at which a recovery would begin; empty if there is none
-	Damaged              []string // checkpoints that it would have to skip, each with the cause
-	Checked              uint64   // how many batches follow the start; each was fetched
-	Missing              []uint64 // the first of those that no provider has
-	Alone                []uint64 // those of the newest that only one provider has
-	Unprovable           []uint64 // the first of the unclaimed withdrawals whose batches the archive lacks
-	FromL1               string   // what a rebuild without the archive needs, in words; empty without an L1
+	Finalized, Committed uint64        // as L1 holds this history
+	Start                string        // at which a recovery would begin; empty if there is none
+	Damaged              []string      // checkpoints that it would have to skip, each with the cause
+	Checked              uint64        // how many batches follow the start; each was fetched
+	Missing              []uint64      // the first of those that no provider has
+	Alone                []uint64      // those of the newest that only one provider has
+	Unprovable           []uint64      // the first of the unclaimed withdrawals whose batches the archive lacks
+	FromL1               string        // what a rebuild without the archive needs, in words; empty without an L1
+	Expected             time.Duration // of the recovery, without its take-over
 	Reconciliation       *cursor.Reconciliation
 }
 
@@ -46,22 +48,25 @@ func (m *Manager) RecoverStatus(ctx context.Context, progress Progress) (Recover
 		return out, err
 	}
 	progress.tell("recover_status", 0, 0, "reading the newest checkpoint")
+	began := time.Now()
 	start, err := probe.Start(ctx)
 	if err != nil {
 		return out, err
 	}
 	out.Start, out.Damaged = start.Name, start.Damaged
-	total := uint64(len(start.Needed))
+	total, transitions := uint64(len(start.Needed)), uint64(0)
 	err = probe.Fetch(ctx, start.Needed, func(w recovery.Wanted, header *batch.Header) {
 		out.Checked++
-		if header == nil && len(out.Missing) < maxMissing {
+		if header != nil {
+			transitions += uint64(header.Transitions)
+		} else if len(out.Missing) < maxMissing {
 			out.Missing = append(out.Missing, w.Number)
 		}
 		if total-out.Checked < aloneWindow || out.Checked%aloneWindow == 0 {
 			progress.tell("recover_status", out.Checked, total, "batch %d", w.Number)
 		}
 	})
-	if err == nil {
+	if out.Expected = start.Expected(transitions, time.Since(began)); err == nil {
 		out.Alone, err = m.alone(ctx, heads.Committed)
 	}
 	if err == nil && m.l1 != nil {

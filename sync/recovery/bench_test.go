@@ -1,6 +1,7 @@
 package recovery_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -85,54 +86,70 @@ func benchReplay(b *testing.B, codec da.Codec) {
 // flowBatches seals n batches of a generated flow.
 func flowBatches(b *testing.B, n, size int) (out []*fsm.SealedBatch) {
 	b.Helper()
-	m := fsm.New(fastConfig())
-	defer m.Close()
-	index, ms := uint64(0), int64(1)
-	apply := func(kind command.Type, body []byte) *fsm.Result {
-		index++
-		r := m.Apply(&raft.Log{Index: index, Type: raft.LogCommand, Data: command.EncodeFrame(nil, kind, body)}).(*fsm.Result)
-		if r.Err != nil {
-			b.Fatal(r.Err)
-		}
-		return r
-	}
+	s := newSealer(b, fsm.New(fastConfig()))
+	defer s.m.Close()
 	limits := command.DefaultLimits()
 	limits.RecentVersions = 4
-	apply(command.TypeGenesis, command.Genesis{Lineage: firstLineage, ChainID: 1337, ProgramVersion: 1, PayloadKind: 1, Limits: limits, TimeMs: ms}.Append(nil))
-	session := apply(command.TypeSessionOpen, command.SessionOpen{Nonce: [16]byte{1}, Owner: "s", TimeMs: ms}.Append(nil)).Session
+	s.apply(command.TypeGenesis, command.Genesis{Lineage: firstLineage, ChainID: 1337, ProgramVersion: 1, PayloadKind: 1, Limits: limits, TimeMs: s.ms}.Append(nil))
+	s.openSession()
 	flow, err := workload.Generator(1, workload.Options{Accounts: 2000, Markets: 4, Live: 20_000})
 	if err != nil {
 		b.Fatal(err)
 	}
-	sequence := uint64(0)
-	send := func(ts []command.Transition) {
-		for len(ts) > 0 {
-			group := ts[:min(len(ts), 1000)]
-			ts = ts[len(group):]
-			e := &command.Entry{TimeMs: ms, Acks: []command.Ack{{Session: session, Low: sequence}}}
-			for _, t := range group {
-				sequence++
-				e.Submissions = append(e.Submissions, command.Submission{Session: session, Sequence: sequence, Transition: t})
-			}
-			apply(command.TypeEntry, batch.EncodeEntry(nil, e))
-		}
-	}
-	send(flow.Setup())
-	for k := range n {
-		ts := make([]command.Transition, size)
-		for i := range ts {
-			if !flow.Next(&ts[i]) {
-				b.Fatal("the flow ends")
-			}
-		}
-		send(ts)
-		ms++
-		apply(command.TypeSeal, command.Seal{Number: uint64(k) + 1, TimeMs: ms, ProgramVersion: 1}.Append(nil))
-		s, err := m.Sealed(uint64(k) + 1)
-		if err != nil {
-			b.Fatal(err)
-		}
-		out = append(out, s)
+	for setup := flow.Setup(); len(out) < n; setup = nil {
+		out = append(out, s.seal(append(setup, nextOf(flow, size)...)))
 	}
 	return out
+}
+
+func nextOf(flow *workload.Market, n int) []command.Transition {
+	ts := make([]command.Transition, n)
+	for i := range ts {
+		flow.Next(&ts[i])
+	}
+	return ts
+}
+
+// sealer gives a machine the log of one session.
+type sealer struct {
+	tb                       testing.TB
+	m                        *fsm.Machine
+	index, session, sequence uint64
+	ms                       int64
+}
+
+func newSealer(tb testing.TB, m *fsm.Machine) *sealer { return &sealer{tb: tb, m: m, ms: 1} }
+
+func (s *sealer) apply(kind command.Type, body []byte) *fsm.Result {
+	s.index++
+	r := s.m.Apply(&raft.Log{Index: s.index, Type: raft.LogCommand, Data: command.EncodeFrame(nil, kind, body)}).(*fsm.Result)
+	if r.Err != nil {
+		s.tb.Fatal(r.Err)
+	}
+	return r
+}
+
+func (s *sealer) openSession() {
+	s.session = s.apply(command.TypeSessionOpen, command.SessionOpen{Nonce: [16]byte{1}, Owner: "s", TimeMs: s.ms}.Append(nil)).Session
+	s.sequence = 0
+}
+
+// seal submits transitions, and seals them as one batch.
+func (s *sealer) seal(ts []command.Transition) *fsm.SealedBatch {
+	for group := range slices.Chunk(ts, 1000) {
+		e := &command.Entry{TimeMs: s.ms, Acks: []command.Ack{{Session: s.session, Low: s.sequence}}}
+		for _, t := range group {
+			s.sequence++
+			e.Submissions = append(e.Submissions, command.Submission{Session: s.session, Sequence: s.sequence, Transition: t})
+		}
+		s.apply(command.TypeEntry, batch.EncodeEntry(nil, e))
+	}
+	s.ms++
+	number := s.m.Position().Batch + 1
+	s.apply(command.TypeSeal, command.Seal{Number: number, TimeMs: s.ms, ProgramVersion: 1}.Append(nil))
+	b, err := s.m.Sealed(number)
+	if err != nil {
+		s.tb.Fatal(err)
+	}
+	return b
 }

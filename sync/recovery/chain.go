@@ -11,7 +11,7 @@ import (
 // an L1 from the archive. Every state that the recovery loads or rebuilds is compared with them.
 type headerChain struct {
 	wanted  []Wanted // batches unknown+1 to the target's
-	unknown uint64   // batches whose headers are lost; only without an L1
+	unknown uint64   // batches whose commits are not read yet or, without an L1, whose headers are lost
 	genesis [32]byte // root that batch 1 follows: zero, or a book's
 }
 

@@ -127,7 +127,7 @@ func (p *Plan) checkpointAfter(ctx context.Context, n uint64) (name string, ok b
 	list, _ := NewCheckpoints(p.config.Set.Archive()).List(ctx) // an error leaves fewer to offer
 	for _, l := range list {
 		m := l.Manifest
-		if m == nil || m.Batch < n || m.Batch > uint64(len(p.history.Commits)) || p.history.Commits[m.Batch-1].HeaderHash != m.HeaderHash {
+		if m == nil || m.Batch < n || m.Batch > p.history.State.LastCommitted || p.history.Commit(m.Batch).HeaderHash != m.HeaderHash {
 			continue
 		}
 		if !slices.ContainsFunc(p.starts, func(s start) bool { return s.name == "checkpoint "+l.Name }) { // those were tried

@@ -290,22 +290,27 @@ type Listed struct {
 
 // List returns all checkpoints, newest first: by batch, then by index, over all lineages.
 func (c *Checkpoints) List(ctx context.Context) ([]Listed, error) {
-	var out []Listed
+	var names []string
 	err := c.archive.Entries(ctx, checkpointPrefix, func(e da.Entry) error {
-		name, ok := strings.CutSuffix(strings.TrimPrefix(e.Name, checkpointPrefix), manifestSuffix)
-		if !ok {
-			return nil // a temporary file of a crash
+		if name, ok := strings.CutSuffix(strings.TrimPrefix(e.Name, checkpointPrefix), manifestSuffix); ok {
+			names = append(names, name) // and not a temporary file of a crash
 		}
-		m, err := c.Load(ctx, name)
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if errors.Is(err, ErrNoCheckpoint) {
-			return nil // removed meanwhile
-		}
-		out = append(out, Listed{Name: name, Manifest: m, Err: err})
 		return nil
 	})
+	var out []Listed
+	load := func(ctx context.Context, i int) (Listed, error) {
+		m, failed := c.Load(ctx, names[i])
+		return Listed{Name: names[i], Manifest: m, Err: failed}, nil
+	}
+	for l := range readAhead(ctx, len(names), prefetch, load).all() {
+		if ctx.Err() != nil {
+			err = ctx.Err()
+			break
+		}
+		if !errors.Is(l.Err, ErrNoCheckpoint) { // unless it was removed meanwhile
+			out = append(out, l)
+		}
+	}
 	slices.SortStableFunc(out, func(a, b Listed) int { return compareNewest(a.Manifest, b.Manifest) })
 	return out, err
 }
@@ -353,7 +358,10 @@ func (c *Checkpoints) Open(ctx context.Context, m *Manifest) (io.ReadCloser, err
 	if err != nil {
 		return nil, err
 	}
-	return &checkpointReader{ctx: ctx, archive: c.archive, m: m, whole: sha256.New(), release: release}, nil
+	chunks := readAhead(ctx, len(m.Chunks), prefetch, func(ctx context.Context, i int) ([]byte, error) {
+		return readChunk(ctx, c.archive, m, i)
+	})
+	return &checkpointReader{m: m, chunks: chunks, whole: sha256.New(), release: release}, nil
 }
 
 // hold holds the archive for a reader of a checkpoint that is still there.
@@ -368,10 +376,8 @@ func (c *Checkpoints) hold(ctx context.Context, m *Manifest) (release func() err
 }
 
 type checkpointReader struct {
-	ctx     context.Context //nolint:containedctx // of the one stream
-	archive *da.Archive
 	m       *Manifest
-	next    int
+	chunks  *ahead[[]byte]
 	rest    []byte
 	whole   hash.Hash
 	err     error
@@ -385,6 +391,7 @@ func (r *checkpointReader) Close() error {
 		return nil
 	}
 	r.release = nil
+	r.chunks.stop()
 	return release()
 }
 
@@ -401,20 +408,16 @@ func (r *checkpointReader) Read(p []byte) (int, error) {
 }
 
 func (r *checkpointReader) advance() error {
-	if r.next == len(r.m.Chunks) {
+	chunk, ok := r.chunks.next()
+	if !ok {
 		if Digest(r.whole.Sum(nil)) != r.m.SHA256 {
 			return fmt.Errorf("%w: checkpoint %s: its chunks do not give its digest", ErrDamaged, r.m.Name())
 		}
 		return io.EOF
 	}
-	b, err := readChunk(r.ctx, r.archive, r.m, r.next)
-	if err != nil {
-		return err
-	}
-	r.whole.Write(b)
-	r.rest = b
-	r.next++
-	return nil
+	r.whole.Write(chunk.value)
+	r.rest = chunk.value
+	return chunk.err
 }
 
 func readChunk(ctx context.Context, archive *da.Archive, m *Manifest, i int) ([]byte, error) {

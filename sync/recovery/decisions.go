@@ -81,7 +81,8 @@ func (p *Plan) recovered(whole *fsm.Remains) decide.Recovered {
 		return r
 	}
 	r.Committed = min(r.Newest, p.history.State.LastCommitted)
-	for _, e := range p.history.Commits[min(p.history.State.LastVerified, r.Committed):r.Committed] {
+	for n := p.history.State.LastVerified + 1; n <= r.Committed; n++ {
+		e := p.history.Commit(n)
 		r.Unverified = append(r.Unverified, decide.Batch{Number: e.Number, Hash: e.HeaderHash, Root: e.PostRoot})
 	}
 	for _, h := range later {
@@ -108,7 +109,14 @@ func (l *learned) rollbacksAfter(earlier *fsm.Decisions) []cursor.RollbackRecord
 // shared returns the newest accepted sequence up to which the recovered history is that of some batches.
 func (p *Plan) shared(ctx context.Context, batches []batch.Header) uint64 {
 	for _, h := range slices.Backward(batches) {
-		if h.Number > p.chain.last() || h.Number <= p.chain.unknown {
+		if h.Number > p.chain.last() {
+			continue
+		}
+		if err := p.reach(ctx, h.Number); err != nil {
+			p.Report.refuse("the idempotency keys and client ids", err)
+			return 0
+		}
+		if h.Number <= p.chain.unknown {
 			continue
 		}
 		w := p.chain.after(h.Number - 1)[0]

@@ -105,7 +105,7 @@ func (f *fetcher) anyHeader(ctx context.Context, w Wanted) (batch.Header, error)
 	return h, err
 }
 
-// prefetch is how many batches are fetched before they are needed: enough to keep a slow store busy, and few enough for the
+// prefetch is how many batches or chunks are fetched before they are needed: enough to keep a slow store busy, and few enough for the
 // memory.
 const prefetch = 8
 
@@ -114,40 +114,17 @@ var errUnfetched = errors.New("a payload cannot be read")
 
 // each fetches the wanted batches and calls fn in their order, also for one that it cannot fetch, until fn fails.
 func (f *fetcher) each(ctx context.Context, wanted []Wanted, fn func(Fetched) error) error {
-	outer := ctx
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	queue := make(chan chan Fetched, prefetch)
-	go func() {
-		defer close(queue)
-		for _, w := range wanted {
-			one := make(chan Fetched, 1)
-			select {
-			case queue <- one: // at most prefetch are under way
-			case <-ctx.Done():
-				return
-			}
-			go func() {
-				got, err := f.get(ctx, w)
-				got.err = err
-				one <- got
-			}()
+	get := func(ctx context.Context, i int) (Fetched, error) { return f.get(ctx, wanted[i]) }
+	for got, err := range readAhead(ctx, len(wanted), prefetch, get).all() {
+		if ctx.Err() != nil {
+			break
 		}
-	}()
-	var failed error
-	for one := range queue {
-		got := <-one // never blocks for good: get ends with ctx
-		if failed != nil {
-			continue
-		}
-		if failed = fn(got); failed != nil {
-			cancel()
+		got.err = err
+		if err = fn(got); err != nil {
+			return err
 		}
 	}
-	if failed != nil {
-		return failed
-	}
-	return context.Cause(outer)
+	return context.Cause(ctx)
 }
 
 // Refill puts a committed batch into the archive, from the provider that L1 names. from is that provider, or empty if

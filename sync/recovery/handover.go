@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -95,18 +96,27 @@ func (p *Plan) readStanding(ctx context.Context, s *fsm.Standing) error {
 	s.Proven, s.Finalized = min(now.State.LastVerified, s.Committed), min(verified, s.Committed)
 	account := now.State.Submitter
 	s.Verified = cursor.Inclusion{Account: now.State.Prover, Block: now.Block.Ref(), AtDepth: true}
-	blocks := map[uint64]cursor.BlockRef{}
+	if err = p.reach(ctx, s.Finalized+1); err != nil { // a development chain may have been rewound
+		return err
+	}
+	var numbers []uint64
 	for n := s.Finalized + 1; n <= s.Committed; n++ {
-		e := p.history.Commits[n-1]
-		at, known := blocks[e.Block]
-		if !known {
-			b, err := p.config.Client.Block(ctx, layer1.AtNumber(e.Block))
-			if err != nil {
-				return fmt.Errorf("recovery: block of batch %d: %w", n, err)
-			}
-			at = b.Ref()
-			blocks[e.Block] = at
+		numbers = append(numbers, p.history.Commit(n).Block)
+	}
+	numbers = slices.Compact(numbers)
+	blocks := map[uint64]cursor.BlockRef{}
+	block := func(ctx context.Context, i int) (layer1.Block, error) {
+		return p.config.Client.Block(ctx, layer1.AtNumber(numbers[i]))
+	}
+	for b, failed := range readAhead(ctx, len(numbers), 2*prefetch, block).all() {
+		if failed != nil {
+			return fmt.Errorf("recovery: block of a commit: %w", failed)
 		}
+		blocks[b.Number] = b.Ref()
+	}
+	for n := s.Finalized + 1; n <= s.Committed; n++ {
+		e := p.history.Commit(n)
+		at := blocks[e.Block]
 		at.Hash = e.BlockHash // if a reorg has replaced it since the plan, the cluster's follower must see that
 		s.Commits = append(s.Commits, fsm.Commit{
 			Number: n, HeaderHash: e.HeaderHash, Ref: e.Ref,

@@ -461,3 +461,35 @@ func TestLossIsStated(t *testing.T) {
 		t.Errorf("lost, without an L1: %+v", l)
 	}
 }
+
+// The plan reads L1 only from its newest checkpoint on. If that one is damaged, it goes back as far as it must.
+func TestOlderStartsAreComparedWhenNeeded(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
+	var made []*recovery.Manifest
+	for range 4 {
+		w.batch(30)
+		w.batch(30)
+		made = append(made, w.checkpoint())
+	}
+	w.batch(3)
+	w.anchor(9)
+	w.verify(1, 9)
+	_, err := w.chain.Mine(8)
+	w.check(err)
+	for _, target := range []string{"batch 3", "root " + fmt.Sprintf("%x", made[1].Root[:])} {
+		if r, _, failed := w.run(target, "", func(c *recovery.Config) { c.TakeOver = nil }); failed != nil || r.FromBatch != r.Batch/2*2 {
+			t.Errorf("%s: %+v, %v", target, r, failed)
+		}
+	}
+	for i := len(made); i >= 0; i-- {
+		if i < len(made) {
+			chunk := fmt.Sprintf("%x", made[i].Chunks[0].SHA256[:])
+			damage(t, filepath.Join(w.archive, "chunks", chunk[:2], chunk))
+		}
+		r, dir, failed := w.run("latest", "", func(c *recovery.Config) { c.TakeOver = nil })
+		if failed != nil || r.FromBatch != uint64(2*i) || w.recovered(dir).Position().Root != w.m.Position().Root {
+			t.Fatalf("with %d intact checkpoints: %+v, %v", i, r, failed)
+		}
+	}
+}

@@ -24,7 +24,7 @@ type Loss struct {
 // estimateLoss states what the old cluster had accepted beyond the target: by evidence or by a mark, whichever is further ahead.
 func (p *Plan) estimateLoss(ctx context.Context) {
 	r := &p.Report
-	above := uint64(len(p.history.Commits)) - min(r.Batch, uint64(len(p.history.Commits)))
+	above := r.L1Last - min(r.Batch, r.L1Last)
 	r.Lost = Loss{Basis: "none", Batches: above, Text: fmt.Sprintf("unknown: there is no evidence and no high-water mark; L1 holds %d batches above", above)}
 	if p.config.Evidence != "" {
 		held, err := ReadEvidence(ctx, p.config.Evidence, p.config.Machine)

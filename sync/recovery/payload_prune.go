@@ -39,6 +39,9 @@ func PrunePayloads(ctx context.Context, c Config, before time.Time, dryRun bool)
 	}
 	defer func() { err = errors.Join(err, release()) }()
 	p, err := PlanL1(ctx, c, Target{Kind: ToLatest}, "")
+	if err == nil {
+		err = p.reach(ctx, 0)
+	}
 	if err != nil {
 		return out, err
 	}

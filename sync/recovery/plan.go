@@ -108,10 +108,11 @@ func newPlan(c Config, way, target string) *Plan {
 	}}
 }
 
-// want makes L1's batch n the target.
+// want makes L1's batch n the target. The history must reach it.
 func (p *Plan) want(n uint64) {
 	e := layer1.CommitEvent{PostRoot: p.chain.genesis} // batch 0 has no commit
-	for _, e = range p.history.Commits[:n] {
+	p.chain.unknown = p.history.After
+	for _, e = range p.history.Commits[:n-p.history.After] {
 		p.chain.wanted = append(p.chain.wanted, wantedOf(e))
 	}
 	p.Report.Batch, p.Report.HeaderHash, p.Report.Root = n, hexOf(e.HeaderHash[:]), hexOf(e.PostRoot[:])
@@ -132,7 +133,16 @@ func PlanL1(ctx context.Context, c Config, target Target, from string) (*Plan, e
 	if err = c.Contract.CheckNotFrozen(ctx); err != nil {
 		return nil, fmt.Errorf("recovery: %w", err)
 	}
+	if target.Kind == ToBlock || target.Kind == ToRoot { // any batch may be meant
+		err = p.reach(ctx, 0)
+	}
+	if err != nil {
+		return nil, err
+	}
 	n, err := target.choose(p.history, final)
+	if err == nil {
+		err = p.reach(ctx, n)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -173,49 +183,11 @@ func (p *Plan) measure(s start) {
 	for _, w := range p.chain.after(s.batch) {
 		r.Bytes += int64(w.Ref.Bytes)
 	}
-	r.Expected = expected(r.Bytes).String()
+	payloads := r.Bytes
 	if s.manifest != nil {
 		r.Bytes += s.manifest.Bytes
 		r.Sources = append(r.Sources, "checkpoint of "+strconv.FormatInt(s.manifest.Bytes, 10)+" bytes in the archive")
 	}
+	r.Expected = expected(r.Bytes-payloads, uint64(payloads/transitionBytes), time.Duration(r.Bytes/bytesPerSecond)*time.Second).String()
 	r.Sources = append(r.Sources, "payloads from the archive, else from where L1 names them")
-}
-
-// readAnchors reads the contract's history at the latest block, and puts L1's position into the report. It returns how many
-// batches are committed at the finalized block.
-func (p *Plan) readAnchors(ctx context.Context) (committed uint64, err error) {
-	h, err := p.config.Contract.History(ctx, layer1.Latest)
-	if err != nil {
-		return 0, fmt.Errorf("recovery: read the anchors: %w", err)
-	}
-	r := &p.Report
-	p.history, p.chain.genesis = h, h.GenesisRoot
-	r.L1Block, r.L1Last, r.Verified = h.Block.Number, h.State.LastCommitted, h.State.LastVerified
-	r.L1HeaderHash, r.L1Warning = hexOf(h.State.LastHash[:]), layer1.AgeWarning(h.Block.TimeMs)
-	final, verified, err := finalized(ctx, p.config.Contract, layer1.Inspection{Block: h.Block, State: h.State})
-	if err != nil {
-		return 0, fmt.Errorf("recovery: read finality: %w", err)
-	}
-	r.Finalized = verified
-	for committed < r.L1Last && h.Commits[committed].Block <= final.Number {
-		committed++
-	}
-	return committed, nil
-}
-
-// finalized returns the finalized block, and the last batch that was verified at it.
-func finalized(ctx context.Context, c *layer1.Contract, now layer1.Inspection) (b layer1.Block, n uint64, err error) {
-	if b, err = finalityBlock(ctx, c.Client(), layer1.Finalized); err == nil {
-		n, err = c.VerifiedAt(ctx, b, now)
-	}
-	return b, n, err
-}
-
-// finalityBlock reads the safe or the finalized block. The result is zero if the chain has none yet.
-func finalityBlock(ctx context.Context, c *layer1.Client, at layer1.Tag) (layer1.Block, error) {
-	b, err := c.Block(ctx, at)
-	if errors.Is(err, layer1.ErrNoFinality) {
-		err = nil
-	}
-	return b, err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -27,6 +28,13 @@ type ProbedStart struct {
 	Name    string   // as in [Report.From]; empty if the history needs its book and no checkpoint is intact
 	Needed  []Wanted // the batches after it
 	Damaged []string // the checkpoints that it would try first, each with the cause
+	Bytes   int64    // of the checkpoint
+}
+
+// Expected estimates a recovery from this start, without its take-over. transitions are those of the needed batches, and
+// reading is the time that Start and Fetch have taken.
+func (s ProbedStart) Expected(transitions uint64, reading time.Duration) time.Duration {
+	return expected(s.Bytes, transitions, reading)
 }
 
 // Start finds the newest intact checkpoint of this history, or else the empty state.
@@ -54,7 +62,7 @@ func (p Probe) Start(ctx context.Context) (s ProbedStart, err error) {
 		}
 		switch err = checkpoints.readThrough(ctx, m); {
 		case err == nil:
-			s.Name, s.Needed = "checkpoint "+l.Name, chain.after(m.Batch)
+			s.Name, s.Needed, s.Bytes = "checkpoint "+l.Name, chain.after(m.Batch), m.Bytes
 			return s, nil
 		case errors.Is(err, ErrDamaged):
 			s.Damaged = append(s.Damaged, fmt.Sprintf("%s: %v", l.Name, err))

@@ -179,18 +179,18 @@ func saveReport(dir string, report any, text func(io.Writer) error) error {
 	return nil
 }
 
-// Rates for the expected time. They are below those that the benchmarks of fsm and sync/recovery measure on two cores.
+// Costs for the expected time, on two cores (BenchmarkAge).
 const (
-	bytesPerSecond       = 20 << 20 // read from a store
-	transitionBytes      = 3        // of an envelope for one transition
-	transitionsPerSecond = 100_000
+	bytesPerSecond  = 20 << 20 // read from a store that was not measured
+	transitionBytes = 5        // of an envelope for one transition
+	perTransition   = 2 * time.Microsecond
+	perStateByte    = 40 * time.Nanosecond // to load a state, and to write it
 )
 
-// expected estimates how long it takes to read and replay so many bytes of payloads.
-func expected(bytes int64) time.Duration {
-	read := time.Duration(bytes) * time.Second / bytesPerSecond
-	replay := time.Duration(bytes/transitionBytes) * time.Second / transitionsPerSecond
-	return max(read, replay).Round(time.Second) + time.Second
+// expected estimates a recovery without its take-over. Reading the payloads overlaps with executing them.
+func expected(stateBytes int64, transitions uint64, reading time.Duration) time.Duration {
+	work := time.Duration(stateBytes)*perStateByte + max(reading, time.Duration(transitions)*perTransition)
+	return work.Round(time.Second) + time.Second
 }
 
 func hexOf(b []byte) string { return hex.EncodeToString(b) }

@@ -111,7 +111,10 @@ func (r *RestorePlan) readL1(ctx context.Context) error {
 	if err := p.config.Contract.CheckNotFrozen(ctx); err != nil {
 		return fmt.Errorf("recovery: %w", err)
 	}
-	p.want(uint64(len(p.history.Commits)))
+	if err := p.reach(ctx, 0); err != nil { // the archive's other objects may continue the history
+		return err
+	}
+	p.want(p.Report.L1Last)
 	p.keep = max(p.Report.Finalized, 1)
 	// If the contract has another lineage, the cluster was recovered since the backup. That supersedes the backup's
 	// newest transitions, unless the recovered cluster never ran.

@@ -61,6 +61,9 @@ func PlanSpan(ctx context.Context, c Config, fromMs, toMs int64, out string) (*S
 	if _, err := p.readAnchors(ctx); err != nil {
 		return nil, err
 	}
+	if err := p.reach(ctx, 0); err != nil {
+		return nil, err
+	}
 	last := len(p.history.Commits)
 	f := &fetcher{set: c.Set, contract: c.Contract, refused: p.refusedPayload}
 	var failed error

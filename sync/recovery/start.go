@@ -43,8 +43,13 @@ func (s start) open(ctx context.Context, archive *da.Archive) (io.ReadCloser, er
 func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 	book, named := p.chain.genesis != ([32]byte{}), from != "" && from != "genesis"
 	if from == "" {
-		if s, ok := p.work.saved(&p.chain); ok {
-			p.starts = append(p.starts, s)
+		if s, hash, ok := p.work.saved(); ok && s.batch <= p.chain.last() {
+			if err := p.reach(ctx, s.batch); err != nil {
+				return err
+			}
+			if s.batch > p.chain.unknown && p.chain.hashOf(s.batch) == hash {
+				p.starts = append(p.starts, s)
+			}
 		}
 	}
 	if from != "genesis" || book {
@@ -59,7 +64,14 @@ func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 			if named && l.Name != from || from == "genesis" && (l.Manifest == nil || l.Manifest.Batch != 0) {
 				continue
 			}
-			if err := p.chain.checkStart(l); err != nil {
+			if len(p.starts) == 0 && l.Manifest != nil && l.Manifest.Batch > 0 {
+				if err := p.reach(ctx, l.Manifest.Batch); err != nil {
+					return err
+				}
+			}
+			// An older one is compared with L1 if it is needed.
+			unread := l.Manifest != nil && l.Manifest.Batch > 0 && l.Manifest.Batch <= p.history.After
+			if err := p.chain.checkStart(l); err != nil && !unread {
 				if named {
 					return fmt.Errorf("%w on the way to batch %d: %s: %v; without a name, `holdfast recover l1` "+
 						"takes the nearest checkpoint that fits", ErrNoCheckpoint, p.chain.last(), from, err)
@@ -70,14 +82,14 @@ func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 			p.starts = append(p.starts, start{name: "checkpoint " + l.Name, batch: l.Manifest.Batch, manifest: l.Manifest})
 		}
 	}
-	if !named && startsAtGenesis(p.chain.genesis, uint64(len(p.chain.wanted))) {
+	if !named && startsAtGenesis(p.chain.genesis, p.chain.last()) {
 		p.starts = append(p.starts, start{name: "genesis"})
 	}
 	slices.SortStableFunc(p.starts, func(a, b start) int { return cmp.Compare(b.batch, a.batch) }) // a checkpoint may be nearer than the saved state
 	p.addPublishedStart(ctx)
 	switch {
 	case len(p.starts) > 0:
-		return nil
+		return p.reach(ctx, p.starts[0].batch)
 	case named:
 		return fmt.Errorf("%w: %s", ErrNoCheckpoint, from)
 	default:
@@ -119,6 +131,9 @@ func (p *Plan) firstIntact(ctx context.Context) (start, *fsm.Replayer, error) {
 
 // loadStart loads the state at which a replay begins, and compares it with L1.
 func (p *Plan) loadStart(ctx context.Context, s start) (*fsm.Replayer, error) {
+	if err := p.reach(ctx, s.batch); err != nil {
+		return nil, err
+	}
 	if s.batch == 0 && s.manifest == nil {
 		state, err := genesisState(p.config.Machine, p.chain.genesis)
 		if err != nil {

@@ -55,6 +55,9 @@ func (p *Plan) loadPublished(ctx context.Context, first uint64, lastResort bool)
 	}
 	s.name, s.batch, s.spans = found.name, found.Header.Number, found.Spans
 	state, err := found.load(p.config.Machine)
+	if err == nil {
+		err = p.reach(ctx, s.batch)
+	}
 	if err != nil {
 		return s, nil, err
 	}
@@ -89,6 +92,9 @@ func (p *Plan) fromIntact(ctx context.Context, run func(start, *fsm.Replayer) er
 // of the earlier payloads that no source has. Blobs expire in order, so a bisection finds those. The leader refills the
 // others.
 func (p *Plan) adoptPublished(ctx context.Context, s start) error {
+	if err := p.reach(ctx, 0); err != nil {
+		return err
+	}
 	archive := p.config.Set.Archive()
 	lost := sort.Search(int(s.batch), func(i int) bool {
 		_, err := p.fetcher().get(ctx, p.chain.wanted[i])

@@ -75,8 +75,9 @@ func (t Target) String() string {
 }
 
 // choose finds the target's batch in a history. finalized is how many batches were committed in finalized blocks.
+// A block or a root needs the whole history.
 func (t Target) choose(h layer1.History, finalized uint64) (uint64, error) {
-	last := uint64(len(h.Commits))
+	last := h.State.LastCommitted
 	switch t.Kind {
 	case ToLatest:
 		return last, nil
@@ -92,14 +93,14 @@ func (t Target) choose(h layer1.History, finalized uint64) (uint64, error) {
 			return 0, fmt.Errorf("%w: block %d, the newest is %d", ErrNotOnL1, t.Number, h.Block.Number)
 		}
 		for n := last; n > 0; n-- {
-			if h.Commits[n-1].Block <= t.Number {
+			if h.Commit(n).Block <= t.Number {
 				return n, nil
 			}
 		}
 		return 0, nil
 	case ToRoot:
 		for n := last; n > 0; n-- { // several batches may end at one root: the newest counts
-			if h.Commits[n-1].PostRoot == t.Root {
+			if h.Commit(n).PostRoot == t.Root {
 				return n, nil
 			}
 		}

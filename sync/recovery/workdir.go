@@ -61,18 +61,16 @@ type savedState struct {
 	HeaderHash Digest `json:"header_hash"`
 }
 
-// saved finds the state that an interrupted run has saved. Plan.loadStart checks its content.
-func (w workDir) saved(chain *headerChain) (start, bool) {
+// saved finds the state that an interrupted run has saved, and the header hash of its batch. Plan.loadStart checks its
+// content.
+func (w workDir) saved() (_ start, hash [32]byte, ok bool) {
 	path := w.path(stateFile)
 	raw, err := os.ReadFile(path + ".json")
-	if err != nil {
-		return start{}, false
-	}
 	var s savedState
-	if json.Unmarshal(raw, &s) != nil || s.Batch <= chain.unknown || s.Batch > chain.last() || chain.hashOf(s.Batch) != s.HeaderHash {
-		return start{}, false
+	if err != nil || json.Unmarshal(raw, &s) != nil {
+		return start{}, hash, false
 	}
-	return start{name: fmt.Sprintf("state %d", s.Batch), batch: s.Batch, path: path}, true
+	return start{name: fmt.Sprintf("state %d", s.Batch), batch: s.Batch, path: path}, s.HeaderHash, true
 }
 
 // drawn says whether an interrupted run drew owner, the lineage that now has the contract, and returns the lineage before it.

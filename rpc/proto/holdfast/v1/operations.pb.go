@@ -996,7 +996,9 @@ type RecoverStatusResult struct {
 	// Indices of the unclaimed withdrawals whose batches the archive lacks; the first 1,000 of them.
 	UnprovableWithdrawals []uint64 `protobuf:"varint,11,rep,packed,name=unprovable_withdrawals,json=unprovableWithdrawals,proto3" json:"unprovable_withdrawals,omitempty"`
 	// What a rebuild without the archive needs, and until when, in words; empty without an L1.
-	RebuildNeeds  string `protobuf:"bytes,12,opt,name=rebuild_needs,json=rebuildNeeds,proto3" json:"rebuild_needs,omitempty"`
+	RebuildNeeds string `protobuf:"bytes,12,opt,name=rebuild_needs,json=rebuildNeeds,proto3" json:"rebuild_needs,omitempty"`
+	// About how long `holdfast recover l1` would take on two cores, before it waits for its take-over to be final.
+	ExpectedMs    int64 `protobuf:"varint,13,opt,name=expected_ms,json=expectedMs,proto3" json:"expected_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1115,6 +1117,13 @@ func (x *RecoverStatusResult) GetRebuildNeeds() string {
 	return ""
 }
 
+func (x *RecoverStatusResult) GetExpectedMs() int64 {
+	if x != nil {
+		return x.ExpectedMs
+	}
+	return 0
+}
+
 var File_holdfast_v1_operations_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_operations_proto_rawDesc = "" +
@@ -1184,7 +1193,7 @@ const file_holdfast_v1_operations_proto_rawDesc = "" +
 	"\x14RecoverStatusRequest\"\x84\x01\n" +
 	"\x15RecoverStatusResponse\x121\n" +
 	"\bprogress\x18\x01 \x01(\v2\x15.holdfast.v1.ProgressR\bprogress\x128\n" +
-	"\x06result\x18\x02 \x01(\v2 .holdfast.v1.RecoverStatusResultR\x06result\"\x81\x03\n" +
+	"\x06result\x18\x02 \x01(\v2 .holdfast.v1.RecoverStatusResultR\x06result\"\xa2\x03\n" +
 	"\x13RecoverStatusResult\x12\x1c\n" +
 	"\tfinalized\x18\x01 \x01(\x04R\tfinalized\x12\x1c\n" +
 	"\tcommitted\x18\x02 \x01(\x04R\tcommitted\x12\x18\n" +
@@ -1198,7 +1207,9 @@ const file_holdfast_v1_operations_proto_rawDesc = "" +
 	"\adamaged\x18\n" +
 	" \x03(\tR\adamaged\x125\n" +
 	"\x16unprovable_withdrawals\x18\v \x03(\x04R\x15unprovableWithdrawals\x12#\n" +
-	"\rrebuild_needs\x18\f \x01(\tR\frebuildNeeds*\x95\x01\n" +
+	"\rrebuild_needs\x18\f \x01(\tR\frebuildNeeds\x12\x1f\n" +
+	"\vexpected_ms\x18\r \x01(\x03R\n" +
+	"expectedMs*\x95\x01\n" +
 	"\rReconcileVerb\x12\x1e\n" +
 	"\x1aRECONCILE_VERB_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16RECONCILE_VERB_NOTHING\x10\x01\x12\x17\n" +

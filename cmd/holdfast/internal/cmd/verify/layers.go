@@ -94,6 +94,9 @@ func newVerifyRecoverable(a *app.App) *cobra.Command {
 				if unprovable := result.GetUnprovableWithdrawals(); len(unprovable) > 0 {
 					output.Row(w, "unprovable withdrawals", batchesText(unprovable))
 				}
+				if ms := result.GetExpectedMs(); ms > 0 && len(result.GetMissing()) == 0 && result.GetStart() != "none" {
+					output.Row(w, "expected time", fmt.Sprint(time.Duration(ms)*time.Millisecond, ", and L1's finality for the take-over"))
+				}
 				if needs := result.GetRebuildNeeds(); needs != "" {
 					output.Row(w, "without the archive, a rebuild needs", needs)
 				}

@@ -1,0 +1,332 @@
+package recovery_test
+
+// The earlier history is scripted: L1 states a commit in each of its blocks, but only the batches after the checkpoint
+// exist. Everything that reads L1 and the archive is the real code.
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"path/filepath"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/ethereum/go-ethereum/core/types"
+	"gocloud.dev/blob"
+	"gocloud.dev/blob/driver"
+
+	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/workload"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+const (
+	anHour     = 300 // batches, and blocks: batch n is committed in block n
+	unverified = 50
+	finality   = 64
+)
+
+// aged is the L1 and the bucket of an exchange whose only checkpoint is an hour old.
+type aged struct {
+	*store
+	tb       testing.TB
+	earlier  uint64 // batches up to the checkpoint
+	commits  map[uint64]layer1.CommitEvent
+	delay    time.Duration // of each request
+	requests atomic.Int64
+	logs     atomic.Int64 // that L1 has returned
+}
+
+// agedBuckets has the bucket of each URL aged://NAME.
+var agedBuckets = sync.OnceValue(func() *buckets { //nolint:gochecknoglobals // registered once
+	all := &buckets{}
+	blob.DefaultURLMux().RegisterBucket("aged", all)
+	return all
+})
+
+type buckets struct{ sync.Map }
+
+func (b *buckets) OpenBucketURL(_ context.Context, u *url.URL) (*blob.Bucket, error) {
+	found, _ := b.Load(u.Host)
+	return blob.NewBucket(found.(*aged)), nil
+}
+
+func (a *aged) request() {
+	a.requests.Add(1)
+	time.Sleep(a.delay)
+}
+
+func (a *aged) NewRangeReader(ctx context.Context, name string, from, n int64, o *driver.ReaderOptions) (driver.Reader, error) {
+	a.request()
+	return a.store.NewRangeReader(ctx, name, from, n, o)
+}
+
+func (a *aged) ListPaged(ctx context.Context, o *driver.ListOptions) (*driver.ListPage, error) {
+	a.request()
+	return a.store.ListPaged(ctx, o)
+}
+
+func (a *aged) check(err error) {
+	a.tb.Helper()
+	if err != nil {
+		a.tb.Fatal(err)
+	}
+}
+
+func (a *aged) genesis() command.Genesis {
+	return command.Genesis{
+		Lineage: firstLineage, ChainID: 1337, Contract: [20]byte{7}, ProgramVersion: 1, PayloadKind: 1, Limits: command.DefaultLimits(), TimeMs: 1,
+	}
+}
+
+func (a *aged) open() *da.Set {
+	name := fmt.Sprintf("%p", a)
+	agedBuckets().Store(name, a)
+	set, err := da.Open(a.tb.Context(), da.Config{Primary: da.ProviderArchive, Codec: da.CodecRange, ArchiveURL: "aged://" + name}, nil, nil)
+	a.check(err)
+	a.tb.Cleanup(func() { a.check(set.Close()); agedBuckets().Delete(name) })
+	return set
+}
+
+// newAged seals a flow's setup, gives that batch the number earlier, and seals an hour of batches after its checkpoint.
+func newAged(tb testing.TB, earlier uint64, accounts, size int) *aged {
+	tb.Helper()
+	a := &aged{store: &store{objects: map[string][]byte{}}, tb: tb, earlier: earlier, commits: map[uint64]layer1.CommitEvent{}}
+	flow, err := workload.Generator(1, workload.Options{Accounts: accounts, Markets: 4, Live: 2 * accounts})
+	a.check(err)
+	s := newSealer(tb, fsm.New(fastConfig()))
+	s.apply(command.TypeGenesis, a.genesis().Append(nil))
+	s.openSession()
+	replay := fsm.NewReplayer(fastConfig())
+	var last *fsm.SealedBatch
+	for setup := flow.Setup(); len(setup) > 0; setup = setup[min(len(setup), 10_000):] {
+		last = s.seal(setup[:min(len(setup), 10_000)])
+		_, err = replay.Add(last.Header, last.Payload)
+		a.check(err)
+	}
+	view, err := replay.View()
+	a.check(err)
+	defer view.Close()
+	var records, snapshot buffer
+	_, err = view.WriteTo(&records)
+	a.check(err)
+	header := last.Header
+	header.Number = earlier
+	replay, err = fsm.ReplayAt(fastConfig(), header, &records)
+	a.check(err)
+	a.check(replay.WriteSnapshot(&snapshot, fsm.Handover{Genesis: a.genesis(), Index: 1, Standing: fsm.Standing{
+		Lineage: firstLineage, Committed: earlier, HeaderHash: header.Hash(), Proven: earlier, Finalized: earlier, FirstSession: 100,
+	}}))
+	set := a.open()
+	_, _, err = recovery.NewCheckpoints(set.Archive()).Create(tb.Context(), recovery.Source{Snapshot: bytes.NewReader(snapshot.Bytes()), Term: 1, NowMs: 1})
+	a.check(err)
+	a.commits[earlier] = layer1.CommitEvent{HeaderHash: header.Hash(), PostRoot: header.PostRoot}
+
+	s.m.Close()
+	s.m = fsm.New(fastConfig())
+	defer s.m.Close()
+	a.check(s.m.Restore(&snapshot))
+	s.openSession()
+	for range anHour {
+		b := s.seal(nextOf(flow, size))
+		refs, err := set.Publish(tb.Context(), b.Header, b.Content())
+		a.check(err)
+		a.commits[b.Header.Number] = layer1.CommitEvent{HeaderHash: b.Hash, PostRoot: b.Header.PostRoot, Ref: refs[0]}
+	}
+	return a
+}
+
+func word(n uint64) (h common.Hash) {
+	binary.BigEndian.PutUint64(h[24:], n)
+	return h
+}
+
+func (a *aged) commit(n uint64) layer1.CommitEvent {
+	if e, ok := a.commits[n]; ok {
+		return e
+	}
+	return layer1.CommitEvent{HeaderHash: word(n)}
+}
+
+// answer is a node with 128 states, which returns the logs of 2,000 blocks at a time.
+func (a *aged) answer(q quirk.Request) *quirk.Answer {
+	a.request()
+	parsed, _ := contract.HoldfastMetaData.ParseABI()
+	head := a.earlier + anHour
+	block := func(i int) uint64 { // by its tag, number or hash
+		var by struct{ BlockHash common.Hash }
+		var n hexutil.Uint64
+		switch {
+		case json.Unmarshal(q.Params[i], &by) == nil || json.Unmarshal(q.Params[i], &by.BlockHash) == nil:
+			return by.BlockHash.Big().Uint64()
+		case json.Unmarshal(q.Params[i], &n) == nil:
+			return uint64(n)
+		case q.Param(i) == "latest":
+			return head
+		}
+		return head - finality
+	}
+	var result any
+	var err error
+	switch q.Method {
+	case "eth_chainId":
+		result = "0x539"
+	case "eth_getBlockByNumber", "eth_getBlockByHash":
+		n := block(0)
+		result = map[string]any{"number": hexutil.Uint64(n), "hash": word(n), "parentHash": word(n - 1), "timestamp": hexutil.Uint64(12 * n)}
+	case "eth_getCode":
+		result = "0x"
+	case "eth_call":
+		var call struct {
+			To    common.Address
+			Input hexutil.Bytes
+		}
+		a.check(json.Unmarshal(q.Params[0], &call))
+		method, unknown := parsed.MethodById(call.Input)
+		var out hexutil.Bytes
+		switch at := block(1); {
+		case at+128 < head:
+			return quirk.Error(-32000, "missing trie node")
+		case call.To != common.Address(a.genesis().Contract): // no bulletin is deployed
+		case unknown != nil:
+			return quirk.Error(3, "execution reverted")
+		case method.Name == "inspect":
+			state := contract.HoldfastState{Lineage: firstLineage, LastCommitted: at, LastVerified: at - unverified, LastHash: a.commit(at).HeaderHash}
+			var hash [32]byte
+			if n := binary.BigEndian.Uint64(call.Input[28:]); n <= at {
+				hash = a.commit(n).HeaderHash
+			}
+			out, err = method.Outputs.Pack(state, hash)
+		default: // the block of its creation, and the genesis root
+			out = make([]byte, 32)
+		}
+		result = out
+	case "eth_getLogs":
+		var f struct {
+			FromBlock, ToBlock hexutil.Uint64
+			Topics             []json.RawMessage
+		}
+		if a.check(json.Unmarshal(q.Params[0], &f)); f.ToBlock-f.FromBlock >= 2000 {
+			return quirk.Error(-32600, "up to a 2000 block range")
+		}
+		event, logs := parsed.Events["BatchCommitted"], []types.Log{}
+		for n := max(uint64(f.FromBlock), 1); n <= min(uint64(f.ToBlock), head); n++ {
+			if len(f.Topics) > 1 && !bytes.Contains(f.Topics[1], []byte(word(n).Hex())) {
+				continue
+			}
+			e := a.commit(n)
+			data, failed := event.Inputs.NonIndexed().Pack(e.PostRoot, e.HeaderHash, contract.DaRef{
+				Provider: e.Ref.Provider, Codec: e.Ref.Codec, Commitment: e.Ref.Commitment, Size: e.Ref.Bytes, Extra: []byte{},
+			})
+			a.check(failed)
+			logs = append(logs, types.Log{
+				Address: common.Address(a.genesis().Contract), Topics: []common.Hash{event.ID, word(n)}, Data: data, BlockNumber: n, BlockHash: word(n), TxHash: word(n),
+			})
+		}
+		a.logs.Add(int64(len(logs)))
+		result = logs
+	default:
+		return quirk.Error(-32601, "the method does not exist")
+	}
+	a.check(err)
+	text, err := json.Marshal(result)
+	a.check(err)
+	return quirk.Result(string(text))
+}
+
+// cost is what one recovery has taken, and what `verify recoverable` had expected.
+type cost struct {
+	took, expected        time.Duration
+	bytes, requests, logs float64 // bytes are those allocated
+}
+
+// recover runs `recover l1` without the take-over, whose time is L1's.
+func (a *aged) recover(delay time.Duration) (c cost) {
+	ctx, endpoint := a.tb.Context(), quirk.Before(a.tb, "")
+	endpoint.With(quirk.Instead(a.answer))
+	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{endpoint.URL}, ChainID: 1337, Timeout: time.Minute})
+	a.check(err)
+	defer client.Close()
+	config := recovery.Config{
+		Contract: layer1.NewContract(client, a.genesis().Contract), Client: client, Set: a.open(), Machine: fastConfig(),
+		Directory: filepath.Join(a.tb.TempDir(), "data"), Genesis: a.genesis(),
+		Cluster: storage.SeedConfig{Cluster: "holdfast", LogStore: storage.StoreBoltDB, Peers: []cluster.Peer{{ID: "a", Addr: "127.0.0.1:1"}}},
+	}
+	a.delay = delay
+	a.requests.Store(0)
+	a.logs.Store(0)
+	var before, after runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&before)
+	began := time.Now()
+	plan, err := recovery.PlanL1(ctx, config, recovery.Target{Kind: recovery.ToLatest}, "")
+	a.check(err)
+	report, err := plan.Run(ctx)
+	a.check(err)
+	c.took, c.requests, c.logs = time.Since(began), float64(a.requests.Load()), float64(a.logs.Load())
+	runtime.ReadMemStats(&after)
+	c.bytes = float64(after.TotalAlloc - before.TotalAlloc)
+	if report.FromBatch != a.earlier || report.Root != fmt.Sprintf("%x", a.commit(a.earlier+anHour).PostRoot) {
+		a.tb.Fatalf("%+v", report)
+	}
+	c.expected = a.probe(config)
+	return c
+}
+
+// probe returns the estimate of `verify recoverable`.
+func (a *aged) probe(c recovery.Config) time.Duration {
+	ctx, began := a.tb.Context(), time.Now()
+	probe := recovery.Probe{Set: c.Set, Contract: c.Contract, Last: a.earlier + anHour, After: func(n uint64) (all []recovery.Wanted, _ error) {
+		for n++; n <= a.earlier+anHour; n++ {
+			all = append(all, recovery.Wanted{Number: n, HeaderHash: a.commit(n).HeaderHash})
+		}
+		return all, nil
+	}}
+	start, err := probe.Start(ctx)
+	a.check(err)
+	var transitions uint64
+	a.check(probe.Fetch(ctx, start.Needed, func(_ recovery.Wanted, h *batch.Header) { transitions += uint64(h.Transitions) }))
+	return start.Expected(transitions, time.Since(began))
+}
+
+// A recovery from a checkpoint asks for as much after three million batches as after thirty thousand.
+func TestRecoveryDoesNotReadTheOldHistory(t *testing.T) {
+	t.Parallel()
+	young, old := newAged(t, 30_000, 10, 10).recover(0), newAged(t, 3_000_000, 10, 10).recover(0)
+	if old.requests > 1.5*young.requests || old.logs > 1.5*young.logs || old.logs > 3*anHour {
+		t.Errorf("young %+v, old %+v", young, old)
+	}
+}
+
+// BenchmarkAge recovers an hour of batches of 20,000 submissions by 100,000 accounts.
+//
+//	go test ./sync/recovery -run '^$' -bench Age -benchtime 1x
+func BenchmarkAge(b *testing.B) {
+	young, old := newAged(b, 30_000, 100_000, 20_000), newAged(b, 3_000_000, 100_000, 20_000)
+	for b.Loop() {
+		y, o, distant := young.recover(0), old.recover(0), old.recover(50*time.Millisecond)
+		b.ReportMetric(o.took.Seconds(), "s")
+		b.ReportMetric(o.took.Seconds()/y.took.Seconds(), "time/young")
+		b.ReportMetric(o.bytes/y.bytes, "memory/young")
+		b.ReportMetric(o.requests/y.requests, "requests/young")
+		b.ReportMetric(o.took.Seconds()/distant.took.Seconds(), "distant-speed")
+		b.ReportMetric(o.expected.Seconds()/o.took.Seconds(), "expected/took")
+		b.ReportMetric(distant.expected.Seconds()/distant.took.Seconds(), "distant-expected/took")
+	}
+}
