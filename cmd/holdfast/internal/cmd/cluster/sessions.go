@@ -94,7 +94,10 @@ func newSessionsEnd(a *app.App) *cobra.Command {
 		Long: `End closes the session with this number. Without a number it closes every session that --owner and
 --idle select. It frees slots in a full session table, and needs no session itself. A client whose
 session has ended opens a new one. If the client was still waiting for a receipt, that submission
-has an unknown outcome for it.`,
+has an unknown outcome for it.
+
+The session of a lease is left out. It ends with its lease: by ` + "`holdfast cluster core release`" + `,
+or by a rollback.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			filter, err := f.filter()
 			if err != nil {
