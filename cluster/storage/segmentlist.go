@@ -23,8 +23,9 @@ import (
 // segmentList is raft-wal's list of segments in its own format, with a checksum. raft-wal deletes every segment that
 // the list does not name, so one wrong bit there could delete the log.
 type segmentList struct {
-	in *inspection
-	db *bbolt.DB
+	in     *inspection
+	db     *bbolt.DB
+	loaded types.PersistentState
 }
 
 var segmentListName = filepath.Join(walDir, metadb.FileName)
@@ -75,6 +76,7 @@ func (l *segmentList) Load(dir string) (state types.PersistentState, err error) 
 	if found != intact && stored != nil {
 		_ = l.CommitState(state) // a replica starts on a full disk too
 	}
+	l.loaded = state
 	return state, nil
 }
 

@@ -14,6 +14,8 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	raftwal "github.com/hashicorp/raft-wal"
+	walfs "github.com/hashicorp/raft-wal/fs"
+	"github.com/hashicorp/raft-wal/segment"
 	"go.etcd.io/bbolt"
 )
 
@@ -143,7 +145,13 @@ func openWAL(dir string, in *inspection, logger hclog.Logger) (*raftwal.WAL, err
 		return nil, fmt.Errorf("cluster: create log directory: %w", err)
 	}
 	list := &segmentList{in: in}
-	log, err := raftwal.Open(dir, raftwal.WithLogger(logger), raftwal.WithMetaStore(list))
+	files := tailMender{SegmentFiler: segment.NewFiler(dir, walfs.New()), dir: dir, list: list}
+	log, err := raftwal.Open(dir, raftwal.WithLogger(logger), raftwal.WithMetaStore(list), raftwal.WithSegmentFiler(files))
+	if errors.Is(err, errListChanged) {
+		if err = list.Close(); err == nil {
+			return openWAL(dir, in, logger)
+		}
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: open log: %w", ErrDamagedLog, errors.Join(err, list.Close()))
 	}
