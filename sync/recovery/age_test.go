@@ -110,7 +110,7 @@ func newAged(tb testing.TB, earlier uint64, accounts, size int) *aged {
 	a := &aged{store: &store{objects: map[string][]byte{}}, tb: tb, earlier: earlier, commits: map[uint64]layer1.CommitEvent{}}
 	flow, err := workload.Generator(1, workload.Options{Accounts: accounts, Markets: 4, Live: 2 * accounts})
 	a.check(err)
-	s := newSealer(tb, fsm.New(fastConfig()))
+	s := &sealer{tb: tb, m: fsm.New(fastConfig()), ms: 1}
 	s.apply(command.TypeGenesis, a.genesis().Append(nil))
 	s.openSession()
 	replay := fsm.NewReplayer(fastConfig())

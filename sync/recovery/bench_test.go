@@ -86,7 +86,7 @@ func benchReplay(b *testing.B, codec da.Codec) {
 // flowBatches seals n batches of a generated flow.
 func flowBatches(b *testing.B, n, size int) (out []*fsm.SealedBatch) {
 	b.Helper()
-	s := newSealer(b, fsm.New(fastConfig()))
+	s := &sealer{tb: b, m: fsm.New(fastConfig()), ms: 1}
 	defer s.m.Close()
 	limits := command.DefaultLimits()
 	limits.RecentVersions = 4
@@ -117,8 +117,6 @@ type sealer struct {
 	index, session, sequence uint64
 	ms                       int64
 }
-
-func newSealer(tb testing.TB, m *fsm.Machine) *sealer { return &sealer{tb: tb, m: m, ms: 1} }
 
 func (s *sealer) apply(kind command.Type, body []byte) *fsm.Result {
 	s.index++

@@ -148,9 +148,15 @@ func TestPrunedPayloadsAreNotMissed(t *testing.T) {
 	if _, err := prune(time.UnixMilli(sealed[3].Header.SealTimeMs), false); err != nil || fmt.Sprint(there()) != "[2 3 4 5]" {
 		t.Fatalf("before batch 3: %v, left %v", err, there())
 	}
+	other := newWorld(t, da.ProviderArchive, batch.PayloadTransitions) // a history that shares the archive
+	other.batch(5)
+	other.set = w.set
+	pin := "pins/" + other.checkpoint().Name()
+	w.check(w.set.Archive().Put(t.Context(), pin, nil))
 	if _, err := prune(future, false); err != nil || fmt.Sprint(there()) != "[2 4 5]" {
 		t.Fatalf("all that may go: %v, left %v", err, there())
 	}
+	w.check(os.Remove(filepath.Join(w.archive, pin))) // it must still be there
 	marks, err := recovery.PruneMarks(t.Context(), w.set.Archive())
 	if err != nil || len(marks) != 1 || marks[0] != (recovery.PruneMark{Number: 3, HeaderHash: sealed[3].Hash}) {
 		t.Errorf("marks after batches 1 and 3 were pruned: %+v, %v", marks, err)

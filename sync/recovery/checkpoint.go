@@ -300,14 +300,14 @@ func (c *Checkpoints) List(ctx context.Context) ([]Listed, error) {
 	var out []Listed
 	load := func(ctx context.Context, i int) (Listed, error) {
 		m, failed := c.Load(ctx, names[i])
-		return Listed{Name: names[i], Manifest: m, Err: failed}, nil
+		return Listed{Name: names[i], Manifest: m}, failed
 	}
-	for l := range readAhead(ctx, len(names), prefetch, load).all() {
+	for l, failed := range readAhead(ctx, len(names), prefetch, load).all() {
 		if ctx.Err() != nil {
 			err = ctx.Err()
 			break
 		}
-		if !errors.Is(l.Err, ErrNoCheckpoint) { // unless it was removed meanwhile
+		if l.Err = failed; !errors.Is(failed, ErrNoCheckpoint) { // unless it was removed meanwhile
 			out = append(out, l)
 		}
 	}

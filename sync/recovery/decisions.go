@@ -49,7 +49,9 @@ func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains) (err error) {
 	if whole != nil {
 		in.Keys, in.Shared = whole.Sessions, whole.Decisions.Sequence
 	} else if in.Keys = p.learned.keys.Sessions; in.Keys != nil {
-		in.Shared = p.shared(ctx, p.learned.keys.Batches)
+		if in.Shared, err = p.shared(ctx, p.learned.keys.Batches); err != nil {
+			return err
+		}
 	}
 	if in.Program, err = p.firstUnretired(ctx); err != nil {
 		return fmt.Errorf("recovery: %w", err)
@@ -107,28 +109,27 @@ func (l *learned) rollbacksAfter(earlier *fsm.Decisions) []cursor.RollbackRecord
 }
 
 // shared returns the newest accepted sequence up to which the recovered history is that of some batches.
-func (p *Plan) shared(ctx context.Context, batches []batch.Header) uint64 {
+func (p *Plan) shared(ctx context.Context, batches []batch.Header) (uint64, error) {
 	for _, h := range slices.Backward(batches) {
 		if h.Number > p.chain.last() {
 			continue
 		}
 		if err := p.reach(ctx, h.Number); err != nil {
-			p.Report.refuse("the idempotency keys and client ids", err)
-			return 0
+			return 0, err
 		}
 		if h.Number <= p.chain.unknown {
 			continue
 		}
 		w := p.chain.after(h.Number - 1)[0]
 		if w.HeaderHash == h.Hash() {
-			return h.LastSequence
+			return h.LastSequence, nil
 		}
 		recovered, _ := p.fetcher().anyHeader(ctx, w) // the replay reports a batch that cannot be read
 		if last := decide.Shared(h, recovered); last > 0 {
-			return last
+			return last, nil
 		}
 	}
-	return 0
+	return 0, nil
 }
 
 // firstUnretired returns the oldest program version that the contract has a verifier for, if the owner has retired an

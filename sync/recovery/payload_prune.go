@@ -74,7 +74,7 @@ func PrunePayloads(ctx context.Context, c Config, before time.Time, dryRun bool)
 	}
 	var unpinned []string
 	for _, s := range p.starts {
-		if s.manifest != nil && s.batch < oldest {
+		if s.manifest != nil && s.batch < oldest && p.chain.checkStart(Listed{Manifest: s.manifest}) == nil { // not another history's
 			unpinned = append(unpinned, pinPrefix+s.manifest.Name())
 		}
 	}

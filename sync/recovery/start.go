@@ -114,7 +114,7 @@ func (p *Plan) firstIntact(ctx context.Context) (start, *fsm.Replayer, error) {
 			state, err = p.loadStart(ctx, s)
 		}
 		if err != nil {
-			if ctx.Err() != nil {
+			if ctx.Err() != nil || errors.Is(err, ErrMoved) || errors.Is(err, errUnreached) {
 				return s, nil, err
 			}
 			p.Report.refuse(s.name, err)
