@@ -308,8 +308,9 @@ type callKind uint8
 
 const (
 	readCall  callKind = iota
-	keyedCall          // goes to any replica, like a read, but waits for the leader
+	keyedCall          // goes to any replica, like a read, and has a lookout
 	writeCall
+	urgentCall // a write with a lookout, so an abandoned try that arrives late must do no harm
 )
 
 // call tries until fn succeeds, fails for good, or ctx ends.
@@ -319,12 +320,13 @@ func (c *Client) call(ctx context.Context, kind callKind, fn func(ctx context.Co
 
 // repeat is call for tries that have a deadline of their own. applied says that an earlier call may have taken effect.
 func (c *Client) repeat(ctx context.Context, kind callKind, applied bool, try func(ctx context.Context, conn grpc.ClientConnInterface) error) error {
-	write, look := kind == writeCall, lookout{client: c}
+	write, looks := kind == writeCall || kind == urgentCall, kind == keyedCall || kind == urgentCall
+	look := lookout{client: c, began: time.Now()}
 	for n := 0; ; {
 		addr := look.target(write)
 		conn, err := c.conn(addr)
 		if err == nil {
-			if kind == readCall {
+			if !looks {
 				err = try(ctx, conn)
 			} else {
 				err = look.during(ctx, addr, func(ctx context.Context) error { return try(ctx, conn) })
@@ -342,7 +344,7 @@ func (c *Client) repeat(ctx context.Context, kind callKind, applied bool, try fu
 		}
 		c.log.DebugContext(ctx, "try failed", "address", addr, "try", n+1, "error", err)
 		var werr error
-		if kind == readCall {
+		if !looks {
 			c.failed(addr, err)
 			n, werr = n+1, c.wait(ctx, n, err)
 		} else {
@@ -431,6 +433,11 @@ func (c *Client) findLeader(ctx context.Context) (known *pb.StatusResponse, via 
 // write is call on the leader.
 func (c *Client) write(ctx context.Context, fn func(ctx context.Context, conn grpc.ClientConnInterface) error) error {
 	return c.call(ctx, writeCall, fn)
+}
+
+// urgent is write for the calls that an order waits for.
+func (c *Client) urgent(ctx context.Context, fn func(ctx context.Context, conn grpc.ClientConnInterface) error) error {
+	return c.call(ctx, urgentCall, fn)
 }
 
 // Read calls fn with a connection to some replica, and tries others if that fails. fn must be safe to repeat, and uses the

@@ -96,7 +96,7 @@ func (t *Tenure) force(ctx context.Context, inbox uint64) (*pb.CreditResponse, e
 		}
 	}
 	req := &pb.CreditRequest{Session: t.Granted.GetSession(), Inbox: inbox}
-	resp, err := ask(ctx, t.lease.Session.client.write, pb.NewHolderServiceClient, pb.HolderServiceClient.Credit, req)
+	resp, err := ask(ctx, t.lease.Session.client.urgent, pb.NewHolderServiceClient, pb.HolderServiceClient.Credit, req)
 	if err != nil {
 		return nil, fmt.Errorf("consume entry %d of the L1 queue: %w", inbox, markFenced(err))
 	}

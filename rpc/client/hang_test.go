@@ -1,7 +1,6 @@
 package client_test
 
 import (
-	"cmp"
 	"context"
 	"net"
 	"sync/atomic"
@@ -55,8 +54,10 @@ type member struct {
 	answer      chan struct{} // closed once it answers submissions
 }
 
-func (m *member) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
-	m.asked.Add(1)
+func (m *member) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.StatusResponse, error) {
+	if m.asked.Add(1); m.status.Load() == nil {
+		<-ctx.Done()
+	}
 	return m.status.Load(), nil
 }
 
@@ -73,21 +74,25 @@ func (m *member) SubmitOnce(ctx context.Context, _ *pb.SubmitOnceRequest) (*pb.S
 // A write stays with a slow leader, and leaves for a replica that leads or knows a newer leader.
 func TestAWriteLeavesASilentReplica(t *testing.T) {
 	follower := &pb.StatusResponse{Id: "b", Leader: "a", Term: 2}
+	leader, elected := &pb.StatusResponse{Id: "b", Leader: "b", Term: 2}, &pb.StatusResponse{Id: "b", Leader: "b", Term: 3}
 	for name, c := range map[string]struct {
-		first, later *pb.StatusResponse
-		key          string
-		leaves       bool
+		own, first, later *pb.StatusResponse // the first replica's, nil if it is silent; the other one's, and its second
+		key               string
+		leaves            bool
 	}{
-		"the leader is slow":       {follower, follower, "k", false},
-		"an election fails":        {follower, &pb.StatusResponse{Id: "b", Term: 9}, "k", false},
-		"the other one is elected": {follower, &pb.StatusResponse{Id: "b", Leader: "b", Term: 3}, "k", true},
-		"a third one is elected":   {follower, &pb.StatusResponse{Id: "b", Leader: "c", Term: 3}, "k", true},
-		"the silent one never led": {&pb.StatusResponse{Id: "b", Leader: "b", Term: 2}, nil, "k", true},
-		"it is not safe to repeat": {&pb.StatusResponse{Id: "b", Leader: "b", Term: 2}, nil, "", false},
+		"the leader is slow":            {nil, follower, follower, "k", false},
+		"an election fails":             {nil, follower, &pb.StatusResponse{Id: "b", Term: 9}, "k", false},
+		"the other one is elected":      {nil, follower, elected, "k", true},
+		"a third one is elected":        {nil, follower, &pb.StatusResponse{Id: "b", Leader: "c", Term: 3}, "k", true},
+		"the silent one never led":      {nil, leader, leader, "k", true},
+		"it is not safe to repeat":      {nil, leader, leader, "", false},
+		"both addresses are one":        {leader, leader, leader, "k", false},
+		"the first has missed the news": {follower, follower, elected, "k", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, b := &member{answer: make(chan struct{})}, &member{answer: make(chan struct{})}
 			close(b.answer)
+			a.status.Store(c.own)
 			b.status.Store(c.first)
 			var endpoints []string
 			for _, m := range []*member{a, b} {
@@ -107,7 +112,7 @@ func TestAWriteLeavesASilentReplica(t *testing.T) {
 			defer cancel()
 			go func() {
 				time.Sleep(time.Second)
-				b.status.Store(cmp.Or(c.later, c.first))
+				b.status.Store(c.later)
 				if time.Sleep(time.Second); !c.leaves {
 					close(a.answer)
 				}

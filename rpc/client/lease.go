@@ -50,7 +50,7 @@ func (c *Client) Lead(ctx context.Context, req *pb.LeadRequest) (*Lease, error) 
 		rand.Read(req.Nonce)
 	}
 	req.RefuseUsedIdsMs = cmp.Or(req.GetRefuseUsedIdsMs(), c.refuseMs())
-	resp, err := ask(ctx, c.write, pb.NewCoreServiceClient, pb.CoreServiceClient.Lead, req)
+	resp, err := ask(ctx, c.urgent, pb.NewCoreServiceClient, pb.CoreServiceClient.Lead, req)
 	if err != nil {
 		return nil, fmt.Errorf("lead: %w", markFenced(err))
 	}
@@ -72,7 +72,7 @@ func (l *Lease) Renew(ctx context.Context) error {
 	req := &pb.RenewRequest{Session: l.Granted.GetSession()}
 	for {
 		limited, cancel := context.WithTimeout(ctx, round)
-		_, err := ask(limited, l.Session.client.write, pb.NewCoreServiceClient, pb.CoreServiceClient.Renew, req)
+		_, err := ask(limited, l.Session.client.urgent, pb.NewCoreServiceClient, pb.CoreServiceClient.Renew, req)
 		cancel()
 		if err == nil {
 			return nil

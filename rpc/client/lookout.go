@@ -2,8 +2,8 @@ package client
 
 // A replica whose machine has lost power closes no connection, and a try there would last until its timeout. So a write
 // that has waited for a while asks the other replicas who leads. When one of them leads, or names a newer leader than
-// before, the write is repeated there. A slow leader costs nothing but these questions: a write moves at most twice in a
-// term, and its session or key keeps it from running twice.
+// before, the write is repeated there. It stays with a replica that still answers and knows that leader, so a slow cluster
+// costs nothing but these questions. Its session or key keeps it from running twice.
 
 import (
 	"context"
@@ -25,6 +25,8 @@ const (
 	lookAfter = 200 * time.Millisecond
 	// lookEvery is the pause between two questions to a replica. It grows to a twentieth of the time that a write has waited.
 	lookEvery = 30 * time.Millisecond
+	// silentAfter is how long a question to the replica of a try may be open before that counts as silent.
+	silentAfter = 100 * time.Millisecond
 )
 
 // errLeft says that a try was given up for another replica.
@@ -35,7 +37,8 @@ type lookout struct {
 	client *Client
 	best   atomic.Uint64 // the highest rank of an answer; 0 before the first one
 
-	left   string // the replica that a try has left last
+	began  time.Time // since when the write has waited
+	left   string    // the replica that a try has left last
 	leftAt time.Time
 }
 
@@ -64,7 +67,8 @@ func (l *lookout) failed(ctx context.Context, addr string, n int, err error) (ne
 	}
 	pause, end := context.WithCancelCause(ctx)
 	defer end(nil)
-	defer time.AfterFunc(lookEvery, func() { l.watch(pause, "", end) }).Stop()
+	began := l.began
+	defer time.AfterFunc(lookPause(began), func() { l.watch(pause, "", began, end) }).Stop()
 	if errors.Is(c.wait(pause, n, err), errLeft) {
 		l.left = ""
 		return 0, context.Cause(ctx)
@@ -102,9 +106,9 @@ func (l *lookout) during(ctx context.Context, addr string, try func(context.Cont
 	defer cancel(nil)
 	after := lookAfter
 	if l.best.Load() > 0 { // the call has waited already
-		after = lookEvery
+		after = lookPause(l.began)
 	}
-	slow := time.AfterFunc(after, func() { l.watch(ctx, addr, cancel) })
+	slow := time.AfterFunc(after, func() { l.watch(ctx, addr, l.began, cancel) })
 	defer slow.Stop()
 	return orLeft(ctx, try(ctx))
 }
@@ -119,8 +123,8 @@ func orLeft(ctx context.Context, err error) error {
 }
 
 // watch asks every replica but addr until ctx ends. After news it directs the client there, and calls leave.
-func (l *lookout) watch(ctx context.Context, addr string, leave context.CancelCauseFunc) {
-	c, began := l.client, time.Now()
+func (l *lookout) watch(ctx context.Context, addr string, began time.Time, leave context.CancelCauseFunc) {
+	c := l.client
 	var all sync.WaitGroup
 	for _, other := range slices.Concat(c.cfg.Endpoints, c.Members()) {
 		if other == addr {
@@ -134,19 +138,35 @@ func (l *lookout) watch(ctx context.Context, addr string, leave context.CancelCa
 					return
 				case <-q.answered:
 				}
-				if q.status != nil && ctx.Err() == nil && l.isNews(q.status) {
+				if q.status != nil && !c.keepsUp(addr, q.status) && ctx.Err() == nil && l.isNews(q.status) {
 					c.prefer(other)
 					leave(errLeft)
 				}
 				select {
 				case <-ctx.Done():
 					return
-				case <-time.After(max(lookEvery, time.Since(began)/20)):
+				case <-time.After(lookPause(began)):
 				}
 			}
 		})
 	}
 	all.Wait()
+}
+
+func lookPause(began time.Time) time.Duration { return max(lookEvery, time.Since(began)/20) }
+
+// keepsUp reports whether the replica at addr answers, and knows a leader that is as new as the one in another's status.
+func (c *Client) keepsUp(addr string, other *pb.StatusResponse) bool {
+	if addr == "" {
+		return false
+	}
+	q := c.question(addr)
+	select {
+	case <-q.answered:
+		return q.status.GetLeader() != "" && q.status.GetTerm() >= other.GetTerm()
+	case <-time.After(time.Until(q.asked.Add(silentAfter))):
+		return false
+	}
 }
 
 // question is a request for a replica's status, which all waiting writes share.

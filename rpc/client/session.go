@@ -53,7 +53,7 @@ func (c *Client) OpenSession(ctx context.Context, owner string) (*Session, error
 	req := &pb.OpenSessionRequest{
 		Nonce: nonce, Owner: owner, RefuseUsedIdsMs: c.refuseMs(), StopOnRollback: c.cfg.StopOnRollback,
 	}
-	resp, err := ask(ctx, c.write, pb.NewSequencerServiceClient, pb.SequencerServiceClient.OpenSession, req)
+	resp, err := ask(ctx, c.urgent, pb.NewSequencerServiceClient, pb.SequencerServiceClient.OpenSession, req)
 	if err == nil {
 		err = c.checkOptions(resp)
 	}
@@ -175,12 +175,12 @@ func (s *Session) SubmitClaimed(ctx context.Context, t command.Transition, claim
 	}
 	before := len(s.unsettled) > 0
 	var r *pb.Receipt
-	err = s.client.repeat(ctx, writeCall, before, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
-		if err = s.ensureOwner(ctx, conn); err != nil {
+	err = s.client.repeat(ctx, urgentCall, before, func(try context.Context, conn grpc.ClientConnInterface) (err error) {
+		if err = s.ensureOwner(ctx, conn); err != nil { // not abandoned with the try: a late copy would fence this program
 			return err
 		}
 		req := wire.Raw(wire.AppendRequest(make([]byte, 0, len(one)+24), s.reference, one, s.state.Next-1))
-		if r, err = s.submitOne(ctx, conn, &req); err != nil || s.leaseEnded(r) {
+		if r, err = s.submitOne(try, conn, &req); err != nil || s.leaseEnded(r) {
 			return err
 		}
 		return s.checkSettled(r)

@@ -230,8 +230,8 @@ func (st *Stream) run() {
 		if err == nil {
 			return
 		}
-		if st.delivered() > before {
-			n = 0 // the connection worked: begin with the shortest wait again
+		if st.delivered() > before || st.look.began.IsZero() {
+			n, st.look.began = 0, time.Now() // the connection worked: begin with the shortest wait again
 		}
 		if !retryable(err) && st.ctx.Err() == nil {
 			st.end(err)
@@ -268,15 +268,15 @@ func (st *Stream) connect(addr string) error {
 	if err != nil {
 		return err
 	}
+	if err = st.session.ensureOwner(st.ctx, conn); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithCancelCause(st.ctx)
 	var heard atomic.Int64 // answers that have come
 	var owned sync.WaitGroup
 	defer owned.Wait()
 	defer cancel(nil)
 	owned.Go(func() { st.lookWhileSilent(ctx, addr, cancel, &heard) })
-	if err = st.session.ensureOwner(ctx, conn); err != nil {
-		return orLeft(ctx, err)
-	}
 	desc := &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}
 	up, err := conn.NewStream(ctx, desc, pb.SequencerService_Submit_FullMethodName, st.session.client.codec, grpc.StaticMethod())
 	if err != nil {
@@ -316,7 +316,7 @@ func (st *Stream) lookWhileSilent(ctx context.Context, addr string, leave contex
 		} else if silent++; silent == 2 {
 			looking, cancel := context.WithCancel(ctx)
 			stop = cancel
-			go st.look.watch(looking, addr, leave)
+			go st.look.watch(looking, addr, time.Now(), leave)
 		}
 	}
 }

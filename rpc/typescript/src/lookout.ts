@@ -1,7 +1,7 @@
 // A replica whose machine has lost power closes no connection, and a try there would last until its timeout. So a write
 // that has waited for a while asks the other replicas who leads. When one of them leads, or names a newer leader than
-// before, the write is repeated there. A slow leader costs nothing but these questions: a write moves at most twice in a
-// term, and its session or key keeps it from running twice.
+// before, the write is repeated there. It stays with a replica that still answers and knows that leader, so a slow cluster
+// costs nothing but these questions. Its session or key keeps it from running twice.
 import { Code, ConnectError, createClient } from '@connectrpc/connect'
 import type { Cluster, Replica } from './cluster.js'
 import type { StatusResponse } from './gen/index.js'
@@ -16,15 +16,24 @@ const leftMessage = 'no answer, and another replica knows a newer leader'
 /** Whether a try was given up for another replica. */
 export const isLeft = (error: ConnectError) => error.rawMessage === leftMessage
 
-/** The open or recent request for each replica's status, which all waiting writes share. */
-const questions = new WeakMap<Replica, Promise<StatusResponse | undefined>>()
+/** How long a question to the replica of a try may be open before that counts as silent. */
+const silentAfterMs = 100
 
-function question(replica: Replica, timeoutMs: number): Promise<StatusResponse | undefined> {
+/** `soon` is the answer too, but undefined if that is late. */
+interface Question { answer: Promise<StatusResponse | undefined>, soon: Promise<StatusResponse | undefined> }
+
+/** The open or recent request for each replica's status, which all waiting writes share. */
+const questions = new WeakMap<Replica, Question>()
+
+const after = (ms: number) => new Promise<undefined>(resolve => setTimeout(() => { resolve(undefined) }, ms))
+
+function question(replica: Replica, timeoutMs: number): Question {
   const known = questions.get(replica)
   if (known) return known
-  const asked = createClient(AdminService, replica.transport).status({}, { timeoutMs }).catch(() => undefined)
+  const answer = createClient(AdminService, replica.transport).status({}, { timeoutMs }).catch(() => undefined)
+  const asked = { answer, soon: Promise.race([answer, after(silentAfterMs)]) }
   questions.set(replica, asked)
-  void Promise.all([asked, new Promise(resolve => setTimeout(resolve, lookEveryMs))]).then(() => questions.delete(replica))
+  void Promise.all([answer, after(lookEveryMs)]).then(() => questions.delete(replica))
   return asked
 }
 
@@ -32,6 +41,7 @@ function question(replica: Replica, timeoutMs: number): Promise<StatusResponse |
 export class Lookout {
   /** The highest rank of an answer: by the term of the leader that it names, and the leader's own after its followers'. */
   private best = 0n
+  private readonly began = performance.now()
   private left: { replica: Replica, at: number } | undefined
 
   constructor(private readonly cluster: Cluster) {}
@@ -45,7 +55,7 @@ export class Lookout {
 
   /** Runs a try at a replica. After news it directs the cluster elsewhere, and the try fails as unavailable. */
   async during<T>(replica: Replica, outer: AbortSignal, attempt: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const { signal, end } = this.watch(replica, outer, this.best ? lookEveryMs : lookAfterMs)
+    const { signal, end } = this.watch(replica, outer, this.best ? this.pauseMs : lookAfterMs)
     try {
       return await attempt(signal)
     } catch (error) {
@@ -59,7 +69,7 @@ export class Lookout {
 
   /** Waits for an election, at most for a time, and reports whether news has ended the wait. */
   async pause(ms: number, outer: AbortSignal): Promise<boolean> {
-    const { signal, end } = this.watch(undefined, outer, lookEveryMs)
+    const { signal, end } = this.watch(undefined, outer, this.pauseMs)
     await sleep(ms, signal)
     const news = signal.aborted
     if (news) this.left = undefined
@@ -67,17 +77,20 @@ export class Lookout {
     return news
   }
 
+  private get pauseMs() { return Math.max(lookEveryMs, (performance.now() - this.began) / 20) }
+
   /** Asks all replicas but one, after a time and until `end`. News aborts the signal. */
   private watch(skipped: Replica | undefined, outer: AbortSignal, afterMs: number) {
-    const { cluster } = this, { signal, end } = cluster.scope(outer), began = performance.now()
+    const { cluster } = this, { signal, end } = cluster.scope(outer), timeoutMs = Math.min(cluster.tryTimeoutMs, 5000)
     const ask = async (other: Replica) => {
       do {
-        const status = await question(other, Math.min(cluster.tryTimeoutMs, 5000))
-        if (status && !signal.aborted && this.isNews(status)) {
+        const status = await question(other, timeoutMs).answer
+        const own = status && skipped && !signal.aborted ? await question(skipped, timeoutMs).soon : undefined
+        if (status && !(own?.leader && own.term >= status.term) && !signal.aborted && this.isNews(status)) {
           cluster.current = other
           end(new ConnectError(leftMessage, Code.Unavailable))
         }
-        await sleep(Math.max(lookEveryMs, (performance.now() - began) / 20), signal)
+        await sleep(this.pauseMs, signal)
       } while (!signal.aborted)
     }
     const slow = setTimeout(() => {

@@ -33,6 +33,9 @@ function isIdempotent({ name, parent }: DescMethod, request: object): boolean {
   return ['SequencerService', 'HolderService', 'CoreService'].includes(parent.name) && name !== 'Release'
 }
 
+/** The calls that an order waits for. A try of them may be abandoned: it does no harm if it arrives late. */
+const urgent = ['OpenSession', 'SubmitOne', 'SubmitOnce']
+
 /** Well below the five minutes for which a cluster keeps every idempotency key. */
 const keyResendMs = 120_000
 
@@ -101,7 +104,7 @@ function repeating(cluster: Cluster): Transport {
             tries.perhapsApplied ||= !isRead(method) && perhapsApplied(ConnectError.from(error))
             throw tries.perhapsApplied && !repeatable ? unknown(method, error) : error
           }
-        }, { signal, timeoutMs: totalMs, tryTimeoutMs }, repeatable && !isRead(method) && waitMs <= 1)
+        }, { signal, timeoutMs: totalMs, tryTimeoutMs }, repeatable && urgent.includes(method.name) && waitMs <= 1)
       } catch (error) {
         const answered = ['INVALID', 'NOT_FOUND', 'FENCED', 'STALE_SEQUENCE'].includes(reasonOf(error))
         throw tries.perhapsApplied && !answered && !(error instanceof UnknownOutcome) ? unknown(method, error) : error

@@ -17,7 +17,7 @@ from grpc.aio import Channel, UnaryStreamCall
 
 from . import v1 as pb
 from .errors import CallError, HoldfastError, UnknownOutcome
-from .lookout import LOOK_EVERY, Left, Lookout
+from .lookout import LOOK_EVERY, Left, Lookout, Question
 
 T = TypeVar("T")
 log = logging.getLogger("holdfast")
@@ -90,7 +90,7 @@ class Cluster:
         self._credentials = read_credentials(credentials) if credentials else None
         self._channels: dict[str, Channel] = {}
         self._retired: list[Channel] = []  # with earlier credentials; their calls may still be in flight
-        self._questions: dict[str, tuple[float, asyncio.Task[pb.StatusResponse | None]]] = {}  # when, and the answer
+        self._questions: dict[str, Question] = {}
         self._closed = False
 
     async def close(self) -> None:
@@ -124,7 +124,7 @@ class Cluster:
         """
         clock, perhaps_applied = asyncio.get_running_loop().time, False
         deadline = clock() + (self.timeout if timeout is None else timeout)
-        informative, sent, lookout = "", 0.0, Lookout(self._status, self._prefer)
+        informative, sent, lookout = "", 0.0, Lookout(self._question, self._prefer)
         failures, left, left_at = 0, "", 0.0
         while True:
             if self._current == left and clock() - left_at < self.try_timeout:
@@ -136,7 +136,7 @@ class Cluster:
                 raise UnknownOutcome(f"the outcome is unknown, and it is too late to send again; {informative}")
             answer = attempt(channel)
             if submits:
-                answer = lookout.during(answer, [each for each in self._replicas if each != address])
+                answer = lookout.during(answer, self._replicas, address)
             try:
                 return await self._within(min(self.try_timeout, deadline - clock()), answer)
             except CallError as failure:
@@ -156,7 +156,7 @@ class Cluster:
                 break
             electing = submits and error.reason in ("NOT_LEADER", "UNKNOWN_OUTCOME")
             try:
-                await lookout.during(asyncio.sleep(pause), self._replicas if electing else [], LOOK_EVERY)
+                await lookout.during(asyncio.sleep(pause), self._replicas if electing else [])
             except Left:
                 failures, left = 0, ""
         if submits and perhaps_applied:
@@ -210,7 +210,7 @@ class Cluster:
                 raise HoldfastError("the client is closed") from None
             raise
 
-    def _status(self, address: str) -> Awaitable[pb.StatusResponse | None]:
+    def _question(self, address: str) -> Question:
         """Returns the open or recent request for a replica's status, which all waiting writes share."""
 
         async def ask() -> pb.StatusResponse | None:
@@ -225,8 +225,8 @@ class Cluster:
         now = asyncio.get_running_loop().time()
         asked, answer = self._questions.get(address, (0, None))
         if not answer or (answer.done() and now - asked >= LOOK_EVERY):
-            _, answer = self._questions[address] = now, asyncio.create_task(ask())
-        return asyncio.shield(answer)
+            self._questions[address] = now, asyncio.create_task(ask())
+        return self._questions[address]
 
     @property
     def _replicas(self) -> list[str]:

@@ -2,8 +2,8 @@
 
 A replica whose machine has lost power closes no connection, and an attempt there would last until its timeout. So a
 write that has waited for a while asks the other replicas who leads. When one of them leads, or names a newer leader
-than before, the write is repeated there. A slow leader costs nothing but these questions: a write moves at most twice
-in a term, and its session or key keeps it from running twice.
+than before, the write is repeated there. It stays with a replica that still answers and knows that leader, so a slow
+cluster costs nothing but these questions. Its session or key keeps it from running twice.
 """
 
 import asyncio
@@ -19,6 +19,9 @@ T = TypeVar("T")
 
 # A write asks sooner than an election ends. The pause between its questions grows to a twentieth of its wait.
 LOOK_AFTER, LOOK_EVERY = 0.2, 0.03
+SILENT_AFTER = 0.1  # how long a question to the replica of an attempt may be open before that counts as silent
+
+Question = tuple[float, asyncio.Task[pb.StatusResponse | None]]  # when a status was asked for, and the answer
 
 
 class Left(CallError):
@@ -28,26 +31,32 @@ class Left(CallError):
 class Lookout:
     """Belongs to one call, through all its attempts."""
 
-    def __init__(
-        self, ask: Callable[[str], Awaitable[pb.StatusResponse | None]], prefer: Callable[[str], None]
-    ) -> None:
+    def __init__(self, ask: Callable[[str], Question], prefer: Callable[[str], None]) -> None:
         self._ask, self._prefer = ask, prefer
+        self._began = asyncio.get_running_loop().time()
         self._best = 0  # the highest rank of an answer
 
-    async def during(self, attempt: Awaitable[T], others: list[str], after: float = LOOK_AFTER) -> T:
-        """Waits for an attempt or a pause, and raises Left once one of the others has news."""
-        loop, watchers = asyncio.get_running_loop(), list[asyncio.Task[None]]()
-        began, limit = loop.time(), asyncio.timeout(None)
+    async def during(self, attempt: Awaitable[T], replicas: list[str], at: str = "") -> T:
+        """Waits for an attempt at one of the replicas, or for a pause. Raises Left once another replica has news."""
+        loop, watchers, limit = asyncio.get_running_loop(), list[asyncio.Task[None]](), asyncio.timeout(None)
+
+        def pause() -> float:
+            return max(LOOK_EVERY, (loop.time() - self._began) / 20)
 
         async def watch(address: str) -> None:
-            while not self._is_news(await self._ask(address)):  # noqa: ASYNC110 (it polls a replica)
-                await asyncio.sleep(max(LOOK_EVERY, (loop.time() - began) / 20))
+            while True:
+                status = await asyncio.shield(self._ask(address)[1])
+                if status and not await self._keeps_up(at, status) and self._is_news(status):
+                    break
+                await asyncio.sleep(pause())
             self._prefer(address)
             if not limit.expired():
                 limit.reschedule(loop.time())
 
-        after = LOOK_EVERY if self._best else after  # the call has waited already
-        slow = loop.call_later(after, lambda: watchers.extend(loop.create_task(watch(each)) for each in others))
+        slow = loop.call_later(
+            LOOK_AFTER if at and not self._best else pause(),
+            lambda: watchers.extend(loop.create_task(watch(each)) for each in replicas if each != at),
+        )
         try:
             async with limit:
                 return await attempt
@@ -60,13 +69,20 @@ class Lookout:
             for watcher in watchers:
                 watcher.cancel()
 
-    def _is_news(self, status: pb.StatusResponse | None) -> bool:
+    async def _keeps_up(self, address: str, other: pb.StatusResponse) -> bool:
+        """Reports whether a replica answers, and knows a leader that is as new as the one in another's status."""
+        if not address:
+            return False
+        asked, answer = self._ask(address)
+        await asyncio.wait([answer], timeout=max(0, asked + SILENT_AFTER - asyncio.get_running_loop().time()))
+        own = answer.result() if answer.done() else None
+        return own is not None and bool(own.leader) and own.term >= other.term
+
+    def _is_news(self, status: pb.StatusResponse) -> bool:
         """Answers rank by the term of the leader that they name, and the leader's own after its followers'.
 
         A follower's first answer is no news: it may name the replica that is only slow.
         """
-        if status is None:
-            return False
         before, leads = self._best, status.leader == status.id
         self._best = max(before, 2 * status.term + leads if status.leader else 1)
         return self._best > before and bool(status.leader) and (before > 0 or leads)
