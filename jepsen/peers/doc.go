@@ -1,8 +1,8 @@
 // Command peers measures Holdfast and comparable systems in one run on one machine, and writes a report.
 //
-//	go run . -o RESULTS.md          everything, in about twelve minutes
+//	go run . -o RESULTS.md          everything, in about twenty minutes
 //	go run . -short                 a quick look, to standard output
-//	go run . -only tree,codec       some of the topics: replication, cloud, sustained, failover, alone, tree, codec
+//	go run . -only tree,codec       some of the topics below
 //	go run . -contenders 'etcd v|wal'  some of the contenders of replication and cloud
 //	go run . -limit 5m              as many rounds as fit
 //	go run . delayed COMMAND...     any command under cloud conditions; -sync and -round-trip set the delays
@@ -32,6 +32,9 @@
 // by `holdfast debug bench`, such as the leader's CPU time for an order, keyed orders over HTTP, streams and a restart.
 //
 // Failover: the leader is frozen, and a client that knows all members writes. A killed leader is easier for both.
+//
+// Join: a member with ten million records loses its disk, and is filled by the others. Languages: one flow through the
+// clients in Go, TypeScript and Python; this installs Node and Python.
 //
 // Tree: a batch of changes and the root after it, on the same records and changes, turn by turn in one process. Codec:
 // the accepted transitions of the flows, as rows and as columns, through each packing.

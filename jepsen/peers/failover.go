@@ -67,10 +67,9 @@ func measureFailovers(ctx context.Context, s settings, say progress) (*failovers
 	return f, nil
 }
 
-// freezeEtcd freezes the leader that all members agree on, and returns the time until a put has succeeded.
-func freezeEtcd(ctx context.Context, c *cluster, etcd *clientv3.Client) (time.Duration, error) {
-	var leader int
-	err := await(ctx, func(ctx context.Context) error {
+// etcdLeader waits for a leader that all members agree on.
+func etcdLeader(ctx context.Context, c *cluster, etcd *clientv3.Client) (leader int, err error) {
+	err = await(ctx, func(ctx context.Context) error {
 		named := map[uint64]bool{}
 		for i, e := range c.endpoints {
 			status, err := etcd.Status(ctx, e)
@@ -87,6 +86,12 @@ func freezeEtcd(ctx context.Context, c *cluster, etcd *clientv3.Client) (time.Du
 		_, err := etcd.Put(ctx, "key", "before")
 		return err
 	})
+	return leader, err
+}
+
+// freezeEtcd freezes the leader, and returns the time until a put has succeeded.
+func freezeEtcd(ctx context.Context, c *cluster, etcd *clientv3.Client) (time.Duration, error) {
+	leader, err := etcdLeader(ctx, c, etcd)
 	if err != nil {
 		return 0, err
 	}

@@ -30,7 +30,9 @@ func main() {
 
 // topics in the order in which they run.
 func topics() []string {
-	return []string{topicReplication, topicCloud, topicSustained, topicFailover, topicAlone, topicTree, topicCodec}
+	return []string{
+		topicReplication, topicCloud, topicSustained, topicFailover, topicJoin, topicLanguages, topicAlone, topicTree, topicCodec,
+	}
 }
 
 // Topics.
@@ -39,6 +41,8 @@ const (
 	topicCloud       = "cloud"
 	topicSustained   = "sustained"
 	topicFailover    = "failover"
+	topicJoin        = "join"
+	topicLanguages   = "languages"
 	topicAlone       = "alone"
 	topicTree        = "tree"
 	topicCodec       = "codec"
@@ -193,6 +197,10 @@ func measure(ctx context.Context, s settings, to io.Writer) (*report, error) {
 			r.measureSustained(ctx, say)
 		case topicFailover:
 			r.failovers, failed = measureFailovers(ctx, s, say)
+		case topicJoin:
+			r.joins, failed = measureJoins(ctx, s, say)
+		case topicLanguages:
+			r.languages, failed = measureLanguages(ctx, s, say)
 		case topicAlone:
 			r.measureAlone(ctx, say)
 		case topicTree:

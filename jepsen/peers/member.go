@@ -25,7 +25,7 @@ import (
 type memberFlags struct {
 	index          int
 	dir            string
-	tuned          bool
+	tuned, joins   bool
 	peers, clients []string
 }
 
@@ -38,6 +38,7 @@ func runMember(ctx context.Context, args []string) error {
 	f.IntVar(&m.index, "index", 0, "which of the members this is, from 0")
 	f.StringVar(&m.dir, "dir", "", "its directory")
 	f.BoolVar(&m.tuned, "tuned", false, "settings for throughput, in place of the defaults")
+	f.BoolVar(&m.joins, "joins", false, "the others run already")
 	peers := f.String("peers", "", "addresses for members, with commas")
 	clients := f.String("clients", "", "addresses for clients, with commas")
 	if err := f.Parse(args[1:]); err != nil {
@@ -72,6 +73,10 @@ func serveEtcd(ctx context.Context, m memberFlags) error {
 		all = append(all, name(i)+"=http://"+p)
 	}
 	c.InitialCluster = strings.Join(all, ",")
+	c.MaxTxnOps, c.QuotaBackendBytes = keysAtOnce, 8<<30 // for the topic join; neither changes a put
+	if m.joins {
+		c.ClusterState = embed.ClusterStateFlagExisting
+	}
 	if m.tuned {
 		c.BackendBatchInterval, c.BackendBatchLimit = time.Second, 100_000
 	}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -23,10 +24,11 @@ const (
 	patience = 2 * time.Minute // for a cluster to have a leader, and for a process to end
 )
 
-// cluster is three members of a peer.
+// cluster is three members of a peer, or of Holdfast.
 type cluster struct {
 	dir       string
 	endpoints []string // for clients
+	commands  [members][]string
 	processes []process
 }
 
@@ -57,22 +59,41 @@ func startCluster(program string, args ...string) (_ *cluster, err error) {
 		if err := os.Mkdir(dir, 0o750); err != nil {
 			return nil, err
 		}
-		log, err := os.Create(filepath.Join(c.dir, fmt.Sprintf("log%d.txt", i)))
-		if err != nil {
+		c.commands[i] = slices.Concat([]string{program}, args, []string{
+			"-index", strconv.Itoa(i), "-dir", dir,
+			"-peers", strings.Join(addresses[:members], ","), "-clients", strings.Join(c.endpoints, ","),
+		})
+		if err := c.start(i); err != nil {
 			return nil, err
 		}
-		p := exec.Command(program, append(args, "-index", strconv.Itoa(i), "-dir", dir, //nolint:noctx // stop ends it
-			"-peers", strings.Join(addresses[:members], ","), "-clients", strings.Join(c.endpoints, ","))...)
-		p.Stdout, p.Stderr = log, log
-		ended := make(chan struct{})
-		err = child.Start(p, func(error) { close(ended) })
-		_ = log.Close() // the process has its own
-		if err != nil {
-			return nil, fmt.Errorf("start member %d: %w", i, err)
-		}
-		c.processes = append(c.processes, process{p, ended})
 	}
 	return c, nil
+}
+
+// start starts member i, with further arguments.
+func (c *cluster) start(i int, more ...string) error {
+	log, err := os.Create(filepath.Join(c.dir, fmt.Sprintf("log%d.txt", i)))
+	if err != nil {
+		return err
+	}
+	p := exec.Command(c.commands[i][0], slices.Concat(c.commands[i][1:], more)...) //nolint:noctx // stop ends it
+	p.Stdout, p.Stderr = log, log
+	ended := make(chan struct{})
+	err = child.Start(p, func(error) { close(ended) })
+	_ = log.Close() // the process has its own
+	if err != nil {
+		return fmt.Errorf("start member %d: %w", i, err)
+	}
+	c.processes = append(c.processes, process{})[:max(i+1, len(c.processes))]
+	c.processes[i] = process{p, ended}
+	return nil
+}
+
+// lose kills member i, and empties one of its directories.
+func (c *cluster) lose(i int, dir string) error {
+	err := c.processes[i].cmd.Process.Kill()
+	<-c.processes[i].ended
+	return errors.Join(err, child.RemoveAll(dir), os.Mkdir(dir, 0o750))
 }
 
 // freeAddresses returns free addresses on loopback, which no connection of the members takes meanwhile.

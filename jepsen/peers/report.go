@@ -21,6 +21,8 @@ type report struct {
 	cloud       string // the section, as the process under the delays wrote it
 	sustained   []sustained
 	failovers   *failovers
+	joins       *joins
+	languages   languages
 	alone       *alone
 	trees       *treeResults
 	codecs      *codecResults
@@ -76,6 +78,12 @@ func (r *report) write(w io.Writer) error {
 	r.writeSustained(line)
 	if r.failovers != nil {
 		r.failovers.write(line)
+	}
+	if r.joins != nil {
+		r.joins.write(line)
+	}
+	if r.languages != nil {
+		r.languages.write(line)
 	}
 	if r.trees != nil {
 		r.trees.write(line)
