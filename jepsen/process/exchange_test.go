@@ -50,7 +50,7 @@ type exchange struct {
 	// mayLose says that the procedure loses the transitions that L1 lacks.
 	mayLose bool
 
-	open          context.Context //nolint:containedctx // ends when the users stop
+	open          context.Context // ends when the users stop
 	stopUsers     context.CancelFunc
 	saving        sync.WaitGroup
 	takesNoOrders atomic.Bool
@@ -107,12 +107,12 @@ func (x *exchange) listTokens() {
 		token := x.transact(x.signer(embedded.DevKey(faucetKey)), nil, nil, testdata.Code("TestToken")).Contract
 		x.tokens[asset] = token
 		x.runBlock([]string{
-			fmt.Sprintf("holdfast market asset register --asset %d --token %#x --decimals 0 --timeout 5m", asset, token) + as("sequencer"),
+			fmt.Sprintf("holdfast market asset register --asset %d --token %#x --decimals 0 --timeout 5m", asset, token) + asSequencer,
 			fmt.Sprintf("holdfast market asset name %d %s", asset, symbol),
 			fmt.Sprintf("holdfast contract list-token --asset %s --token %#x --scale 0 --key-file keys/owner", symbol, token),
 		})
 	}
-	x.runBlock([]string{fmt.Sprintf("holdfast market create %d --base BASE --quote QUOTE", tokenMarket) + as("sequencer")})
+	x.runBlock([]string{fmt.Sprintf("holdfast market create %d --base BASE --quote QUOTE", tokenMarket) + asSequencer})
 }
 
 // fundUsers gives each user ether, tokens and an account, and has it deposit its stake.
@@ -125,7 +125,7 @@ func (x *exchange) fundUsers() {
 		user := x.signer(key)
 		x.users[account] = user
 		x.transact(x.signer(embedded.DevKey(faucetKey)), new(user.Address()), big.NewInt(5e18), nil)
-		x.runBlock([]string{fmt.Sprintf("holdfast account open %d %#x", account, user.Address()) + as("sequencer")})
+		x.runBlock([]string{fmt.Sprintf("holdfast account open %d %#x", account, user.Address()) + asSequencer})
 		all.Go(func() {
 			ctx := x.t.Context()
 			for _, token := range x.tokens {

@@ -132,6 +132,7 @@ func TestFailoverFromASilentLeader(t *testing.T) {
 
 // timeUntil polls until ok returns nil, and returns the time since began.
 func timeUntil(t *testing.T, began time.Time, pause time.Duration, ok func(context.Context) error) time.Duration {
+	t.Helper()
 	if err := harness.Await(t.Context(), patience, pause, ok); err != nil {
 		t.Error(err)
 	}

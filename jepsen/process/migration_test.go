@@ -193,7 +193,7 @@ func TestContractMigrationOfAnExchange(t *testing.T) {
 	old.takesNoOrders.Store(true)
 	old.operate(fmt.Sprint("config unset risk.daily_withdrawals.", quoteToken))
 	old.operate("config set core.required false")
-	old.runBlock([]string{page[0][0] + as("sequencer"), page[0][1]})
+	old.runBlock([]string{page[0][0] + asSequencer, page[0][1]})
 	old.stopUsers()
 	old.saving.Wait()
 	old.empty()

@@ -63,7 +63,7 @@ func TestStolenKeys(t *testing.T) {
 				t.Parallel()
 				x := newTheft(t, version)
 				steal(x)
-				x.do("withdraw 1000 --until finalized" + x.funds + as("sequencer"))
+				x.do("withdraw 1000 --until finalized" + x.funds + asSequencer)
 				x.checkConsistent()
 				if token, err := x.contract.Token(t.Context(), 1, layer1.Latest); err != nil || token.Held != 1000 {
 					t.Errorf("the contract holds %d of the 1000 deposited units, %v", token.Held, err)
@@ -95,7 +95,7 @@ func newTheft(t *testing.T, version int) *theft {
 	for name, i := range map[string]int{"owner": ownerKey, "guardian": guardianKey, "new": newKey, "trader": traderKey} {
 		x.key(name, i)
 	}
-	x.do("asset register --asset 1 --token eth --decimals 9" + as("sequencer"))
+	x.do("asset register --asset 1 --token eth --decimals 9" + asSequencer)
 	x.do("contract list-token --asset 1 --token eth --scale 9 --key-file keys/owner" + onL1)
 	out, err := x.runLine(x.commandLine("deposit 1000 --asset 1 --key-file keys/trader --wait-account 5m -o json" + onL1))
 	id := regexp.MustCompile(`"account_id": "?(\d+)`).FindStringSubmatch(out)
@@ -229,7 +229,7 @@ func (x *theft) ofOwner() {
 const registerAnother = "asset register --asset 2 --token 0x00000000000000000000000000000000000000aa --decimals 0" +
 	" --credentials cluster/clients/sequencer"
 
-func as(role string) string { return " --credentials cluster/clients/" + role }
+const asSequencer = " --credentials cluster/clients/sequencer"
 
 // follow runs a block of the page. names are pairs of a text on the page and its replacement.
 func (x *theft) follow(block int, names ...string) {
