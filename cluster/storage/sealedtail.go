@@ -38,8 +38,11 @@ func (m tailMender) RecoverTail(info types.SegmentInfo) (types.SegmentWriter, er
 		return nil, err
 	}
 	sealed, indexStart, err := tail.Sealed()
-	if err != nil || !sealed {
+	if err != nil || !sealed || m.list.in.readOnly {
 		return tail, err
+	}
+	if m.list.outdated { // the seal was completed, and entries followed
+		return nil, errors.Join(fmt.Errorf("%s is older than the segments", segmentListName), tail.Close())
 	}
 	ended := info
 	ended.MaxIndex, ended.IndexStart, ended.SealTime = tail.LastIndex(), indexStart, time.Now()

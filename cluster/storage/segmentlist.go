@@ -23,9 +23,10 @@ import (
 // segmentList is raft-wal's list of segments in its own format, with a checksum. raft-wal deletes every segment that
 // the list does not name, so one wrong bit there could delete the log.
 type segmentList struct {
-	in     *inspection
-	db     *bbolt.DB
-	loaded types.PersistentState
+	in       *inspection
+	db       *bbolt.DB
+	loaded   types.PersistentState
+	outdated bool // a segment is newer than any that it has had
 }
 
 var segmentListName = filepath.Join(walDir, metadb.FileName)
@@ -95,6 +96,7 @@ func (l *segmentList) keepUnlisted(dir string, state types.PersistentState, chec
 		if listed || checked && id < state.NextSegmentID {
 			continue
 		}
+		l.outdated = l.outdated || id >= state.NextSegmentID
 		name := segment.FileName(types.SegmentInfo{ID: id, BaseIndex: base})
 		l.in.found = append(l.in.found, segmentListName+": it does not list "+name)
 		if l.in.readOnly { // dir is a copy

@@ -17,6 +17,8 @@ import (
 	walfs "github.com/hashicorp/raft-wal/fs"
 	"github.com/hashicorp/raft-wal/segment"
 	"go.etcd.io/bbolt"
+
+	"github.com/holdfast-rollup/holdfast/cluster/durable"
 )
 
 const logCacheEntries, keptSnapshots = 256, 2
@@ -149,7 +151,13 @@ func openWAL(dir string, in *inspection, logger hclog.Logger) (*raftwal.WAL, err
 	log, err := raftwal.Open(dir, raftwal.WithLogger(logger), raftwal.WithMetaStore(list), raftwal.WithSegmentFiler(files))
 	if errors.Is(err, errListChanged) {
 		if err = list.Close(); err == nil {
-			return openWAL(dir, in, logger)
+			log, err = openWAL(dir, in, logger)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if err = durable.SyncDirectory(dir); err != nil { // raft-wal syncs it only at the first write of this process
+			return nil, errors.Join(err, log.Close())
 		}
 	}
 	if err != nil {
