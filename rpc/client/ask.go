@@ -35,7 +35,7 @@ func Ask[S, Q, A any](ctx context.Context, c *Client, service func(grpc.ClientCo
 		method = whileKeyKept(once.GetKey(), method)
 		if until := once.GetWaitFor(); once.GetKey() != "" && (until == pb.Head_HEAD_UNSPECIFIED || until == pb.Head_HEAD_APPLIED) {
 			keyed := func(ctx context.Context, fn func(context.Context, grpc.ClientConnInterface) error) error {
-				return c.call(ctx, keyedCall, fn)
+				return c.callLooking(ctx, false, fn)
 			}
 			return ask(ctx, keyed, service, method, req)
 		}

@@ -195,9 +195,8 @@ func (c *Client) dial(addr string) (*grpc.ClientConn, error) {
 		grpc.WithInitialWindowSize(wire.StreamWindow), grpc.WithInitialConnWindowSize(wire.ConnWindow),
 	}, c.cfg.DialOptions...)
 	opts = append(opts, grpc.WithDefaultServiceConfig(serviceConfig(c.cfg.TryTimeout)))
-	if !c.cfg.SeparateCalls {
-		opts = append(opts, grpc.WithChainUnaryInterceptor((&sharer{try: c.cfg.TryTimeout, codec: c.codec}).intercept))
-	}
+	shared := &sharer{try: c.cfg.TryTimeout, codec: c.codec, never: c.cfg.SeparateCalls}
+	opts = append(opts, grpc.WithChainUnaryInterceptor(shared.intercept))
 	conn, err := grpc.NewClient("passthrough:///"+addr, opts...)
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", addr, err)
@@ -303,35 +302,32 @@ func refusedForContent(err error) bool {
 	}
 }
 
-// callKind says where a call goes, and what its failure means.
-type callKind uint8
-
-const (
-	readCall  callKind = iota
-	keyedCall          // goes to any replica, like a read, and has a lookout
-	writeCall
-	urgentCall // a write with a lookout, so an abandoned try that arrives late must do no harm
-)
-
 // call tries until fn succeeds, fails for good, or ctx ends.
-func (c *Client) call(ctx context.Context, kind callKind, fn func(ctx context.Context, conn grpc.ClientConnInterface) error) error {
-	return c.repeat(ctx, kind, false, func(ctx context.Context, conn grpc.ClientConnInterface) error { return c.try(ctx, conn, fn) })
+func (c *Client) call(ctx context.Context, write bool, fn func(ctx context.Context, conn grpc.ClientConnInterface) error) error {
+	return c.repeat(ctx, write, false, nil, func(ctx context.Context, conn grpc.ClientConnInterface) error { return c.try(ctx, conn, fn) })
+}
+
+// callLooking is call with a lookout, so a try that was abandoned and arrives late must do no harm.
+func (c *Client) callLooking(ctx context.Context, write bool, fn func(ctx context.Context, conn grpc.ClientConnInterface) error) error {
+	look := c.newLookout()
+	return c.repeat(ctx, write, false, look, func(ctx context.Context, conn grpc.ClientConnInterface) error {
+		return look.during(ctx, lookAfter, func(ctx context.Context) error { return c.try(ctx, conn, fn) })
+	})
 }
 
 // repeat is call for tries that have a deadline of their own. applied says that an earlier call may have taken effect.
-func (c *Client) repeat(ctx context.Context, kind callKind, applied bool, try func(ctx context.Context, conn grpc.ClientConnInterface) error) error {
-	write, looks := kind == writeCall || kind == urgentCall, kind == keyedCall || kind == urgentCall
-	look := lookout{client: c, began: time.Now()}
+// look is the lookout that the tries use; nil for none.
+func (c *Client) repeat(
+	ctx context.Context, write, applied bool, look *lookout, try func(ctx context.Context, conn grpc.ClientConnInterface) error,
+) error {
 	for n := 0; ; {
-		addr := look.target(write)
+		addr := c.target(write)
+		if look != nil {
+			addr = look.choose(addr, write)
+		}
 		conn, err := c.conn(addr)
 		if err == nil {
-			if !looks {
-				err = try(ctx, conn)
-			} else {
-				err = look.during(ctx, addr, func(ctx context.Context) error { return try(ctx, conn) })
-			}
-			if err == nil {
+			if err = try(ctx, conn); err == nil {
 				return nil
 			}
 			applied = applied || write && perhapsApplied(err)
@@ -344,11 +340,11 @@ func (c *Client) repeat(ctx context.Context, kind callKind, applied bool, try fu
 		}
 		c.log.DebugContext(ctx, "try failed", "address", addr, "try", n+1, "error", err)
 		var werr error
-		if !looks {
+		if look == nil {
 			c.failed(addr, err)
 			n, werr = n+1, c.wait(ctx, n, err)
 		} else {
-			n, werr = look.failed(ctx, addr, n, err)
+			n, werr = look.failed(ctx, n, err)
 		}
 		if werr != nil {
 			_, free := errors.AsType[*notTakenError](err)
@@ -432,18 +428,18 @@ func (c *Client) findLeader(ctx context.Context) (known *pb.StatusResponse, via 
 
 // write is call on the leader.
 func (c *Client) write(ctx context.Context, fn func(ctx context.Context, conn grpc.ClientConnInterface) error) error {
-	return c.call(ctx, writeCall, fn)
+	return c.call(ctx, true, fn)
 }
 
 // urgent is write for the calls that an order waits for.
 func (c *Client) urgent(ctx context.Context, fn func(ctx context.Context, conn grpc.ClientConnInterface) error) error {
-	return c.call(ctx, urgentCall, fn)
+	return c.callLooking(ctx, true, fn)
 }
 
 // Read calls fn with a connection to some replica, and tries others if that fails. fn must be safe to repeat, and uses the
 // generated clients of package holdfastv1. For one method with one answer use Ask.
 func (c *Client) Read(ctx context.Context, fn func(ctx context.Context, conn grpc.ClientConnInterface) error) error {
-	return c.call(ctx, readCall, fn)
+	return c.call(ctx, false, fn)
 }
 
 // At calls fn once with a connection to exactly the replica at addr.

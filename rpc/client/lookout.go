@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -32,34 +33,39 @@ const (
 // errLeft says that a try was given up for another replica.
 var errLeft = status.Error(codes.Unavailable, "no answer, and another replica knows a newer leader")
 
-// lookout belongs to one call or stream, through all its tries.
+// lookout belongs to one call or stream, through all its tries. Session.Submit passes it to the sharer as an option, because
+// a context and a timer for each order would cost a tenth of the throughput.
 type lookout struct {
+	grpc.EmptyCallOption
+
 	client *Client
 	best   atomic.Uint64 // the highest rank of an answer; 0 before the first one
 
 	began  time.Time // since when the write has waited
+	at     string    // the replica of the present try
 	left   string    // the replica that a try has left last
 	leftAt time.Time
 }
 
-// target returns the address for the next try. For one try's time it passes over the replica that was left.
-func (l *lookout) target(write bool) string {
+func (c *Client) newLookout() *lookout { return &lookout{client: c, began: time.Now()} }
+
+// choose returns the address for the next try: the client's target, unless that was left less than one try's time ago.
+func (l *lookout) choose(target string, write bool) string {
 	c := l.client
-	addr := c.target(write)
-	if addr == l.left && time.Since(l.leftAt) < c.cfg.TryTimeout {
-		c.failed(addr, errLeft)
-		addr = c.target(write)
+	if l.at = target; target == l.left && time.Since(l.leftAt) < c.cfg.TryTimeout {
+		c.failed(target, errLeft)
+		l.at = c.target(write)
 	}
-	return addr
+	return l.at
 }
 
-// failed notes that try n at addr has failed, and waits for the next one, whose number it returns. News ends the wait for
+// failed notes that try n has failed, and waits for the next one, whose number it returns. News ends the wait for
 // an election, and the backoff with it.
-func (l *lookout) failed(ctx context.Context, addr string, n int, err error) (next int, _ error) {
+func (l *lookout) failed(ctx context.Context, n int, err error) (next int, _ error) {
 	c := l.client
-	c.failed(addr, err)
+	c.failed(l.at, err)
 	if errors.Is(err, errLeft) {
-		l.left, l.leftAt = addr, time.Now()
+		l.left, l.leftAt = l.at, time.Now()
 		return 0, context.Cause(ctx)
 	}
 	if reason := wire.ErrorDetails(err).Reason; reason != wire.ReasonNotLeader && reason != wire.ReasonUnknownOutcome {
@@ -100,14 +106,14 @@ func (l *lookout) isNews(s *pb.StatusResponse) bool {
 	}
 }
 
-// during runs a try at addr, and ends it with errLeft if there is news.
-func (l *lookout) during(ctx context.Context, addr string, try func(context.Context) error) error {
+// during runs a try. It begins to ask after a time, and ends the try with errLeft if there is news.
+func (l *lookout) during(ctx context.Context, after time.Duration, try func(context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	after := lookAfter
-	if l.best.Load() > 0 { // the call has waited already
+	if after > 0 && l.best.Load() > 0 { // the call has waited already
 		after = lookPause(l.began)
 	}
+	addr := l.at
 	slow := time.AfterFunc(after, func() { l.watch(ctx, addr, l.began, cancel) })
 	defer slow.Stop()
 	return orLeft(ctx, try(ctx))
@@ -138,7 +144,9 @@ func (l *lookout) watch(ctx context.Context, addr string, began time.Time, leave
 					return
 				case <-q.answered:
 				}
-				if q.status != nil && !c.keepsUp(addr, q.status) && ctx.Err() == nil && l.isNews(q.status) {
+				if q.status != nil && c.keepsUp(addr, q.status) {
+					l.best.CompareAndSwap(0, 1) // the next answer is no first one
+				} else if q.status != nil && ctx.Err() == nil && l.isNews(q.status) {
 					c.prefer(other)
 					leave(errLeft)
 				}

@@ -175,12 +175,13 @@ func (s *Session) SubmitClaimed(ctx context.Context, t command.Transition, claim
 	}
 	before := len(s.unsettled) > 0
 	var r *pb.Receipt
-	err = s.client.repeat(ctx, urgentCall, before, func(try context.Context, conn grpc.ClientConnInterface) (err error) {
-		if err = s.ensureOwner(ctx, conn); err != nil { // not abandoned with the try: a late copy would fence this program
+	look := s.client.newLookout()
+	err = s.client.repeat(ctx, true, before, look, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
+		if err = s.ensureOwner(ctx, conn); err != nil { // without the lookout: a late copy would fence this program
 			return err
 		}
 		req := wire.Raw(wire.AppendRequest(make([]byte, 0, len(one)+24), s.reference, one, s.state.Next-1))
-		if r, err = s.submitOne(try, conn, &req); err != nil || s.leaseEnded(r) {
+		if r, err = s.submitOne(ctx, conn, &req, look); err != nil || s.leaseEnded(r) {
 			return err
 		}
 		return s.checkSettled(r)
@@ -202,9 +203,9 @@ func (s *Session) SubmitClaimed(ctx context.Context, t command.Transition, claim
 }
 
 // submitOne sends a submission to one replica.
-func (s *Session) submitOne(ctx context.Context, conn grpc.ClientConnInterface, req *wire.Raw) (*pb.Receipt, error) {
+func (s *Session) submitOne(ctx context.Context, conn grpc.ClientConnInterface, req *wire.Raw, look *lookout) (*pb.Receipt, error) {
 	var reply wire.Raw
-	err := conn.Invoke(ctx, pb.SequencerService_SubmitOne_FullMethodName, req, &reply, s.client.codec, grpc.StaticMethod())
+	err := conn.Invoke(ctx, pb.SequencerService_SubmitOne_FullMethodName, req, &reply, s.client.codec, grpc.StaticMethod(), look)
 	if err != nil {
 		return nil, err
 	}

@@ -35,6 +35,7 @@ const (
 type sharer struct {
 	try   time.Duration
 	codec grpc.CallOption
+	never bool // each call stays one of its own
 
 	mu       sync.Mutex // guards the fields below; nothing blocks under it
 	open     *sharedStream
@@ -56,6 +57,8 @@ type bundle struct {
 	request wire.Raw
 	calls   int
 	limit   *time.Timer
+	slow    chan struct{} // closed by slowing, once the calls have waited for lookAfter
+	slowing *time.Timer
 
 	done    chan struct{} // closed when the fields below are set
 	answers [][]byte      // nil, or empty for a call, if the replica did not take it
@@ -64,32 +67,52 @@ type bundle struct {
 
 func (b *bundle) finish(answers [][]byte, err error) {
 	b.limit.Stop()
+	b.slowing.Stop()
 	b.answers, b.err = answers, err
 	close(b.done)
 }
 
 // intercept is the innermost interceptor of a connection, so the program's own ones see every call.
 func (s *sharer) intercept(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
-	request, raw := req.(*wire.Raw)
-	answer, rawToo := reply.(*wire.Raw)
-	if method != pb.SequencerService_SubmitOne_FullMethodName || !raw || !rawToo || !shareable(ctx, opts) {
+	var look *lookout
+	for _, o := range opts {
+		if l, ok := o.(*lookout); ok {
+			look = l
+		}
+	}
+	if look == nil { // no call of Session.Submit
 		return invoke(ctx, method, req, reply, conn, opts...)
 	}
-	if b, i := s.add(conn, *request); b != nil {
-		select {
-		case <-ctx.Done():
-			return status.FromContextError(ctx.Err()).Err()
-		case <-b.done:
-		}
-		if b.err != nil {
-			return b.err
-		}
-		if b.answers != nil && len(b.answers[i]) > 0 {
-			*answer = b.answers[i]
-			return nil
+	request, raw := req.(*wire.Raw)
+	answer, rawToo := reply.(*wire.Raw)
+	if !s.never && raw && rawToo && shareable(ctx, opts) {
+		if b, i := s.add(conn, *request); b != nil {
+			if err := b.await(ctx, look); err != nil {
+				return err
+			}
+			if b.answers != nil && len(b.answers[i]) > 0 {
+				*answer = b.answers[i]
+				return nil
+			}
 		}
 	}
-	return invoke(ctx, method, req, reply, conn, opts...)
+	return look.during(ctx, lookAfter, func(ctx context.Context) error { return invoke(ctx, method, req, reply, conn, opts...) })
+}
+
+// await waits for the bundle's answer. Once that is slow, it waits under the lookout, unless that is nil.
+func (b *bundle) await(ctx context.Context, look *lookout) error {
+	var slow <-chan struct{}
+	if look != nil {
+		slow = b.slow
+	}
+	select {
+	case <-ctx.Done():
+		return status.FromContextError(ctx.Err()).Err()
+	case <-b.done:
+		return b.err
+	case <-slow:
+		return look.during(ctx, 0, func(ctx context.Context) error { return b.await(ctx, nil) })
+	}
 }
 
 // shareable reports whether a call consists of its request alone: no metadata, trace or credentials, and no option that asks
@@ -97,7 +120,8 @@ func (s *sharer) intercept(ctx context.Context, method string, req, reply any, c
 func shareable(ctx context.Context, opts []grpc.CallOption) bool {
 	for _, o := range opts {
 		switch o.(type) {
-		case grpc.MaxRecvMsgSizeCallOption, grpc.MaxSendMsgSizeCallOption, grpc.ForceCodecV2CallOption, grpc.StaticMethodCallOption:
+		case grpc.MaxRecvMsgSizeCallOption, grpc.MaxSendMsgSizeCallOption, grpc.ForceCodecV2CallOption, grpc.StaticMethodCallOption,
+			*lookout:
 		default:
 			return false
 		}
@@ -120,7 +144,11 @@ func (s *sharer) add(conn *grpc.ClientConn, request []byte) (b *bundle, place in
 		return nil, 0
 	}
 	if n := len(st.queue); n == 0 || st.queue[n-1].calls == sharedCalls {
-		st.queue = append(st.queue, &bundle{done: make(chan struct{}), limit: time.AfterFunc(s.try, st.end)})
+		slow := make(chan struct{})
+		st.queue = append(st.queue, &bundle{
+			done: make(chan struct{}), limit: time.AfterFunc(s.try, st.end),
+			slow: slow, slowing: time.AfterFunc(lookAfter, func() { close(slow) }),
+		})
 		signal(st.wake)
 	}
 	b = st.queue[len(st.queue)-1]

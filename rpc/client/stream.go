@@ -49,7 +49,7 @@ type Result struct {
 type Stream struct {
 	session *Session
 	cfg     StreamConfig
-	look    lookout
+	look    *lookout
 	results func(Result)
 	ctx     context.Context //nolint:containedctx // the stream's own context, ended by Close
 	cancel  context.CancelCauseFunc
@@ -82,7 +82,7 @@ func (s *Session) Stream(ctx context.Context, cfg StreamConfig, results func(Res
 	cfg.StallTimeout = cmp.Or(cfg.StallTimeout, s.client.cfg.TryTimeout)
 	ctx, cancel := context.WithCancelCause(ctx)
 	st := &Stream{
-		session: s, cfg: cfg, look: lookout{client: s.client}, results: results, ctx: ctx, cancel: cancel,
+		session: s, cfg: cfg, look: s.client.newLookout(), results: results, ctx: ctx, cancel: cancel,
 		done: make(chan struct{}), more: make(chan struct{}, 1), room: make(chan struct{}),
 		acked: s.state.Next - 1,
 	}
@@ -224,14 +224,17 @@ func (st *Stream) run() {
 	defer close(st.done)
 	c := st.session.client
 	for n := 0; ; {
-		addr := st.look.target(true)
-		before := st.delivered()
+		addr := st.look.choose(c.target(true), true)
+		before, opened := st.delivered(), time.Now()
 		err := st.connect(addr)
 		if err == nil {
 			return
 		}
-		if st.delivered() > before || st.look.began.IsZero() {
-			n, st.look.began = 0, time.Now() // the connection worked: begin with the shortest wait again
+		if st.delivered() > before {
+			n = 0 // the connection worked: begin with the shortest wait again
+		}
+		if n == 0 || time.Since(opened) > 2*st.cfg.StallTimeout { // it may have been idle
+			st.look.began = time.Now()
 		}
 		if !retryable(err) && st.ctx.Err() == nil {
 			st.end(err)
@@ -239,7 +242,7 @@ func (st *Stream) run() {
 		}
 		c.log.DebugContext(st.ctx, "stream broke", "address", addr, "error", err)
 		var werr error
-		n, werr = st.look.failed(st.ctx, addr, n, err)
+		n, werr = st.look.failed(st.ctx, n, err)
 		if st.idle() {
 			return // closed in the meantime, and no group is left to send
 		}

@@ -86,7 +86,9 @@ export class Lookout {
       do {
         const status = await question(other, timeoutMs).answer
         const own = status && skipped && !signal.aborted ? await question(skipped, timeoutMs).soon : undefined
-        if (status && !(own?.leader && own.term >= status.term) && !signal.aborted && this.isNews(status)) {
+        if (status && own?.leader && own.term >= status.term) {
+          this.best ||= 1n // the next answer is no first one
+        } else if (status && !signal.aborted && this.isNews(status)) {
           cluster.current = other
           end(new ConnectError(leftMessage, Code.Unavailable))
         }

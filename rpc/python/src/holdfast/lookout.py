@@ -46,7 +46,9 @@ class Lookout:
         async def watch(address: str) -> None:
             while True:
                 status = await asyncio.shield(self._ask(address)[1])
-                if status and not await self._keeps_up(at, status) and self._is_news(status):
+                if status and await self._keeps_up(at, status):
+                    self._best = self._best or 1  # the next answer is no first one
+                elif status and self._is_news(status):
                     break
                 await asyncio.sleep(pause())
             self._prefer(address)
