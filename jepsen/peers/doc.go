@@ -1,6 +1,6 @@
 // Command peers measures Holdfast and comparable systems in one run on one machine, and writes a report.
 //
-//	go run . -o RESULTS.md          everything, in about twenty minutes
+//	go run . -o RESULTS.md          everything, in about half an hour
 //	go run . -short                 a quick look, to standard output
 //	go run . -only tree,codec       some of the topics below
 //	go run . -contenders 'etcd v|wal'  some of the contenders of replication and cloud
