@@ -28,7 +28,15 @@ func (p *process) checkApplied(before *cursor.Cursor, entries int) error {
 	s, after, index := p.sim, p.machine.Cursor(), p.machine.AppliedIndex()
 	s.anchors.mu.Lock()
 	defer s.anchors.mu.Unlock()
-	if index <= p.lineage.checked || p.lineage.stale {
+	if p.lineage.stale { // nothing of its history is checked, but what it sends must be recorded all the same
+		for _, a := range slices.Concat(after.Anchors(cursor.Commit), after.Anchors(cursor.Verify)) {
+			for _, attempt := range a.Attempts {
+				s.anchors.recorded.Store(attempt.TxHash, nil)
+			}
+		}
+		return nil
+	}
+	if index <= p.lineage.checked {
 		return nil
 	}
 	for _, back := range after.Rollbacks()[len(before.Rollbacks()):] {

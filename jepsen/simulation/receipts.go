@@ -131,6 +131,11 @@ func (s *simulation) againstModel() error {
 		return fmt.Errorf("invariant 8: the cluster accepted %d transitions, clients know of %d", at, x.Sequence())
 	}
 	held := s.l1.held(s.l1.address)
+	for i, t := range s.setup { // L1 is funded for every import, also for one that an early recovery has lost
+		if t.Kind == command.ImportBalance && (i >= len(h.transitions) || h.transitions[i].Kind != command.ImportBalance) {
+			held[t.Asset] -= t.Amount
+		}
+	}
 	for _, r := range s.replicas {
 		if err := balances(r.current().machine, ledger, x, held); err != nil {
 			return fmt.Errorf("%s: %w", r.id, err)
