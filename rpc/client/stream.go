@@ -279,7 +279,10 @@ func (st *Stream) connect(addr string) error {
 	var owned sync.WaitGroup
 	defer owned.Wait()
 	defer cancel(nil)
-	owned.Go(func() { st.lookWhileSilent(ctx, addr, cancel, &heard) })
+	owned.Go(func() {
+		st.whenSilent(ctx, lookAfter, &heard, func() bool { return len(st.queue) > 0 },
+			func(silence context.Context) { st.look.watch(silence, addr, time.Now(), cancel) })
+	})
 	desc := &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}
 	up, err := conn.NewStream(ctx, desc, pb.SequencerService_Submit_FullMethodName, st.session.client.codec, grpc.StaticMethod())
 	if err != nil {
@@ -290,7 +293,10 @@ func (st *Stream) connect(addr string) error {
 	st.connections++
 	st.mu.Unlock()
 	owned.Go(func() { st.sendAll(ctx, up) })
-	owned.Go(func() { st.watchStall(ctx, cancel, &heard) })
+	owned.Go(func() {
+		st.whenSilent(ctx, st.cfg.StallTimeout, &heard, func() bool { return st.sent > 0 || st.closed },
+			func(context.Context) { cancel(errStalled) })
+	})
 	err = st.receiveAll(up, &heard)
 	if cause := context.Cause(ctx); err != nil && errors.Is(cause, errStalled) {
 		return cause
@@ -298,9 +304,15 @@ func (st *Stream) connect(addr string) error {
 	return orLeft(ctx, err)
 }
 
-// lookWhileSilent looks for another leader whenever groups have waited for lookAfter, and no answer has come.
-func (st *Stream) lookWhileSilent(ctx context.Context, addr string, leave context.CancelCauseFunc, heard *atomic.Int64) {
-	tick := time.NewTicker(lookAfter / 2)
+// errStalled says that a connection was silent while groups were in flight.
+var errStalled = status.Error(codes.Unavailable, "no answer in time")
+
+// whenSilent calls act whenever no answer has come for limit, although one was due all the time. The context of that call
+// ends with the silence. due runs under the stream's lock.
+func (st *Stream) whenSilent(
+	ctx context.Context, limit time.Duration, heard *atomic.Int64, due func() bool, act func(context.Context),
+) {
+	tick := time.NewTicker(limit / 2)
 	defer tick.Stop()
 	stop := func() {}
 	defer func() { stop() }()
@@ -311,45 +323,15 @@ func (st *Stream) lookWhileSilent(ctx context.Context, addr string, leave contex
 		case <-tick.C:
 		}
 		st.mu.Lock()
-		waiting := len(st.queue) > 0
+		waiting := due()
 		st.mu.Unlock()
 		if now := heard.Load(); !waiting || now != last {
 			stop()
 			last, silent = now, 0
 		} else if silent++; silent == 2 {
-			looking, cancel := context.WithCancel(ctx)
+			silence, cancel := context.WithCancel(ctx)
 			stop = cancel
-			go st.look.watch(looking, addr, time.Now(), leave)
-		}
-	}
-}
-
-// errStalled says that a connection was silent while groups were in flight.
-var errStalled = status.Error(codes.Unavailable, "no answer in time")
-
-// watchStall ends a connection that has sent no answer for StallTimeout, although groups were in flight or Close was waiting all
-// the time.
-func (st *Stream) watchStall(ctx context.Context, cancel context.CancelCauseFunc, heard *atomic.Int64) {
-	tick := time.NewTicker(st.cfg.StallTimeout / 2)
-	defer tick.Stop()
-	last, silent := int64(-1), 0
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-		st.mu.Lock()
-		waiting := st.sent > 0 || st.closed
-		st.mu.Unlock()
-		now := heard.Load()
-		if !waiting || now != last {
-			last, silent = now, 0
-			continue
-		}
-		if silent++; silent >= 2 {
-			cancel(errStalled)
-			return
+			go act(silence)
 		}
 	}
 }
