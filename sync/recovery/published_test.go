@@ -351,3 +351,21 @@ func TestNeedsOfAMixedHistory(t *testing.T) {
 		}
 	}
 }
+
+// Call data never expires, so it says nothing about the payloads after it.
+func TestLostPayloadsOfAMixedHistoryAreMarked(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, da.ProviderCalldata, batch.PayloadTransitions)
+	w.finalize(3)
+	for _, w.primary = range []da.ProviderID{da.ProviderArchive, da.ProviderCalldata} {
+		w.open()
+		w.finalize(1)
+	}
+	w.post(w.pack())
+	w.emptyArchive()
+	_, _, err := w.run("latest", "", nil)
+	w.check(err)
+	if marks, failed := recovery.PruneMarks(t.Context(), w.set.Archive()); len(marks) != 1 || marks[0].Number != 4 {
+		t.Errorf("marks of the lost payloads: %v, %v", marks, failed)
+	}
+}

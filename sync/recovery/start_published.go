@@ -89,15 +89,18 @@ func (p *Plan) fromIntact(ctx context.Context, run func(start, *fsm.Replayer) er
 }
 
 // adoptPublished gives the archive what a cluster needs that begins at a published checkpoint: the spans, and a mark
-// of the earlier payloads that no source has. Blobs expire in order, so a bisection finds those. The leader refills the
-// others.
+// of the earlier payloads that no source has. Blobs expire in order, so a bisection finds those. It leaves out call
+// data, which never expires and would hide the losses after it. The leader refills the other payloads.
 func (p *Plan) adoptPublished(ctx context.Context, s start) error {
 	if err := p.reach(ctx, 0); err != nil {
 		return err
 	}
 	archive := p.config.Set.Archive()
-	lost := sort.Search(int(s.batch), func(i int) bool {
-		_, err := p.fetcher().get(ctx, p.chain.wanted[i])
+	perishable := slices.DeleteFunc(slices.Clone(p.chain.wanted[:s.batch]), func(w Wanted) bool {
+		return da.ProviderID(w.Ref.Provider) == da.ProviderCalldata
+	})
+	lost := sort.Search(len(perishable), func(i int) bool {
+		_, err := p.fetcher().get(ctx, perishable[i])
 		return !errors.Is(err, da.ErrAbsent)
 	})
 	err := keepSpans(ctx, archive, s.batch, s.spans)
@@ -108,5 +111,5 @@ func (p *Plan) adoptPublished(ctx context.Context, s start) error {
 	if err != nil || lost == 0 {
 		return err
 	}
-	return markPruned(ctx, archive, p.chain.wanted, uint64(lost))
+	return markPruned(ctx, archive, p.chain.wanted, perishable[lost-1].Number)
 }
