@@ -48,3 +48,24 @@ func TestMalformedContexts(t *testing.T) {
 		}
 	}
 }
+
+// A context is either refused with the name of its file, or is complete.
+func FuzzRead(f *testing.F) {
+	f.Add("endpoints: [127.0.0.1:7101]\ncredentials: clients/operator\nconfig: node1/holdfast.yaml\n")
+	f.Add("endpoints:\n- a:1\nl1: [file:url, &u 'env:U', *u]\nchain-id: 01\ncontract: 0x" + strings.Repeat("12", 20) +
+		"\nkey: {keystore: me.json, passphrase: me.txt}\narchive: s3://book\n")
+	f.Add("%YAML 1.2\n---\n<<: {endpoints: !!seq [\"a\\u003a1\"]}\nbeacon: ~\n")
+	f.Fuzz(func(t *testing.T, text string) {
+		first, err := readText(t, text)
+		if err != nil {
+			if !strings.Contains(err.Error(), contextfile.Name) {
+				t.Fatalf("the error names no file: %v", err)
+			}
+			return
+		}
+		if len(first.Endpoints) == 0 || first.Credentials != "" && !filepath.IsAbs(first.Credentials) ||
+			(len(first.L1) > 0) != (first.ChainID > 0) {
+			t.Fatalf("accepted as %+v", first)
+		}
+	})
+}

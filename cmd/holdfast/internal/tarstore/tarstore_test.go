@@ -58,3 +58,39 @@ func TestAFailedWriteLeavesNoFile(t *testing.T) {
 		t.Errorf("%v, and %v is left", err, left)
 	}
 }
+
+// A file is either refused as malformed, or has every object that it lists in full.
+func FuzzOpen(f *testing.F) {
+	path := filepath.Join(f.TempDir(), "b.tar")
+	err := Write(path, func(b *blob.Bucket) error {
+		return errors.Join(b.WriteAll(f.Context(), "a", []byte("first"), nil),
+			b.WriteAll(f.Context(), strings.Repeat("b", 120), []byte("second"), nil))
+	})
+	whole, unread := os.ReadFile(path)
+	if err = errors.Join(err, unread); err != nil {
+		f.Fatal(err)
+	}
+	f.Add(whole)
+	f.Add(whole[:514])
+	f.Fuzz(func(t *testing.T, file []byte) {
+		if err := os.WriteFile(path, file, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		b, err := Open(path)
+		if err != nil {
+			if !errors.Is(err, ErrMalformed) {
+				t.Fatalf("untyped: %v", err)
+			}
+			return
+		}
+		listed, _, err := b.ListPage(t.Context(), blob.FirstPageToken, 100, nil)
+		for _, o := range listed {
+			if content, failed := b.ReadAll(t.Context(), o.Key); failed == nil && int64(len(content)) != o.Size {
+				t.Errorf("%q has %d of its %d bytes", o.Key, len(content), o.Size)
+			}
+		}
+		if err = errors.Join(err, b.Close()); err != nil {
+			t.Fatal(err)
+		}
+	})
+}

@@ -93,3 +93,33 @@ func TestRefusals(t *testing.T) {
 		}
 	}
 }
+
+// An amount that is accepted is worth exactly what math/big reads in its number.
+func FuzzAmount(f *testing.F) {
+	f.Add("0.5ETH", "eth", uint8(9))
+	f.Add("51 1INCH", "1INCH", uint8(0))
+	f.Add("018446744073709551615", "", uint8(18))
+	f.Add("0x1_f", "XF1G", uint8(2))
+	f.Fuzz(func(t *testing.T, text, symbol string, decimals uint8) {
+		a := units.Asset{ID: 1, Decimals: decimals % 19}
+		if cursor.CheckSymbol(symbol) == nil {
+			a.Symbol = symbol
+		}
+		got, err := read(text, a)
+		if err != nil {
+			return
+		}
+		number, unit := text, big.NewInt(1)
+		if x, _ := units.Parse(text); !x.IsBase() {
+			number = strings.TrimRight(text[:len(text)-len(a.Symbol)], " \u00a0")
+			unit.Exp(big.NewInt(10), big.NewInt(int64(a.Decimals)), nil)
+		}
+		want, ok := new(big.Rat).SetString(number)
+		if !ok || want.Mul(want, new(big.Rat).SetInt(unit)).Cmp(new(big.Rat).SetUint64(got)) != 0 {
+			t.Fatalf("%q of %+v is read as %d, and is %v", text, a, got, want)
+		}
+		if again, failed := read(a.Format(got), a); again != got || failed != nil {
+			t.Fatalf("%d is written as %q, which is %d, %v", got, a.Format(got), again, failed)
+		}
+	})
+}
