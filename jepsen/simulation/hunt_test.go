@@ -37,6 +37,10 @@ func quarries() (all []quarry) {
 	for i, m := range mutants {
 		add("fault", i, coreMutant{mutant: m}, plays(scenes[i]))
 	}
+	add("fault", 20, coreMutant{ // few seeds stop a replica between the two writes of a seal
+		mutant{"an interrupted seal is left as it is", "storage/sealedtail.go", map[string]string{"|| !sealed ||": "|| true || !sealed ||"}},
+		"cluster/storage", "TestALogThatEndsInASeal",
+	}, nil)
 	for group, list := range [][]coreMutant{coreMutants, writerMutants(), keyMutants()} {
 		for i, m := range list {
 			add([]string{"core", "writer", "key"}[group], i, m, func(seed uint64) bool { return planOf(seed).leased })
