@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -78,9 +77,8 @@ func (l *coreLoop) round(parent context.Context) error {
 // lostMark reports whether a replica cannot continue the stream at the reader's mark. It calls the mark invalid if it has
 // another root for that batch than the replica that gave the mark.
 func lostMark(err error) bool {
-	reason := wire.ErrorDetails(err).Reason
-	return reason == wire.ReasonMarkReleased || reason == wire.ReasonLineageChanged ||
-		reason == wire.ReasonInvalid && strings.Contains(err.Error(), "is not a mark of this history")
+	d := wire.ErrorDetails(err)
+	return d.Reason == wire.ReasonMarkReleased || d.Reason == wire.ReasonLineageChanged || d.Field == "after"
 }
 
 // diverged calls the hook for a core that differs at a seal.

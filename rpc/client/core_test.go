@@ -543,12 +543,13 @@ type otherHistory struct {
 }
 
 func (o *otherHistory) Follow(*pb.FollowRequest, grpc.ServerStreamingServer[pb.FollowResponse]) error {
-	problem := "after: is not a mark of this history: batch 49 ends at sequence 1021"
+	field := "after"
 	if o.asked.Add(1) == 3 {
-		problem = "with_receipts: is unknown"
+		field = "with_receipts"
 	}
-	refusal, _ := status.New(codes.InvalidArgument, problem).WithDetails(
-		&errdetails.ErrorInfo{Reason: string(wire.ReasonInvalid), Domain: wire.Domain})
+	refusal, _ := status.New(codes.InvalidArgument, field+": is wrong").WithDetails(
+		&errdetails.ErrorInfo{Reason: string(wire.ReasonInvalid), Domain: wire.Domain},
+		&errdetails.BadRequest{FieldViolations: []*errdetails.BadRequest_FieldViolation{{Field: field}}})
 	return refusal.Err()
 }
 

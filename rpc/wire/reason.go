@@ -110,6 +110,7 @@ type Details struct {
 	Reason     Reason
 	Metadata   map[string]string
 	RetryAfter time.Duration
+	Field      string // the request's field that is INVALID; empty if the error names none
 }
 
 // ErrorDetails reads the details of a gRPC error; zero if there are none.
@@ -123,6 +124,10 @@ func ErrorDetails(err error) Details {
 			}
 		case *errdetails.RetryInfo:
 			d.RetryAfter = m.GetRetryDelay().AsDuration()
+		case *errdetails.BadRequest:
+			if violations := m.GetFieldViolations(); len(violations) > 0 {
+				d.Field = violations[0].GetField()
+			}
 		}
 	}
 	return d

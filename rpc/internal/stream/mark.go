@@ -37,7 +37,7 @@ func (m mark) proto() *pb.StreamMark {
 	return p
 }
 
-// badMark refuses a mark that no replica of this history can have sent. The clients' cores know these words, and reload.
+// badMark refuses a mark that no replica of this history can have sent. A trading core reloads when this field is invalid.
 func badMark(format string, args ...any) error {
 	return &wire.FieldError{Field: "after", Problem: "is not a mark of this history: " + fmt.Sprintf(format, args...)}
 }

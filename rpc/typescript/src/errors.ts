@@ -81,6 +81,12 @@ export function reasonOf(error: unknown): string {
   return new TextDecoder().decode(detail(error, 'google.rpc.ErrorInfo', 1)[0])
 }
 
+/** The request's field that a replica calls invalid; empty if the error names none. */
+export function fieldOf(error: unknown): string {
+  const [violation] = detail(error, 'google.rpc.BadRequest', 1)
+  return violation ? new TextDecoder().decode(fields(violation, 1)[0]) : ''
+}
+
 /** How long the replica asks the caller to wait; 0 if it does not say. */
 export function retryAfterMs(error: ConnectError): number {
   const { seconds, nanos } = fromBinary(DurationSchema, detail(error, 'google.rpc.RetryInfo', 1)[0] ?? new Uint8Array())

@@ -4,7 +4,7 @@ import { Code, ConnectError } from '@connectrpc/connect'
 import type { Client } from './client.js'
 import { sleep } from './sleep.js'
 import type { Core, Sums } from './core.js'
-import { invalid, messageOf, NotExecuted, notExecuted } from './errors.js'
+import { fieldOf, invalid, messageOf, NotExecuted, notExecuted } from './errors.js'
 import { faultOf } from './form.js'
 import type { CoreMode, DeadMansSwitch, Receipt } from './gen/index.js'
 import { TransitionSchema } from './gen/index.js'
@@ -70,7 +70,7 @@ export class Sequencer<C extends Core = Core> {
         this.run = new Run(cluster, options, stop, exit.signal, this.past)
         const cause = await this.run.ended
         // A replica calls the mark invalid if it has another root for that batch than the one that gave the mark.
-        const lostMark = messageOf(cause).includes('is not a mark of this history')
+        const lostMark = fieldOf(cause) === 'after'
         if (cause !== stop.reason && cause instanceof ConnectError && fatal.includes(cause.code) && !lostMark) throw cause
         log(`discarding the core: ${messageOf(cause)}`)
         pauseMs = this.run.agreed ? 0 : Math.min(2 * pauseMs + 100, 5000)

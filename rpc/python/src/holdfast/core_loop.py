@@ -221,7 +221,7 @@ class Round:
                         self.mark = message.mark
         except CallError as error:
             # A replica calls the mark invalid if it has another root for that batch than the one that gave the mark.
-            if error.reason in ("MARK_RELEASED", "LINEAGE_CHANGED") or "is not a mark of this history" in str(error):
+            if error.reason in ("MARK_RELEASED", "LINEAGE_CHANGED") or error.field == "after":
                 raise Reload(f"the stream cannot continue at its mark: {error}") from error
             raise
 

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from typing import Self
 
 import grpc
-from google.rpc.error_details_pb2 import ErrorInfo, RetryInfo
+from google.rpc.error_details_pb2 import BadRequest, ErrorInfo, RetryInfo
 from google.rpc.status_pb2 import Status
 
 
@@ -21,17 +21,20 @@ class CallError(HoldfastError):
         self.reason = reason
         self.metadata: Mapping[str, str] = {}
         self.retry_after = 0.0
+        self.field = ""  # the request's field that is INVALID
 
     @classmethod
     def from_grpc(cls, cause: grpc.aio.AioRpcError) -> Self:
         error = cls(cause.code(), cause.details() or cause.code().name)
         status = (cause.trailing_metadata() or grpc.aio.Metadata()).get("grpc-status-details-bin")
         for detail in Status.FromString(status).details if isinstance(status, bytes) else ():
-            info, retry = ErrorInfo(), RetryInfo()
+            info, retry, bad = ErrorInfo(), RetryInfo(), BadRequest()
             if detail.Unpack(info) and info.domain == "holdfast":
                 error.reason, error.metadata = info.reason, dict(info.metadata)
             elif detail.Unpack(retry):
                 error.retry_after = retry.retry_delay.ToTimedelta().total_seconds()
+            elif detail.Unpack(bad) and bad.field_violations:
+                error.field = bad.field_violations[0].field
         return error
 
 
