@@ -14,10 +14,12 @@ import (
 const streamHead = `
 ## Following the history
 
-Nothing is buffered for a reader of Follow, so it may be any number of batches behind. It holds one decoded batch and
-the next payload. With receipts, or for the snapshot of an older batch, it also holds a copy of the state; the first
-such reader is admitted whatever the size of the state. One identity may have half of the readers of each kind.
-Identities with the role sequencer have as many readers again, so that other readers cannot keep a trading core out.
+A reader of Follow may be any number of batches behind, because the replica buffers nothing for it. For each reader the
+replica holds only one decoded batch and the next payload. If the reader asks for receipts, or for the snapshot of an
+older batch, the replica also holds a copy of the state. The first such reader is admitted whatever the state's size.
+
+One identity may take half of each limit of readers. Identities with the role sequencer have a separate allowance of the
+same size, so that other readers cannot keep a trading core out.
 
 ` + tableHead
 

@@ -621,9 +621,11 @@ func writeRows(page *strings.Builder, rows []limitRow) {
 
 const pageHead = `# Limits of the API
 
-Ordinary clients stay below each limit. Beyond it the replica answers quickly and keeps serving. The answer is an error with a
-[reason](../integrate/api.md#errors), the status of a receipt, or the end of the connection, which frees its memory. A test
-goes through this page row by row. It is written by ` + "`go test ./rpc/server -run TestLimitsPage -write`" + `.
+This page lists the limits that a client can meet. Ordinary clients stay below all of them. Beyond a limit, the replica
+answers quickly and keeps serving. The last column has its answer: an error with a [reason](../integrate/api.md#errors),
+the status of a receipt, or *closed* if the replica ends the connection to free its memory.
+
+A test tries each row, and generates this page: ` + "`go test ./rpc/server -run TestLimitsPage -write`" + `.
 
 [Figures](figures.md#under-background-load) has the latency and memory of replicas under misbehaving clients.
 A watcher has the same limits, and [some of its own](../users/watcher.md#limits).
@@ -631,36 +633,48 @@ A watcher has the same limits, and [some of its own](../users/watcher.md#limits)
 ` + tableHead
 
 const sharesText = `
-Beyond the limit of all receipts, each session may still have 1,024, and from three times the limit on, one. An owner that has
-most of them in many sessions gets no further session for a minute.
+One client that leaves its receipts unacknowledged must not stop the others. So when all sessions together have reached
+their limit of unacknowledged receipts, each session may still have 1,024. At three times that limit, each may have only
+one. An owner that holds most of these receipts, in many sessions, gets no further session for a minute.
 
-Beyond a limit of bytes the replica closes the connection that has held the most for the longest time. Fair shares need TLS:
-without identities, limits apply to each host, and each connection has its own turn.
+When unanswered requests and unread answers exceed their limit of bytes, the replica closes the connection that has held
+the most bytes for the longest time.
+
+An *identity* is the name in a client's TLS certificate. Without TLS, a limit for one identity applies to each host, and
+[CPU time is shared](#cpu-shares) between connections instead of identities.
 
 ## Idempotency keys
 
-SubmitOnce keeps a key, with its whole receipt, for this time after its last use. Only an identity's own keys count, and a
-full table refuses new keys instead of forgetting one early. Without TLS all callers are one identity.
+If you repeat a SubmitOnce with the same key, the cluster returns the first receipt and does not execute the order again.
+The table says how long the cluster keeps a key after its last use. That time depends only on the caller's own keys: if
+there is no space for a new key, the cluster refuses the new key, and forgets no other key early. Without TLS, all
+callers count as one identity here.
 
 | keys of one identity | kept for |
 | --- | --- |
 | the newest 32,768 (half of ` + "`" + `sessions.max_sessions` + "`" + `), up to 524,288 with their fills and reductions | ` + "`" + `sessions.expiry` + "`" + `, a day by default |
 | all others | 5 minutes, or ` + "`" + `sessions.expiry` + "`" + ` if that is shorter |
 
-So a key lasts a day at 32,768 keys a day, 55 minutes at 10 a second, and 5 minutes from 110 a second on. One identity can
-sustain 2,600 keys a second, or 1,300 with a fill or a reduction each. An order without a key takes no capacity.
-Keys survive failovers, restarts, rollbacks and ` + "`" + `holdfast recover quorum` + "`" + `. A recovery from L1 or from a backup
-keeps those of the newest checkpoint. For the others, set the request's lineage to that of any earlier answer's position:
-a recovered cluster then refuses it with LINEAGE_CHANGED. The three clients do so for their own retries, and report an
-unknown outcome.
+For example, a key lasts a day if you use 32,768 keys a day, 55 minutes if you use 10 a second, and 5 minutes if you use
+110 a second or more. One identity can sustain 2,600 keys a second, or 1,300 if each order has a fill or a reduction. An
+order without a key takes none of this capacity.
 
-A key that is sent after it was forgotten executes again. The Go, TypeScript and Python clients resend one for at most two
-minutes, and then report an unknown outcome, so keep ` + "`" + `sessions.expiry` + "`" + ` well above that. A SubmitOnce that waits for a head
-answers PENDING, with the receipt, after four fifths of its key's time. For this the shorter time applies once three quarters
-of the first row are used by newer keys. Continue such a wait with Finality.
+**A key that is sent after it was forgotten executes again.** The Go, TypeScript and Python clients resend a key for at
+most two minutes, and then report an unknown outcome. So keep ` + "`sessions.expiry`" + ` well above two minutes.
 
-Finality answers UNKNOWN for a submission whose key is forgotten and whose batch is finalized and no longer retained. Then ask
-for the receipt's accepted sequence, which names the same transition unless the cluster was recovered (a new lineage).
+**Recoveries.** Keys survive failovers, restarts, rollbacks and ` + "`holdfast recover quorum`" + `. A recovery from L1 or from a
+backup keeps only the keys that the newest checkpoint has. To make a retry safe even then, copy the
+[lineage](../concepts/glossary.md#faults-and-recovery) from the position of any earlier answer into the request. A
+recovered cluster has a new lineage, and refuses the request with LINEAGE_CHANGED. The three clients do this for their
+own retries, and then report an unknown outcome.
+
+**Long waits.** A SubmitOnce can wait until its order has reached a [head](../concepts/glossary.md#heads). That wait must
+end before the key is forgotten, so the call answers PENDING, with the receipt, after four fifths of the key's time. It
+assumes the table's shorter time once newer keys take three quarters of the first row. To wait longer, call Finality.
+
+Finality answers UNKNOWN if the submission's key is forgotten, and its batch is finalized and no longer retained. In that
+case ask Finality for the receipt's accepted sequence. That number names the same transition for as long as the cluster
+keeps its lineage.
 
 ## CPU shares
 

@@ -39,10 +39,12 @@ func workLimits() []limitRow {
 const backlogHead = `
 ## While a layer is away
 
-Until a batch is final, every replica keeps it in memory and in its snapshots. So do the batches that a rollback removed, until the
-sequencer acknowledges them. The leader refuses transitions with ` + "`OVERLOADED`" + ` while these take ` + "`intake.max_backlog_bytes`" + `,
-by default a quarter of the smallest member's heap, or are too many. An alert fires at a half of either limit.
-[Figures](figures.md#while-a-layer-is-away) has what a week takes.
+Until a batch is final, every replica keeps it in memory and in its snapshots. Replicas also keep the batches that a
+rollback removed, until the sequencer acknowledges the rollback. Together these batches are the *backlog*.
+
+The leader refuses transitions with ` + "`OVERLOADED`" + ` while the backlog has too many batches, or takes
+` + "`intake.max_backlog_bytes`" + `. That key defaults to a quarter of the smallest member's heap. An alert fires at half of
+either limit. [Figures](figures.md#while-a-layer-is-away) has the size of a week's backlog.
 
 ` + tableHead
 

@@ -497,7 +497,7 @@ func (w writer) funds(m *manager.Manager) {
 	}
 	for _, f := range m.Anchorer.Funds() {
 		w.gauge("l1_balance_ether", "Balance on L1 of the account that sends a kind of anchor.", ether(f.Balance), "kind", f.Kind.String())
-		w.gauge("l1_spent_ether", "Ether that this account spent within the last day, as far as this replica has run.", ether(f.Spent), "kind", f.Kind.String())
+		w.gauge("l1_spent_ether", "Ether that this account spent on anchors within the last day.", ether(f.Spent), "kind", f.Kind.String())
 		w.gauge("l1_funds_seconds", "How long the balance of this account lasts at this pace; ten years at most.", f.Days*86400, "kind", f.Kind.String())
 	}
 	if base, most := m.Anchorer.Fees(); base != nil {
