@@ -41,9 +41,6 @@ func (m tailMender) RecoverTail(info types.SegmentInfo) (types.SegmentWriter, er
 	if err != nil || !sealed || m.list.in.readOnly {
 		return tail, err
 	}
-	if m.list.outdated { // the seal was completed, and entries followed
-		return nil, errors.Join(fmt.Errorf("%s is older than the segments", segmentListName), tail.Close())
-	}
 	ended := info
 	ended.MaxIndex, ended.IndexStart, ended.SealTime = tail.LastIndex(), indexStart, time.Now()
 	whole, err := m.indexIsWhole(tail, ended)

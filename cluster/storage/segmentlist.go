@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,10 +24,9 @@ import (
 // segmentList is raft-wal's list of segments in its own format, with a checksum. raft-wal deletes every segment that
 // the list does not name, so one wrong bit there could delete the log.
 type segmentList struct {
-	in       *inspection
-	db       *bbolt.DB
-	loaded   types.PersistentState
-	outdated bool // a segment is newer than any that it has had
+	in     *inspection
+	db     *bbolt.DB
+	loaded types.PersistentState
 }
 
 var segmentListName = filepath.Join(walDir, metadb.FileName)
@@ -84,19 +84,25 @@ func (l *segmentList) Load(dir string) (state types.PersistentState, err error) 
 // keepUnlisted quarantines the segments that raft-wal would delete, unless a checked list shows that they were
 // compacted: it once had them, and has them no more.
 func (l *segmentList) keepUnlisted(dir string, state types.PersistentState, checked bool) error {
-	files, err := segment.NewFiler(dir, walfs.New()).List()
+	filer := segment.NewFiler(dir, walfs.New())
+	files, err := filer.List()
 	if err != nil {
 		return err
 	}
 	if len(files) > 0 && len(state.Segments) == 0 {
 		return errors.New("it lists none of the segments")
 	}
+	// The log went on after its tail was sealed, so the list has lost a commit. Nothing is moved: without the newer
+	// segments, the next start would see an interrupted seal, and continue without their entries.
+	if !l.in.readOnly && len(files) > 0 && slices.Max(slices.Collect(maps.Keys(files))) >= state.NextSegmentID &&
+		isSealed(filer, state.Segments[len(state.Segments)-1]) {
+		return errors.New("it is older than the segments")
+	}
 	for id, base := range files {
 		listed := slices.ContainsFunc(state.Segments, func(s types.SegmentInfo) bool { return s.ID == id })
 		if listed || checked && id < state.NextSegmentID {
 			continue
 		}
-		l.outdated = l.outdated || id >= state.NextSegmentID
 		name := segment.FileName(types.SegmentInfo{ID: id, BaseIndex: base})
 		l.in.found = append(l.in.found, segmentListName+": it does not list "+name)
 		if l.in.readOnly { // dir is a copy
@@ -114,6 +120,17 @@ func (l *segmentList) keepUnlisted(dir string, state types.PersistentState, chec
 		}
 	}
 	return nil
+}
+
+// isSealed reports whether the file of a listed tail has an index. Opening the log reports a file that cannot be read.
+func isSealed(filer types.SegmentFiler, info types.SegmentInfo) bool {
+	tail, err := filer.RecoverTail(info)
+	if err != nil {
+		return false
+	}
+	defer tail.Close() //nolint:errcheck // nothing was written
+	sealed, _, _ := tail.Sealed()
+	return sealed
 }
 
 // CommitState implements types.MetaStore.

@@ -90,7 +90,7 @@ func (p *Plan) fromIntact(ctx context.Context, run func(start, *fsm.Replayer) er
 
 // adoptPublished gives the archive what a cluster needs that begins at a published checkpoint: the spans, and a mark
 // of the earlier payloads that no source has. Blobs expire in order, so a bisection finds those. It leaves out call
-// data, which never expires and would hide the losses after it. The leader refills the other payloads.
+// data, which never expires and would hide the losses after it. The leader refills the payloads after the mark.
 func (p *Plan) adoptPublished(ctx context.Context, s start) error {
 	if err := p.reach(ctx, 0); err != nil {
 		return err
