@@ -652,8 +652,11 @@ callers count as one identity here.
 
 | keys of one identity | kept for |
 | --- | --- |
-| the newest 32,768 (half of ` + "`" + `sessions.max_sessions` + "`" + `), up to 524,288 with their fills and reductions | ` + "`" + `sessions.expiry` + "`" + `, a day by default |
+| the newest 32,768, which is half of ` + "`" + `sessions.max_sessions` + "`" + ` | ` + "`" + `sessions.expiry` + "`" + `, a day by default |
 | all others | 5 minutes, or ` + "`" + `sessions.expiry` + "`" + ` if that is shorter |
+
+Large receipts reduce the first row. Each key, each fill and each reduction counts as one entry, and the keys of that row
+may have 524,288 entries in all.
 
 For example, a key lasts a day if you use 32,768 keys a day, 55 minutes if you use 10 a second, and 5 minutes if you use
 110 a second or more. One identity can sustain 2,600 keys a second, or 1,300 if each order has a fill or a reduction. An
@@ -685,6 +688,7 @@ Work other than orders waits for its share, and identities take turns. So backgr
 | Watches of all kinds, and Follow in the two newest batches | an eighth of the CPUs; a subscriber that had to wait gets its updates in one message |
 | Reads of the open state | the state's lock for an eighth of the time |
 | Proofs and reads of sealed batches; snapshots and older batches of Follow | a sixteenth of the CPUs, in low-priority threads |
+| Executing older batches again, for their receipts | idle CPU time, in such threads |
 | Reads of L1 and the archive | two calls of each method at a time, in such threads |
 | Snapshots and checkpoints | one at a time, in such threads |
 | Requests above 256 KiB | 31 MB a second |

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/internal/stream"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
+	"github.com/holdfast-rollup/holdfast/sync/aside"
 )
 
 // Limits of Follow. One caller may have half of the readers.
@@ -32,13 +33,16 @@ type streamService struct {
 
 	source         *stream.Source
 	fetches        *share.Slots
+	replays        *share.Slots
 	readers        quota
 	sequencers     quota // their readers count apart, because a core that cannot follow cannot lead
 	receiptReaders quota
 }
 
 func newStreamService(s *Server) *streamService {
-	f := &streamService{Server: s, fetches: share.NewSlots(2, MaxWaitingReads)}
+	f := &streamService{
+		Server: s, fetches: share.NewSlots(2, MaxWaitingReads), replays: share.NewSlots(aside.Spare(), MaxWaitingReads),
+	}
 	f.source = &stream.Source{
 		Machine: s.cfg.Machine, Pace: f, Archive: s.cfg.History, AppendReceipt: appendReceipt, LeaseProto: leaseProto,
 	}
@@ -110,6 +114,11 @@ func (f *streamService) Live(ctx context.Context, cost time.Duration) error {
 // Bulk implements stream.Pace.
 func (f *streamService) Bulk(ctx context.Context, work func() error) error {
 	return f.reader.readAside(ctx, work)
+}
+
+// Replay implements stream.Pace.
+func (f *streamService) Replay(ctx context.Context, work func() error) error {
+	return f.replays.Do(ctx, turnKey(ctx), work)
 }
 
 // Fetch implements stream.Pace.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
@@ -17,12 +18,15 @@ import (
 // A replica keeps no receipts for readers. A reader that asks for them executes the stream on a copy of the state,
 // which it loads from the nearest kept version or checkpoint. So it gets the same receipts live and from the archive.
 
-// replay is a reader's copy of the state. It is never ahead of the reader's mark.
+// replay is a reader's copy of the state. It is ahead of the reader's mark only while its receipts are sent.
 type replay struct {
 	store   *state.Native
 	batch   uint64 // newest whose seal it has passed
 	changes []tree.Change
 	bytes   []byte
+
+	receipts []byte // the encoded ones of the transitions that are being sent
+	ends     []int  // where each of them ends
 }
 
 func (p *replay) sequence() uint64 { return p.store.Counters().Sequence }
@@ -31,11 +35,29 @@ func (p *replay) reached(m mark) bool {
 	return p != nil && p.batch == m.batch && p.sequence() == m.sequence
 }
 
-func (p *replay) apply(rules state.Rules, transitions []command.Transition, fn func(i int, r *state.Receipt)) error {
-	if err := rules.ReplayEach(p.store, transitions, fn); err != nil {
-		return fmt.Errorf("replay batch %d: %w", p.batch+1, err)
-	}
-	return nil
+// execute applies transitions of a batch to the reader's copy.
+func (r *reader) execute(
+	ctx context.Context, b span, transitions []command.Transition, fn func(i int, r *state.Receipt),
+) error {
+	return r.pace(ctx, r.Pace.Replay, b, len(transitions), replayCost, func() error {
+		if err := b.rules.ReplayEach(r.replay.store, transitions, fn); err != nil {
+			return fmt.Errorf("replay batch %d: %w", r.replay.batch+1, err)
+		}
+		return nil
+	})
+}
+
+// makeReceipts executes the transitions after the mark, and keeps their encoded receipts.
+func (r *reader) makeReceipts(ctx context.Context, b span, transitions []command.Transition) error {
+	p := r.replay
+	p.receipts, p.ends = p.receipts[:0], p.ends[:0]
+	// A payload has no time for each transition. The batch's first time is the one that is also known before the seal.
+	receipt := session.Receipt{Status: session.Executed, Batch: r.at.batch + 1, TimeMs: b.firstTimeMs}
+	return r.execute(ctx, b, transitions, func(_ int, made *state.Receipt) {
+		receipt.Receipt = *made
+		p.receipts = r.AppendReceipt(p.receipts, &receipt)
+		p.ends = append(p.ends, len(p.receipts))
+	})
 }
 
 // seal ends a batch. The store keeps the old content of every record that it changes until its changes are taken.
@@ -58,15 +80,14 @@ func (r *reader) replayToMark(ctx context.Context) error {
 		return err
 	}
 	for chunk := range slices.Chunk(rest, pageItems) {
-		err = r.pace(ctx, b, len(chunk), replayCost, func() error { return r.replay.apply(b.rules, chunk, nil) })
-		if err != nil {
+		if err = r.execute(ctx, b, chunk, nil); err != nil {
 			return err
 		}
 	}
 	if r.replay.batch == r.at.batch {
 		return nil
 	}
-	return r.pace(ctx, b, len(rest), codecCost, func() error { r.replay.seal(); return nil })
+	return r.pace(ctx, r.Pace.Replay, b, len(rest), codecCost, func() error { r.replay.seal(); return nil })
 }
 
 // loadReplay loads the newest state that is not after the mark: a kept version, a checkpoint, or the empty state.

@@ -34,6 +34,9 @@ type Pace interface {
 	Live(ctx context.Context, cost time.Duration) error
 	// Bulk runs work on snapshots and older batches, at low priority.
 	Bulk(ctx context.Context, work func() error) error
+	// Replay runs the execution of older batches, at low priority. That work sends nothing and leaves no garbage, so it
+	// may take all the CPU time that is idle.
+	Replay(ctx context.Context, work func() error) error
 	// Fetch runs work that reads the archive or L1, at low priority.
 	Fetch(ctx context.Context, work func() error) error
 }

@@ -9,8 +9,6 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/fsm/session"
-	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
@@ -33,17 +31,18 @@ func (r *reader) sendTransitions(ctx context.Context, b span) error {
 	if err != nil {
 		return err
 	}
-	cost := codecCost
-	if r.replay != nil {
-		cost += replayCost
-	}
 	for chunk := range slices.Chunk(rest, pageItems) {
-		p := transitionPages{at: r.at, appendReceipt: r.AppendReceipt}
-		if err := r.pace(ctx, b, len(chunk), cost, func() error { return p.encode(b, chunk, r.replay) }); err != nil {
+		if r.replay != nil {
+			if err = r.makeReceipts(ctx, b, chunk); err != nil {
+				return err
+			}
+		}
+		p := transitionPages{at: r.at}
+		if err = r.pace(ctx, r.Pace.Bulk, b, len(chunk), codecCost, func() error { return p.encode(chunk, r.replay) }); err != nil {
 			return err
 		}
 		for i := range p.pages {
-			if err := r.send(&p.pages[i]); err != nil {
+			if err = r.send(&p.pages[i]); err != nil {
 				return err
 			}
 		}
@@ -53,10 +52,12 @@ func (r *reader) sendTransitions(ctx context.Context, b span) error {
 }
 
 // pace runs work on n transitions of a batch. A reader that keeps up is in one of the two newest batches, and must
-// not wait behind snapshots and archives.
-func (r *reader) pace(ctx context.Context, b span, n int, each time.Duration, work func() error) error {
+// not wait behind snapshots and archives. The work on any other batch goes to older.
+func (r *reader) pace(
+	ctx context.Context, older func(context.Context, func() error) error, b span, n int, each time.Duration, work func() error,
+) error {
 	if b.start.batch+1 < r.history.Batch {
-		return r.Pace.Bulk(ctx, work)
+		return older(ctx, work)
 	}
 	if err := r.Pace.Live(ctx, time.Duration(n)*each); err != nil {
 		return err
@@ -75,7 +76,7 @@ func (r *reader) transitions(ctx context.Context, b span, after, last uint64) ([
 		if err != nil {
 			return nil, err
 		}
-		err = r.pace(ctx, b, int(b.header.Transitions), codecCost, func() (failed error) {
+		err = r.pace(ctx, r.Pace.Bulk, b, int(b.header.Transitions), codecCost, func() (failed error) {
 			all, failed = batch.DecodePayload(payload, batch.DefaultLimits())
 			return failed
 		})
@@ -88,36 +89,35 @@ func (r *reader) transitions(ctx context.Context, b span, after, last uint64) ([
 
 // transitionPages encodes transitions as FollowResponses.
 type transitionPages struct {
-	at            mark // after the last transition that was added
-	appendReceipt func(dst []byte, r *session.Receipt) []byte
+	at mark // after the last transition that was added
 
 	pages []wire.Raw
 	page  []byte // the one that is being filled; nil if there is none
 	body  int    // where its AcceptedTransitions begins
 	left  int    // transitions that are still to be added
+	size  int    // estimate of the bytes of all pages
 }
 
-// encode makes the pages of consecutive transitions. With a replay it executes them, and adds their receipts.
-func (p *transitionPages) encode(b span, transitions []command.Transition, with *replay) (err error) {
-	p.left = len(transitions)
-	if with == nil {
-		for i := range transitions {
-			err = cmp.Or(err, p.add(&transitions[i], nil))
-		}
-		return err
+// encode makes the pages of consecutive transitions. With a replay it adds the receipts that the replay has just made.
+func (p *transitionPages) encode(transitions []command.Transition, with *replay) (err error) {
+	p.left, p.size = len(transitions), len(transitions)*itemBytes
+	if with != nil {
+		p.size += len(with.receipts)
 	}
-	// A payload has no time for each transition. The batch's first time is the one that is also known before the seal.
-	receipt := session.Receipt{Status: session.Executed, Batch: p.at.batch + 1, TimeMs: b.firstTimeMs}
-	failed := with.apply(b.rules, transitions, func(i int, r *state.Receipt) {
-		receipt.Receipt = *r
-		err = cmp.Or(err, p.add(&transitions[i], &receipt))
-	})
-	return cmp.Or(failed, err)
+	begin := 0
+	for i := range transitions {
+		var receipt []byte
+		if with != nil {
+			receipt, begin = with.receipts[begin:with.ends[i]], with.ends[i]
+		}
+		err = cmp.Or(err, p.add(&transitions[i], receipt))
+	}
+	return err
 }
 
-func (p *transitionPages) add(t *command.Transition, receipt *session.Receipt) error {
+func (p *transitionPages) add(t *command.Transition, receipt []byte) error {
 	if p.page == nil {
-		p.page, p.body = wire.Open(make([]byte, 0, markBytes+p.left*itemBytes), message(responseTransitions))
+		p.page, p.body = wire.Open(make([]byte, 0, markBytes+min(p.size, pageBytes)), message(responseTransitions))
 		p.page = wire.AppendUvarint(p.page, number(1), p.at.batch+1)
 	}
 	dst, accepted := wire.Open(p.page, message(2))
@@ -129,8 +129,7 @@ func (p *transitionPages) add(t *command.Transition, receipt *session.Receipt) e
 	}
 	dst = wire.Close(dst, at)
 	if receipt != nil {
-		dst, at = wire.Open(dst, message(3))
-		dst = wire.Close(p.appendReceipt(dst, receipt), at)
+		dst = wire.AppendBytes(dst, message(3), receipt)
 	}
 	p.page = wire.Close(dst, accepted)
 	p.at.sequence++

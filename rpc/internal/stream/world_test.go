@@ -288,6 +288,8 @@ func (p unpaced) Live(ctx context.Context, _ time.Duration) error { return p.Bul
 // Fetch does not call between, because it also runs concurrently with its reader.
 func (unpaced) Fetch(_ context.Context, work func() error) error { return work() }
 
+func (p unpaced) Replay(ctx context.Context, work func() error) error { return p.Bulk(ctx, work) }
+
 func (p unpaced) Bulk(_ context.Context, work func() error) error {
 	if p.between != nil {
 		p.between()
