@@ -655,8 +655,8 @@ callers count as one identity here.
 | the newest 32,768, which is half of ` + "`" + `sessions.max_sessions` + "`" + ` | ` + "`" + `sessions.expiry` + "`" + `, a day by default |
 | all others | 5 minutes, or ` + "`" + `sessions.expiry` + "`" + ` if that is shorter |
 
-Large receipts reduce the first row. Each key, each fill and each reduction counts as one entry, and the keys of that row
-may have 524,288 entries in all.
+If the receipts are large, fewer keys are kept for the longer time. Each key, each fill and each reduction counts as one
+entry, and the keys that are kept for the longer time may have 524,288 entries in all.
 
 For example, a key lasts a day if you use 32,768 keys a day, 55 minutes if you use 10 a second, and 5 minutes if you use
 110 a second or more. One identity can sustain 2,600 keys a second, or 1,300 if each order has a fill or a reduction. An
@@ -672,12 +672,13 @@ recovered cluster has a new lineage, and refuses the request with LINEAGE_CHANGE
 own retries, and then report an unknown outcome.
 
 **Long waits.** A SubmitOnce can wait until its order has reached a [head](../concepts/glossary.md#heads). That wait must
-end before the key is forgotten, so the call answers PENDING, with the receipt, after four fifths of the key's time. It
-assumes the table's shorter time once newer keys take three quarters of the first row. To wait longer, call Finality.
+end before the key is forgotten, so the call answers PENDING, with the receipt, after four fifths of the key's time. Newer
+keys could shorten that time meanwhile. Once they have used three quarters of the space for the longer time, the call
+counts with the shorter time. To wait longer, call Finality.
 
-Finality answers UNKNOWN if the submission's key is forgotten, and its batch is finalized and no longer retained. In that
-case ask Finality for the receipt's accepted sequence. That number names the same transition for as long as the cluster
-keeps its lineage.
+Finality answers UNKNOWN for a submission if the cluster has forgotten both its key and its finalized batch. In that
+case call Finality again, and name the transition by the ` + "`accepted_sequence`" + ` of your receipt. That number names the same
+transition for as long as the cluster keeps its lineage.
 
 ## CPU shares
 

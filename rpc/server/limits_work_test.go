@@ -21,10 +21,13 @@ import (
 const workHead = `
 ## Work that an order causes
 
-A batch's cost is 1 for each transition and 4 for each record that it touches. A batch is cut while the most expensive order
-still fits, also in the middle of a request. So an executor repeats each batch within 512 MiB and 5 s of one core
-([figures](figures.md#under-background-load)). The cut needs minimum version 2. With blobs or call data,
-a batch is also [cut to fit](../concepts/layers.md#batches-fit-their-provider) into one L1 transaction.
+Every batch is executed again in the zkVM, so its cost is limited. The cost is 1 for each transition, and 4 for each
+record that the batch touches. The cluster closes a batch as soon as the most expensive possible order could take it over
+the limit, even in the middle of a request. Executing a batch therefore takes at most 512 MiB and 5 s of one core
+([figures](figures.md#under-background-load)). This needs minimum version 2.
+
+With blobs or call data, a batch is also [closed early enough](../concepts/layers.md#batches-fit-their-provider) to fit
+into one L1 transaction.
 
 ` + tableHead
 
