@@ -93,7 +93,7 @@ soak-deploy: build ## two hours of a steady load under Prometheus, recorded in b
 	.ci/deploy/soak-report bin/soak
 
 runbooks: ## README.md, the tutorials and every procedure of deploy/manual, by running its commands, on clusters of processes in production's layout; installs what it needs
-	HOLDFAST_RUNBOOKS=1 .ci/with-s3 $(GO) test -count 1 -v -timeout 60m \
+	HOLDFAST_RUNBOOKS=1 .ci/with-s3 $(GO) test -count 1 -v -timeout 90m \
 		-run 'Bootstrap|Lost|Disputed|Corrupted|Migration|Rolling|Replace|RotateKeys|StolenKeys|WithdrawnVerifier|Production|Rehearsal|Path|ProofsAndBack' ./jepsen/process
 
 properties: ## the packages with property tests, with CASES new cases of each; a failure prints its seed

@@ -150,6 +150,8 @@ type cluster struct {
 	shellEnv []string
 	// program is options.program.
 	program string
+	// installed is the build that command lines run; empty for the one under test.
+	installed string
 	// recovered says that the history goes on under another lineage than it began with.
 	recovered bool
 }
@@ -169,6 +171,8 @@ type options struct {
 	program string
 	// env is added to every replica's environment.
 	env []string
+	// contract is an existing one, for production's layout; empty if init deploys it.
+	contract string
 	// init are further arguments of `holdfast init`.
 	init []string
 }

@@ -30,6 +30,9 @@
 // Sequencers trade under a lease meanwhile, and users deposit and force exits (exchange_test.go). In the end the settings
 // must be the same, L1 must have the acknowledged orders, and every user must be paid exactly.
 //
+// A plain cluster serves where that layout cannot: for a bootstrap, a release that had no rehearsal, a cluster that begins
+// without proofs, contract 1, and a new program or verifier, for which production's contract waits 30 days.
+//
 // With HOLDFAST_RELEASE=COMMIT the same tests take their pages from that release, and a plain cluster under the load above.
 // Two more run its example programs, all with today's binary and clients. `make test-full STEPS=releases` does so for every release. If a page's
 // blocks change, its test must keep the steps that the released pages need.

@@ -77,7 +77,7 @@ func (x *exchange) begin(more ...string) {
 	x.t.Helper()
 	x.open, x.stopUsers = context.WithCancel(x.t.Context())
 	x.watcher = freePorts(x.t)
-	x.startLine(fmt.Sprintf("holdfast exit watcher --dir watcher%d --poll 500ms --rpc 127.0.0.1:%d --http 127.0.0.1:%d "+
+	x.startService(fmt.Sprintf("holdfast exit watcher --dir watcher%d --poll 500ms --rpc 127.0.0.1:%d --http 127.0.0.1:%d "+
 		"--l1 %s --contract 0x%x --beacon %s %s", x.watcher, x.watcher+1, x.watcher+2,
 		x.l1.URL(), x.contract.Address(), x.l1.BeaconURL(), strings.Join(more, " ")))
 	for _, setting := range []string{

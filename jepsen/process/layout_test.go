@@ -16,6 +16,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract/testdata"
@@ -37,12 +38,32 @@ type rehearsal struct {
 	page      [][]string
 	providers []*httptest.Server // the replicas' L1 endpoints
 	worker    string             // the address of the prover's metrics
+	services  []*background      // the prover and the watchers
+}
+
+func (r *rehearsal) startService(line string) {
+	r.t.Helper()
+	r.services = append(r.services, r.startInBackground(line))
+}
+
+// install replaces the program of the command line, of the prover and of the watchers.
+func (r *rehearsal) install(program string) {
+	r.t.Helper()
+	r.installed = program
+	for i, s := range r.services {
+		must(r.t, s.process.Signal(syscall.SIGTERM))
+		s.process.Wait()
+		r.services[i] = r.startInBackground(s.line)
+	}
 }
 
 // rehearse follows the page until the replicas and a prover run.
 func rehearse(t *testing.T, o options) *rehearsal {
 	t.Helper()
-	c := &cluster{t: t, dir: workDir(t), l1: startL1(t, blockInterval)}
+	c := &cluster{t: t, dir: workDir(t), l1: o.chain}
+	if c.l1 == nil {
+		c.l1 = startL1(t, blockInterval)
+	}
 	c.writeKeystores()
 	c.key("user", traderKey)
 	return c.rehearse(o)
@@ -58,16 +79,20 @@ func (c *cluster) rehearse(o options) *rehearsal {
 	for range 3 {
 		r.providers = append(r.providers, provider(t, r.l1))
 	}
-	more := fmt.Sprintf("--rollup --beacon %s --archive 's3://book/%s?region=us-east-1&endpoint=%s' %s",
+	terms, names := "--rollup", []string{}
+	if o.contract != "" {
+		terms, names = "--contract "+o.contract, []string{"--owner OWNER --guardian GUARDIAN", ""}
+	}
+	more := terms + fmt.Sprintf(" --beacon %s --archive 's3://book/%s?region=us-east-1&endpoint=%s' %s",
 		r.l1.BeaconURL(), rand.Text(), s3, strings.Join(o.init, " "))
-	r.page = r.operatorsPage("rehearsal.md", rehearsalBlocks, "--rollup", more,
-		"http://127.0.0.1:8545", r.providers[0].URL+","+r.providers[1].URL+","+r.providers[2].URL)
+	r.page = r.operatorsPage("rehearsal.md", rehearsalBlocks, append(names, "--rollup", more,
+		"http://127.0.0.1:8545", r.providers[0].URL+","+r.providers[1].URL+","+r.providers[2].URL)...)
 	env := append(o.env, "HOLDFAST_ZKVM_LEASE=15s") // for so long, a new leader keeps proof jobs back
 	r.initialize("cluster", r.page[initBlock], options{tls: true, shipped: true, env: env})
 	r.expectOutput("holdfast config print --config cluster/node3/holdfast.yaml", "quorum: 2")
 	r.runBlock(r.page[startBlock])
 	r.worker = fmt.Sprintf("127.0.0.1:%d", freePorts(t)+1)
-	r.startLine(adapted(r.replicas[0], r.page[workerBlock])[0] + " --http " + r.worker)
+	r.startService(adapted(r.replicas[0], r.page[workerBlock])[0] + " --http " + r.worker)
 	r.awaitLeader()
 	return r
 }

@@ -3,6 +3,7 @@
 package process_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -139,7 +140,7 @@ func (c *cluster) runLine(line string) (string, error) {
 // replaces that of contextFor.
 func (c *cluster) shell(script string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(c.t.Context(), "bash", append([]string{"-e", "-c", script}, args...)...)
-	path := filepath.Dir(binary(c.t)) + string(filepath.ListSeparator) + os.Getenv("PATH")
+	path := filepath.Dir(cmp.Or(c.installed, binary(c.t))) + string(filepath.ListSeparator) + os.Getenv("PATH")
 	cmd.Dir, cmd.Env = c.dir, append(environment("PATH="+path, "HOLDFAST_CONTEXT="+c.contextFor(script)), c.shellEnv...)
 	return cmd
 }
@@ -163,8 +164,13 @@ func (c *cluster) contextFor(script string) string {
 	return path
 }
 
-// startLine starts a line that runs until the test ends, and returns a function that waits for a pattern in its output.
-func (c *cluster) startLine(line string) (awaitOutput func(pattern string) []string) {
+// background is a command line that keeps running.
+type background struct {
+	line, log string
+	process   *harness.Process
+}
+
+func (c *cluster) startInBackground(line string) *background {
 	c.t.Helper()
 	log := filepath.Join(c.t.TempDir(), "output.txt")
 	cmd := c.shell("exec " + line)
@@ -172,11 +178,18 @@ func (c *cluster) startLine(line string) (awaitOutput func(pattern string) []str
 	process, err := harness.Start(cmd, log, nil)
 	must(c.t, err)
 	c.t.Cleanup(func() { process.Wait() }) // the test's context kills it
+	return &background{line, log, process}
+}
+
+// startLine starts a line that runs until the test ends, and returns a function that waits for a pattern in its output.
+func (c *cluster) startLine(line string) (awaitOutput func(pattern string) []string) {
+	c.t.Helper()
+	b := c.startInBackground(line)
 	return func(pattern string) (match []string) {
 		c.t.Helper()
 		await(c.t, pattern, func(context.Context) error {
-			running := process.Running()
-			out, _ := os.ReadFile(log)
+			running := b.process.Running()
+			out, _ := os.ReadFile(b.log)
 			if match = regexp.MustCompile(pattern).FindStringSubmatch(string(out)); match != nil {
 				return nil
 			}

@@ -11,10 +11,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ethereum/go-ethereum/crypto"
+
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
-	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
@@ -79,11 +81,15 @@ type theft struct {
 	version int    // of the contract
 	funds   string // the flags that name the deposit's account and asset
 	page    [][]string
+	// limited is an asset and its daily limit.
+	limited [2]string
+	// production says that the contract is in rollup mode, and that the replicas' L1 keys are keystores.
+	production bool
 }
 
 func newTheft(t *testing.T, version int) *theft {
 	t.Helper()
-	x := &theft{version: version, page: runbook(t, "stolen-keys.md", stolenBlocks)}
+	x := &theft{version: version, page: runbook(t, "stolen-keys.md", stolenBlocks), limited: [2]string{"1", "1000"}}
 	x.cluster = newCluster(t, options{
 		tls: true, env: []string{ // no case is about elections, which a busy machine causes
 			"HOLDFAST_TLS_RELOAD_INTERVAL=500ms", "HOLDFAST_RAFT_HEARTBEAT_TIMEOUT=2s", "HOLDFAST_RAFT_ELECTION_TIMEOUT=2s",
@@ -121,7 +127,8 @@ func (x *theft) ofSequencer() {
 }
 
 func (x *theft) ofCertificates() {
-	x.do("config set risk.daily_withdrawals.1 1000")
+	limit := "risk.daily_withdrawals." + x.limited[0]
+	x.do("config set " + limit + " " + x.limited[1])
 	stolen := map[string]string{
 		"operator": "cluster/clients/operator", "guardian": "cluster/clients/guardian",
 		"prover": "cluster/clients/prover", "replica": "cluster/node2/tls",
@@ -134,14 +141,14 @@ func (x *theft) ofCertificates() {
 	for name := range stolen {
 		x.do("status --credentials " + name)
 	}
-	x.do("config unset risk.daily_withdrawals.1 --credentials forged")
+	x.do("config unset " + limit + " --credentials forged")
 	x.do("halt --scope intake --drain none --reason thief --credentials guardian")
 	x.follow(pauseBlock)
 	x.changeAuthority()
 	x.expectOutput(x.commandLine("audit"), "client/forged")
-	x.follow(reviewBlock, "ASSET", "1", "AMOUNT", "1000")
+	x.follow(reviewBlock, "ASSET", x.limited[0], "AMOUNT", x.limited[1])
 	x.follow(resumeBlock)
-	x.expectOutput(x.commandLine("config list"), "risk.daily_withdrawals.1")
+	x.expectOutput(x.commandLine("config list"), limit)
 	for name := range stolen {
 		x.do("tls trust --authority cluster/ca-new " + name) // so that it is the replicas that refuse
 		x.refused("audit --timeout 2s --credentials "+name, "certificate")
@@ -149,23 +156,54 @@ func (x *theft) ofCertificates() {
 }
 
 func (x *theft) ofSubmitter() {
-	parent := x.header(x.state().LastCommitted)
-	foreign := parent
-	foreign.Number, foreign.ParentHash, foreign.PreRoot = parent.Number+1, parent.Hash(), parent.PostRoot
-	foreign.InboxFrom = parent.InboxTo
+	var foreign batch.Header
+	var commit layer1.Order
+	x.race(submitterKey, func(s layer1.State) layer1.Order {
+		parent := x.header(s.LastCommitted)
+		foreign = parent
+		foreign.Number, foreign.ParentHash, foreign.PreRoot = parent.Number+1, parent.Hash(), parent.PostRoot
+		foreign.InboxFrom = parent.InboxTo
+		commit = x.commitOf(foreign)
+		return commit
+	})
+	x.awaitHalt("foreign")
+	x.follow(pauseBlock)
+	x.follow(submitterBlock, append(x.keyFile("submitter"), "BATCH", fmt.Sprint(foreign.Number))...)
+	x.restart()
+	x.awaitHalts(func(halts string) bool { return halts == "" }) // the leader has seen the revert
+	x.follow(resumeBlock)
+	x.reverts(submitterKey, commit, "NotSubmitter")
+}
+
+// commitOf returns a thief's commit, with the highest epoch that it can get and a payload that nobody can decode.
+func (x *theft) commitOf(h batch.Header) layer1.Order {
 	epoch := uint64(math.MaxUint64)
 	if x.version == 2 {
 		epoch = 1 << 32 // it refuses a much higher one
 	}
-	commit := layer1.Order{Name: "commit", Data: contract.NewHoldfast().PackCommitBatches(
-		epoch, [][]byte{foreign.Append(nil)}, []contract.DaRef{{Provider: 1, Commitment: [32]byte{1}, Size: 1}})}
-	must(x.t, x.send(submitterKey, commit))
-	x.awaitHalt("foreign")
-	x.follow(pauseBlock)
-	x.follow(submitterBlock, "BATCH", fmt.Sprint(foreign.Number), "submitter.key", "submitter.dev")
-	x.restart()
-	x.follow(resumeBlock)
-	x.reverts(submitterKey, commit, "NotSubmitter")
+	ref := contract.DaRef{Provider: uint8(da.ProviderArchive), Commitment: [32]byte{1}, Size: 1}
+	var envelope []byte
+	if x.production {
+		envelope = make([]byte, da.EnvelopeHeaderSize+ref.Size)
+		ref.Provider, ref.Commitment = uint8(da.ProviderCalldata), crypto.Keccak256Hash(envelope)
+		ref.Extra = []byte{3: da.EnvelopeHeaderSize + 1} // its distance from the end of the call data
+	}
+	data := contract.NewHoldfast().PackCommitBatches(epoch, [][]byte{h.Append(nil)}, []contract.DaRef{ref})
+	return layer1.Order{Name: "commit", Data: append(data, envelope...)}
+}
+
+// race sends a call that depends on the contract's state, until the thief is quicker than the cluster's next commit.
+func (x *theft) race(key int, call func(layer1.State) layer1.Order) {
+	x.t.Helper()
+	await(x.t, "the thief's transaction", func(context.Context) error { return x.send(key, call(x.state())) })
+}
+
+// keyFile returns the replacements for a block that puts the new key into the file of a role.
+func (x *theft) keyFile(role string) []string {
+	if x.production {
+		return []string{"keys/new cluster/" + role + ".key", "keys/new.json keys/" + role + ".json"}
+	}
+	return []string{role + ".key", role + ".dev"}
 }
 
 func (x *theft) ofProver() {
@@ -176,7 +214,7 @@ func (x *theft) ofProver() {
 		number, [][]byte{x.header(number).Append(nil)}, [][]byte{nil})}
 	must(x.t, x.send(proverKey, verify))
 	x.follow(pauseBlock)
-	x.follow(proverBlock, "prover.key", "prover.dev")
+	x.follow(proverBlock, x.keyFile("prover")...)
 	x.restart()
 	x.follow(resumeBlock)
 	x.reverts(proverKey, verify, "NotProver")
@@ -196,8 +234,9 @@ func (x *theft) ofGuardian() {
 
 // ofLineage is a thief of the guardian's key who hands the contract over.
 func (x *theft) ofLineage() {
-	s := x.state()
-	must(x.t, x.send(guardianKey, x.contract.TakeOverOrder([16]byte{1}, s.LastCommitted, s.LastHash)))
+	x.race(guardianKey, func(s layer1.State) layer1.Order {
+		return x.contract.TakeOverOrder([16]byte{1}, s.LastCommitted, s.LastHash)
+	})
 	x.awaitHalt("superseded")
 	x.follow(pauseBlock)
 	x.follow(guardianBlock)
@@ -312,9 +351,14 @@ func (x *theft) restoreProver() {
 
 func (x *theft) awaitHalt(text string) {
 	x.t.Helper()
-	await(x.t, "a halt", func(ctx context.Context) error {
+	x.awaitHalts(func(halts string) bool { return strings.Contains(halts, text) })
+}
+
+func (x *theft) awaitHalts(expected func(halts string) bool) {
+	x.t.Helper()
+	await(x.t, "the halts", func(ctx context.Context) error {
 		s, err := x.status(ctx, x.replicas[0])
-		if halts := strings.Join(s.GetHalts(), "\n"); err == nil && !strings.Contains(halts, text) {
+		if halts := strings.Join(s.GetHalts(), "\n"); err == nil && !expected(halts) {
 			err = fmt.Errorf("the halts are %q", halts)
 		}
 		return err
@@ -342,66 +386,4 @@ func (x *theft) restart() {
 		x.awaitCaughtUp()
 	}
 	x.awaitLeader()
-}
-
-// The thefts that need a revert, a rollback or a new key, in production's layout and while users trade, deposit and exit.
-func TestStolenKeysOfAnExchange(t *testing.T) {
-	skipWithoutRunbooks(t)
-	if release != "" {
-		t.Skip("no release had this layout")
-	}
-	for name, steal := range map[string]func(*theft, *exchange){
-		"sequencer": (*theft).ofLease,
-		"guardian": func(x *theft, _ *exchange) {
-			x.follow(pauseBlock)
-			x.restoreProver()
-			x.do(fmt.Sprintf("contract revert --from %d --key-file keys/guardian", x.state().LastVerified+1) + onL1)
-			x.awaitHalt("re-anchor")
-			x.follow(guardianBlock)
-			x.follow(reanchorBlock)
-		},
-		"prover": func(x *theft, _ *exchange) {
-			x.writeKeystore("new.json", newKey)
-			x.follow(pauseBlock)
-			x.follow(proverBlock, "keys/new cluster/prover.key", "keys/new.json keys/prover.json")
-			x.restart()
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			e := openExchange(rehearse(t, options{env: []string{"HOLDFAST_TLS_RELOAD_INTERVAL=500ms"}}))
-			x := &theft{cluster: e.cluster, page: runbook(t, "stolen-keys.md", stolenBlocks)}
-			x.key("new", newKey)
-			x.do("contract roles --key-file keys/owner --prover " + devAddress(traderKey) + onL1) // see commitUnverified
-			e.awaitInFlight()
-			steal(x, e)
-			x.follow(resumeBlock)
-			e.conclude()
-		})
-	}
-}
-
-// ofLease is a thief of the sequencer's certificate who takes the lease, and withdraws a trader's money.
-func (x *theft) ofLease(e *exchange) {
-	var stolen *pb.Receipt
-	await(x.t, "the theft", func(ctx context.Context) error {
-		seen, err := x.client.GetLease(ctx)
-		must(x.t, err)
-		lease, err := x.client.Lead(ctx, &pb.LeadRequest{ExpectedEpoch: seen.GetLease().GetEpoch(), TakeOver: true, Holder: "thief"})
-		if err == nil {
-			stolen, err = lease.Session.Submit(ctx, command.Transition{
-				Kind: command.Withdraw, Account: buyer, Asset: quoteToken, Amount: stake / 2, Address: embedded.DevAddress(strangerKey),
-			})
-		}
-		return err
-	})
-	if !client.Accepted(stolen) {
-		x.t.Fatal(stolen)
-	}
-	e.mayLose = true
-	x.do("synchronize --until committed --wait 5m")
-	x.follow(pauseBlock)
-	x.restoreProver()
-	x.follow(haltBlock)
-	x.changeAuthority()
-	x.follow(rollBackBlock, "BATCH", fmt.Sprint(stolen.GetBatch()), "PREVIOUS", fmt.Sprint(stolen.GetBatch()-1))
 }

@@ -103,6 +103,33 @@ func TestRollingUpgrade(t *testing.T) {
 		t.Skip("TestRollingUpgradeFromTheRelease runs the same page")
 	}
 	next := nextBuild(t)
+	t.Run("rules", func(t *testing.T) { upgradeUnderLoad(t, next) })
+	t.Run("exchange", func(t *testing.T) { upgradeAnExchange(t, next) })
+}
+
+// upgradeAnExchange upgrades production's layout: the replicas, and then the prover and the watcher. The new program must
+// wait there for 30 days, so only the minimum version is activated.
+func upgradeAnExchange(t *testing.T, next string) {
+	t.Helper()
+	page := rollingPage(t)
+	before, handOver, healthy, use, after := page[0], page[1], page[2], page[3], page[4]
+	x := openExchange(rehearse(t, options{}))
+	leader := x.awaitLeader()
+	x.runBlock(adapted(leader, before))
+	x.restartEach(x, leader, handOver, healthy, next)
+	x.install(next)
+	program := fmt.Sprint("--program ", nextProgram)
+	x.runBlock([]string{"holdfast contract verifier --schedule --proofs development --key-file keys/owner " + program + onL1})
+	if out, err := x.runLine("holdfast cluster upgrade activate " + program); err == nil || !strings.Contains(out, "the contract verifies version") {
+		t.Errorf("a program whose delay has not passed: %v\n%s", err, out)
+	}
+	x.runBlock(adapted(leader, slices.Delete(use, 1, 2), " --program 2", ""))
+	x.concludeUpgrade(x, binary(t), adapted(leader, after))
+}
+
+// upgradeUnderLoad has the fees that the next program treats differently.
+func upgradeUnderLoad(t *testing.T, next string) {
+	t.Helper()
 	page := rollingPage(t)
 	before, handOver, healthy, use, after := page[0], page[1], page[2], page[3], page[4]
 	c, l := underLoad(t, options{guarded: true})

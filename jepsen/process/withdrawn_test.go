@@ -12,9 +12,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract/testdata"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/develop"
 )
@@ -26,7 +28,7 @@ func TestWithdrawnVerifier(t *testing.T) {
 	page := runbook(t, "withdrawn-verifier.md", 3)
 	look, schedule, retire := page[0], page[1], page[2]
 	chain := startL1(t, blockInterval)
-	contract, adapter, freeze := deployBehindGateway(t, chain)
+	contract, adapter, freeze := deployBehindGateway(t, chain, false)
 	c := newCluster(t, options{chain: chain, init: []string{"--proofs", "development", "--contract", contract}})
 	c.key("owner", 2)
 	leader := c.awaitLeader()
@@ -63,8 +65,30 @@ func TestWithdrawnVerifier(t *testing.T) {
 	}
 }
 
-// deployBehindGateway deploys contract 2 with one adapter, which takes development proofs through a gateway.
-func deployBehindGateway(t *testing.T, chain *embedded.Chain) (contract, adapter string, freeze func()) {
+// In production a spare adapter takes over at once, and the operator only retires the other one.
+func TestWithdrawnVerifierOfAnExchange(t *testing.T) {
+	skipWithoutRunbooks(t)
+	if release != "" {
+		t.Skip("no release had this layout")
+	}
+	page, chain := runbook(t, "withdrawn-verifier.md", 3), startL1(t, blockInterval)
+	look, retire := page[0], page[2]
+	contract, adapter, freeze := deployBehindGateway(t, chain, true)
+	x := openExchange(rehearse(t, options{chain: chain, contract: contract}))
+
+	freeze()
+	if out, _ := x.runLine(look[0]); !strings.Contains(out, "RouteIsFrozen") || !strings.Contains(out, adapter) {
+		t.Errorf("doctor:\n%s", out)
+	}
+	x.expectOutput(look[1], adapter)
+	x.operate("batch synchronize --until proven --wait 5m") // by the spare
+	x.runBlock(adapted(x.awaitLeader(), retire[:2], "ADAPTER", adapter))
+	x.conclude()
+}
+
+// deployBehindGateway deploys contract 2 with an adapter that takes development proofs through a gateway. For production it
+// has the terms that init demands, among them a spare adapter.
+func deployBehindGateway(t *testing.T, chain *embedded.Chain, production bool) (contract, adapter string, freeze func()) {
 	t.Helper()
 	ctx := t.Context()
 	l1, err := layer1.NewClient(layer1.ClientConfig{
@@ -84,10 +108,18 @@ func deployBehindGateway(t *testing.T, chain *embedded.Chain) (contract, adapter
 	must(t, err)
 	routed, err := layer1.DeployVerifier(ctx, l1, owner, versions[0], develop.Program(id), gateway.Contract)
 	must(t, err)
-	d, err := layer1.Deploy(ctx, l1, owner, layer1.DeployParams{
+	params := layer1.DeployParams{
 		Owner: owner.Address(), Guardian: owner.Address(), Submitter: embedded.DevAddress(0), Prover: embedded.DevAddress(1),
 		ProgramVersion: 2, ContractVersion: layer1.ContractVersion2, Verifier: routed.Adapter,
-	})
+	}
+	if production {
+		_, empty, failed := recovery.EmptyBook(fsm.Config{})
+		must(t, failed)
+		params.Guardian, params.Spare = embedded.DevAddress(guardianKey), direct.Adapter
+		params.Rollup, params.GenesisRoot = true, empty.Root
+		params.ProgramDelay, params.ExitDeadline = layer1.DefaultProgramDelay2, layer1.DefaultExitDeadline
+	}
+	d, err := layer1.Deploy(ctx, l1, owner, params)
 	must(t, err)
 	return fmt.Sprintf("%#x", d.Contract), fmt.Sprintf("%#x", routed.Adapter), func() {
 		_, failed := layer1.Transact(ctx, l1, owner, &gateway.Contract, nil, testdata.StopGateway(testdata.RouteIsFrozen()))
