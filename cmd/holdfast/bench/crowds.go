@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/devnet"
@@ -52,6 +54,15 @@ func crowds() []crowd {
 		}},
 		{"depths", 10, func(ctx context.Context, c crowdClient) error {
 			_, err := pb.NewStateServiceClient(c.conn).GetDepth(ctx, &pb.GetDepthRequest{Market: 1, Levels: 1000})
+			return err
+		}},
+		{"replays", 4, func(ctx context.Context, c crowdClient) error {
+			ctx, cancel := context.WithTimeout(ctx, time.Second) // and then from the beginning again
+			defer cancel()
+			err := c.listen(ctx, pb.StreamService_Follow_FullMethodName, &pb.FollowRequest{FromSequence: 1, WithReceipts: true}, 0)
+			if ctx.Err() != nil || status.Code(err) == codes.DeadlineExceeded {
+				return nil
+			}
 			return err
 		}},
 		{"scrapes", 10, func(ctx context.Context, c crowdClient) error {
