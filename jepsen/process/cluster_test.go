@@ -150,8 +150,6 @@ type cluster struct {
 	shellEnv []string
 	// program is options.program.
 	program string
-	// installed is the build that command lines run; empty for the one under test.
-	installed string
 	// recovered says that the history goes on under another lineage than it began with.
 	recovered bool
 }

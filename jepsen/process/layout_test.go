@@ -49,7 +49,7 @@ func (r *rehearsal) startService(line string) {
 // install replaces the program of the command line, of the prover and of the watchers.
 func (r *rehearsal) install(program string) {
 	r.t.Helper()
-	r.installed = program
+	r.runBlock([]string{"export PATH=" + filepath.Dir(program) + ":$PATH"})
 	for i, s := range r.services {
 		must(r.t, s.process.Signal(syscall.SIGTERM))
 		s.process.Wait()

@@ -3,7 +3,6 @@
 package process_test
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -140,7 +139,7 @@ func (c *cluster) runLine(line string) (string, error) {
 // replaces that of contextFor.
 func (c *cluster) shell(script string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(c.t.Context(), "bash", append([]string{"-e", "-c", script}, args...)...)
-	path := filepath.Dir(cmp.Or(c.installed, binary(c.t))) + string(filepath.ListSeparator) + os.Getenv("PATH")
+	path := filepath.Dir(binary(c.t)) + string(filepath.ListSeparator) + os.Getenv("PATH")
 	cmd.Dir, cmd.Env = c.dir, append(environment("PATH="+path, "HOLDFAST_CONTEXT="+c.contextFor(script)), c.shellEnv...)
 	return cmd
 }

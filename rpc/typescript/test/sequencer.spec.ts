@@ -10,8 +10,9 @@ import { Sequencer } from '../src/sequencer'
 
 function invalid(field: string) {
   const error = new ConnectError(`${field}: is wrong`, Code.InvalidArgument), bytes = WireType.LengthDelimited
-  const value = new BinaryWriter().tag(1, bytes).fork().tag(1, bytes).string(field).join().finish()
-  error.details = [{ type: 'google.rpc.BadRequest', value }]
+  const info = new BinaryWriter().tag(1, bytes).string('INVALID').finish()
+  const violations = new BinaryWriter().tag(1, bytes).fork().tag(1, bytes).string(field).join().finish()
+  error.details = [{ type: 'google.rpc.ErrorInfo', value: info }, { type: 'google.rpc.BadRequest', value: violations }]
   return error
 }
 
