@@ -216,7 +216,7 @@ func catchUpSender(id string, send func(*pb.CatchUp) error) func(cluster.CatchUp
 		case c.Installing:
 			p.Text = id + " installs a snapshot"
 		default:
-			p.Text = fmt.Sprintf("%s has applied %d of %d", id, c.Applied, c.Target)
+			p.Text = fmt.Sprintf("%s has applied %d of %d", id, c.Applied, max(c.Target, c.Applied))
 		}
 		_ = send(p)
 	}

@@ -119,7 +119,11 @@ func (r *Report) Text(w io.Writer) error {
 		verb = "cannot recover"
 	}
 	line("%s %s: batch %d, root %s", verb, r.Target, r.Batch, r.Root)
-	line("  from          %s, then %d batches of %d bytes", r.From, r.Batches, r.Bytes)
+	if r.DryRun { // a plan counts the checkpoint too
+		line("  from          %s, then %d batches: %d bytes in all", r.From, r.Batches, r.Bytes)
+	} else {
+		line("  from          %s, then %d batches of %d bytes", r.From, r.Batches, r.Bytes)
+	}
 	if r.L1Warning != "" {
 		line("  warning       %s", r.L1Warning)
 	}

@@ -357,8 +357,12 @@ func (r *DrillReport) WriteTable(w io.Writer) {
 	if r.Payouts == nil {
 		times("time to first write", r.TimeToFirstWriteMs)
 		times("time to consistent", r.TimeToConsistentMs)
-		row("acknowledged lost", "%d, of which %d had not reached L1 when all disks were lost",
-			r.AcknowledgedLost, r.LostBeyondL1)
+		if r.LostBeyondL1 == 0 {
+			row("acknowledged lost", "%d", r.AcknowledgedLost)
+		} else {
+			row("acknowledged lost", "%d, of which %d had not reached L1 when all disks were lost",
+				r.AcknowledgedLost, r.LostBeyondL1)
+		}
 		row("anchors doubled", "%d", r.AnchorsDoubled)
 	}
 	for _, p := range r.Payouts {

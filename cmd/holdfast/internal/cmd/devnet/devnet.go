@@ -50,12 +50,13 @@ It deploys the contract, starts the replicas, and runs an order flow through the
 public API until --duration has passed, the flow ends, or you interrupt it. Then it
 waits until every sealed batch is final, audits the run against L1 and the archive,
 and prints a summary. At the start it prints commands that deposit, trade, withdraw
-and claim from another shell. With --stay, L1 and replicas run on after the flow until
-you interrupt them: --duration 5s --stay gives books in which only you trade.
+and claim from another shell, unless you bring your own --l1, on which it funds no user.
+With --stay, L1 and replicas run on after the flow until you interrupt them:
+--duration 5s --stay gives books in which only you trade.
 
-The devnet takes the default ports, 8545 for L1 included, unless they are in use. With
---processes a replica that you kill stays down until you restart it. If no majority
-runs at the end, the devnet restarts enough replicas for its audit.
+The devnet takes the default ports, 8545 for L1 included, and free ones if those are in
+use. With --processes a replica that you kill stays down until you restart it. If no
+majority runs at the end, the devnet restarts enough replicas for its audit.
 
 An independent trading core attests every batch before it is anchored. It takes no
 lease, so every client may trade.
