@@ -3,11 +3,13 @@ package simulation
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	rpcclient "github.com/holdfast-rollup/holdfast/rpc/client"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // runWatcher runs a watcher, which rebuilds the state from L1 and DA, and restarts it now and then until the faults end.
@@ -25,8 +27,14 @@ func (s *simulation) runWatcher(ctx, faulty context.Context) (err error) {
 			lasts = 10*time.Second + s.random.upTo(time.Minute)
 		}
 		life, stop := context.WithTimeout(ctx, lasts)
+		misled := s.day.otherChain.Load() != nil
 		if o.RPC, err = s.outside.listen(s.watcherAddr); err == nil {
 			err = node.RunWatcher(life, o)
+		}
+		// A watcher refuses to start on a chain that lacks its contract. Its supervisor tries again.
+		if errors.Is(err, layer1.ErrNoContract) && (misled || s.day.otherChain.Load() != nil) {
+			err = nil
+			time.Sleep(blockTime)
 		}
 		stop()
 	}
