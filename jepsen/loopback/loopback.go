@@ -15,7 +15,9 @@ const (
 	// reservation is how long a port is given to no other caller. It outlasts a test.
 	reservation = 5 * time.Minute
 
-	firstBlock, blocks = 10_000, 160
+	// The blocks end below 17,000. The clusters that were recorded of the releases can only start on their own ports, from
+	// there to 19,000, and their checks run next to other tests.
+	firstBlock, blocks = 10_000, 115
 )
 
 // blockOffsets are the places of ports in a block: those that `holdfast init --base-port` gives to Raft, RPC and HTTP, and one

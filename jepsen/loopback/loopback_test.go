@@ -66,6 +66,9 @@ func TestBlock(t *testing.T) {
 				if other, taken := owner[base+offset+i]; taken {
 					t.Errorf("port %d is in the blocks %d and %d", base+offset+i, other, base)
 				}
+				if base+offset+i >= 17_000 {
+					t.Fatalf("block %d reaches the ports of the recorded releases", base)
+				}
 				owner[base+offset+i] = base
 			}
 		}

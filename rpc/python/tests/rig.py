@@ -76,7 +76,7 @@ def start_devnet(directory: Path) -> Iterator[Devnet]:
 
 def free_base_port() -> int:
     while True:
-        base = random.randrange(12_000, 30_000)  # below the ports of outgoing connections
+        base = random.randrange(19_000, 30_000)  # above the releases' fixed ports, below those of outgoing connections
         with contextlib.suppress(OSError), contextlib.ExitStack() as sockets:
             for port in (base + kind + node for kind in (0, 100, 200) for node in (1, 2, 3)):
                 sockets.enter_context(socket.create_server(("127.0.0.1", port)))
