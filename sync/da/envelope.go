@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"sync"
 
 	"github.com/klauspost/compress/zstd"
 
@@ -114,18 +115,22 @@ func Pack(codec Codec, payload []byte) (Envelope, error) {
 	return Envelope{Codec: codec, Size: uint32(len(payload)), Data: data}, nil
 }
 
-func enzstd(payload []byte) ([]byte, error) {
-	enc, err := zstd.NewWriter(nil,
-		zstd.WithEncoderLevel(zstd.SpeedBestCompression), zstd.WithEncoderConcurrency(1),
-		zstd.WithSingleSegment(true), zstd.WithEncoderCRC(false), zstd.WithZeroFrames(true))
-	if err != nil {
-		return nil, fmt.Errorf("da: zstd encoder: %w", err)
+// zstdEncoders holds idle encoders. Each has some 40 MB of tables, and clearing those takes longer than packing a small
+// payload.
+var zstdEncoders sync.Pool
+
+func enzstd(payload []byte) (_ []byte, err error) {
+	enc, ok := zstdEncoders.Get().(*zstd.Encoder)
+	if !ok {
+		enc, err = zstd.NewWriter(nil,
+			zstd.WithEncoderLevel(zstd.SpeedBestCompression), zstd.WithEncoderConcurrency(1),
+			zstd.WithSingleSegment(true), zstd.WithEncoderCRC(false), zstd.WithZeroFrames(true))
+		if err != nil {
+			return nil, fmt.Errorf("da: zstd encoder: %w", err)
+		}
 	}
-	data := enc.EncodeAll(payload, nil)
-	if err := enc.Close(); err != nil {
-		return nil, fmt.Errorf("da: zstd encoder: %w", err)
-	}
-	return data, nil
+	defer zstdEncoders.Put(enc)
+	return enc.EncodeAll(payload, nil), nil
 }
 
 // Unpack returns the payload of e, at most limit bytes. The caller must compare the payload with its commitment. With CodecRaw,

@@ -21,6 +21,7 @@ var seedEdits = []edit{
 	{"runtime/proc.go", "func procresize(", "", "if simSeed != 0 { nprocs, sched.customGOMAXPROCS = 1, true };"},
 	{"runtime/debug.go", "func GOMAXPROCS(", "", "if simSeed != 0 { return 1 };"},
 	{"runtime/debug.go", "func NumCPU(", "", "if simSeed != 0 { return 1 };"},
+	{"runtime/stack.go", "func gcComputeStartingStackSize(", "", "if simSeed != 0 { return };"}, // simBoot has set it
 	{"os/exec.go", "func Getpid(", "", "if runtime.Simulated() { return 1 << 30 };"}, // no real process has that id
 }
 
