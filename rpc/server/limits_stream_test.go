@@ -14,9 +14,9 @@ import (
 const streamHead = `
 ## Following the history
 
-A reader of Follow may be any number of batches behind, because the replica buffers nothing for it. For each reader the
-replica holds only one decoded batch and the next payload. If the reader asks for receipts, or for the snapshot of an
-older batch, the replica also holds a copy of the state. The first such reader is admitted whatever the state's size.
+A reader of Follow may be any number of batches behind, because the replica holds only one decoded batch and the next
+payload for it. A reader that asks for receipts, or for an older batch's snapshot, also needs a copy of the state. The
+first such reader is admitted however large the state is.
 
 One identity may take half of each limit of readers. Identities with the role sequencer have a separate allowance of the
 same size, so that other readers cannot keep a trading core out.

@@ -621,9 +621,9 @@ func writeRows(page *strings.Builder, rows []limitRow) {
 
 const pageHead = `# Limits of the API
 
-This page lists the limits that a client can meet. Ordinary clients stay below all of them. Beyond a limit, the replica
-answers quickly and keeps serving. The last column has its answer: an error with a [reason](../integrate/api.md#errors),
-the status of a receipt, or *closed* if the replica ends the connection to free its memory.
+This page lists the limits that a client can reach. Ordinary clients stay below all of them. Beyond a limit, the replica
+answers quickly and keeps serving. The last column has its answer: an error's [reason](../integrate/api.md#errors), a
+receipt's status, or *closed* if the replica ends the connection to free memory.
 
 A test tries each row, and generates this page: ` + "`go test ./rpc/server -run TestLimitsPage -write`" + `.
 
@@ -633,30 +633,30 @@ A watcher has the same limits, and [some of its own](../users/watcher.md#limits)
 ` + tableHead
 
 const sharesText = `
-One client that leaves its receipts unacknowledged must not stop the others. So when all sessions together have reached
-their limit of unacknowledged receipts, each session may still have 1,024. At three times that limit, each may have only
-one. An owner that holds most of these receipts, in many sessions, gets no further session for a minute.
+A client that does not acknowledge its receipts must not block the others. So the limit on the unacknowledged receipts
+of all sessions is soft: at the limit each session may still have 1,024, and at three times the limit, one. At the
+limit, an owner gets no new session if it has 16 or more that together hold most of the receipts. Receipts of sessions
+that have been idle for a minute do not count against their owner.
 
-When unanswered requests and unread answers exceed their limit of bytes, the replica closes the connection that has held
-the most bytes for the longest time.
+When unanswered requests and unread answers take too many bytes, the replica closes the connection that has held the
+most for the longest time.
 
 An *identity* is the name in a client's TLS certificate. Without TLS, a limit for one identity applies to each host, and
 [CPU time is shared](#cpu-shares) between connections instead of identities.
 
 ## Idempotency keys
 
-If you repeat a SubmitOnce with the same key, the cluster returns the first receipt and does not execute the order again.
-The table says how long the cluster keeps a key after its last use. That time depends only on the caller's own keys: if
-there is no space for a new key, the cluster refuses the new key, and forgets no other key early. Without TLS, all
-callers count as one identity here.
+If you repeat a SubmitOnce with the same key, the cluster returns the first receipt and does not execute the order
+again. The table says how long a key is kept after its last use. Other callers cannot shorten that time: when space runs
+out, the cluster refuses new keys instead of forgetting old ones. Without TLS, all callers count as one identity here.
 
 | keys of one identity | kept for |
 | --- | --- |
 | the newest 32,768, which is half of ` + "`" + `sessions.max_sessions` + "`" + ` | ` + "`" + `sessions.expiry` + "`" + `, a day by default |
 | all others | 5 minutes, or ` + "`" + `sessions.expiry` + "`" + ` if that is shorter |
 
-If the receipts are large, fewer keys are kept for the longer time. Each key, each fill and each reduction counts as one
-entry, and the keys that are kept for the longer time may have 524,288 entries in all.
+The first row also has a limit of 524,288 entries. Each key counts as one entry, and so does each fill and each
+reduction in its receipt. So with large receipts, fewer keys are kept that long.
 
 For example, a key lasts a day if you use 32,768 keys a day, 55 minutes if you use 10 a second, and 5 minutes if you use
 110 a second or more. One identity can sustain 2,600 keys a second, or 1,300 if each order has a fill or a reduction. An
@@ -666,23 +666,23 @@ order without a key takes none of this capacity.
 most two minutes, and then report an unknown outcome. So keep ` + "`sessions.expiry`" + ` well above two minutes.
 
 **Recoveries.** Keys survive failovers, restarts, rollbacks and ` + "`holdfast recover quorum`" + `. A recovery from L1 or from a
-backup keeps only the keys that the newest checkpoint has. To make a retry safe even then, copy the
-[lineage](../concepts/glossary.md#faults-and-recovery) from the position of any earlier answer into the request. A
-recovered cluster has a new lineage, and refuses the request with LINEAGE_CHANGED. The three clients do this for their
-own retries, and then report an unknown outcome.
+backup forgets the keys that are not in the newest checkpoint, so a retry could execute twice. To prevent that, copy the
+[lineage](../concepts/glossary.md#faults-and-recovery) from any earlier answer's position into the request. A recovered
+cluster has a new lineage, so it refuses the request with LINEAGE_CHANGED. The three clients do this when they retry,
+and report that refusal as an unknown outcome.
 
-**Long waits.** A SubmitOnce can wait until its order has reached a [head](../concepts/glossary.md#heads). That wait must
-end before the key is forgotten, so the call answers PENDING, with the receipt, after four fifths of the key's time. Newer
-keys could shorten that time meanwhile. Once they have used three quarters of the space for the longer time, the call
-counts with the shorter time. To wait longer, call Finality.
+**Long waits.** A SubmitOnce can wait until its order has reached a [head](../concepts/glossary.md#heads). So that a
+retry stays safe, the call answers PENDING, with the receipt, after four fifths of the time for which its key is kept.
+If the caller's newer keys fill three quarters of the table's first row, the call assumes the second row's shorter time.
+To wait longer, call Finality.
 
-Finality answers UNKNOWN for a submission if the cluster has forgotten both its key and its finalized batch. In that
-case call Finality again, and name the transition by the ` + "`accepted_sequence`" + ` of your receipt. That number names the same
-transition for as long as the cluster keeps its lineage.
+Finality answers UNKNOWN if the cluster has forgotten both a submission's key and its finalized batch. Then ask again by
+your receipt's ` + "`accepted_sequence`" + `, which names the same transition for as long as the cluster keeps its lineage.
 
 ## CPU shares
 
-Work other than orders waits for its share, and identities take turns. So background load slows only itself.
+Work other than orders gets a limited share of the replica, in which identities take turns. So background load slows
+only itself.
 
 | work | gets |
 | --- | --- |
@@ -698,7 +698,7 @@ Work other than orders waits for its share, and identities take turns. So backgr
 const httpHead = `
 ## Over HTTP
 
-The limits above hold there too. A call that they refuse has the same reason.
+The limits above also apply over HTTP, with the same error reasons.
 
 ` + tableHead
 
