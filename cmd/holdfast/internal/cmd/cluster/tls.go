@@ -181,13 +181,14 @@ func printCredentials(out *output.Printer, dirs []string) error {
 		reports = append(reports, r)
 	}
 	err := out.Print(reports, func(w io.Writer) {
-		output.Row(w, "DIRECTORY", "IDENTITY", "ROLES", "DAYS LEFT", "AUTHORITIES", "")
+		output.Row(w, "DIRECTORY", "IDENTITY", "ROLES", "DAYS LEFT", "AUTHORITIES", "EXPIRES", "SERIAL", "")
 		for _, r := range reports {
 			note := r.Problem
 			if note == "" && r.DaysLeft < doctor.FewDays {
 				note = "expires soon: `holdfast cluster tls rotate`"
 			}
-			output.Row(w, r.Directory, r.Identity, strings.Join(r.Roles, ","), r.DaysLeft, len(r.Authorities), note)
+			output.Row(w, r.Directory, r.Identity, strings.Join(r.Roles, ","), r.DaysLeft, len(r.Authorities),
+				r.NotAfter.Format(time.RFC3339), fmt.Sprintf("%.12s", r.Serial), note)
 		}
 	})
 	if err == nil && len(bad) > 0 {
