@@ -71,8 +71,8 @@ func notChecked(f *File, v *Verdict, led bool) (all []string) {
 		add("following, except for %d rules: run again without --orders", standby)
 	} else {
 		add("%d rejected or invalid steps, which no stream shows: checked mode needs --orders", refused)
-		add("balances and fees, if the core states only the checksum of orders")
 	}
+	add("balances and fees, unless the core's checksums include funds: the kit cannot see whether they do")
 	if !led && v.Difference == nil {
 		add("leading, because the core did not take the lease when it was free")
 	}

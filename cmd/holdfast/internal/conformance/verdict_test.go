@@ -1,0 +1,17 @@
+package conformance
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// Claims may leave out the checksum of funds, as attestations may.
+func TestVerdictsOfBothFormsSayWhatFundsDependOn(t *testing.T) {
+	for _, matched := range []bool{false, true} {
+		got := fmt.Sprint(notChecked(&File{}, &Verdict{Matched: matched}, true))
+		if !strings.Contains(got, "balances and fees") {
+			t.Errorf("matched %v: %s", matched, got)
+		}
+	}
+}
