@@ -42,11 +42,8 @@ func Table(w io.Writer, r *Report) {
 			s.GetSessions(), output.YesNo(s.GetReady()),
 			output.OrDash(s.GetVersion()))
 	}
+	haltRows(w, r)
 	for _, rs := range r.Replicas {
-		for _, h := range rs.Reply.GetHalts() {
-			output.Row(w)
-			output.Row(w, rs.Reply.GetId()+": "+h)
-		}
 		for _, d := range rs.Reply.GetFailing() {
 			output.Row(w)
 			output.Row(w,
@@ -70,6 +67,24 @@ func Table(w io.Writer, r *Report) {
 	disksTable(w, r)
 	if r.LayersReply != nil {
 		layersTable(w, r.LayersReply)
+	}
+}
+
+// haltRows prints each halt once, after the ids of the replicas that report it.
+func haltRows(w io.Writer, r *Report) {
+	var halts []string
+	ids := map[string][]string{}
+	for _, rs := range r.Replicas {
+		for _, h := range rs.Reply.GetHalts() {
+			if ids[h] == nil {
+				halts = append(halts, h)
+			}
+			ids[h] = append(ids[h], rs.Reply.GetId())
+		}
+	}
+	for _, h := range halts {
+		output.Row(w)
+		output.Row(w, strings.Join(ids[h], ", ")+": "+h)
 	}
 }
 

@@ -1,0 +1,21 @@
+package health
+
+import (
+	"strings"
+	"testing"
+
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+func TestTableShowsEachHaltOnce(t *testing.T) {
+	const old, recent = "anchoring halted: a dispute", "intake halted: moving house"
+	var table strings.Builder
+	Table(&table, &Report{Replicas: []*Replica{
+		{Reply: &pb.StatusResponse{Id: "node1", Halts: []string{old}}},
+		{Error: "connection refused"},
+		{Reply: &pb.StatusResponse{Id: "node3", Halts: []string{recent, old}}},
+	}})
+	if _, halts, _ := strings.Cut(table.String(), "\n\n"); halts != "node1, node3: "+old+"\n\nnode3: "+recent+"\n" {
+		t.Errorf("the halts are shown as:\n%s", halts)
+	}
+}
