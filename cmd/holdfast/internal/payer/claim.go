@@ -127,9 +127,11 @@ func ClaimAll(ctx context.Context, p *Payer) error {
 		}
 		return err
 	})
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	p.notePendingRequests(ctx)
+	switch {
 	case len(payments) == 0 && unproved == nil && waiting == 0:
 		return exitcode.NotFoundf("%s has no unclaimed withdrawal in a sealed batch", output.AddressText(p.Owner))
 	case len(payments) == 0 && unproved == nil:
@@ -139,6 +141,24 @@ func ClaimAll(ctx context.Context, p *Payer) error {
 		p.app.Progress("%d more withdrawals wait for their batches to be verified", waiting)
 	}
 	return errors.Join(unproved, p.explainClaim(p.SendAll(ctx, payments), 0))
+}
+
+// notePendingRequests names the owner's exit requests that no verified batch has served, whose money cannot be claimed
+// yet. It is only a hint, so a failed read leaves it out.
+func (p *Payer) notePendingRequests(ctx context.Context) {
+	if p.Frozen || p.Version == layer1.ContractVersion1 {
+		return
+	}
+	queue, err := p.Queue(ctx)
+	if err != nil {
+		return
+	}
+	for _, e := range queue {
+		if e.IsExit() && e.Address == p.Owner {
+			p.app.Progress("account %d, asset %d: an exit request is still pending on L1; the deadline is %s; "+
+				"`holdfast exit status` shows the next step", e.Account, e.Asset, DeadlineText(p.Reading, e.DeadlineMs))
+		}
+	}
 }
 
 func (p *Payer) claimPayment(c *client.Claim) (Payment, error) {

@@ -128,6 +128,17 @@ func TestExitWithoutAnyBatch(t *testing.T) {
 			t.Errorf("%d requests, want %d: %v", len(got), want, got)
 		}
 	}
+	const pending = "an exit request is still pending"
+	mustRefuse(t, exitcode.NotFound, pending, by(depositor, "claim", "all", "--book", book)...)
+	claimsWithoutHint := func(key int) {
+		t.Helper()
+		var said bytes.Buffer
+		code := run(t.Context(), by(key, "claim", "all", "--book", book), io.Discard, &said)
+		if code != exitcode.NotFound || strings.Contains(said.String(), pending) {
+			t.Errorf("claim all by key %d: status %d: %s", key, code, &said)
+		}
+	}
+	claimsWithoutHint(holder) // the request is somebody else's
 	dir := t.TempDir()
 	rpc, site := startWatcher(t, on("--dir", dir, "--book", book)...)
 	mustRefuse(t, exitcode.Failed, "another process uses",
@@ -154,6 +165,7 @@ func TestExitWithoutAnyBatch(t *testing.T) {
 		t.Errorf("after the request: %v", status)
 	}
 	orders(by(payee, "exit", "freeze"))
+	claimsWithoutHint(depositor) // a frozen contract serves no request
 	eventuallyHolds(t, "the watcher sees the freeze", func() bool {
 		return strings.Contains(pageText(t, site, "/v1/alerts"), "HoldfastContractFrozen") &&
 			strings.Contains(pageText(t, site, "/metrics"), "holdfast_contract_frozen 1")
