@@ -38,7 +38,8 @@ async def test_a_checked_core_trades_through_an_exit(devnet: Devnet, client: Cli
         before = core.sequence
         await on_l1(devnet, "deposit", "1000000", "--asset", "1")
         await until(lambda: core.sequence > before)
-        (credit,) = await rig.history(client, before)
+        await tenure.submit(bid())  # the core sees the deposit first; with this receipt the cluster has it too
+        credit, _ = await rig.history(client, before)
         resting = await tenure.submit(order(credit.transition.deposit.account, pb.SIDE_BID, 1))
         request = asyncio.ensure_future(on_l1(devnet, "exit", "request"))
         while core.orders[resting.order_id][1]:  # until the core has followed the exit's cancel
