@@ -35,6 +35,9 @@ LOST = {
     pb.RECEIPT_STATUS_ACKNOWLEDGED: (StaleState, "the number was used and acknowledged"),
 }
 
+# A submission without its sequence. One that has no claim may be just its encoded transition: building a message for
+# each, only to copy it into the request, would take a seventh of the client's CPU time.
+Queued = pb.Submission | bytes
 Observer = Callable[[pb.Submission, pb.Receipt | Exception], None]
 
 
@@ -57,24 +60,28 @@ class Pipeline:
         self.next = first  # the number of the queue's head
         self.failure: Exception | None = None  # why it takes no more submissions
         self._cluster, self._reference, self._holder = cluster, reference, holder
-        self._queue: deque[tuple[pb.Submission, asyncio.Future[pb.Receipt]]] = deque()
-        self._window = asyncio.Semaphore(max_in_flight)
+        self._queue: deque[Queued] = deque()
+        # One for each submission. A queue of pairs would give the garbage collector one more object for each.
+        self._futures: deque[asyncio.Future[pb.Receipt]] = deque()
+        self._loop = asyncio.get_running_loop()
+        self._max_in_flight = max_in_flight
+        self._waiting = 0  # the calls of put that wait for a place in the window
+        self._turn = asyncio.Lock()  # keeps those calls in order
+        self._shrunk = asyncio.Event()  # wakes the first of them
         self._group_limit = MAX_GROUP
         self._group_size = 0  # of the last attempt
         self._sender: asyncio.Task[None] | None = None
 
-    async def put(self, make: Callable[[], pb.Submission]) -> asyncio.Future[pb.Receipt]:
+    async def put(self, make: Callable[[], Queued]) -> asyncio.Future[pb.Receipt]:
         """Waits for a place in the window. Then it calls make and queues the result, without yielding in between."""
-        await self._window.acquire()
-        try:
-            if self.failure:
-                raise self.failure.with_traceback(None)
-            submission = make()
-        except BaseException:
-            self._window.release()
-            raise
-        receipt: asyncio.Future[pb.Receipt] = asyncio.get_running_loop().create_future()
-        self._queue.append((submission, receipt))
+        if self._waiting or len(self._queue) >= self._max_in_flight:
+            await self._wait_for_place()
+        if self.failure:
+            raise self.failure.with_traceback(None)
+        submission = make()
+        receipt: asyncio.Future[pb.Receipt] = self._loop.create_future()
+        self._queue.append(submission)
+        self._futures.append(receipt)
         if not self._sender or self._sender.done():
             self._sender = asyncio.create_task(self._send_all())
         return receipt
@@ -93,6 +100,17 @@ class Pipeline:
             self._sender.cancel()
         self._fail(UnknownOutcome(f"no replica answered in time for the submissions from {self.next} on"))
 
+    async def _wait_for_place(self) -> None:
+        """A semaphore would do the same, but would also cost CPU time while the window is not full."""
+        self._waiting += 1
+        try:
+            async with self._turn:
+                while len(self._queue) >= self._max_in_flight:
+                    self._shrunk.clear()
+                    await self._shrunk.wait()
+        finally:
+            self._waiting -= 1
+
     async def _send_all(self) -> None:
         self._group_limit = MAX_GROUP
         try:
@@ -109,16 +127,21 @@ class Pipeline:
 
     async def _send_group(self, channel: Channel) -> None:
         request = pb.SubmitRequest(session=self._reference, acknowledged=self.next - 1)
-        for sequence, (submission, _) in enumerate(itertools.islice(self._queue, self._group_limit), self.next):
+        add = request.submissions.add
+        for sequence, queued in enumerate(itertools.islice(self._queue, self._group_limit), self.next):
+            submission = add()
+            if isinstance(queued, bytes):
+                submission.transition.MergeFromString(queued)
+            else:
+                submission.CopyFrom(queued)
             submission.sequence = sequence
-            request.submissions.append(submission)
         self._group_size = len(request.submissions)
         # On the wire, a stream with one request and one response is a unary call.
         submit: UnaryUnaryMultiCallable[pb.SubmitRequest, pb.SubmitResponse] = channel.unary_unary(
             "/holdfast.v1.SequencerService/Submit", pb.SubmitRequest.SerializeToString, pb.SubmitResponse.FromString
         )
-        receipts = (await submit(request)).receipts
-        if [receipt.sequence for receipt in receipts] != [submission.sequence for submission in request.submissions]:
+        receipts = list((await submit(request)).receipts)
+        if [receipt.sequence for receipt in receipts] != list(range(self.next, self.next + self._group_size)):
             raise UnknownOutcome(f"the replica's receipts are not those of the submissions from {self.next} on")
         for receipt in receipts:
             if self._holder and receipt.status == pb.RECEIPT_STATUS_FENCED:
@@ -145,9 +168,10 @@ class Pipeline:
             self._settle(error)
 
     def _settle(self, result: pb.Receipt | Exception) -> None:
-        submission, future = self._queue.popleft()
-        self._window.release()
-        if self._holder:
+        submission, future = self._queue.popleft(), self._futures.popleft()
+        if self._waiting:
+            self._shrunk.set()
+        if self._holder and isinstance(submission, pb.Submission):
             self._holder(submission, result)
         if future.cancelled():
             return

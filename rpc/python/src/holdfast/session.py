@@ -7,7 +7,7 @@ from typing import Self
 from . import v1 as pb
 from .cluster import Cluster
 from .errors import CallError, SessionLost, UnknownOutcome
-from .pipeline import Pipeline
+from .pipeline import Pipeline, Queued
 
 
 def accepted(receipt: pb.Receipt) -> bool:
@@ -54,10 +54,12 @@ class Session:
     async def send(self, transition: pb.Transition) -> asyncio.Future[pb.Receipt]:
         """Queues a transition, and returns the future of its receipt. It waits only while the window is full."""
 
-        def submission() -> pb.Submission:
+        def submission() -> Queued:
             if self._closed:
                 raise SessionLost(f"session {self._id} is closed")
-            return pb.Submission(transition=transition)
+            if isinstance(transition, pb.Transition):
+                return transition.SerializeToString()
+            return pb.Submission(transition=transition)  # takes a dict, and refuses a message of another type
 
         return await self._pipeline.put(submission)
 
