@@ -25,7 +25,10 @@ export function checkCancels(schema: DescMessage, init: unknown) {
     return
   }
   for (const { localName, message } of schema.fields) {
-    if (message) for (const item of [init[localName]].flat()) checkCancels(message, item)
+    if (!message) continue
+    const value = init[localName]
+    if (Array.isArray(value)) for (const item of value) checkCancels(message, item)
+    else checkCancels(message, value)
   }
 }
 

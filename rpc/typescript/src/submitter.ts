@@ -1,15 +1,17 @@
 // Numbers the transitions of a session or a lease, and sends each until its outcome is known. A retry has the same
 // number, so the cluster executes a transition once and answers every repetition with the first receipt.
 import type { MessageInitShape } from '@bufbuild/protobuf'
+import { create } from '@bufbuild/protobuf'
+import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire'
 import { Code, ConnectError, createClient } from '@connectrpc/connect'
 import { createAsyncIterable } from '@connectrpc/connect/protocol'
 import type { Attempt, CallOptions, Cluster } from './cluster.js'
 import {
   messageOf, notExecuted, perhapsApplied, reasonOf, retryable, Reverted, SessionLost, UnknownOutcome,
 } from './errors.js'
-import type { Receipt, Submission } from './gen/index.js'
-import { ReceiptStatus, SequencerService, SubmissionSchema } from './gen/index.js'
-import { frozen } from './transport.js'
+import type { Receipt, SubmitRequest } from './gen/index.js'
+import { ReceiptStatus, SequencerService, SubmissionSchema, SubmitRequestSchema } from './gen/index.js'
+import { encoded, frozen } from './transport.js'
 
 export interface SubmitterOptions extends CallOptions {
   /** The session's name in requests. */
@@ -23,7 +25,8 @@ export interface SubmitterOptions extends CallOptions {
   leaseEnd?: AbortSignal
 }
 
-interface Pending { submission: Submission, resolve: (receipt: Receipt) => void, reject: (error: Error) => void }
+/** `submission` is encoded, and lacks its sequence. */
+interface Pending { submission: Uint8Array, resolve: (receipt: Receipt) => void, reject: (error: Error) => void }
 
 const maxGroup = 2048
 
@@ -55,12 +58,14 @@ export class Submitter {
   /** Whether the session is still this program's, and each of its numbers has a known outcome. */
   get settled(): boolean { return this.doubtful < this.next && !(this.ended instanceof SessionLost) }
 
-  submit(submission: MessageInitShape<typeof SubmissionSchema>): Promise<Receipt> {
+  submit(submission: MessageInitShape<typeof SubmissionSchema> & { sequence?: never }): Promise<Receipt> {
     return new Promise((resolve, reject) => {
       try {
         if (this.ended) throw this.ended
         if (this.full) throw new RangeError(`${this.queue.length} transitions wait for their receipts already`)
-        this.queue.push({ submission: frozen(SubmissionSchema, submission), resolve, reject })
+        // A browser decodes the submission to send it. If that failed only then, the whole queue would fail with it.
+        const checked = this.cluster.duplex ? submission : frozen(SubmissionSchema, submission)
+        this.queue.push({ submission: encoded(SubmissionSchema, checked), resolve, reject })
       } catch (cause) {
         throw notExecuted(cause)
       }
@@ -105,19 +110,19 @@ export class Submitter {
   /** Sends the first transitions of the queue. It succeeds if at least one of them is settled. */
   private sender(count: number): Attempt<void> {
     const session = this.options.reference, acknowledged = this.next - 1n, last = acknowledged + BigInt(count)
-    const submissions = this.queue.slice(0, count)
-      .map(({ submission }, i) => ({ ...submission, sequence: this.next + BigInt(i) }))
+    const first = this.next, request = groupRequest(session, first, this.queue.slice(0, count))
     return async (replica, options) => {
       const service = createClient(SequencerService, replica), receipts: Receipt[] = []
       try {
         if (this.cluster.duplex) {
-          const answers = service.submit(createAsyncIterable([{ session, submissions, acknowledged }]), options)
+          const answers = service.submit(createAsyncIterable([request]), options)
           for await (const answer of answers) receipts.push(...answer.receipts)
         } else {
-          const { receipt } = await service.submitOne({ session, submission: submissions[0], acknowledged }, options)
+          const [submission] = frozen(SubmitRequestSchema, request).submissions
+          const { receipt } = await service.submitOne({ session, submission, acknowledged }, options)
           if (receipt) receipts.push(receipt)
         }
-        if (receipts.length !== count || receipts.some((r, i) => r.sequence !== submissions[i]?.sequence)) {
+        if (receipts.length !== count || receipts.some((r, i) => r.sequence !== first + BigInt(i))) {
           throw new ConnectError('the receipts are not those of the submissions', Code.Internal)
         }
       } catch (error) {
@@ -169,4 +174,20 @@ export class Submitter {
     if (sequence > this.doubtful) return notExecuted(cause)
     return new UnknownOutcome(`the outcome of sequence ${sequence} is unknown: ${messageOf(cause)}`, { cause })
   }
+}
+
+/**
+ * The request for a group that begins at a sequence. The library writes a message's unknown fields as they are, so the
+ * encoded submissions are passed as such. That saves decoding each one, only to encode it again.
+ */
+function groupRequest(session: bigint, first: bigint, group: Pending[]): SubmitRequest {
+  const { submissions, acknowledged } = SubmitRequestSchema.field, writer = new BinaryWriter()
+  const $unknown = group.map(({ submission }, i) => {
+    writer.fork().tag(SubmissionSchema.field.sequence.number, WireType.Varint).uint64(first + BigInt(i))
+    const data = writer.raw(submission).join().finish()
+    return { no: submissions.number, wireType: WireType.LengthDelimited, data }
+  })
+  // As a known field it would precede the submissions, and a replica's fast decoder takes fields only in their order.
+  $unknown.push({ no: acknowledged.number, wireType: WireType.Varint, data: writer.uint64(first - 1n).finish() })
+  return { ...create(SubmitRequestSchema, { session }), $unknown }
 }

@@ -11,17 +11,33 @@ import { submitThenWait } from './once.js'
 import { checkCancels } from './shape.js'
 
 /**
- * A deep copy of a request, so that each try sends the same. It throws for a mistyped cancelAll, and for what cannot be
- * encoded, such as a negative size: the transport would report that like a broken connection.
+ * A request's bytes. It throws for a mistyped cancelAll, and for what cannot be encoded, such as a negative size: the
+ * transport would report that like a broken connection.
  */
-export function frozen<D extends DescMessage>(schema: D, request: MessageInitShape<D>): MessageShape<D> {
+export function encoded<D extends DescMessage>(schema: D, request: MessageInitShape<D>): Uint8Array {
   try {
     checkCancels(schema, request)
-    return fromBinary(schema, toBinary(schema, create(schema, request)))
+    return toBinary(schema, create(schema, request))
   } catch (error) {
-    throw new ConnectError(messageOf(error), Code.InvalidArgument, undefined, undefined, error)
+    throw invalidArgument(error)
   }
 }
+
+/**
+ * A deep copy of a request, so that each try sends the same. It throws as `encoded` does, and for what cannot be
+ * decoded again, such as a Uint16Array in place of bytes.
+ */
+export function frozen<D extends DescMessage>(schema: D, request: MessageInitShape<D>): MessageShape<D> {
+  const bytes = encoded(schema, request)
+  try {
+    return fromBinary(schema, bytes)
+  } catch (error) {
+    throw invalidArgument(error)
+  }
+}
+
+const invalidArgument = (cause: unknown) =>
+  new ConnectError(messageOf(cause), Code.InvalidArgument, undefined, undefined, cause)
 
 const reads = /^(Get|List)|Status$|^(Audit|Config|Finality|ProofQueue|SubmitLatency|Versions)$/
 
