@@ -105,8 +105,9 @@ func (f *Follower) advance(ctx context.Context) (behind bool, err error) {
 		f.log.InfoContext(ctx, "the watcher catches up", "batch", n, "of", last)
 		return true, nil
 	}
-	if !f.current.Swap(true) {
-		f.log.InfoContext(ctx, "the watcher is ready", "batch", n, "committed", last, "verified", f.l1.Verified)
+	if !f.current.Swap(true) { // also if it cannot follow, because users need its state most when something has failed
+		f.log.InfoContext(ctx, "the watcher is ready", "batch", n, "committed", last, "verified", f.l1.Verified,
+			"follows_l1", roots.Finding == cursor.Consistent && data.Finding == cursor.Consistent)
 	}
 	return false, f.collect(ctx)
 }

@@ -244,6 +244,9 @@ func TestFollowerReportsMissingDataAndOutages(t *testing.T) {
 	if _, err := os.Stat(object(dir, 5)); err != nil || !f.Current() {
 		t.Errorf("current %v; the payloads after a missing one are not kept: %v", f.Current(), err)
 	}
+	if log := f.log.String(); !strings.Contains(log, "follows_l1=false") {
+		t.Errorf("a payload is missing, and the log says:\n%s", log)
+	}
 
 	w.chain.SetFault(embedded.FaultRefuse)
 	if _, err := f.Step(t.Context()); err == nil {

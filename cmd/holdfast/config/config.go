@@ -142,7 +142,7 @@ type Intake struct {
 	// SlowRate is how many transitions per second the cluster takes while intake is slowed.
 	SlowRate int `yaml:"slow_rate"`
 	// MaxBacklogBytes is how much memory the batches that are not final may take before transitions are refused; 0 for a
-	// quarter of the smallest member's memory.
+	// quarter of the smallest member's heap limit.
 	MaxBacklogBytes uint64 `yaml:"max_backlog_bytes,omitempty"`
 }
 
