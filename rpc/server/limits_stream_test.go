@@ -14,12 +14,12 @@ import (
 const streamHead = `
 ## Following the history
 
-A reader of Follow may be any number of batches behind, because the replica holds only one decoded batch and the next
-payload for it. A reader that asks for receipts, or for an older batch's snapshot, also needs a copy of the state. The
-first such reader is admitted however large the state is.
+A reader of Follow may be any number of batches behind. For each reader, the replica holds only one decoded batch and
+the next batch's payload. A reader that asks for receipts, or for an older batch's snapshot, also needs a copy of the
+state. One such copy is always allowed, however large the state is.
 
-One identity may take half of each limit of readers. Identities with the role sequencer have a separate allowance of the
-same size, so that other readers cannot keep a trading core out.
+One identity may use half of each reader limit below. Readers with the role sequencer are counted separately for the
+first limit, so that other readers cannot keep a trading core out.
 
 ` + tableHead
 

@@ -622,8 +622,8 @@ func writeRows(page *strings.Builder, rows []limitRow) {
 const pageHead = `# Limits of the API
 
 This page lists the limits that a client can reach. Ordinary clients stay below all of them. Beyond a limit, the replica
-answers quickly and keeps serving. The last column has its answer: an error's [reason](../integrate/api.md#errors), a
-receipt's status, or *closed* if the replica ends the connection to free memory.
+answers quickly and keeps serving. The last column shows what the client gets: an error's
+[reason](../integrate/api.md#errors), a receipt's status, or *closed* if the replica ends the connection to free memory.
 
 A test tries each row, and generates this page: ` + "`go test ./rpc/server -run TestLimitsPage -write`" + `.
 
@@ -634,9 +634,12 @@ A watcher has the same limits, and [some of its own](../users/watcher.md#limits)
 
 const sharesText = `
 A client that does not acknowledge its receipts must not block the others. So the limit on the unacknowledged receipts
-of all sessions is soft: at the limit each session may still have 1,024, and at three times the limit, one. At the
-limit, an owner gets no new session if it has 16 or more that together hold most of the receipts. Receipts of sessions
-that have been idle for a minute do not count against their owner.
+of all sessions is soft. At the limit, each session may still hold 1,024 receipts. At three times the limit, each may
+hold only one receipt.
+
+A session's *owner* is the client that opened it. While the limit on receipts is reached, an owner gets no new session
+if it has 16 or more sessions and holds most of the receipts. Receipts of sessions that have been idle for a minute do
+not count against their owner.
 
 When unanswered requests and unread answers take too many bytes, the replica closes the connection that has held the
 most for the longest time.
@@ -655,29 +658,29 @@ out, the cluster refuses new keys instead of forgetting old ones. Without TLS, a
 | the newest 32,768, which is half of ` + "`" + `sessions.max_sessions` + "`" + ` | ` + "`" + `sessions.expiry` + "`" + `, a day by default |
 | all others | 5 minutes, or ` + "`" + `sessions.expiry` + "`" + ` if that is shorter |
 
-The first row also has a limit of 524,288 entries. Each key counts as one entry, and so does each fill and each
-reduction in its receipt. So with large receipts, fewer keys are kept that long.
+Large receipts leave fewer keys in the table's first row, because that row holds at most 524,288 entries. A key takes
+one entry, plus one for each fill and each *reduction* (a resting order that shrank without a trade) in its receipt.
 
-For example, a key lasts a day if you use 32,768 keys a day, 55 minutes if you use 10 a second, and 5 minutes if you use
-110 a second or more. One identity can sustain 2,600 keys a second, or 1,300 if each order has a fill or a reduction. An
-order without a key takes none of this capacity.
+By default, a key lasts a day if you use 32,768 keys a day. It lasts 55 minutes at 10 keys a second, and 5 minutes at
+110 or more. One identity can sustain 2,600 keys a second, or 1,300 if each order has a fill or a reduction. An order
+without a key takes none of this capacity.
 
 **A key that is sent after it was forgotten executes again.** The Go, TypeScript and Python clients resend a key for at
 most two minutes, and then report an unknown outcome. So keep ` + "`sessions.expiry`" + ` well above two minutes.
 
 **Recoveries.** Keys survive failovers, restarts, rollbacks and ` + "`holdfast recover quorum`" + `. A recovery from L1 or from a
 backup forgets the keys that are not in the newest checkpoint, so a retry could execute twice. To prevent that, copy the
-[lineage](../concepts/glossary.md#faults-and-recovery) from any earlier answer's position into the request. A recovered
-cluster has a new lineage, so it refuses the request with LINEAGE_CHANGED. The three clients do this when they retry,
-and report that refusal as an unknown outcome.
+[lineage](../concepts/glossary.md#faults-and-recovery) into the request. You find it in the position of any earlier
+answer. A recovered cluster has a new lineage, so it refuses the request with LINEAGE_CHANGED. The three clients send
+the lineage when they retry, and report that refusal as an unknown outcome.
 
-**Long waits.** A SubmitOnce can wait until its order has reached a [head](../concepts/glossary.md#heads). So that a
-retry stays safe, the call answers PENDING, with the receipt, after four fifths of the time for which its key is kept.
-If the caller's newer keys fill three quarters of the table's first row, the call assumes the second row's shorter time.
-To wait longer, call Finality.
+**Long waits.** A SubmitOnce can wait until its order has reached a [head](../concepts/glossary.md#heads). A retry is
+safe only while the key is kept, so the call waits for at most four fifths of the key's lifetime. It then answers
+PENDING, with the receipt. The call assumes the table's shorter lifetime once your newer keys have used three quarters
+of the first row's capacity. To wait longer, call Finality.
 
-Finality answers UNKNOWN if the cluster has forgotten both a submission's key and its finalized batch. Then ask again by
-your receipt's ` + "`accepted_sequence`" + `, which names the same transition for as long as the cluster keeps its lineage.
+Finality answers UNKNOWN once the cluster has forgotten the key, and has dropped the order's finalized batch. In that
+case call Finality with your receipt's ` + "`accepted_sequence`" + `, which names the same transition until the lineage changes.
 
 ## CPU shares
 

@@ -21,10 +21,10 @@ import (
 const workHead = `
 ## Work that an order causes
 
-Every batch is executed again in the zkVM, so from minimum version 2 on its *cost* is limited. Each transition costs 1,
-and each record that the batch touches costs 4. As soon as one more order could exceed the limit, the cluster closes the
-batch, even in the middle of a request. Executing a batch therefore takes at most 512 MiB and 5 s of one core
-([figures](figures.md#under-background-load)).
+Every batch is executed again in the zkVM, so the cluster limits a batch's *cost* (from minimum version 2 on). Each
+transition costs 1, and each record that the batch touches costs 4. As soon as one more order could exceed the limit,
+the cluster closes the batch, even in the middle of a request. Executing a batch therefore takes at most 512 MiB and 5 s
+of one CPU core ([figures](figures.md#under-background-load)).
 
 With blobs or call data, a batch is also [closed early enough](../concepts/layers.md#batches-fit-their-provider) to fit
 into one L1 transaction.
@@ -45,9 +45,9 @@ const backlogHead = `
 Until a batch is final, every replica keeps it in memory and in its snapshots. Replicas also keep the batches that a
 rollback removed, until the sequencer acknowledges the rollback. Together these batches are the *backlog*.
 
-The backlog has two limits: its number of batches, and ` + "`intake.max_backlog_bytes`" + `, by default a quarter of the smallest
-member's heap. At either limit, the leader refuses transitions with ` + "`OVERLOADED`" + `. At half of either, an alert fires.
-[Figures](figures.md#while-a-layer-is-away) has the size of a week's backlog.
+The backlog is limited in batches and in bytes. The byte limit is ` + "`intake.max_backlog_bytes`" + `, by default a quarter of
+the smallest member's heap. An alert fires at half of either limit. At the full limit, the leader refuses transitions
+with ` + "`OVERLOADED`" + `. [Figures](figures.md#while-a-layer-is-away) has the size of a week's backlog.
 
 ` + tableHead
 
@@ -97,8 +97,8 @@ func tryRollbacks(t *testing.T, n int) string {
 const namesHead = `
 ## Names
 
-The names below allow only certain characters. In all other text, control characters are escaped in command output,
-logs, JSON, metrics, completions and the console.
+The names below may contain only the listed characters. Other text may contain control characters, which are escaped in
+command output, logs, JSON, metrics, shell completions and the console.
 
 ` + tableHead
 
