@@ -95,12 +95,17 @@ func (a *aged) genesis() command.Genesis {
 	}
 }
 
-func (a *aged) open() *da.Set {
+func (a *aged) bucket() da.Config {
 	name := fmt.Sprintf("%p", a)
 	agedBuckets().Store(name, a)
-	set, err := da.Open(a.tb.Context(), da.Config{Primary: da.ProviderArchive, Codec: da.CodecRange, ArchiveURL: "aged://" + name}, nil, nil)
+	a.tb.Cleanup(func() { agedBuckets().Delete(name) })
+	return da.Config{Primary: da.ProviderArchive, Codec: da.CodecRange, ArchiveURL: "aged://" + name}
+}
+
+func (a *aged) open() *da.Set {
+	set, err := da.Open(a.tb.Context(), a.bucket(), nil, nil)
 	a.check(err)
-	a.tb.Cleanup(func() { a.check(set.Close()); agedBuckets().Delete(name) })
+	a.tb.Cleanup(func() { a.check(set.Close()) })
 	return set
 }
 
@@ -250,24 +255,23 @@ func (a *aged) answer(q quirk.Request) *quirk.Answer {
 	return quirk.Result(string(text))
 }
 
-// cost is what one recovery has taken, and what `verify recoverable` had expected.
+// cost is what one replay has taken, and what `verify recoverable` had expected.
 type cost struct {
 	took, expected        time.Duration
 	bytes, requests, logs float64 // bytes are those allocated
 }
 
-// recover runs `recover l1` without the take-over, whose time is L1's.
-func (a *aged) recover(delay time.Duration) (c cost) {
-	ctx, endpoint := a.tb.Context(), quirk.Before(a.tb, "")
+func (a *aged) dial() *layer1.Client {
+	endpoint := quirk.Before(a.tb, "")
 	endpoint.With(quirk.Instead(a.answer))
 	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{endpoint.URL}, ChainID: 1337, Timeout: time.Minute})
 	a.check(err)
-	defer client.Close()
-	config := recovery.Config{
-		Contract: layer1.NewContract(client, a.genesis().Contract), Client: client, Set: a.open(), Machine: fastConfig(),
-		Directory: filepath.Join(a.tb.TempDir(), "data"), Genesis: a.genesis(),
-		Cluster: storage.SeedConfig{Cluster: "holdfast", LogStore: storage.StoreBoltDB, Peers: []cluster.Peer{{ID: "a", Addr: "127.0.0.1:1"}}},
-	}
+	a.tb.Cleanup(client.Close)
+	return client
+}
+
+// measure runs a replay, which must end at the newest root.
+func (a *aged) measure(delay time.Duration, replay func() (root string)) (c cost) {
 	a.delay = delay
 	a.requests.Store(0)
 	a.logs.Store(0)
@@ -275,18 +279,52 @@ func (a *aged) recover(delay time.Duration) (c cost) {
 	runtime.GC()
 	runtime.ReadMemStats(&before)
 	began := time.Now()
-	plan, err := recovery.PlanL1(ctx, config, recovery.Target{Kind: recovery.ToLatest}, "")
-	a.check(err)
-	report, err := plan.Run(ctx)
-	a.check(err)
+	root := replay()
 	c.took, c.requests, c.logs = time.Since(began), float64(a.requests.Load()), float64(a.logs.Load())
 	runtime.ReadMemStats(&after)
 	c.bytes = float64(after.TotalAlloc - before.TotalAlloc)
-	if report.FromBatch != a.earlier || report.Root != fmt.Sprintf("%x", a.commit(a.earlier+anHour).PostRoot) {
-		a.tb.Fatalf("%+v", report)
+	if want := fmt.Sprintf("%x", a.commit(a.earlier+anHour).PostRoot); root != want {
+		a.tb.Fatalf("the replay ends at root %s, want %s", root, want)
 	}
+	return c
+}
+
+// recover runs `recover l1` without the take-over, whose time is L1's.
+func (a *aged) recover(delay time.Duration) cost {
+	ctx, client := a.tb.Context(), a.dial()
+	config := recovery.Config{
+		Contract: layer1.NewContract(client, a.genesis().Contract), Client: client, Set: a.open(), Machine: fastConfig(),
+		Directory: filepath.Join(a.tb.TempDir(), "data"), Genesis: a.genesis(),
+		Cluster: storage.SeedConfig{Cluster: "holdfast", LogStore: storage.StoreBoltDB, Peers: []cluster.Peer{{ID: "a", Addr: "127.0.0.1:1"}}},
+	}
+	c := a.measure(delay, func() string {
+		plan, err := recovery.PlanL1(ctx, config, recovery.Target{Kind: recovery.ToLatest}, "")
+		a.check(err)
+		report, err := plan.Run(ctx)
+		if a.check(err); report.FromBatch != a.earlier {
+			a.tb.Fatalf("%+v", report)
+		}
+		return report.Root
+	})
 	c.expected = a.probe(config)
 	return c
+}
+
+// watch runs a new watcher, whose archive is a copy of the exchange's, until it is ready.
+func (a *aged) watch(delay time.Duration) cost {
+	ctx, client := a.tb.Context(), a.dial()
+	f, err := recovery.OpenFollower(ctx, recovery.FollowerConfig{
+		Client: client, Contract: layer1.NewContract(client, a.genesis().Contract), DA: a.bucket(), Machine: fastConfig(),
+	})
+	a.check(err)
+	defer func() { a.check(f.Close()) }()
+	return a.measure(delay, func() string {
+		for !f.Current() {
+			_, err = f.Step(ctx)
+			a.check(err)
+		}
+		return fmt.Sprintf("%x", f.Machine().Position().Root)
+	})
 }
 
 // probe returns the estimate of `verify recoverable`.
@@ -305,28 +343,41 @@ func (a *aged) probe(c recovery.Config) time.Duration {
 	return start.Expected(transitions, time.Since(began))
 }
 
-// A recovery from a checkpoint asks for as much after three million batches as after thirty thousand.
-func TestRecoveryDoesNotReadTheOldHistory(t *testing.T) {
+// replays are the ways to start from a checkpoint.
+func replays() map[string]func(*aged, time.Duration) cost {
+	return map[string]func(*aged, time.Duration) cost{"recovery": (*aged).recover, "watcher": (*aged).watch}
+}
+
+// A replay from a checkpoint asks for as much after three million batches as after thirty thousand.
+func TestReplaysDoNotReadTheOldHistory(t *testing.T) {
 	t.Parallel()
-	young, old := newAged(t, 30_000, 10, 10).recover(0), newAged(t, 3_000_000, 10, 10).recover(0)
-	if old.requests > 1.5*young.requests || old.logs > 1.5*young.logs || old.logs > 3*anHour {
-		t.Errorf("young %+v, old %+v", young, old)
+	young, old := newAged(t, 30_000, 10, 10), newAged(t, 3_000_000, 10, 10)
+	for name, replay := range replays() {
+		if y, o := replay(young, 0), replay(old, 0); o.requests > 1.5*y.requests || o.logs > 1.5*y.logs || o.logs > 3*anHour {
+			t.Errorf("%s: young %+v, old %+v", name, y, o)
+		}
 	}
 }
 
-// BenchmarkAge recovers an hour of batches of 20,000 submissions by 100,000 accounts.
+// BenchmarkAge replays an hour of batches of 20,000 submissions by 100,000 accounts.
 //
 //	go test ./sync/recovery -run '^$' -bench Age -benchtime 1x
 func BenchmarkAge(b *testing.B) {
 	young, old := newAged(b, 30_000, 100_000, 20_000), newAged(b, 3_000_000, 100_000, 20_000)
-	for b.Loop() {
-		y, o, distant := young.recover(0), old.recover(0), old.recover(50*time.Millisecond)
-		b.ReportMetric(o.took.Seconds(), "s")
-		b.ReportMetric(o.took.Seconds()/y.took.Seconds(), "time/young")
-		b.ReportMetric(o.bytes/y.bytes, "memory/young")
-		b.ReportMetric(o.requests/y.requests, "requests/young")
-		b.ReportMetric(o.took.Seconds()/distant.took.Seconds(), "distant-speed")
-		b.ReportMetric(o.expected.Seconds()/o.took.Seconds(), "expected/took")
-		b.ReportMetric(distant.expected.Seconds()/distant.took.Seconds(), "distant-expected/took")
+	for name, replay := range replays() {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				y, o, distant := replay(young, 0), replay(old, 0), replay(old, 50*time.Millisecond)
+				b.ReportMetric(o.took.Seconds(), "s")
+				b.ReportMetric(o.took.Seconds()/y.took.Seconds(), "time/young")
+				b.ReportMetric(o.bytes/y.bytes, "memory/young")
+				b.ReportMetric(o.requests/y.requests, "requests/young")
+				b.ReportMetric(o.took.Seconds()/distant.took.Seconds(), "distant-speed")
+				if o.expected > 0 {
+					b.ReportMetric(o.expected.Seconds()/o.took.Seconds(), "expected/took")
+					b.ReportMetric(distant.expected.Seconds()/distant.took.Seconds(), "distant-expected/took")
+				}
+			}
+		})
 	}
 }
