@@ -14,12 +14,12 @@ import (
 const streamHead = `
 ## Following the history
 
-A reader of Follow may be any number of batches behind. For each reader, the replica holds only one decoded batch and
-the next batch's payload. A reader that asks for receipts, or for an older batch's snapshot, also needs a copy of the
-state. One such copy is always allowed, however large the state is.
+The call Follow streams the history, batch by batch. Its reader may be any number of batches behind. For each reader,
+the replica holds only one decoded batch and the next batch's payload. A reader that asks for receipts, or for an older
+batch's snapshot, also needs a copy of the state. One such copy is always allowed, however large the state is.
 
-One identity may use half of each reader limit below. Readers with the role sequencer are counted separately for the
-first limit, so that other readers cannot keep a trading core out.
+One identity may use half of each reader limit below. The first limit counts readers with the role ` + "`sequencer`" + `
+separately, so that other readers cannot lock out the exchange's matching engine.
 
 ` + tableHead
 

@@ -623,69 +623,74 @@ const pageHead = `# Limits of the API
 
 This page lists the limits that a client can reach. Ordinary clients stay below all of them. Beyond a limit, the replica
 answers quickly and keeps serving. The last column shows what the client gets: an error's
-[reason](../integrate/api.md#errors), a receipt's status, or *closed* if the replica ends the connection to free memory.
+[reason](../integrate/api.md#errors), the status in a *receipt* (the result of a submitted order), or *closed* if the
+replica ends the connection to free memory.
 
 A test tries each row, and generates this page: ` + "`go test ./rpc/server -run TestLimitsPage -write`" + `.
 
-[Figures](figures.md#under-background-load) has the latency and memory of replicas under misbehaving clients.
-A watcher has the same limits, and [some of its own](../users/watcher.md#limits).
+[Figures](figures.md#under-background-load) has the latency and memory of replicas under misbehaving clients. A
+*watcher*, an outsider's process that checks the exchange, has the same limits, and
+[some of its own](../users/watcher.md#limits).
 
 ` + tableHead
 
 const sharesText = `
-A client that does not acknowledge its receipts must not block the others. So the limit on the unacknowledged receipts
-of all sessions is soft. At the limit, each session may still hold 1,024 receipts. At three times the limit, each may
-hold only one receipt.
+A client submits orders in a *session*, which holds each receipt until the client acknowledges it. The limit on the
+receipts of all sessions is soft, so that one client cannot block the others. At the limit, each session may still hold
+1,024 receipts. At three times the limit, each may hold only one.
 
-A session's *owner* is the client that opened it. While the limit on receipts is reached, an owner gets no new session
-if it has 16 or more sessions and holds most of the receipts. Receipts of sessions that have been idle for a minute do
-not count against their owner.
+A session's *owner* is the client that opened it. At that soft limit, an owner that holds most of the receipts cannot
+open another session if it already has 16 or more. Receipts of sessions that have been idle for a minute do not count
+against their owner.
 
-When unanswered requests and unread answers take too many bytes, the replica closes the connection that has held the
-most for the longest time.
+When unanswered requests and unread answers take too many bytes, the replica closes one connection. It picks the one
+that holds the most bytes, weighted by their age.
 
 An *identity* is the name in a client's TLS certificate. Without TLS, a limit for one identity applies to each host, and
 [CPU time is shared](#cpu-shares) between connections instead of identities.
 
 ## Idempotency keys
 
-If you repeat a SubmitOnce with the same key, the cluster returns the first receipt and does not execute the order
-again. The table says how long a key is kept after its last use. Other callers cannot shorten that time: when space runs
-out, the cluster refuses new keys instead of forgetting old ones. Without TLS, all callers count as one identity here.
+The call SubmitOnce submits one order under a key that you choose. If you repeat the key, the cluster returns the first
+receipt and does not execute the order again. The table says how long a key is kept after its last use. Other callers
+cannot shorten that time: when space runs out, the cluster refuses new keys instead of forgetting old ones. Without TLS,
+all callers count as one identity here.
 
 | keys of one identity | kept for |
 | --- | --- |
 | the newest 32,768, which is half of ` + "`" + `sessions.max_sessions` + "`" + ` | ` + "`" + `sessions.expiry` + "`" + `, a day by default |
 | all others | 5 minutes, or ` + "`" + `sessions.expiry` + "`" + ` if that is shorter |
 
-Large receipts leave fewer keys in the table's first row, because that row holds at most 524,288 entries. A key takes
-one entry, plus one for each fill and each *reduction* (a resting order that shrank without a trade) in its receipt.
+Fewer than 32,768 keys get the longer lifetime if their receipts are large, because together they may take at most
+524,288 entries. A key takes one entry, plus one for each fill and each *reduction* (a resting order that shrank without
+a trade) in its receipt.
 
-By default, a key lasts a day if you use 32,768 keys a day. It lasts 55 minutes at 10 keys a second, and 5 minutes at
-110 or more. One identity can sustain 2,600 keys a second, or 1,300 if each order has a fill or a reduction. An order
-without a key takes none of this capacity.
+The faster you use keys, the sooner each is forgotten. By default, a key lasts a day at 32,768 keys a day, 55 minutes at
+10 keys a second, and 5 minutes at 110 or more. One identity can sustain 2,600 keys a second, or 1,300 if each order has
+a fill or a reduction. An order without a key takes none of this capacity.
 
 **A key that is sent after it was forgotten executes again.** The Go, TypeScript and Python clients resend a key for at
 most two minutes, and then report an unknown outcome. So keep ` + "`sessions.expiry`" + ` well above two minutes.
 
 **Recoveries.** Keys survive failovers, restarts, rollbacks and ` + "`holdfast recover quorum`" + `. A recovery from L1 or from a
-backup forgets the keys that are not in the newest checkpoint, so a retry could execute twice. To prevent that, copy the
-[lineage](../concepts/glossary.md#faults-and-recovery) into the request. You find it in the position of any earlier
-answer. A recovered cluster has a new lineage, so it refuses the request with LINEAGE_CHANGED. The three clients send
-the lineage when they retry, and report that refusal as an unknown outcome.
+backup forgets the keys that are not in the newest checkpoint, so a retry could execute twice. To prevent that, put the
+cluster's [lineage](../concepts/glossary.md#faults-and-recovery), the id of its history, into the request. Copy it from
+the ` + "`position`" + ` of an earlier answer. A recovered cluster has a new lineage, so it refuses the request with
+LINEAGE_CHANGED. The three clients send the lineage when they retry, and report that refusal as an unknown outcome.
 
-**Long waits.** A SubmitOnce can wait until its order has reached a [head](../concepts/glossary.md#heads). A retry is
-safe only while the key is kept, so the call waits for at most four fifths of the key's lifetime. It then answers
-PENDING, with the receipt. The call assumes the table's shorter lifetime once your newer keys have used three quarters
-of the first row's capacity. To wait longer, call Finality.
+**Long waits.** A SubmitOnce can wait until its order has reached a given [stage](../concepts/glossary.md#heads), such
+as finality on L1. A retry is safe only while the key is kept, so the call waits for at most four fifths of the key's
+lifetime. It then answers PENDING, with the receipt. Once your newer keys fill three quarters of the table's first row,
+the call assumes the second row's shorter lifetime. To wait longer, use the call Finality, which reports an order's
+stage.
 
-Finality answers UNKNOWN once the cluster has forgotten the key, and has dropped the order's finalized batch. In that
-case call Finality with your receipt's ` + "`accepted_sequence`" + `, which names the same transition until the lineage changes.
+If you ask Finality by key, it answers UNKNOWN once the cluster has dropped both the key and the order's finalized
+batch. Then ask by your receipt's ` + "`accepted_sequence`" + `, which identifies the order until the lineage changes.
 
 ## CPU shares
 
-Work other than orders gets a limited share of the replica, in which identities take turns. So background load slows
-only itself.
+Work other than orders gets a limited share of the replica, so background load slows only itself. Within each share, the
+replica serves identities in turn.
 
 | work | gets |
 | --- | --- |

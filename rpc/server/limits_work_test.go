@@ -22,9 +22,10 @@ const workHead = `
 ## Work that an order causes
 
 Every batch is executed again in the zkVM, so the cluster limits a batch's *cost* (from minimum version 2 on). Each
-transition costs 1, and each record that the batch touches costs 4. As soon as one more order could exceed the limit,
-the cluster closes the batch, even in the middle of a request. Executing a batch therefore takes at most 512 MiB and 5 s
-of one CPU core ([figures](figures.md#under-background-load)).
+*transition* (an order or other input) costs 1. Each *record* of the state that the batch touches, such as a balance,
+costs 4. As soon as one more order could exceed the limit, the cluster closes the batch, even in the middle of a
+request. Executing a batch therefore takes at most 512 MiB and 5 s of one CPU core
+([figures](figures.md#under-background-load)).
 
 With blobs or call data, a batch is also [closed early enough](../concepts/layers.md#batches-fit-their-provider) to fit
 into one L1 transaction.
@@ -42,8 +43,9 @@ func workLimits() []limitRow {
 const backlogHead = `
 ## While a layer is away
 
-Until a batch is final, every replica keeps it in memory and in its snapshots. Replicas also keep the batches that a
-rollback removed, until the sequencer acknowledges the rollback. Together these batches are the *backlog*.
+Until a batch is final, every replica keeps it in memory and in its snapshots. After a rollback to an earlier batch,
+replicas also keep the removed batches, until the client that submits orders acknowledges the rollback. Together these
+batches are the *backlog*.
 
 The backlog is limited in batches and in bytes. The byte limit is ` + "`intake.max_backlog_bytes`" + `, by default a quarter of
 the smallest member's heap. An alert fires at half of either limit. At the full limit, the leader refuses transitions
