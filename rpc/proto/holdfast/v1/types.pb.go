@@ -2996,7 +2996,7 @@ type Receipt struct {
 	Status ReceiptStatus `protobuf:"varint,3,opt,name=status,proto3,enum=holdfast.v1.ReceiptStatus" json:"status,omitempty"`
 	// With EXECUTED and DUPLICATE: 0 when accepted, else the number of the rejection.
 	Code uint32 `protobuf:"varint,4,opt,name=code,proto3" json:"code,omitempty"`
-	// Name of the code, such as "insufficient balance".
+	// Name of the code, such as "insufficient_balance".
 	CodeName string `protobuf:"bytes,5,opt,name=code_name,json=codeName,proto3" json:"code_name,omitempty"`
 	// Id of the order placed, amended or cancelled; for a withdrawal of any kind, its index. For a duplicate client id,
 	// the id of the order that used it first. 0 if there is none.
