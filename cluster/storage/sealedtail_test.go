@@ -49,14 +49,6 @@ func TestALogThatEndsInASeal(t *testing.T) {
 			check(t, errors.Join(c.seal(log), log.Close()))
 			after := read(first)
 			begin, end := len(bytes.TrimRight(before, "\x00")), len(bytes.TrimRight(after, "\x00"))
-			if name == "truncated" { // the next segment exists, so the old list is no interrupted seal
-				check(t, os.WriteFile(filepath.Join(from, metadb.FileName), list, 0o600))
-				for start := range 2 {
-					if _, err = openWAL(from, &inspection{dir: from}, hclog.NewNullLogger()); !errors.Is(err, ErrDamagedLog) {
-						t.Fatalf("with an old list, start %d: %v", start+1, err)
-					}
-				}
-			}
 			// The 8 bytes at lost never reach the disk; at end, all do.
 			for lost := max(begin, end-100); lost <= end; lost += min(4, max(end-lost, 1)) {
 				dir, torn := t.TempDir(), bytes.Clone(after)

@@ -84,23 +84,21 @@ func (l *segmentList) Load(dir string) (state types.PersistentState, err error) 
 // keepUnlisted quarantines the segments that raft-wal would delete, unless a checked list shows that they were
 // compacted: it once had them, and has them no more.
 func (l *segmentList) keepUnlisted(dir string, state types.PersistentState, checked bool) error {
-	filer := segment.NewFiler(dir, walfs.New())
-	files, err := filer.List()
+	files, err := segment.NewFiler(dir, walfs.New()).List()
 	if err != nil {
 		return err
 	}
 	if len(files) > 0 && len(state.Segments) == 0 {
 		return errors.New("it lists none of the segments")
 	}
-	// The log went on after its tail was sealed, so the list has lost a commit. Nothing is moved: without the newer
-	// segments, the next start would see an interrupted seal, and continue without their entries.
-	if !l.in.readOnly && len(files) > 0 && slices.Max(slices.Collect(maps.Keys(files))) >= state.NextSegmentID &&
-		isSealed(filer, state.Segments[len(state.Segments)-1]) {
+	// raft-wal lists a segment before it creates the file, so a file with an unused id shows that the list has lost a
+	// commit. Nothing is moved: the next start would continue without that file's entries, and a recovery needs them.
+	if len(files) > 0 && slices.Max(slices.Collect(maps.Keys(files))) >= state.NextSegmentID {
 		return errors.New("it is older than the segments")
 	}
 	for id, base := range files {
 		listed := slices.ContainsFunc(state.Segments, func(s types.SegmentInfo) bool { return s.ID == id })
-		if listed || checked && id < state.NextSegmentID {
+		if listed || checked {
 			continue
 		}
 		name := segment.FileName(types.SegmentInfo{ID: id, BaseIndex: base})
@@ -120,17 +118,6 @@ func (l *segmentList) keepUnlisted(dir string, state types.PersistentState, chec
 		}
 	}
 	return nil
-}
-
-// isSealed reports whether the file of a listed tail has an index. Opening the log reports a file that cannot be read.
-func isSealed(filer types.SegmentFiler, info types.SegmentInfo) bool {
-	tail, err := filer.RecoverTail(info)
-	if err != nil {
-		return false
-	}
-	defer tail.Close() //nolint:errcheck // nothing was written
-	sealed, _, _ := tail.Sealed()
-	return sealed
 }
 
 // CommitState implements types.MetaStore.
