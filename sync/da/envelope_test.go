@@ -3,6 +3,7 @@ package da_test
 import (
 	"bytes"
 	"errors"
+	"math/rand/v2"
 	"runtime"
 	"testing"
 
@@ -40,6 +41,30 @@ func TestPackUnpackIsTheIdentity(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A lost object is packed again to restore it, and must get the commitment that L1 has. So the bytes must not depend on
+// what an encoder has packed before.
+func TestPackingAgainGivesTheSameBytes(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 8 {
+		payload := make([]byte, 1+random.IntN(200_000))
+		for i := range payload {
+			payload[i] = byte(random.IntN(4)) // so that the payloads have many matches with each other
+		}
+		packed, err := da.Pack(da.CodecZstd, payload)
+		if err != nil {
+			t.Fatal(err)
+		}
+		fresh, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedBestCompression), zstd.WithEncoderConcurrency(1),
+			zstd.WithSingleSegment(true), zstd.WithEncoderCRC(false))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !bytes.Equal(packed.Data, fresh.EncodeAll(payload, nil)) {
+			t.Errorf("a new encoder packs a payload of %d bytes differently", len(payload))
+		}
+	}
 }
 
 // Unpack checks declared sizes before it allocates, so a decompression bomb is an error.
