@@ -6,6 +6,7 @@ load, and after any failure the recovery is the same: send the queue again from 
 
 import asyncio
 import contextlib
+import functools
 import itertools
 import math
 from collections import deque
@@ -63,7 +64,6 @@ class Pipeline:
         self._queue: deque[Queued] = deque()
         # One for each submission. A queue of pairs would give the garbage collector one more object for each.
         self._futures: deque[asyncio.Future[pb.Receipt]] = deque()
-        self._loop = asyncio.get_running_loop()
         self._max_in_flight = max_in_flight
         self._waiting = 0  # the calls of put that wait for a place in the window
         self._turn = asyncio.Lock()  # keeps those calls in order
@@ -99,6 +99,11 @@ class Pipeline:
         if self._sender:
             self._sender.cancel()
         self._fail(UnknownOutcome(f"no replica answered in time for the submissions from {self.next} on"))
+
+    @functools.cached_property
+    def _loop(self) -> asyncio.AbstractEventLoop:
+        """Found at its first use, because a session may be constructed outside the loop."""
+        return asyncio.get_running_loop()
 
     async def _wait_for_place(self) -> None:
         """A semaphore would do the same, but would also cost CPU time while the window is not full."""
