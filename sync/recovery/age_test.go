@@ -289,14 +289,18 @@ func (a *aged) measure(delay time.Duration, replay func() (root string)) (c cost
 	return c
 }
 
-// recover runs `recover l1` without the take-over, whose time is L1's.
-func (a *aged) recover(delay time.Duration) cost {
-	ctx, client := a.tb.Context(), a.dial()
-	config := recovery.Config{
+func (a *aged) config() recovery.Config {
+	client := a.dial()
+	return recovery.Config{
 		Contract: layer1.NewContract(client, a.genesis().Contract), Client: client, Set: a.open(), Machine: fastConfig(),
 		Directory: filepath.Join(a.tb.TempDir(), "data"), Genesis: a.genesis(),
 		Cluster: storage.SeedConfig{Cluster: "holdfast", LogStore: storage.StoreBoltDB, Peers: []cluster.Peer{{ID: "a", Addr: "127.0.0.1:1"}}},
 	}
+}
+
+// recover runs `recover l1` without the take-over, whose time is L1's.
+func (a *aged) recover(delay time.Duration) cost {
+	ctx, config := a.tb.Context(), a.config()
 	c := a.measure(delay, func() string {
 		plan, err := recovery.PlanL1(ctx, config, recovery.Target{Kind: recovery.ToLatest}, "")
 		a.check(err)
@@ -308,6 +312,26 @@ func (a *aged) recover(delay time.Duration) cost {
 	})
 	c.expected = a.probe(config)
 	return c
+}
+
+// restore runs `backup restore`, from a backup of the checkpoint in a directory, without the take-over.
+func (a *aged) restore() cost {
+	ctx, config := a.tb.Context(), a.config()
+	store, err := da.OpenArchive(ctx, "file://"+a.tb.TempDir(), da.ArchiveOptions{})
+	a.check(err)
+	defer func() { a.check(store.Close()) }()
+	list, err := recovery.NewCheckpoints(config.Set.Archive()).List(ctx)
+	a.check(err)
+	backup, _, err := recovery.MakeBackup(ctx, config.Set.Archive(), store, list[0].Manifest, fastConfig(), false)
+	a.check(err)
+	return a.measure(0, func() string {
+		plan, err := recovery.PlanRestore(ctx, config, backup)
+		a.check(err)
+		defer plan.Close()
+		report, err := plan.Run(ctx)
+		a.check(err)
+		return report.Root
+	})
 }
 
 // watch runs a new watcher, whose archive is a copy of the exchange's, until it is ready.
@@ -364,14 +388,23 @@ func TestReplaysDoNotReadTheOldHistory(t *testing.T) {
 //	go test ./sync/recovery -run '^$' -bench Age -benchtime 1x
 func BenchmarkAge(b *testing.B) {
 	young, old := newAged(b, 30_000, 100_000, 20_000), newAged(b, 3_000_000, 100_000, 20_000)
+	compare := func(b *testing.B, y, o cost) {
+		b.Helper()
+		b.ReportMetric(o.took.Seconds(), "s")
+		b.ReportMetric(o.took.Seconds()/y.took.Seconds(), "time/young")
+		b.ReportMetric(o.bytes/y.bytes, "memory/young")
+		b.ReportMetric(o.requests/y.requests, "requests/young")
+	}
+	b.Run("restore", func(b *testing.B) {
+		for b.Loop() {
+			compare(b, young.restore(), old.restore())
+		}
+	})
 	for name, replay := range replays() {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
 				y, o, distant := replay(young, 0), replay(old, 0), replay(old, 50*time.Millisecond)
-				b.ReportMetric(o.took.Seconds(), "s")
-				b.ReportMetric(o.took.Seconds()/y.took.Seconds(), "time/young")
-				b.ReportMetric(o.bytes/y.bytes, "memory/young")
-				b.ReportMetric(o.requests/y.requests, "requests/young")
+				compare(b, y, o)
 				b.ReportMetric(o.took.Seconds()/distant.took.Seconds(), "distant-speed")
 				if o.expected > 0 {
 					b.ReportMetric(o.expected.Seconds()/o.took.Seconds(), "expected/took")
