@@ -22,7 +22,7 @@ var seedEdits = []edit{
 	{"runtime/debug.go", "func GOMAXPROCS(", "", "if simSeed != 0 { return 1 };"},
 	{"runtime/debug.go", "func NumCPU(", "", "if simSeed != 0 { return 1 };"},
 	{"runtime/stack.go", "func gcComputeStartingStackSize(", "", "if simSeed != 0 { return };"}, // simBoot has set it
-	{"os/exec.go", "func Getpid(", "", "if runtime.Simulated() { return 1 << 30 };"}, // no real process has that id
+	{"os/exec.go", "func Getpid(", "", "if runtime.Simulated() { return 1 << 30 };"},            // no real process has that id
 }
 
 // turnEdits let one goroutine run at a time, and mark the points at which its turn may end.
