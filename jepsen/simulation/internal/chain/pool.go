@@ -83,6 +83,16 @@ func outbids(fee, old *big.Int) bool {
 	return fee.Cmp(old) > 0 && fee.Cmp(least.Div(least, big.NewInt(100))) >= 0
 }
 
+// pendingNonce returns the nonce after an account's transactions in the pool that follow next without a gap.
+func (c *Chain) pendingNonce(from common.Address, next uint64) uint64 {
+	for _, tx := range c.pool {
+		if tx.signed != nil && tx.From == from && tx.Nonce == next {
+			next++
+		}
+	}
+	return next
+}
+
 // Pending returns the transactions in the pool. The caller must not change the slice.
 func (c *Chain) Pending() []*Tx { return c.pool }
 

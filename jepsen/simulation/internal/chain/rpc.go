@@ -223,7 +223,12 @@ func (n node) readState(q Request) (any, error) {
 	case b == nil:
 		return nil, errNoHeader
 	case q.Method == "eth_getTransactionCount":
-		return hexutil.Uint64(b.state.GetNonce(Param[common.Address](q, 0))), nil
+		from := Param[common.Address](q, 0)
+		nonce := b.state.GetNonce(from)
+		if string(q.Params[1]) == `"pending"` {
+			nonce = n.pendingNonce(from, nonce)
+		}
+		return hexutil.Uint64(nonce), nil
 	case q.Method == "eth_getCode":
 		return hexutil.Bytes(b.state.GetCode(Param[common.Address](q, 0))), nil
 	case q.Method == "eth_getBalance":
