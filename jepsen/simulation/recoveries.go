@@ -230,6 +230,10 @@ func (s *simulation) recoverBy(before lostCluster, line string) *recovery.Report
 	for i, r := range s.replicas {
 		if s.start(r, disk.Copied()); i == 0 {
 			s.must(s.checks.inherit(r.current().machine))
+			// Checked before there is a leader, because a sequencer that takes the lease again would hide the loss.
+			if was := before.decisions[onlyLeaseTrades]; was != "" && decisionsOf(r.current().machine)[onlyLeaseTrades] != was {
+				s.checks.fail("a recovery (%s) drops the decision %s", report.Way, onlyLeaseTrades)
+			}
 		}
 	}
 	s.compareDecisions(before, report.Way)
