@@ -13,15 +13,16 @@ import (
 	"github.com/hashicorp/raft-wal/metadb"
 )
 
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 // A process may end after raft-wal has written a segment's index, or any part of it, and before it has listed the next
 // segment. The log then has its entries, and takes further ones.
 func TestALogThatEndsInASeal(t *testing.T) {
-	check := func(t *testing.T, err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	entry := func(i uint64) *raft.Log { return &raft.Log{Index: i, Data: bytes.Repeat([]byte{byte(i)}, 100)} }
 	for name, c := range map[string]struct {
 		seal  func(*raftwal.WAL) error
