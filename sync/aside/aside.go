@@ -18,12 +18,16 @@ var lanes = make(chan struct{}, runtime.GOMAXPROCS(0))
 // Processors returns how many processors the process had at its start. After [MakeRoom], GOMAXPROCS is higher.
 func Processors() int { return cap(lanes) }
 
-// Spare returns how many calls of Run may serve readers at one time: half as many as there are lanes, but one at least.
+// Spare returns how many calls of Run may serve one kind of reader at one time: half as many as there are lanes, but one
+// at least.
 func Spare() int { return max(1, cap(lanes)/2) }
+
+// readerKinds counts the users of [Spare]: reads of sealed states, and replays for the receipts of a stream.
+const readerKinds = 2
 
 // MakeRoom adds a slot for each lane, and for each call of Run that [Spare] allows, to those that the process had at its
 // start. From then on the Go runtime does not follow a limit of processor time that is changed while the process runs.
-func MakeRoom() { runtime.GOMAXPROCS(2*cap(lanes) + Spare()) }
+func MakeRoom() { runtime.GOMAXPROCS(2*cap(lanes) + readerKinds*Spare()) }
 
 // Do is Run for work whose callers do not limit it. It waits while all lanes are taken, so work must not call Do.
 func Do(work func() error) error {

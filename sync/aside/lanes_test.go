@@ -47,8 +47,8 @@ func TestMakeRoom(t *testing.T) {
 	defer runtime.GOMAXPROCS(before)
 	for range 2 {
 		MakeRoom()
-		if got := runtime.GOMAXPROCS(0); got != 2*cap(lanes)+Spare() {
-			t.Errorf("%d places for this process's %d, %d lanes and %d others", got, cap(lanes), cap(lanes), Spare())
+		if got := runtime.GOMAXPROCS(0); got != 2*cap(lanes)+2*Spare() {
+			t.Errorf("%d places for this process's %d, %d lanes and %d others", got, cap(lanes), cap(lanes), 2*Spare())
 		}
 	}
 }
