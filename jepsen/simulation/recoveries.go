@@ -230,9 +230,8 @@ func (s *simulation) recoverBy(before lostCluster, line string) *recovery.Report
 	for i, r := range s.replicas {
 		if s.start(r, disk.Copied()); i == 0 {
 			s.must(s.checks.inherit(r.current().machine))
-			// Checked before there is a leader, because a sequencer that takes the lease again would hide the loss.
-			if was := before.decisions[onlyLeaseTrades]; was != "" && decisionsOf(r.current().machine)[onlyLeaseTrades] != was {
-				s.checks.fail("a recovery (%s) drops the decision %s", report.Way, onlyLeaseTrades)
+			if s.day.settings == "" { // now too, because a sequencer that takes the lease again would hide its loss
+				s.must(before.keptBy(r.current().machine, report.Way))
 			}
 		}
 	}
@@ -260,12 +259,18 @@ func (s *simulation) compareDecisions(before lostCluster, way string) {
 	if s.day.settings != "" && s.newest().Cursor().HaltedFor(cursor.HaltUnknownDecisions) != 0 {
 		s.insist("config apply %s", s.day.settings) // as the halt's remedy says
 	}
-	after := decisionsOf(s.newest())
-	for _, name := range slices.Sorted(maps.Keys(before.decisions)) {
-		if was := before.decisions[name]; after[name] != was {
-			s.checks.fail("a recovery (%s) changes a decision, %s, from %q to %q", way, name, was, after[name])
+	s.must(before.keptBy(s.newest(), way))
+}
+
+// keptBy checks that a recovered machine has the lost cluster's decisions.
+func (lost lostCluster) keptBy(m *fsm.Machine, way string) error {
+	after := decisionsOf(m)
+	for _, name := range slices.Sorted(maps.Keys(lost.decisions)) {
+		if was := lost.decisions[name]; after[name] != was {
+			return fmt.Errorf("a recovery (%s) changes a decision, %s, from %q to %q", way, name, was, after[name])
 		}
 	}
+	return nil
 }
 
 // checkLoss checks that a report counts each lost transition that its basis must know of.
