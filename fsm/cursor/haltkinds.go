@@ -19,7 +19,7 @@ const (
 	HaltFrozen                                 // the contract is frozen
 	HaltThawed                                 // L1 no longer shows the freeze
 	HaltRecoveredWithoutL1                     // nothing confirms that L1 anchors the recovered state
-	HaltHeldBack                               // a recovery brought back batches, from Batch on, that were kept from L1
+	HaltHeldBack                               // batches from Batch on were kept from L1, and a recovery or rollback kept them
 	HaltUnknownDecisions                       // a recovery could not learn the halts, limits and settings
 )
 

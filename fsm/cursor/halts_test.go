@@ -167,6 +167,56 @@ func TestRemediesOfADifferenceFromL1(t *testing.T) {
 	})
 }
 
+// The checker does not compare lineages, so its agreement says nothing about batches that the contract no longer takes.
+func TestRemedyOfAnOlderLineageIgnoresTheVerdict(t *testing.T) {
+	underBothForms(t, func(_ *testing.T, w *world) {
+		w.halt(cursor.Halting{
+			Scope: everything, Kind: cursor.HaltL1Differs,
+			Reason:      cursor.L1Differs.Mark("batches 4 to 5 are of the lineage before this one"),
+			HaltDetails: cursor.HaltDetails{Batch: 4, Obstacle: cursor.ObstacleOlderLineage},
+		})
+		w.at.Index++
+		w.must(verdict(cursor.LocalL1, 3, cursor.Consistent, ""))
+		w.wantRemedy(cursor.HaltL1Differs, "recover reconcile --batch 3")
+	})
+}
+
+func TestRemedyOfAnotherChainFollowsALaterVerdict(t *testing.T) {
+	underBothForms(t, func(_ *testing.T, w *world) {
+		w.halt(cursor.Halting{
+			Scope: cursor.ScopeAnchoring, Kind: cursor.HaltAnotherChain,
+			Reason: cursor.L1Differs.Mark("L1 is another chain"),
+		})
+		w.wantRemedy(cursor.HaltAnotherChain, "recover reconcile")
+		w.at.Index++
+		w.must(verdict(cursor.LocalL1, 3, cursor.Reverted, ""))
+		w.wantRemedy(cursor.HaltAnotherChain, "recover reconcile --batch 2")
+	})
+}
+
+// No remedy repeats a plan that has stopped without naming another way.
+func TestRemediesAfterAStoppedPlan(t *testing.T) {
+	const recoverL1 = "holdfast recover l1 --dir recovered --config cluster/node1/holdfast.yaml"
+	underBothForms(t, func(t *testing.T, w *world) {
+		t.Helper()
+		stop := func(p cursor.Plan) {
+			p.Who, p.To = "operator", 2
+			w.must(cursor.Planned{Plan: p}, cursor.Stepped{Digest: p.Digest(), Step: "stopped", Outcome: cursor.Stopped})
+		}
+		w.must(verdict(cursor.LocalL1, 3, cursor.Foreign, ""))
+		stop(cursor.Plan{Action: cursor.ActionAdopt, Adopts: []cursor.Hash{hash(3)}})
+		if exit := w.c.Causes()[0].Exit; !strings.HasSuffix(exit, "`"+recoverL1+"`") {
+			t.Errorf("after an adoption: %s", exit)
+		}
+		w.dispute()
+		w.halt(cursor.NotRolledBack(3))
+		stop(cursor.Plan{Action: cursor.ActionRollBack})
+		for _, kind := range []cursor.HaltKind{cursor.HaltHeldBack, cursor.HaltCoreDispute} {
+			w.wantRemedy(kind, strings.TrimPrefix(recoverL1, "holdfast "))
+		}
+	})
+}
+
 func TestRecoveryLosesNoHalt(t *testing.T) {
 	underBothForms(t, func(t *testing.T, w *world) {
 		t.Helper()

@@ -43,6 +43,7 @@ var oldReasons = []struct {
 	{"L1 no longer shows the contract as frozen", "", HaltThawed, ""},
 	{"recovered without L1", "", HaltRecoveredWithoutL1, ""},
 	{heldBackReason, "", HaltHeldBack, "from batch "},
+	{notRolledBackReason, "", HaltHeldBack, "from batch "},
 	{unknownDecisionsReason, "", HaltUnknownDecisions, ""},
 	{"", "L1: reorganization ", HaltFinalityReorg, ""},
 	{"", "L1 contract holds ", HaltFinalityReorg, ""},

@@ -9,14 +9,20 @@ import (
 // Below TypedHalts these reasons stand for their kinds, so they never change.
 const (
 	heldBackReason         = "a recovery brought back batches that were reverted, disputed or behind a halt"
+	notRolledBackReason    = "a rollback could not remove the batches"
 	unknownDecisionsReason = "a recovery could not learn the decisions"
 )
 
 // HeldBack returns the halt of a recovered cluster that has batches, from first on, which were kept from L1.
-func HeldBack(first uint64) Halting {
+func HeldBack(first uint64) Halting { return holdBack(heldBackReason, first) }
+
+// NotRolledBack returns the same kind of halt for batches, from first on, that an operator has tried to remove.
+func NotRolledBack(first uint64) Halting { return holdBack(notRolledBackReason, first) }
+
+func holdBack(reason string, first uint64) Halting {
 	return Halting{
 		Scope: bothScopes, Kind: HaltHeldBack, HaltDetails: HaltDetails{Batch: first},
-		Reason: fmt.Sprintf("%s, from batch %d on", heldBackReason, first),
+		Reason: fmt.Sprintf("%s, from batch %d on", reason, first),
 	}
 }
 

@@ -114,7 +114,17 @@ func (f remedyFacts) removal(trusted uint64) []Remedy {
 	if keep < landed {
 		text, revert = text+", first from L1 with the guardian's key", revertFrom(keep+1)
 	}
+	if plan, ok := f.stoppedPlan(ActionRollBack); ok && plan.To == keep {
+		text += "; a rollback has failed, so stop the cluster and recover it, which keeps only what L1 holds"
+		return []Remedy{remedy(text, revert, recoverL1)}
+	}
 	return []Remedy{remedy(text, revert, rollBackTo(keep), f.resume)}
+}
+
+// stoppedPlan returns the newest plan, if it has this action and could not be carried out.
+func (f remedyFacts) stoppedPlan(action Action) (Plan, bool) {
+	r, _ := f.c.Reconciliation()
+	return r.Plan, r.Outcome == Stopped && r.Plan.Action == action
 }
 
 func (f remedyFacts) other() []Remedy {
@@ -168,10 +178,16 @@ func (f remedyFacts) l1Differs() []Remedy {
 		return []Remedy{remedy("it ends with the reconciliation in flight; to see that", reconcile+" --dry-run")}
 	}
 	v, _ := f.c.LastVerdict(LocalL1)
-	if agrees := v.Finding != Unknown && !v.Finding.Stops(); agrees && f.precedes(v.FirstMs, v.FirstIndex) {
+	details := f.l1Details()
+	agrees := v.Finding != Unknown && !v.Finding.Stops() && f.precedes(v.FirstMs, v.FirstIndex)
+	if agrees && details.Obstacle != ObstacleOlderLineage { // the checker does not compare lineages
 		return []Remedy{remedy("L1 agrees with this history again", reconcile)}
 	}
-	return f.l1Details().L1Remedies()
+	remedies := details.L1Remedies()
+	if _, ok := f.stoppedPlan(ActionAdopt); ok && details.Obstacle <= ObstacleConsent {
+		return append(remedies, remedy("if the plan fails again, stop the cluster and recover it", recoverL1))
+	}
+	return remedies
 }
 
 // L1Remedies returns the ways past the obstacle of a difference from L1, the safe choice first.
@@ -208,7 +224,10 @@ func (d HaltDetails) revertOr(other Remedy) []Remedy {
 	return []Remedy{remedy(text, revertFrom(d.Batch), reconcile), other}
 }
 
-func (remedyFacts) anotherChain() []Remedy {
+func (f remedyFacts) anotherChain() []Remedy {
+	if v, _ := f.c.LastVerdict(LocalL1); v.Finding.Stops() && f.precedes(v.FirstMs, v.FirstIndex) {
+		return f.l1Differs() // the chain is back; below TypedHalts, this halt hides the one for the difference
+	}
 	return []Remedy{
 		remedy("correct l1.endpoints and restart the replicas, or restore a development chain's data", reconcile),
 		remedy("if the chain is gone for good, "+newContract, exportBook),

@@ -72,6 +72,13 @@ func (s *simulation) mislead(other *chain.Chain, kind cursor.HaltKind) bool {
 // versionsKept is how many batches it takes until a replica releases every second version of the state.
 const versionsKept = 32
 
+// awaitReleased waits until the replicas have released the version of a batch with an odd number, unless intake halts.
+func (s *simulation) awaitReleased(batch uint64) {
+	await(settleLimit, func() bool {
+		return s.newest().Position().Batch > batch+versionsKept || s.newest().Cursor().Halted(cursor.ScopeIntake)
+	})
+}
+
 // lateReorg has L1 miss slots and then stall, until the replicas have released the state from before the newest
 // deposits. Then a reorg takes those deposits out, and no rollback can follow it. The operator deals with this at once,
 // because it is rare, and the loss of the cluster would end its halt without a remedy.
@@ -91,7 +98,7 @@ func (s *simulation) reorgLate() bool {
 		l.with(l.extend)
 		time.Sleep(3 * blockTime)
 		if depth, before := s.irreversibleCredit(); depth > 0 {
-			await(settleLimit, func() bool { return s.newest().Position().Batch > before+versionsKept })
+			s.awaitReleased(before)
 			l.with(func() { l.reorganize(depth) })
 			return true
 		}

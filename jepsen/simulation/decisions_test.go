@@ -16,6 +16,7 @@ func decisionMutants() []quarry {
 	}
 	production := func(seed uint64) bool { p := planOf(seed); return p.leased && p.limited && p.quorum > 1 }
 	newest := func(seed uint64) bool { return planOf(seed).minVersion == fsm.Version }
+	frugal := func(seed uint64) bool { return planOf(seed).frugal }
 	older := func(seed uint64) bool { return !newest(seed) }
 	m := func(name, finding string, suits func(uint64) bool, what, file, old, replacement string) quarry {
 		edit := mutant{what, "../" + file, map[string]string{old: replacement}}
@@ -30,6 +31,9 @@ func decisionMutants() []quarry {
 		logs,
 		m("restore-undoes-revert", "without a decision", all(plays(guardianReverts), plays(restoreBackup)),
 			"a restore holds no batch back", "sync/recovery/internal/decide/begin.go", `b.Hold != "" {`, "false {"),
+		m("stopped-rollback-resumes", "without a decision", all(frugal, plays(guardianReverts)),
+			"a rollback that fails holds no batch back", "sync/manager/reconcile.go",
+			"if plan.Action == cursor.ActionRollBack {", "if false {"),
 		m("recovery-drops-limit", "the daily limit", all(production, plays(loseCluster)),
 			"a recovery drops the limits", "fsm/cursor/decisions.go", "range d.outflows {", "range d.outflows[:0] {"),
 		m("recovery-drops-guards", "only a lease trades", all(production, plays(loseCluster)),

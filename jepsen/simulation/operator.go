@@ -132,6 +132,9 @@ func guardianReverts(s *simulation) {
 			return nil
 		}
 		first := kept() + 1 + uint64(s.schedule.below(unverified()))
+		if s.frugal && first%2 == 0 { // by then, no rollback can remove exactly these batches
+			defer s.awaitReleased(first - 1)
+		}
 		_, err := s.command("contract revert --from %d"+asGuardian, first)
 		return err
 	})

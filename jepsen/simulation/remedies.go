@@ -3,6 +3,7 @@ package simulation
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -46,6 +47,9 @@ func (s *simulation) awaitHalts() (halts []*pb.ActiveHalt) {
 		s.restartEnded()
 		return s.atLeader(func(p *process) error {
 			if cur := p.machine.Cursor(); len(cur.Halts()) == 0 {
+				if cur.Epoch().Counter == 0 { // a recovered cluster halts once it has read the contract
+					return errors.New("the cluster does not have the contract")
+				}
 				if uint64(len(s.l1.state().committed)) < sealed || cur.Heads().Committed < sealed {
 					return fmt.Errorf("batch %d is not on L1: %s", sealed, s.describe())
 				}

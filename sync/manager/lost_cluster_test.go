@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -103,6 +104,32 @@ func TestARecoveredClusterWaitsForTheContract(t *testing.T) {
 	r.submit(100)
 	r.proveAll()
 	r.awaitFinalAndConsistent()
+}
+
+// The guardian hands the contract over without the last recovered batch, which cannot be sent again. The halts must then
+// stop asking for the take-over, and name the rollback.
+func TestATakeOverBelowTheRecoveredHead(t *testing.T) {
+	t.Parallel()
+	r := newReconcilingRig(t, true)
+	r.submitAndCommit(200)
+	r.submitAndCommit(200)
+	keep := r.heads().Sealed - 1
+	parent := r.sealedHeader(keep)
+	r.loseAllReplicas()
+	r.recoverFromL1(recovery.Target{Kind: recovery.ToLatest}, "", nil)
+	typed := command.Activate{MinVersion: cursor.TypedHalts, ProgramVersion: 1, AtBatch: keep + 2, TimeMs: now()}
+	r.propose(command.TypeActivate, typed.Append(nil))
+	r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
+	r.guardianReverts(keep+1, &parent.Header)
+	c := r.l1Contract()
+	_, err := c.Send(t.Context(), r.signer(guardianKey), c.TakeOverOrder(r.cursor().Epoch().Lineage, keep, parent.Hash))
+	r.check(err)
+	r.eventually("only the rollback as a remedy, for both scopes", func() bool {
+		halts, rollBack := r.cursor().Causes(), fmt.Sprintf("`holdfast recover reconcile --batch %d --reason WHY`", keep)
+		return len(halts) == 2 && halts[0].Exit == rollBack && halts[1].Exit == rollBack
+	})
+	r.mustReconcile(reconcile.Order{To: &keep})
+	r.submitAndCommit(100)
 }
 
 // takeOverAs has the guardian send the take-over that a halt's exit names.

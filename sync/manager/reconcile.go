@@ -85,8 +85,8 @@ func (r *reconciler) enact(ctx context.Context, cur *cursor.Cursor, d reconcile.
 		return true, r.record(ctx, cursor.Planned{Plan: d.Plan})
 	case reconcile.Wait, reconcile.Stop:
 		h := halting(d.Halts, cursor.HaltL1Differs, d.Reason)
-		if h.HaltDetails = d.Details; h.Obstacle != 0 { // the verdict's halt learns of the obstacle too
-			h.Scope |= cur.HaltedFor(cursor.HaltL1Differs)
+		if h.HaltDetails = d.Details; h.Obstacle != 0 {
+			return false, r.haltAtObstacle(ctx, cur, h)
 		}
 		return false, r.halt(ctx, h)
 	case reconcile.Nothing:
@@ -95,6 +95,21 @@ func (r *reconciler) enact(ctx context.Context, cur *cursor.Cursor, d reconcile.
 		}
 	}
 	return false, nil
+}
+
+// haltAtObstacle puts the halt for an obstacle in the place of all that a reconciliation ends. The survey has read this
+// lineage's contract on the followed chain, so the causes of the others are gone, and their remedies would fail.
+func (r *reconciler) haltAtObstacle(ctx context.Context, cur *cursor.Cursor, h cursor.Halting) error {
+	outdated := cur.HaltedFor(cursor.HaltAnotherChain) | cur.HaltedFor(cursor.HaltSuperseded)
+	h.Scope |= cur.HaltedFor(cursor.HaltL1Differs) | outdated
+	version := r.parts.Machine.Status().MinVersion // read first: below TypedHalts, the halt may change nothing
+	if err := r.halt(ctx, h); err != nil || outdated == 0 || version < cursor.TypedHalts {
+		return err
+	}
+	return r.record(ctx, cursor.Resuming{
+		Scope: outdated, Kinds: []cursor.HaltKind{cursor.HaltAnotherChain, cursor.HaltSuperseded},
+		Reason: "the halt for the difference from L1 takes its place", TimeMs: r.parts.Cluster.TimeMs(),
+	})
 }
 
 // resume ends those of the scopes that are halted for a divergence from L1.
@@ -130,12 +145,23 @@ func (r *reconciler) advancePlan(ctx context.Context, cur *cursor.Cursor, plan c
 		return false, nil
 	}
 	if permanent(err) {
-		r.log.ErrorContext(ctx, "reconciliation stopped", slog.Any("error", err))
-		return true, r.record(ctx, cursor.Stepped{
-			Digest: plan.Digest(), Step: "stopped", Outcome: cursor.Stopped, Detail: clip(err.Error(), cursor.MaxText),
-		})
+		return true, r.stop(ctx, plan, err)
 	}
 	return err == nil, err
+}
+
+// stop ends a plan that cannot continue. L1 may agree with the history that a rollback has failed to shorten, which
+// ends the plan's own halts. So the batches that were to go are held back for an operator first.
+func (r *reconciler) stop(ctx context.Context, plan cursor.Plan, cause error) error {
+	r.log.ErrorContext(ctx, "reconciliation stopped", slog.Any("error", cause))
+	if plan.Action == cursor.ActionRollBack {
+		if err := r.halt(ctx, cursor.NotRolledBack(plan.To+1)); err != nil {
+			return err
+		}
+	}
+	return r.record(ctx, cursor.Stepped{
+		Digest: plan.Digest(), Step: "stopped", Outcome: cursor.Stopped, Detail: clip(cause.Error(), cursor.MaxText),
+	})
 }
 
 // permanent says whether a retry cannot fix an error.

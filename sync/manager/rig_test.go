@@ -151,6 +151,7 @@ type rig struct {
 	ownParts   func(id string) (layer1.Signer, *da.Set)
 	searches   atomic.Int64 // for a successor
 	minVersion uint32       // of the genesis, on contract 1
+	frugal     bool         // replicas release the payload of a batch as soon as it is committed
 
 	session  uint64
 	sequence uint64
@@ -290,6 +291,10 @@ func (r *rig) startReplicas() {
 		Attach:  r.attach, OnFatal: r.fatal, Configure: r.tune,
 	}
 	o.Genesis.MinVersion = r.minVersion
+	if r.frugal {
+		o.Genesis.Limits = command.DefaultLimits()
+		o.Genesis.Limits.RecentVersions, o.Genesis.Limits.RetainedBytes = 2, 1
+	}
 	if r.exitDeadline > 0 {
 		o.Genesis.ProgramVersion, o.Genesis.MinVersion = 2, fsm.Version
 	}
