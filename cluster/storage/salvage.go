@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"math/bits"
+	"slices"
 
 	"github.com/hashicorp/raft"
 	raftwal "github.com/hashicorp/raft-wal"
@@ -16,25 +18,37 @@ import (
 // A recovery may have nothing but a damaged directory, so it reads more of it than a replica would trust.
 
 // readSegments reads the segments in a directory into memory, without their list and with a last write that raft-wal
-// would drop. A segment replaces the entries from its first one on, because it was begun when they were deleted.
+// would drop. It reads them in the order of their creation, because a truncation may leave files behind.
 func readSegments(dir string) (raft.LogStore, error) {
-	log := raft.NewInmemStore()
-	err := segment.NewFiler(dir, walfs.New()).DumpLogs(0, 0, func(_ types.SegmentInfo, e types.LogEntry) (bool, error) {
+	log, files := raft.NewInmemStore(), segment.NewFiler(dir, walfs.New())
+	bases, err := files.List()
+	for _, id := range slices.Sorted(maps.Keys(bases)) {
+		err = errors.Join(err, readSegment(files, id, bases[id], log))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w: read the segments: %w", ErrDamagedLog, err)
+	}
+	return log, nil
+}
+
+// readSegment replaces the log's entries from the segment's base on. It does so even if the segment is empty, because
+// it was begun when those entries were deleted.
+func readSegment(files *segment.Filer, id, base uint64, log raft.LogStore) error {
+	first, last, err := rangeOf(log)
+	if err == nil && base <= last {
+		err = log.DeleteRange(max(first, base), last)
+	}
+	if err != nil {
+		return err
+	}
+	return files.DumpSegment(base, id, 0, 0, func(_ types.SegmentInfo, e types.LogEntry) (bool, error) {
 		entry := &raft.Log{}
 		if new(raftwal.BinaryCodec).Decode(e.Data, entry) != nil {
 			entry = &raft.Log{} // it has no checksum, and so counts as damaged
 		}
 		entry.Index = e.Index
-		first, last, err := rangeOf(log)
-		if err == nil && e.Index <= last {
-			err = log.DeleteRange(max(first, e.Index), last)
-		}
-		return true, errors.Join(err, log.StoreLog(entry))
+		return true, log.StoreLog(entry)
 	})
-	if err != nil {
-		return nil, fmt.Errorf("%w: read the segments: %w", ErrDamagedLog, err)
-	}
-	return log, nil
 }
 
 // Salvage is Record, but corrects one flipped bit. A replica never does that, because the checksum is short: it takes

@@ -27,6 +27,7 @@ type segmentList struct {
 	in     *inspection
 	db     *bbolt.DB
 	loaded types.PersistentState
+	nextID uint64 // the NextSegmentID of the newest commit
 }
 
 var segmentListName = filepath.Join(walDir, metadb.FileName)
@@ -67,6 +68,9 @@ func (l *segmentList) Load(dir string) (state types.PersistentState, err error) 
 	}
 	if err == nil {
 		err = l.keepUnlisted(dir, state, found != unchecked)
+	}
+	if err == nil { // a killed process may not have synced the list, and raft-wal now creates and deletes files by it
+		err = l.db.Sync()
 	}
 	if err != nil {
 		return state, fmt.Errorf("%s: %w", segmentListName, err)
@@ -122,10 +126,15 @@ func (l *segmentList) keepUnlisted(dir string, state types.PersistentState, chec
 
 // CommitState implements types.MetaStore.
 func (l *segmentList) CommitState(state types.PersistentState) error {
+	// raft-wal forgets a segment whose file it could not preallocate. The file stays, so its id must remain used.
+	if state.NextSegmentID < l.nextID {
+		return fmt.Errorf("segment %d could not be created", state.NextSegmentID)
+	}
 	raw, err := json.Marshal(state)
 	if err != nil {
 		return err
 	}
+	l.nextID = state.NextSegmentID
 	return l.db.Update(func(tx *bbolt.Tx) error {
 		return tx.Bucket([]byte(metadb.MetaBucket)).Put([]byte(metadb.MetaKey), jsonTrailer.add(raw))
 	})

@@ -150,18 +150,17 @@ func openWAL(dir string, in *inspection, logger hclog.Logger) (*raftwal.WAL, err
 	files := tailMender{SegmentFiler: segment.NewFiler(dir, walfs.New()), dir: dir, list: list}
 	log, err := raftwal.Open(dir, raftwal.WithLogger(logger), raftwal.WithMetaStore(list), raftwal.WithSegmentFiler(files))
 	if errors.Is(err, errListChanged) {
-		if err = list.Close(); err == nil {
-			log, err = openWAL(dir, in, logger)
-		}
-		if err != nil {
+		if err = list.Close(); err != nil {
 			return nil, err
 		}
-		if err = durable.SyncDirectory(dir); err != nil { // raft-wal syncs it only at the first write of this process
-			return nil, errors.Join(err, log.Close())
-		}
+		return openWAL(dir, in, logger)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: open log: %w", ErrDamagedLog, errors.Join(err, list.Close()))
+	}
+	// raft-wal syncs the name of a segment at its first write, and only if the same process has created it.
+	if err = durable.SyncDirectory(dir); err != nil {
+		return nil, errors.Join(err, log.Close())
 	}
 	return log, nil
 }
