@@ -65,7 +65,28 @@ func (c *Cursor) ownRemedies(h HaltRecord) []Remedy {
 	} else if h.Kind.row().disputes && c.removedSince(h) {
 		return []Remedy{remedy(fmt.Sprintf("batch %d has been rolled back", h.Batch), f.resume)}
 	}
-	return h.Kind.row().remedies(f)
+	return c.avoidStoppedPlan(h.Kind.row().remedies(f))
+}
+
+// avoidStoppedPlan offers a recovery where remedies would repeat the newest plan, if that could not be carried out.
+func (c *Cursor) avoidStoppedPlan(remedies []Remedy) []Remedy {
+	last, _ := c.Reconciliation()
+	if last.Outcome != Stopped {
+		return remedies
+	}
+	const recovers = "stop the cluster and recover it, which keeps only what L1 holds"
+	for i, r := range remedies {
+		at := slices.Index(r.Commands, rollBackTo(last.Plan.To))
+		if at >= 0 && last.Plan.Action == ActionRollBack {
+			text := strings.TrimPrefix(r.Text+"; a rollback has failed, so "+recovers, "; ")
+			remedies[i] = remedy(text, append(r.Commands[:at:at], recoverL1)...)
+		}
+		adopts := slices.Equal(r.Commands, []string{acceptForeign}) || slices.Equal(r.Commands, []string{dryRun, reconcile})
+		if adopts && last.Plan.Action == ActionAdopt { // L1 may hold other batches by now
+			return append(remedies, remedy("if the adoption fails again, "+recovers, recoverL1))
+		}
+	}
+	return remedies
 }
 
 // remedyFacts is what the remedies of one halt are derived from.
@@ -82,6 +103,7 @@ const (
 	withReason    = " --reason WHY"
 	withConfig    = " --config cluster/node1/holdfast.yaml"
 	reconcile     = "holdfast recover reconcile"
+	dryRun        = reconcile + " --dry-run"
 	acceptForeign = reconcile + " --accept-foreign" + withReason
 	recoverL1     = "holdfast recover l1 --dir recovered" + withConfig
 	exportBook    = "holdfast market book export --help"
@@ -114,17 +136,7 @@ func (f remedyFacts) removal(trusted uint64) []Remedy {
 	if keep < landed {
 		text, revert = text+", first from L1 with the guardian's key", revertFrom(keep+1)
 	}
-	if plan, ok := f.stoppedPlan(ActionRollBack); ok && plan.To == keep {
-		text += "; a rollback has failed, so stop the cluster and recover it, which keeps only what L1 holds"
-		return []Remedy{remedy(text, revert, recoverL1)}
-	}
 	return []Remedy{remedy(text, revert, rollBackTo(keep), f.resume)}
-}
-
-// stoppedPlan returns the newest plan, if it has this action and could not be carried out.
-func (f remedyFacts) stoppedPlan(action Action) (Plan, bool) {
-	r, _ := f.c.Reconciliation()
-	return r.Plan, r.Outcome == Stopped && r.Plan.Action == action
 }
 
 func (f remedyFacts) other() []Remedy {
@@ -175,7 +187,7 @@ func (f remedyFacts) l1Details() HaltDetails {
 
 func (f remedyFacts) l1Differs() []Remedy {
 	if _, active := f.c.Reconciling(); active {
-		return []Remedy{remedy("it ends with the reconciliation in flight; to see that", reconcile+" --dry-run")}
+		return []Remedy{remedy("it ends with the reconciliation in flight; to see that", dryRun)}
 	}
 	v, _ := f.c.LastVerdict(LocalL1)
 	details := f.l1Details()
@@ -183,11 +195,7 @@ func (f remedyFacts) l1Differs() []Remedy {
 	if agrees && details.Obstacle != ObstacleOlderLineage { // the checker does not compare lineages
 		return []Remedy{remedy("L1 agrees with this history again", reconcile)}
 	}
-	remedies := details.L1Remedies()
-	if _, ok := f.stoppedPlan(ActionAdopt); ok && details.Obstacle <= ObstacleConsent {
-		return append(remedies, remedy("if the plan fails again, stop the cluster and recover it", recoverL1))
-	}
-	return remedies
+	return details.L1Remedies()
 }
 
 // L1Remedies returns the ways past the obstacle of a difference from L1, the safe choice first.
@@ -211,7 +219,7 @@ func (d HaltDetails) L1Remedies() []Remedy {
 		return []Remedy{{Commands: rollBack.Commands}}
 	case ObstacleConsent, obstacleEnd:
 	}
-	return []Remedy{remedy("read the plan, and carry it out", reconcile+" --dry-run", reconcile)}
+	return []Remedy{remedy("read the plan, and carry it out", dryRun, reconcile)}
 }
 
 // revertOr puts the guardian's revert before another remedy, while the contract allows it.

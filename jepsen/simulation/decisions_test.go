@@ -32,7 +32,7 @@ func decisionMutants() []quarry {
 		m("restore-undoes-revert", "without a decision", all(plays(guardianReverts), plays(restoreBackup)),
 			"a restore holds no batch back", "sync/recovery/internal/decide/begin.go", `b.Hold != "" {`, "false {"),
 		m("stopped-rollback-resumes", "without a decision", all(frugal, plays(guardianReverts)),
-			"a rollback that fails holds no batch back", "sync/manager/reconcile.go",
+			"a rollback that fails holds no batch back", "sync/manager/reconcile_plan.go",
 			"if plan.Action == cursor.ActionRollBack {", "if false {"),
 		m("recovery-drops-limit", "the daily limit", all(production, plays(loseCluster)),
 			"a recovery drops the limits", "fsm/cursor/decisions.go", "range d.outflows {", "range d.outflows[:0] {"),

@@ -27,7 +27,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // newReconcilingRig is a rig whose leader acts by the default strategy.
@@ -295,47 +294,6 @@ func TestGuardianRevertsAreNotUndoneByDuties(t *testing.T) {
 		t.Errorf("back to %d: heads %+v", keep, now)
 	}
 	r.submitAndCommit(100)
-}
-
-// The replicas have released the state that an operator wants back. The batches that the operator meant to remove must
-// not reach L1 again, and the halt's remedy removes them in another way.
-func TestARollbackThatStopsHoldsItsBatchesBack(t *testing.T) {
-	t.Parallel()
-	for _, version := range []uint32{cursor.TypedHalts - 1, cursor.TypedHalts} {
-		t.Run(fmt.Sprint("version ", version), func(t *testing.T) {
-			t.Parallel()
-			r := startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: true, frugal: true, minVersion: version})
-			keep := uint64(1)
-			r.eventually("the state after the first batch is released", func() bool {
-				r.submit(1)
-				heads, err := r.leader().manager.Synchronize(t.Context(), manager.HeadSealed, nil)
-				return err == nil && heads.Sealed > keep && !slices.Contains(r.leader().machine.Status().Versions, keep)
-			})
-			r.awaitSettled()
-			r.guardianReverts(keep+1, &r.sealedHeader(keep).Header)
-			r.awaitHalt(command.ScopeAnchoring)
-
-			_, err := r.leader().manager.Reconcile(t.Context(), reconcile.Order{Who: "test", To: &keep}, false, nil)
-			if !errors.Is(err, manager.ErrReconcileStopped) {
-				t.Fatal(err)
-			}
-			r.order(reconcile.Order{}, false) // L1 agrees now, because the cursor has recorded the revert
-			r.followSomeBlocks()
-			halts := r.cursor().Causes()
-			if last := r.onL1(0).State.LastCommitted; last != keep || len(halts) != 2 {
-				t.Fatalf("L1 is at batch %d, halts: %+v", last, halts)
-			}
-			if remedy := r.cursor().Remedies(halts[0])[0]; !strings.HasPrefix(remedy.Commands[0], "holdfast recover l1 ") {
-				t.Errorf("%+v", remedy)
-			}
-
-			r.loseAllReplicas()
-			r.recoverFromL1(recovery.Target{Kind: recovery.ToLatest}, "", r.signer(guardianKey))
-			if cur := r.cursor(); cur.Heads().Sealed != keep || len(cur.Halts()) > 0 {
-				t.Errorf("after the remedy: %+v, halts: %+v", cur.Heads(), cur.Halts())
-			}
-		})
-	}
 }
 
 // The guardian reverts a batch that never counted as committed here, because its payload could not be read back. That batch too

@@ -137,6 +137,7 @@ type rig struct {
 	silence    time.Duration               // Config.ExecutionPatience; 0: the manager's default
 	strategy   consistency.Strategy        // empty: the leader does not reconcile by itself
 	failing    atomic.Pointer[string]      // place at which a duty's steps end; nil for none
+	spared     atomic.Int64                // how many steps pass that place first
 	executor   manager.Executor            // an *zkvm.Executor unless the test says otherwise
 	executors  map[string]manager.Executor // of single replicas instead
 	death      *death                      // of leaders, by place; nil for none
@@ -393,7 +394,7 @@ func (h deafNode) MajorityRoot(batch uint64) (cluster.Root, bool) {
 
 // failpoint ends the steps of every duty at the place that the test names.
 func (r *rig) failpoint(ctx context.Context, place string) error {
-	if at := r.failing.Load(); at != nil && *at == place {
+	if at := r.failing.Load(); at != nil && *at == place && r.spared.Add(-1) < 0 {
 		return errors.New("the test ends this step: " + place)
 	}
 	if r.death != nil {

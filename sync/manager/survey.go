@@ -259,18 +259,23 @@ func (s *survey) trialRun(ctx context.Context, plan cursor.Plan) error {
 	return nil
 }
 
+// keptAtOrBelow returns the newest batch, up to n, whose state the replicas keep.
+func (r *replica) keptAtOrBelow(n uint64) (uint64, error) {
+	versions := r.parts.Machine.Status().Versions
+	above, _ := slices.BinarySearch(versions, n+1)
+	if above == 0 {
+		return 0, fmt.Errorf("batch %d: %w", n, fsm.ErrVersionReleased)
+	}
+	return versions[above-1], nil
+}
+
 // scratchState returns a private state at the end of a batch, and a function that releases it.
 func (r *replica) scratchState(ctx context.Context, to uint64) (*fsm.Replayer, func(), error) {
 	machine := r.parts.Machine
-	versions := machine.Status().Versions
-	at, ok := slices.BinarySearch(versions, to)
-	if !ok {
-		if at == 0 {
-			return nil, nil, fmt.Errorf("batch %d: %w", to, fsm.ErrVersionReleased)
-		}
-		at--
+	from, err := r.keptAtOrBelow(to)
+	if err != nil {
+		return nil, nil, err
 	}
-	from := versions[at]
 	view, err := machine.View(from)
 	if err != nil {
 		return nil, nil, err

@@ -1,0 +1,149 @@
+package manager_test
+
+// However a plan is interrupted, no batch that the guardian has reverted goes to L1 again unless an operator says so.
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/consistency"
+	"github.com/holdfast-rollup/holdfast/sync/manager"
+	"github.com/holdfast-rollup/holdfast/sync/reconcile"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+// wantHaltAbove checks that anchoring comes to a halt, and that L1 gets no batch above last.
+func (r *rig) wantHaltAbove(last uint64) {
+	r.t.Helper()
+	r.eventually("no plan in flight", func() bool { _, running := r.cursor().Reconciling(); return !running })
+	r.followSomeBlocks()
+	r.followSomeBlocks()
+	if now := r.onL1(0).State.LastCommitted; now != last || !r.cursor().Halted(command.ScopeAnchoring) {
+		r.t.Fatalf("L1 is at batch %d, want %d; halts: %+v", now, last, r.cursor().Halts())
+	}
+}
+
+// revertsBeyondReach has the guardian revert all but the first batch, whose state the replicas have released.
+func revertsBeyondReach(t *testing.T, version uint32) *rig {
+	t.Helper()
+	r := startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: true, frugal: true, minVersion: version})
+	r.eventually("the state after the first batch is released", func() bool {
+		r.submit(1)
+		heads, err := r.leader().manager.Synchronize(t.Context(), manager.HeadSealed, nil)
+		return err == nil && heads.Sealed > 1 && !slices.Contains(r.leader().machine.Status().Versions, 1)
+	})
+	r.awaitSettled()
+	r.guardianReverts(2, &r.sealedHeader(1).Header)
+	r.awaitHalt(command.ScopeAnchoring)
+	return r
+}
+
+func (r *rig) failsToRollBack(to uint64) {
+	r.t.Helper()
+	_, err := r.leader().manager.Reconcile(r.t.Context(), reconcile.Order{Who: "test", To: &to}, false, nil)
+	if !errors.Is(err, manager.ErrReconcileStopped) {
+		r.t.Fatal(err)
+	}
+}
+
+func TestARollbackThatStopsHoldsItsBatchesBack(t *testing.T) {
+	t.Parallel()
+	for _, version := range []uint32{cursor.TypedHalts - 1, cursor.TypedHalts} {
+		t.Run(fmt.Sprint("version ", version), func(t *testing.T) {
+			t.Parallel()
+			r := revertsBeyondReach(t, version)
+			r.failsToRollBack(1)
+			r.wantHaltAbove(1)
+			for _, h := range r.cursor().Causes() {
+				if first := r.cursor().Remedies(h)[0]; !strings.HasPrefix(first.Commands[0], "holdfast recover l1 ") {
+					t.Errorf("the first remedy for %s: %+v", h.Kind, first)
+				}
+			}
+			if r.cursor().HaltedFor(cursor.HaltHeldBack) != command.ScopeIntake|command.ScopeAnchoring {
+				t.Errorf("halts: %+v", r.cursor().Halts())
+			}
+
+			r.loseAllReplicas()
+			r.recoverFromL1(recovery.Target{Kind: recovery.ToLatest}, "", r.signer(guardianKey))
+			if cur := r.cursor(); cur.Heads().Sealed != 1 || len(cur.Halts()) > 0 {
+				t.Errorf("after the remedy: %+v, halts: %+v", cur.Heads(), cur.Halts())
+			}
+		})
+	}
+}
+
+// Below TypedHalts the operator's own halt hides every other. The cursor must still know of the revert after the resume.
+func TestAResumeAfterAFailedRollbackUndoesNoRevert(t *testing.T) {
+	t.Parallel()
+	r := revertsBeyondReach(t, cursor.TypedHalts-1)
+	const all = command.ScopeIntake | command.ScopeAnchoring
+	r.propose(command.TypeHalt, command.Halt{Scope: all, Reason: "operator: theft", TimeMs: now()}.Append(nil))
+	r.failsToRollBack(1)
+	r.propose(command.TypeResume, command.Resume{Scope: all, Reason: "done", TimeMs: now()}.Append(nil))
+	r.wantHaltAbove(1)
+	r.mustReconcile(reconcile.Order{Reanchor: true})
+	r.awaitSettled()
+}
+
+// One of two foreign batches is adopted when the guardian reverts both.
+func TestGuardianRevertsAHalfAdoption(t *testing.T) {
+	t.Parallel()
+	r := newReconcilingRig(t, false)
+	r.submitAndCommit(200)
+	n := r.sealUnanchored(100)
+	parent, v := r.sealedHeader(n), r.rival(n)
+	foreign := []*fsm.SealedBatch{v.seal(60), v.seal(60)}
+	r.haltByForeignCommit(foreign...)
+	r.spared.Store(1)
+	_, done := r.adoptsUntil("adopt")
+	r.awaitAdopted(n+1, foreign[0].Hash)
+	r.guardianReverts(n+1, &parent.Header)
+	r.submitter.down.Store(false)
+	if err := <-done; !errors.Is(err, manager.ErrReconcileStopped) {
+		t.Fatal(err)
+	}
+	r.wantHaltAbove(n)
+	r.mustReconcile(reconcile.Order{To: &n})
+}
+
+// The guardian reverts more batches while a plan that answers an earlier revert is stuck.
+func TestAPlanAcceptsNoLaterRevert(t *testing.T) {
+	t.Parallel()
+	for name, order := range map[string]func(last uint64) reconcile.Order{
+		"re-anchor": func(uint64) reconcile.Order { return reconcile.Order{Who: "test", Reanchor: true} },
+		"roll back": func(last uint64) reconcile.Order { return reconcile.Order{Who: "test", To: &last} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newReconcilingRig(t, true)
+			for range 3 {
+				r.submitAndCommit(120)
+			}
+			last := r.heads().Sealed - 1
+			parent := r.sealedHeader(last - 1)
+			r.guardianReverts(last+1, &r.sealedHeader(last).Header)
+			r.awaitHalt(command.ScopeAnchoring)
+			r.failing.Store(new("taken_back" + manager.Unrecorded))
+			leader, done := r.leader(), make(chan error, 1)
+			go func() {
+				_, err := leader.manager.Reconcile(t.Context(), order(last), false, nil)
+				done <- err
+			}()
+			r.eventually("a plan", func() bool { _, running := r.cursor().Reconciling(); return running })
+			r.guardianReverts(last, &parent.Header)
+			r.followSomeBlocks()
+			r.failing.Store(nil)
+			r.check(<-done)
+			r.wantHaltAbove(last - 1)
+
+			r.mustReconcile(reconcile.Order{To: &last}) // which says that it sends that batch again
+			r.awaitSettled()
+		})
+	}
+}
