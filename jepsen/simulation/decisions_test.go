@@ -27,13 +27,14 @@ func decisionMutants() []quarry {
 	logs.also = mutant{file: "../sync/layer1/quorum.go", edits: map[string]string{
 		"\tif q.key == nil {": `if q.key == nil || q.method == "eth_getLogs" {`,
 	}}
+	stopped := m("stopped-rollback-resumes", "without a decision", all(frugal, plays(guardianReverts)),
+		"a rollback that fails forgets the revert, and holds no batch back", "sync/manager/reconcile_plan.go",
+		"r.checkRestorable(plan.To)", "error(nil)")
+	stopped.edits["r.halt(ctx, cursor.NotRolledBack(plan.To+1))"] = "error(nil)"
 	return []quarry{
-		logs,
+		logs, stopped,
 		m("restore-undoes-revert", "without a decision", all(plays(guardianReverts), plays(restoreBackup)),
 			"a restore holds no batch back", "sync/recovery/internal/decide/begin.go", `b.Hold != "" {`, "false {"),
-		m("stopped-rollback-resumes", "without a decision", all(frugal, plays(guardianReverts)),
-			"a rollback that fails holds no batch back", "sync/manager/reconcile_plan.go",
-			"if plan.Action == cursor.ActionRollBack {", "if false {"),
 		m("recovery-drops-limit", "the daily limit", all(production, plays(loseCluster)),
 			"a recovery drops the limits", "fsm/cursor/decisions.go", "range d.outflows {", "range d.outflows[:0] {"),
 		m("recovery-drops-guards", "only a lease trades", all(production, plays(loseCluster)),

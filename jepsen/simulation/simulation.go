@@ -318,8 +318,12 @@ func (s *simulation) finish(ctx context.Context) error {
 }
 
 // onTime checks the log's time, however wrong one replica's clock is.
+// onTime writes first, because the log's time advances only with its entries.
 func (s *simulation) onTime() error {
-	if off := time.Since(time.UnixMilli(s.replicas[0].current().machine.Status().ClockMs)); off.Abs() > clockTolerance {
+	if err := s.atLeader((*process).probeWrite); err != nil {
+		return err
+	}
+	if off := time.Since(time.UnixMilli(s.newest().Status().ClockMs)); off.Abs() > clockTolerance {
 		return fmt.Errorf("the log's time is %v behind", off)
 	}
 	return nil
