@@ -27,7 +27,7 @@ type segmentList struct {
 	in     *inspection
 	db     *bbolt.DB
 	loaded types.PersistentState
-	nextID uint64 // the NextSegmentID of the newest commit
+	tail   types.SegmentInfo // the last segment of the newest commit
 }
 
 var segmentListName = filepath.Join(walDir, metadb.FileName)
@@ -127,15 +127,19 @@ func (l *segmentList) keepUnlisted(dir string, state types.PersistentState, chec
 // CommitState implements types.MetaStore.
 func (l *segmentList) CommitState(state types.PersistentState) error {
 	// raft-wal forgets a segment whose file it could not preallocate. The file stays, so its id must remain used.
-	if state.NextSegmentID < l.nextID {
-		return fmt.Errorf("segment %d could not be created", state.NextSegmentID)
+	var tail types.SegmentInfo
+	if n := len(state.Segments); n > 0 {
+		tail = state.Segments[n-1]
+	}
+	if l.tail.BaseIndex != 0 && tail.ID <= l.tail.ID && segment.FileName(tail) != segment.FileName(l.tail) {
+		return fmt.Errorf("the segment %s could not be created", segment.FileName(l.tail))
 	}
 	raw, err := json.Marshal(state)
 	if err != nil {
 		return err
 	}
-	l.nextID = state.NextSegmentID
 	return l.db.Update(func(tx *bbolt.Tx) error {
+		tx.OnCommit(func() { l.tail = tail })
 		return tx.Bucket([]byte(metadb.MetaBucket)).Put([]byte(metadb.MetaKey), jsonTrailer.add(raw))
 	})
 }

@@ -128,6 +128,19 @@ func TestACompactionAfterAFailedRotation(t *testing.T) {
 	check(t, errors.Join(log.GetLog(12, &raft.Log{}), log.StoreLog(&raft.Log{Index: 13}), log.Close()))
 }
 
+// Nor may a second file get the forgotten segment's id, because raft-wal knows one file for each id.
+func TestATruncationAfterAFailedRotation(t *testing.T) {
+	_, log, files := unluckyLog(t)
+	files.full.Store(true)
+	check(t, log.StoreLog(&raft.Log{Index: 12, Term: 1, Data: make([]byte, 4096)}))
+	failed := log.StoreLog(&raft.Log{Index: 13})
+	files.full.Store(false)
+	if err := log.DeleteRange(12, 12); failed == nil || err == nil {
+		t.Errorf("the rotation: %v; the truncation: %v", failed, err)
+	}
+	check(t, log.Close())
+}
+
 // A truncation has failed to delete a segment. Its entries must not come back, or replace those of a later leader.
 func TestARecoveryIgnoresATruncatedSegment(t *testing.T) {
 	for _, last := range []uint64{7, 12} {

@@ -71,8 +71,12 @@ func (x *dispatcher) step(ctx context.Context) (progress bool, err error) {
 }
 
 // givenUp says whether a batch's second execution differed too. When an operator ends the halt, the batch is executed once more.
+// A halt for a difference from L1 does not count, because its end may need that execution.
 func givenUp(cur *cursor.Cursor, record cursor.Batch) bool {
-	return len(record.Mismatches) > 1 && record.Execution == nil && cur.Halted(command.ScopeAnchoring)
+	return len(record.Mismatches) > 1 && record.Execution == nil &&
+		slices.ContainsFunc(cur.Halts(), func(h cursor.HaltRecord) bool {
+			return h.Scope == command.ScopeAnchoring && h.Cause == cursor.NeedsOperator
+		})
 }
 
 // wait returns when no job is left.

@@ -3,8 +3,12 @@ package manager
 // What must hold here: a batch that L1 holds without an anchor of this cluster is recorded with the transaction that brought it.
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"math"
+	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -62,6 +66,58 @@ func (a *Anchorer) recordAllHeld(ctx context.Context, kind cursor.Kind) (bool, e
 		}
 	}
 	return true, nil
+}
+
+// recordUnseenRevert looks for a commit of the next batch that the cursor has missed, and that the guardian has reverted
+// since. It records that commit and reports true, so that an operator decides whether the batch is anchored again. The
+// cursor misses the commits of others, and those of its own anchors that a rollback has made stale.
+func (r *replica) recordUnseenRevert(ctx context.Context, cur *cursor.Cursor) (bool, error) {
+	n, _ := cur.NextAnchor(cursor.Commit)
+	record, sealed := cur.Batch(n)
+	parent, _ := cur.Batch(n - 1)
+	if !sealed || n != cur.Landed(math.MaxUint64)+1 || slices.ContainsFunc(cur.Anchors(cursor.Commit), func(a *cursor.Anchor) bool {
+		return a.Reason == cursor.ReasonTakenBack && slices.Contains(a.HeaderHashes, record.HeaderHash) // and decided on
+	}) {
+		return false, nil
+	}
+	seen, err := r.l1.contract.Inspect(ctx, n, r.l1.deep(cur))
+	if err != nil || seen.Committed() {
+		return false, err
+	}
+	seen.HeaderHash = record.HeaderHash
+	if parent.Commit == nil { // the first batch, so the contract has few logs
+		_, err = r.l1.contract.CommitOf(ctx, seen)
+	} else {
+		var events []layer1.CommitEvent
+		events, err = r.l1.contract.Commits(ctx, parent.Commit.Block.Number, seen.Block.Number)
+		if !slices.ContainsFunc(events, func(e layer1.CommitEvent) bool { return e.HeaderHash == record.HeaderHash }) {
+			return false, err
+		}
+	}
+	if errors.Is(err, layer1.ErrNoEvent) {
+		return false, nil
+	}
+	if err = cmp.Or(err, awaitLayers(cur, n)); err != nil {
+		return false, err
+	}
+	return true, r.recordHeldBatch(ctx, cursor.Commit, seen)
+}
+
+var (
+	errLayersBehind = errors.New("the batches that L1 has held are being executed and published")
+	errDisputed     = errors.New("the zkVM disputes it")
+)
+
+// awaitLayers returns an error until the zkVM and the archive have batch n. The cursor records no commit before that.
+func awaitLayers(cur *cursor.Cursor, n uint64) error {
+	heads := cur.Heads()
+	if next, _ := cur.Batch(heads.Executed + 1); n > heads.Executed && givenUp(cur, next) {
+		return fmt.Errorf("batch %d: %w", next.Number, errDisputed)
+	}
+	if n > min(heads.Executed, heads.Published) {
+		return errLayersBehind
+	}
+	return nil
 }
 
 // recordHeldBatch records the transaction and the block by which L1 took a batch.

@@ -29,6 +29,20 @@ func (r *rig) wantHaltAbove(last uint64) {
 	}
 }
 
+// orderAside gives the leader an order, and returns when its plan is recorded. done gets the order's result.
+func (r *rig) orderAside(o reconcile.Order) (done <-chan error) {
+	r.t.Helper()
+	o.Who = "test"
+	before, _ := r.cursor().Reconciliation()
+	leader, told := r.leader(), make(chan error, 1)
+	go func() {
+		_, err := leader.manager.Reconcile(r.t.Context(), o, false, nil)
+		told <- err
+	}()
+	r.eventually("a plan", func() bool { plan, _ := r.cursor().Reconciliation(); return plan.Number > before.Number })
+	return told
+}
+
 // revertsBeyondReach has the guardian revert all but the first batch, whose state the replicas have released.
 func revertsBeyondReach(t *testing.T, version uint32) *rig {
 	t.Helper()
@@ -116,8 +130,8 @@ func TestGuardianRevertsAHalfAdoption(t *testing.T) {
 func TestAPlanAcceptsNoLaterRevert(t *testing.T) {
 	t.Parallel()
 	for name, order := range map[string]func(last uint64) reconcile.Order{
-		"re-anchor": func(uint64) reconcile.Order { return reconcile.Order{Who: "test", Reanchor: true} },
-		"roll back": func(last uint64) reconcile.Order { return reconcile.Order{Who: "test", To: &last} },
+		"re-anchor": func(uint64) reconcile.Order { return reconcile.Order{Reanchor: true} },
+		"roll back": func(last uint64) reconcile.Order { return reconcile.Order{To: &last} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -130,12 +144,7 @@ func TestAPlanAcceptsNoLaterRevert(t *testing.T) {
 			r.guardianReverts(last+1, &r.sealedHeader(last).Header)
 			r.awaitHalt(command.ScopeAnchoring)
 			r.failing.Store(new("taken_back" + manager.Unrecorded))
-			leader, done := r.leader(), make(chan error, 1)
-			go func() {
-				_, err := leader.manager.Reconcile(t.Context(), order(last), false, nil)
-				done <- err
-			}()
-			r.eventually("a plan", func() bool { _, running := r.cursor().Reconciling(); return running })
+			done := r.orderAside(order(last))
 			r.guardianReverts(last, &parent.Header)
 			r.followSomeBlocks()
 			r.failing.Store(nil)
@@ -146,4 +155,75 @@ func TestAPlanAcceptsNoLaterRevert(t *testing.T) {
 			r.awaitSettled()
 		})
 	}
+}
+
+// A transaction that the cursor does not follow brings one of this history's batches to L1, below a foreign one. The
+// guardian reverts both, and so L1 holds what the cursor says again.
+func TestGuardianRevertsWhatTheCursorNeverSawLand(t *testing.T) {
+	t.Parallel()
+	r := newReconcilingRig(t, true)
+	r.submitAndCommit(200)
+	n := r.sealUnanchored(100)
+	own, err := r.leader().machine.Sealed(n + 1)
+	r.check(err)
+	r.haltByForeignCommit(own, r.rival(n+1).seal(60))
+	r.guardianReverts(n+1, &r.sealedHeader(n).Header)
+	r.submitter.down.Store(false)
+	r.wantHaltAbove(n)
+	if got := r.order(reconcile.Order{}, false).Decision; got.Finding != cursor.Reverted {
+		t.Errorf("%+v", got)
+	}
+	r.mustReconcile(reconcile.Order{Reanchor: true})
+	r.awaitSettled()
+}
+
+// The state goes back further than a plan wants it, as after a reorg that removes deposits.
+func TestARollbackOvertakesAPlan(t *testing.T) {
+	t.Parallel()
+	r := newReconcilingRig(t, true)
+	r.submitAndCommit(200)
+	n := r.sealUnanchored(100)
+	keep := r.sealUnanchored(100)
+	r.failing.Store(new("halt" + manager.Unrecorded))
+	done := r.orderAside(reconcile.Order{To: &keep})
+	r.rollBackTo(n)
+	r.failing.Store(nil)
+	r.eventually("the plan's end", func() bool { return len(done) > 0 })
+	r.check(<-done)
+}
+
+// The zkVM disputes a batch that is being adopted. The plan must end, because it keeps every other order waiting.
+func TestTheZKVMDisputesWhatIsAdopted(t *testing.T) {
+	t.Parallel()
+	var executor *faulty
+	r := startRig(&rig{
+		t: t, strategy: consistency.L1Wins, proofs: true, minVersion: cursor.TypedHalts,
+		wrapExecutor: func(working manager.Executor) manager.Executor {
+			executor = wrong(working)
+			executor.mended.Store(true)
+			return executor
+		},
+	})
+	r.submitAndCommit(200)
+	n := r.sealUnanchored(100)
+	parent := r.sealedHeader(n)
+	r.haltByForeignCommit(r.rival(n).seal(60))
+	executor.mended.Store(false)
+	r.failing.Store(new("executed" + manager.Unrecorded))
+	done := r.orderAside(reconcile.Order{AcceptForeign: true})
+	r.eventually("adopted", func() bool { plan, _ := r.cursor().Reconciliation(); return plan.Step == "adopted" })
+	r.guardianReverts(n+1, &parent.Header)
+	r.submitter.down.Store(false)
+	r.failing.Store(nil)
+	r.wantHaltAbove(n)
+	if err := <-done; !errors.Is(err, manager.ErrReconcileStopped) {
+		t.Fatal(err)
+	}
+
+	executor.mended.Store(true)
+	r.propose(cursor.Resuming{
+		Scope: command.ScopeAnchoring, Kinds: []cursor.HaltKind{cursor.HaltExecution}, Reason: "mended", TimeMs: now(),
+	}.Command(cursor.TypedHalts))
+	r.eventually("the batch is executed", func() bool { return r.heads().Executed > n })
+	r.wantHaltAbove(n)
 }

@@ -37,11 +37,25 @@ func (r *reconciler) reconcileStep(ctx context.Context) (bool, error) {
 		r.survey, r.logged = nil, ""
 		return false, nil
 	}
-	decision, err := r.ownSurvey().decide(ctx, nil)
+	decision, err := r.decide(ctx, r.ownSurvey(), nil)
 	if err != nil {
 		return false, fmt.Errorf("survey L1 for a reconciliation: %w", err)
 	}
 	return r.enact(ctx, cur, decision)
+}
+
+// decide is the survey's decision. But before that ends a halt, the cursor learns of a revert that it has missed.
+func (r *reconciler) decide(ctx context.Context, s *survey, order *reconcile.Order) (reconcile.Decision, error) {
+	d, err := s.decide(ctx, order)
+	cur := r.parts.Machine.Cursor()
+	resumes := d.L1Agrees && (order != nil || r.config.Strategy == consistency.L1Wins) && reconcile.Ends(cur, 0) != 0
+	if err != nil || !resumes {
+		return d, err
+	}
+	if found, err := r.recordUnseenRevert(ctx, cur); !found || err != nil {
+		return d, err
+	}
+	return s.decide(ctx, order)
 }
 
 // ownSurvey returns the duty's own survey, which lasts from step to step.
@@ -78,7 +92,7 @@ func (r *reconciler) enact(ctx context.Context, cur *cursor.Cursor, d reconcile.
 		return false, r.halt(ctx, h)
 	case reconcile.Nothing:
 		if r.config.Strategy == consistency.L1Wins { // the cause is gone: a reorganization or the guardian removed it
-			return false, r.resume(ctx, cur, command.ScopeIntake|command.ScopeAnchoring, "L1 holds what this history holds")
+			return false, r.resume(ctx, cur, bothScopes, "L1 holds what this history holds")
 		}
 	}
 	return false, nil
@@ -138,7 +152,7 @@ func (r *reconciler) decideBy(ctx context.Context, order reconcile.Order, progre
 	}
 	s := r.newSurvey(progress)
 	r.survey = s
-	out.Decision, err = s.decide(ctx, &order)
+	out.Decision, err = r.decide(ctx, s, &order)
 	out.Difference = s.difference
 	s.progress = nil
 	if err != nil {

@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // Steps of a plan, as the cursor records them.
@@ -42,7 +41,7 @@ func (r *reconciler) advancePlan(ctx context.Context, cur *cursor.Cursor, plan c
 		err = r.advanceRollback(ctx, cur, plan, record.Step)
 	}
 	if permanent(err) {
-		err = r.stop(ctx, cur, plan, err)
+		err = r.stop(ctx, plan, err)
 	}
 	if errors.Is(err, errLayersBehind) {
 		return false, nil
@@ -50,16 +49,11 @@ func (r *reconciler) advancePlan(ctx context.Context, cur *cursor.Cursor, plan c
 	return err == nil, err
 }
 
-// stop ends a plan that cannot continue. Its halts end once L1 agrees with the cursor, so it first records what must
-// wait for an operator even then: the batches that were to be removed, or the adopted ones, which L1 may have reverted.
-func (r *reconciler) stop(ctx context.Context, cur *cursor.Cursor, plan cursor.Plan, cause error) error {
+// stop ends a plan that cannot continue. The plan's own halts end once L1 agrees with the cursor, so the batches that a
+// rollback was to remove are held back for an operator first.
+func (r *reconciler) stop(ctx context.Context, plan cursor.Plan, cause error) error {
 	if plan.Action == cursor.ActionRollBack {
 		if err := r.halt(ctx, cursor.NotRolledBack(plan.To+1)); err != nil {
-			return err
-		}
-	}
-	if adopted := adoptedOf(cur, plan); adopted > 0 {
-		if all, err := r.recordHeld(ctx, cur, plan.To+adopted); !all {
 			return err
 		}
 	}
@@ -73,6 +67,7 @@ func (r *reconciler) stop(ctx context.Context, cur *cursor.Cursor, plan cursor.P
 func permanent(err error) bool {
 	return slices.ContainsFunc([]error{
 		fsm.ErrNotDerived, fsm.ErrNothingToExecute, fsm.ErrProgramVersion, fsm.ErrVersionReleased, cursor.ErrFinalized, errNotHeld, errWentBack,
+		errDisputed,
 	}, func(target error) bool { return errors.Is(err, target) })
 }
 
@@ -122,6 +117,7 @@ func (r *reconciler) advanceRollback(ctx context.Context, cur *cursor.Cursor, pl
 
 // checkRestorable returns an error if the replicas have released what a rollback to a batch needs.
 func (r *reconciler) checkRestorable(to uint64) error {
+	to = min(to, r.parts.Machine.Status().Batch) // a reorg may have taken the state further back meanwhile
 	from, err := r.keptAtOrBelow(to)
 	for n := from + 1; err == nil && n <= to; n++ {
 		_, err = r.parts.Machine.Sealed(n)
@@ -167,10 +163,7 @@ func (r *reconciler) advanceAdoption(ctx context.Context, cur *cursor.Cursor, pl
 		if err := r.resume(ctx, cur, plan.Ends&command.ScopeIntake, plan.Reason); err != nil {
 			return err
 		}
-		if all, err := r.recordHeld(ctx, cur, plan.To+uint64(len(plan.Adopts))); !all {
-			return err
-		}
-		return r.stepped(ctx, plan, stepHeld)
+		return r.recordHeld(ctx, cur, plan)
 	case cur.Heads().Sealed < plan.To:
 		return errWentBack
 	case cur.Heads().Sealed > plan.To+adopted:
@@ -228,35 +221,25 @@ func (r *reconciler) adopt(ctx context.Context, plan cursor.Plan, hash cursor.Ha
 	return nil
 }
 
-// recordHeld records that L1 holds the next adopted batch up to last, once the other layers have that batch. It reports
-// whether none was left. Those that a reorganization has removed from L1 do not count: the anchor duty sends them like
-// any batch.
-func (r *reconciler) recordHeld(ctx context.Context, cur *cursor.Cursor, last uint64) (bool, error) {
-	heads := cur.Heads()
+// recordHeld records that L1 holds the next adopted batch, once the other layers have that batch. The plan goes on when all
+// of them are recorded. It also goes on when a reorganization has removed them from L1: the anchor duty then sends them
+// like any batch.
+func (r *reconciler) recordHeld(ctx context.Context, cur *cursor.Cursor, plan cursor.Plan) error {
 	for _, kind := range []cursor.Kind{cursor.Commit, cursor.Verify} {
-		n, seen, done, err := r.nextHeld(ctx, cur, kind, last)
-		if record, ok := cur.Batch(n); err == nil && done && ok && n <= last && kind == cursor.Commit {
-			// A batch that the guardian has reverted since counts as held: an operator decides whether it is anchored
-			// again.
-			seen.HeaderHash = record.HeaderHash
-			if _, err = r.l1.contract.CommitOf(ctx, seen); errors.Is(err, layer1.ErrNoEvent) {
-				continue
-			}
-			done = false
-		}
+		n, seen, done, err := r.nextHeld(ctx, cur, kind, plan.To+uint64(len(plan.Adopts)))
 		if err != nil {
-			return false, err
+			return err
 		}
 		if done {
 			continue
 		}
-		if n > heads.Executed || n > heads.Published {
-			return false, errLayersBehind
+		if err = awaitLayers(cur, n); err != nil {
+			return err
 		}
-		return false, r.recordHeldBatch(ctx, kind, seen)
+		return r.recordHeldBatch(ctx, kind, seen)
 	}
-	return true, nil
+	if found, err := r.recordUnseenRevert(ctx, cur); found || err != nil {
+		return err
+	}
+	return r.stepped(ctx, plan, stepHeld)
 }
-
-// errLayersBehind says that the zkVM or the archive do not have an adopted batch yet.
-var errLayersBehind = errors.New("the adopted batches are being executed and published")

@@ -103,13 +103,7 @@ func (r *rig) awaitAdopted(n uint64, hash [32]byte) {
 func (r *rig) adoptsUntil(place string) (leader *replica, done <-chan error) {
 	r.t.Helper()
 	r.failing.Store(new(place + manager.Unrecorded))
-	leader = r.leader()
-	told := make(chan error, 1)
-	go func() {
-		_, err := leader.manager.Reconcile(r.t.Context(), reconcile.Order{Who: "test", AcceptForeign: true}, false, nil)
-		told <- err
-	}()
-	return leader, told
+	return r.leader(), r.orderAside(reconcile.Order{AcceptForeign: true})
 }
 
 // An unverified foreign batch stops intake and anchoring. On an operator's order the cluster adopts it from DA and checks every
