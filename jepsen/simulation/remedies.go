@@ -82,7 +82,10 @@ func (s *simulation) chooseRemedy(halt *pb.ActiveHalt) (commands []string) {
 	return commands
 }
 
-var recovering = regexp.MustCompile(`^(recover (l1|quorum)|backup restore) `)
+var (
+	recovering   = regexp.MustCompile(`^(recover (l1|quorum)|backup restore) `)
+	rollBackExit = regexp.MustCompile("exit: `holdfast (recover reconcile --batch [^`]*)`")
+)
 
 // follow runs the commands of a remedy until one fails. The state may have changed since it was printed.
 func (s *simulation) follow(halt *pb.ActiveHalt, commands []string) (err error) {
@@ -99,10 +102,17 @@ func (s *simulation) follow(halt *pb.ActiveHalt, commands []string) (err error) 
 			line += asGuardian // a replica does not know how the guardian signs
 			s.day.meddled.Store(true)
 		}
-		if _, err = s.command("%s", line); err != nil {
+		_, err = s.command("%s", line)
+		if doneBefore := strings.Contains(fmt.Sprint(err), "LineageReused"); err != nil && !doneBefore {
 			break
 		}
 		s.awaitFinal()
+	}
+	// Below TypedHalts this halt can hide a difference from L1, whose remedy only the command names.
+	if halt.GetCause() == cursor.HaltSuperseded.String() && s.newest().Status().MinVersion < cursor.TypedHalts {
+		if exit := rollBackExit.FindStringSubmatch(fmt.Sprint(err)); exit != nil {
+			_, err = s.command("%s", exit[1])
+		}
 	}
 	return err
 }
