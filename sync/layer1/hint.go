@@ -9,8 +9,12 @@ package layer1
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"sort"
 	"time"
+
+	"github.com/ethereum/go-ethereum/core/types"
 )
 
 // clockSlack is by how much the time of a seal may be ahead of the time of the block that commits it.
@@ -50,6 +54,26 @@ func (c *Contract) earliest(ctx context.Context, number uint64, hash [32]byte, f
 		return from, ok
 	}
 	return from + uint64(sort.Search(int(to-from+1), late)), ok
+}
+
+// EverCommitted reports whether the inspected block, or an earlier one, has a commit with the inspection's header hash.
+// The usual answer is no, so unlike [Contract.CommitOf] it needs a hint, and reads no logs from before the seal.
+func (c *Contract) EverCommitted(ctx context.Context, seen Inspection) (found bool, err error) {
+	created, err := c.createdBlock(ctx, seen.Block)
+	if err != nil {
+		return false, err
+	}
+	from, ok := c.earliest(ctx, seen.Number, seen.HeaderHash, created, seen.Block.Number)
+	if !ok {
+		return false, fmt.Errorf("the L1 block at which batch %d was sealed is unknown", seen.Number)
+	}
+	q := query{from: from, to: seen.Block.Number, topics: ofBatch(seen.Number)}
+	err = c.scan(ctx, q, func(logs []types.Log) (bool, error) {
+		events, malformed := c.commitsIn(logs)
+		found = slices.ContainsFunc(events, func(e CommitEvent) bool { return e.HeaderHash == seen.HeaderHash })
+		return found, malformed
+	})
+	return found, err
 }
 
 // nearSeal looks for the commit of an inspected batch in the blocks of q: first from its hint upwards, then below the hint. The

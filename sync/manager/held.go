@@ -3,12 +3,10 @@ package manager
 // What must hold here: a batch that L1 holds without an anchor of this cluster is recorded with the transaction that brought it.
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -73,52 +71,36 @@ func (a *Anchorer) recordAllHeld(ctx context.Context, kind cursor.Kind) (bool, e
 // cursor misses the commits of others, and those of its own anchors that a rollback has made stale.
 func (r *replica) recordUnseenRevert(ctx context.Context, cur *cursor.Cursor) (bool, error) {
 	n, _ := cur.NextAnchor(cursor.Commit)
-	record, sealed := cur.Batch(n)
-	parent, _ := cur.Batch(n - 1)
-	if !sealed || n != cur.Landed(math.MaxUint64)+1 || slices.ContainsFunc(cur.Anchors(cursor.Commit), func(a *cursor.Anchor) bool {
-		return a.Reason == cursor.ReasonTakenBack && slices.Contains(a.HeaderHashes, record.HeaderHash) // and decided on
-	}) {
-		return false, nil
+	sealed, err := r.parts.Machine.SealedHeader(n)
+	if err != nil || n != cur.Landed(math.MaxUint64)+1 {
+		return false, nil //nolint:nilerr // no batch is next
+	}
+	if last, _ := cur.Reconciliation(); last.Plan.Action == cursor.ActionReanchor && last.Outcome == cursor.Done &&
+		last.Plan.To < n && sealed.Index < last.Index {
+		return false, nil // an operator has decided on it
 	}
 	seen, err := r.l1.contract.Inspect(ctx, n, r.l1.deep(cur))
 	if err != nil || seen.Committed() {
 		return false, err
 	}
-	seen.HeaderHash = record.HeaderHash
-	if parent.Commit == nil { // the first batch, so the contract has few logs
-		_, err = r.l1.contract.CommitOf(ctx, seen)
-	} else {
-		var events []layer1.CommitEvent
-		events, err = r.l1.contract.Commits(ctx, parent.Commit.Block.Number, seen.Block.Number)
-		if !slices.ContainsFunc(events, func(e layer1.CommitEvent) bool { return e.HeaderHash == record.HeaderHash }) {
-			return false, err
-		}
-	}
-	if errors.Is(err, layer1.ErrNoEvent) {
-		return false, nil
-	}
-	if err = cmp.Or(err, awaitLayers(cur, n)); err != nil {
+	seen.HeaderHash = sealed.Hash
+	if found, err := r.l1.contract.EverCommitted(ctx, seen); !found || err != nil {
 		return false, err
+	}
+	if next, _ := cur.Batch(cur.Heads().Executed + 1); next.Number <= n && givenUp(cur, next) {
+		return false, fmt.Errorf("L1 has reverted batch %d, and %w batch %d", n, errDisputed, next.Number)
+	}
+	if n > min(cur.Heads().Executed, cur.Heads().Published) {
+		return false, errLayersBehind
 	}
 	return true, r.recordHeldBatch(ctx, cursor.Commit, seen)
 }
 
+// These errors say why the cursor cannot record a commit yet.
 var (
 	errLayersBehind = errors.New("the batches that L1 has held are being executed and published")
-	errDisputed     = errors.New("the zkVM disputes it")
+	errDisputed     = errors.New("the zkVM disputes")
 )
-
-// awaitLayers returns an error until the zkVM and the archive have batch n. The cursor records no commit before that.
-func awaitLayers(cur *cursor.Cursor, n uint64) error {
-	heads := cur.Heads()
-	if next, _ := cur.Batch(heads.Executed + 1); n > heads.Executed && givenUp(cur, next) {
-		return fmt.Errorf("batch %d: %w", next.Number, errDisputed)
-	}
-	if n > min(heads.Executed, heads.Published) {
-		return errLayersBehind
-	}
-	return nil
-}
 
 // recordHeldBatch records the transaction and the block by which L1 took a batch.
 func (r *replica) recordHeldBatch(ctx context.Context, kind cursor.Kind, seen layer1.Inspection) error {

@@ -173,7 +173,14 @@ func TestGuardianRevertsWhatTheCursorNeverSawLand(t *testing.T) {
 	if got := r.order(reconcile.Order{}, false).Decision; got.Finding != cursor.Reverted {
 		t.Errorf("%+v", got)
 	}
+
+	r.submitter.down.Store(true)
 	r.mustReconcile(reconcile.Order{Reanchor: true})
+	r.propose(r.cursor().HaltCommand(cursor.Halting{ // the next halt does not ask about the same revert again
+		Scope: command.ScopeAnchoring, Kind: cursor.HaltAnotherChain,
+	}, cursor.TypedHalts))
+	r.submitter.down.Store(false)
+	r.eventually("nothing halted", func() bool { return len(r.cursor().Halts()) == 0 })
 	r.awaitSettled()
 }
 
@@ -192,7 +199,8 @@ func TestARollbackOvertakesAPlan(t *testing.T) {
 	r.check(<-done)
 }
 
-// The zkVM disputes a batch that is being adopted. The plan must end, because it keeps every other order waiting.
+// The zkVM disputes a batch that is being adopted. The guardian's revert must then end the plan, which keeps every other
+// order waiting. Neither that nor a resume of the dispute sends the batch to L1 again.
 func TestTheZKVMDisputesWhatIsAdopted(t *testing.T) {
 	t.Parallel()
 	var executor *faulty
@@ -204,26 +212,29 @@ func TestTheZKVMDisputesWhatIsAdopted(t *testing.T) {
 			return executor
 		},
 	})
+	disputed := func() bool { return r.cursor().HaltedFor(cursor.HaltExecution) != 0 }
+	resume := cursor.Resuming{Scope: command.ScopeAnchoring, Kinds: []cursor.HaltKind{cursor.HaltExecution}}
 	r.submitAndCommit(200)
 	n := r.sealUnanchored(100)
 	parent := r.sealedHeader(n)
 	r.haltByForeignCommit(r.rival(n).seal(60))
 	executor.mended.Store(false)
-	r.failing.Store(new("executed" + manager.Unrecorded))
 	done := r.orderAside(reconcile.Order{AcceptForeign: true})
-	r.eventually("adopted", func() bool { plan, _ := r.cursor().Reconciliation(); return plan.Step == "adopted" })
+	for range len(r.replicas) { // in the end, a replica repeats its statement
+		r.eventually("the halt for the dispute", disputed)
+		r.propose(resume.Command(cursor.TypedHalts))
+	}
+	r.eventually("the halt for the dispute", disputed)
+	r.followSomeBlocks()
+
 	r.guardianReverts(n+1, &parent.Header)
 	r.submitter.down.Store(false)
-	r.failing.Store(nil)
 	r.wantHaltAbove(n)
 	if err := <-done; !errors.Is(err, manager.ErrReconcileStopped) {
 		t.Fatal(err)
 	}
-
 	executor.mended.Store(true)
-	r.propose(cursor.Resuming{
-		Scope: command.ScopeAnchoring, Kinds: []cursor.HaltKind{cursor.HaltExecution}, Reason: "mended", TimeMs: now(),
-	}.Command(cursor.TypedHalts))
+	r.propose(resume.Command(cursor.TypedHalts))
 	r.eventually("the batch is executed", func() bool { return r.heads().Executed > n })
 	r.wantHaltAbove(n)
 }

@@ -233,8 +233,8 @@ func (r *reconciler) recordHeld(ctx context.Context, cur *cursor.Cursor, plan cu
 		if done {
 			continue
 		}
-		if err = awaitLayers(cur, n); err != nil {
-			return err
+		if n > min(cur.Heads().Executed, cur.Heads().Published) {
+			return errLayersBehind
 		}
 		return r.recordHeldBatch(ctx, kind, seen)
 	}
