@@ -152,6 +152,21 @@ func TestRemedyRevertsWhatHasLanded(t *testing.T) {
 	})
 }
 
+// A rollback sends the reverted batches that it keeps to L1 again, so the remedy of another halt must not keep any.
+func TestRemedyKeepsNoRevertedBatch(t *testing.T) {
+	underBothForms(t, func(_ *testing.T, w *world) {
+		w.ready(5)
+		w.anchor(cursor.Commit, 1, 3, 0, 90)
+		w.halt(cursor.HeldBack(5))
+		w.must(verdict(cursor.LocalL1, 2, cursor.Reverted, ""))
+		want := "recover reconcile --batch 1, cluster resume --scope all"
+		if w.at.MinVersion >= cursor.TypedHalts {
+			want += " --cause held_back"
+		}
+		w.wantRemedy(cursor.HaltHeldBack, want)
+	})
+}
+
 func TestRemediesOfADifferenceFromL1(t *testing.T) {
 	underBothForms(t, func(_ *testing.T, w *world) {
 		w.must(verdict(cursor.LocalL1, 3, cursor.Reverted, ""))

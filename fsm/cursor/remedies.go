@@ -122,14 +122,15 @@ func revertFrom(n uint64) string {
 func rollBackTo(n uint64) string { return fmt.Sprintf("%s --batch %d", reconcile, n) + withReason }
 
 // removal returns the remedy that removes the halt's batch, and the unanchored ones above the trusted one. There is
-// none if L1 has verified the batch.
+// none if L1 has verified the batch. It removes the guardian's reverted batches too, because a rollback would send
+// those that it keeps to L1 again.
 func (f remedyFacts) removal(trusted uint64) []Remedy {
 	if f.Batch <= f.c.heads.Proven {
 		return nil
 	}
 	landed := f.c.Landed(^uint64(0))
 	if v, _ := f.c.LastVerdict(LocalL1); v.Finding == Reverted {
-		landed = min(landed, v.Batch-1)
+		landed, trusted = min(landed, v.Batch-1), min(trusted, v.Batch-1)
 	}
 	keep, revert := min(max(trusted, landed), f.Batch-1), ""
 	text := fmt.Sprintf("remove batch %d and everything after it", keep+1)
