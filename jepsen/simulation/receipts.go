@@ -168,9 +168,7 @@ func (s *simulation) unanswered(history []command.Transition, answered []record)
 		if known[r.Sequence] || r.Sequence > recovered {
 			return
 		}
-		i := slices.IndexFunc(open, func(x submission) bool {
-			return x.transition.Kind == t.Kind && (t.Account == 0 || x.transition.Account == t.Account)
-		})
+		i := slices.IndexFunc(open, func(x submission) bool { return mayBecome(x.transition, t, history) })
 		end := n + slices.IndexFunc(history[n:], func(x command.Transition) bool { return x.Kind != command.Cancel })
 		if ofExit := end > n && history[end].Kind == command.InboxExit; i >= 0 && !ofExit {
 			found = append(found, record{submission: open[i], receipt: wire.ReceiptProto(r, 0, 0)})
@@ -178,6 +176,17 @@ func (s *simulation) unanswered(history []command.Transition, answered []record)
 		}
 	}))
 	return found
+}
+
+// mayBecome reports whether a client's transition may be the history's t, which names an order only by its id. An
+// order's id is the number of the transition that placed it.
+func mayBecome(sent, t command.Transition, history []command.Transition) bool {
+	if t.Order != 0 && t.Order <= uint64(len(history)) && history[t.Order-1].Kind == command.Place {
+		t.Account, t.ClientID = history[t.Order-1].Account, history[t.Order-1].ClientID
+	}
+	fits := func(a, b uint64) bool { return a == b || a == 0 || b == 0 } // either may leave a field out
+	return sent.Kind == t.Kind && fits(sent.Account, t.Account) && fits(sent.ClientID, t.ClientID) &&
+		fits(sent.Order, t.Order) && fits(sent.Amount, t.Amount)
 }
 
 // bookFills compares an order's receipt with the model's outcome, and books its fills.

@@ -34,7 +34,10 @@ func (s *simulation) mend() {
 			s.trace.reach("halt", h.GetCause())
 		}
 		halt := pick(s.schedule, halts...)
-		failed = cmp.Or(s.follow(halt, s.chooseRemedy(halt)), fmt.Errorf("the last halt was %v", halt))
+		if failed = s.follow(halt, s.chooseRemedy(halt)); failed != nil { // remedies follow L1 only at depth
+			time.Sleep(anchorDepth * blockTime)
+		}
+		failed = cmp.Or(failed, fmt.Errorf("the last halt was %v", halt))
 		time.Sleep(blockTime)
 	}
 	s.checks.fail("%d remedies do not end the halts: %w", remedyRounds, failed)
