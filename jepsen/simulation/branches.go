@@ -47,6 +47,7 @@ func forgedFreeze(s *simulation) {
 		other.Ahead = pastDeadline
 		other.Impersonate(stranger, &l.address, holdfast2.PackFreeze(index))
 		other.Mine(all)
+		l.finalOnFork = other.Head().Number - chain.FinalityDepth
 	})
 	if s.mislead(other, cursor.HaltFrozen) {
 		s.expectHalt(cursor.HaltThawed)

@@ -186,5 +186,7 @@ func (l *l1) finalQueue() []command.Transition {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return append([]command.Transition{}, l.states[l.chain.Head().Ancestor(chain.FinalityDepth)].queue...)
+	head := l.chain.Head()
+	depth := min(chain.FinalityDepth, head.Number-l.finalOnFork)
+	return append([]command.Transition{}, l.states[head.Ancestor(depth)].queue...)
 }

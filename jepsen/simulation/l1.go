@@ -76,6 +76,7 @@ type l1 struct {
 	orphan      *chain.Block            // the head before the newest reorganization
 	deploying   bool                    // each transaction is mined at once
 	stopped     bool                    // only an incident makes blocks
+	finalOnFork uint64                  // a block of this chain that a forged branch has declared final
 	unreachable bool                    // no replica reaches an endpoint, while blocks continue
 	dropping    bool                    // endpoints accept transactions and drop them
 	stalled     map[string]*chain.Block // the head of each endpoint that does not follow the chain
