@@ -19,7 +19,7 @@ const (
 	HaltFrozen                                 // the contract is frozen
 	HaltThawed                                 // L1 no longer shows the freeze
 	HaltRecoveredWithoutL1                     // nothing confirms that L1 anchors the recovered state
-	HaltHeldBack                               // batches from Batch on were kept from L1, and a recovery or rollback kept them
+	HaltHeldBack                               // a recovery or a failed rollback has left doubtful batches, from Batch on
 	HaltUnknownDecisions                       // a recovery could not learn the halts, limits and settings
 )
 
