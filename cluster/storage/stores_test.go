@@ -49,20 +49,20 @@ func (l listOnly) List() ([]*raft.SnapshotMeta, error) { return l.list, nil }
 func TestPauseIsNoHungDisk(t *testing.T) {
 	var w WriteWatch
 	var o hangObserver
-	done := w.begin(&w.log)
+	done := w.begin()
 	o.look(&w)
 	if o.look(&w) {
 		t.Fatal("one look after a pause calls the disk hung")
 	}
 	done()
 	for range 10 * hangTicks {
-		done = w.begin(&w.log)
+		done = w.begin()
 		if o.look(&w) {
 			t.Fatal("many writes are taken for one")
 		}
 		done()
 	}
-	w.begin(&w.log)
+	w.begin()
 	looks := 1
 	for !o.look(&w) {
 		if looks++; looks > hangTicks+1 {
@@ -342,6 +342,21 @@ func TestARestoredSnapshotIsKnownByItsGap(t *testing.T) {
 	for index, want := range map[uint64]bool{3: false, 4: true, 5: false, 12: false} {
 		if got := files.restored(index); got != want {
 			t.Errorf("index %d: restored %v, want %v", index, got, want)
+		}
+	}
+}
+
+// A compaction that began before a hung append ends, and so do writes that began after it.
+func TestNoWriteHidesAHungOne(t *testing.T) {
+	var w WriteWatch
+	var o hangObserver
+	compaction := w.begin()
+	w.begin()
+	compaction()
+	for look := range hangTicks + 1 {
+		w.begin()()
+		if hung := o.look(&w); hung != (look == hangTicks) {
+			t.Fatalf("look %d: hung is %t", look, hung)
 		}
 	}
 }

@@ -2,6 +2,8 @@ package storage
 
 import (
 	"context"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -11,19 +13,35 @@ import (
 // Every write to the log and to the stable store passes the watchdog. Heartbeats go on while a write hangs, so a
 // leader with a hung disk would otherwise keep leadership.
 
-// WriteWatch remembers since when a write is running. Raft, the record of promises and MarkLog write to
-// the stable store at the same time. Its slot then has the newest start, until any of these writes ends.
+// WriteWatch knows the writes that are running. Several may: Raft compacts the log while it appends to it, and the
+// record of promises and MarkLog write to the stable store next to Raft.
 type WriteWatch struct {
-	log, stable atomic.Int64 // start of the running write in Unix nanoseconds, 0 if none
-	LastUs      atomic.Uint64
-	peakNs      atomic.Int64 // longest write that ended since Peak was called
+	LastUs atomic.Uint64
+	peakNs atomic.Int64 // longest write that ended since Peak was called
+
+	mu      sync.Mutex
+	running []*time.Time // when each began, the oldest first
 }
 
-func (w *WriteWatch) begin(slot *atomic.Int64) func() {
+// oldest returns the start of the oldest running write, which also identifies that write; nil if none runs.
+func (w *WriteWatch) oldest() *time.Time {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if len(w.running) == 0 {
+		return nil
+	}
+	return w.running[0]
+}
+
+func (w *WriteWatch) begin() (end func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	start := time.Now()
-	slot.Store(start.UnixNano())
+	w.running = append(w.running, &start)
 	return func() {
-		slot.Store(0)
+		w.mu.Lock()
+		w.running = slices.DeleteFunc(w.running, func(t *time.Time) bool { return t == &start })
+		w.mu.Unlock()
 		took := time.Since(start)
 		w.LastUs.Store(uint64(took.Microseconds()))
 		for longest := w.peakNs.Load(); int64(took) > longest && !w.peakNs.CompareAndSwap(longest, int64(took)); {
@@ -37,13 +55,10 @@ func (w *WriteWatch) Peak() time.Duration { return time.Duration(w.peakNs.Swap(0
 
 // Running returns how long the oldest running write has taken.
 func (w *WriteWatch) Running() time.Duration {
-	var longest time.Duration
-	for _, slot := range []*atomic.Int64{&w.log, &w.stable} {
-		if at := slot.Load(); at != 0 {
-			longest = max(longest, time.Since(time.Unix(0, at)))
-		}
+	if start := w.oldest(); start != nil {
+		return time.Since(*start)
 	}
-	return longest
+	return 0
 }
 
 // hangTicks is how often the watchdog looks at a running write within the limit.
@@ -70,23 +85,18 @@ func (w *WriteWatch) Run(ctx context.Context, limit time.Duration, fatal func(er
 // hangObserver counts how often in a row it has found the same write running. It does not compare times, because a
 // process that was stopped for a while finds its clock advanced although its disk works.
 type hangObserver struct {
-	start [2]int64
-	looks [2]int
+	start *time.Time
+	looks int
 }
 
 // look reports whether a write has been running for hangTicks intervals.
 func (o *hangObserver) look(w *WriteWatch) bool {
-	for i, slot := range []*atomic.Int64{&w.log, &w.stable} {
-		at := slot.Load()
-		if at == 0 || at != o.start[i] {
-			o.start[i], o.looks[i] = at, 0
-			continue
-		}
-		if o.looks[i]++; o.looks[i] >= hangTicks {
-			return true
-		}
+	if start := w.oldest(); start == nil || start != o.start {
+		*o = hangObserver{start: start}
+		return false
 	}
-	return false
+	o.looks++
+	return o.looks >= hangTicks
 }
 
 type watchedLog struct {
@@ -98,7 +108,7 @@ type watchedLog struct {
 func (l *watchedLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
 
 func (l *watchedLog) StoreLogs(entries []*raft.Log) error {
-	defer l.watch.begin(&l.watch.log)()
+	defer l.watch.begin()()
 	if err := l.LogStore.StoreLogs(entries); err != nil || len(entries) == 0 {
 		return err
 	}
@@ -113,7 +123,7 @@ func (l *watchedLog) StoreLogs(entries []*raft.Log) error {
 }
 
 func (l *watchedLog) DeleteRange(first, last uint64) error {
-	defer l.watch.begin(&l.watch.log)()
+	defer l.watch.begin()()
 	begin, err := l.FirstIndex()
 	if err == nil {
 		err = l.LogStore.DeleteRange(first, last)
@@ -130,11 +140,11 @@ type watchedStable struct {
 }
 
 func (s *watchedStable) Set(key, value []byte) error {
-	defer s.watch.begin(&s.watch.stable)()
+	defer s.watch.begin()()
 	return s.StableStore.Set(key, value)
 }
 
 func (s *watchedStable) SetUint64(key []byte, value uint64) error {
-	defer s.watch.begin(&s.watch.stable)()
+	defer s.watch.begin()()
 	return s.StableStore.SetUint64(key, value)
 }
