@@ -7,6 +7,9 @@ import { usePoll } from './poll'
 
 const probeTimeoutMs = 3000
 
+/** More links would make the notice higher than the headline, and move the page. */
+const mostLinks = 2
+
 const hostOf = (address: string) => address.replace(/:\d+$/, '')
 const isLoopback = (host: string) => /^(localhost|127\.[\d.]+|\[::1\])$/.test(host)
 
@@ -36,9 +39,10 @@ async function reach(member: Member, signal: AbortSignal): Promise<{ id: string,
 }
 
 export function Gone({ status, members }: { status: Heard<StatusResponse>, members: Member[] }) {
-  const others = members.filter(m => m.id !== status.value?.id), ids = others.map(m => m.id)
+  const others = members.filter(m => m.id !== status.value?.id && !origins(m).includes(location.origin))
+  const ids = others.map(m => m.id)
   const { value: live } = usePoll(ids.join(), 2000, async ({ signal }) =>
-    (await Promise.all(others.map(m => reach(m, signal)))).flat())
+    (await Promise.all(others.map(m => reach(m, signal)))).flat().slice(0, mostLinks))
   const text = `${status.value?.id ?? 'The replica'}, which serves this page, does not answer.`
     + (status.atMs ? ` Everything below is as it was at ${clock(status.atMs)}.` : '')
     + (others.length && live?.length === 0 ? ` This browser cannot reach ${listed(ids)} either.` : '')

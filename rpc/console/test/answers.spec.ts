@@ -199,3 +199,15 @@ test('a batch stays in place', ({ page }) => play(page, `${site()}/#/batch/1`, [
   { changes: [batch(pb.Head.PROVEN, 2, far)], shows: ['not final yet. It was executed'] },
   { changes: [batch(pb.Head.FINALIZED, 0, 0n)], shows: ['no longer keeps'] },
 ]))
+
+/** Adds two members, at the addresses of the other replicas. */
+const five = edit(listMembers, a => { a.members.push(...a.members.slice(1).map(m => ({ ...m, id: `${m.id}b` }))) })
+
+test('a replica of five that is gone leads to two others, even if it never stated its id', async ({ page }) => {
+  const sealed = batch(pb.Head.SEALED, 0, 0n), gone = [sealed, five, ...fail(status)]
+  await play(page, `${site()}/#/batch/1`, [
+    { changes: gone, shows: ['It is sealed', 'The replica, which', 'answer.Continue on node2Continue on node3Batch'] },
+    { changes: [sealed], shows: ['Trading runs'] },
+    { changes: gone, shows: ['node1, which', 'Continue on node2Continue on node3Batch'] },
+  ])
+})
