@@ -94,6 +94,7 @@ var (
 func (s *simulation) follow(halt *pb.ActiveHalt, commands []string) (err error) {
 	s.trace.note("remedy", "for the halt %s: %s", halt.GetCause(), halt.GetReason())
 	s.release(halt, strings.Contains(strings.Join(commands, " "), "--batch"))
+	untyped := s.newest().Status().MinVersion < cursor.TypedHalts
 	for _, line := range commands {
 		if line = strings.TrimPrefix(line, "holdfast "); recovering.MatchString(line) {
 			lost := s.loseAll()
@@ -106,7 +107,9 @@ func (s *simulation) follow(halt *pb.ActiveHalt, commands []string) (err error) 
 			s.day.meddled.Store(true)
 		}
 		_, err = s.command("%s", line)
-		if doneBefore := strings.Contains(fmt.Sprint(err), "LineageReused"); err != nil && !doneBefore {
+		// Below TypedHalts a halt cannot be replaced, so its remedy can begin with a step that is done.
+		doneBefore := untyped && strings.Contains(fmt.Sprint(err), "LineageReused")
+		if err != nil && !doneBefore {
 			break
 		}
 		s.awaitFinal()

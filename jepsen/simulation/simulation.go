@@ -317,8 +317,8 @@ func (s *simulation) finish(ctx context.Context) error {
 		s.checks.final(s.l1.state()))
 }
 
-// onTime checks the log's time, however wrong one replica's clock is.
-// onTime writes first, because the log's time advances only with its entries.
+// onTime checks the log's time, however wrong one replica's clock is. It writes first, because that time advances only
+// with the log's entries.
 func (s *simulation) onTime() error {
 	if err := s.atLeader((*process).probeWrite); err != nil {
 		return err
