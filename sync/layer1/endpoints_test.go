@@ -336,29 +336,37 @@ func TestPrunedHistory(t *testing.T) {
 	}
 }
 
-// A commit lands, the guardian reverts it, and the states of that time are pruned before the next poll. The follower must still
-// record that the commit landed, or reconciliation would not see the revert.
+// A commit lands, the guardian reverts it, and the states of that time are pruned before the next poll. The transaction may
+// have left the index too. The follower must still record that the commit landed, or reconciliation would not see the revert.
 func TestRevertedWhileNobodyLooked(t *testing.T) {
 	t.Parallel()
-	r := newRig(t)
-	r.rep.seal(t, 1)
-	r.mustCommit(1, 1)
-	r.mine(1)
-	landed := fmt.Sprintf("%x", r.chain.Head().Hash)
-	r.foreignTx(guardianKey, r.contract, contract.NewHoldfast().PackRevertBatches(1, nil))
-	r.mine(1 + depth)
-	r.proxy.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
-		if q.Method == "eth_call" && strings.Contains(q.Param(1), landed) {
-			return quirk.Error(-32000, "missing trie node")
-		}
-		return nil
-	}))
-	r.poll()
-	r.poll()
-	if h := r.rep.cursors().Heads(); h.Committed != 1 || r.inspect(1).Committed() {
-		t.Errorf("heads %+v, in flight %s, alarms %v", h, describe(r.rep.cursors()), r.alarms)
+	for name, indexed := range map[string]bool{"with a receipt": true, "without": false} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			r.rep.seal(t, 1)
+			r.mustCommit(1, 1)
+			r.mine(1)
+			landed := r.chain.Head()
+			r.foreignTx(guardianKey, r.contract, contract.NewHoldfast().PackRevertBatches(1, nil))
+			r.mine(1 + depth)
+			r.proxy.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
+				switch {
+				case q.Method == "eth_call" && strings.Contains(q.Param(1), fmt.Sprintf("%x", landed.Hash)):
+					return quirk.Error(-32000, "missing trie node")
+				case q.Method == "eth_getTransactionReceipt" && !indexed:
+					return quirk.Result("null")
+				}
+				return nil
+			}))
+			r.poll()
+			r.poll()
+			b, _ := r.rep.cursors().Batch(1)
+			if h := r.rep.cursors().Heads(); h.Committed != 1 || b.Commit.Block.Hash != landed.Hash || r.inspect(1).Committed() {
+				t.Errorf("heads %+v, in flight %s, alarms %v", h, describe(r.rep.cursors()), r.alarms)
+			}
+			r.noAlarms()
+		})
 	}
-	r.noAlarms()
 }
 
 // If an endpoint keeps no logs, the client asks the next one for commits and deposits.

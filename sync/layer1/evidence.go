@@ -6,6 +6,7 @@ package layer1
 // anchor waits. Evidence that contradicts itself raises an alarm.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -255,8 +256,8 @@ func (f *Follower) whyFailed(ctx context.Context, attempt cursor.Attempt, accoun
 // usedWithoutReceipt handles a nonce that is used although none of the anchor's attempts has a
 // receipt. It acts only when every endpoint that answers states so at depth. If the
 // contract holds the batches, the anchor landed and no endpoint keeps the receipt.
-// Otherwise a transaction without an intent used the nonce, and the batches can be
-// anchored again.
+// If it has logged an attempt's commit, the guardian has reverted that. Otherwise a
+// transaction without an intent used the nonce, and the batches can be anchored again.
 func (f *Follower) usedWithoutReceipt(ctx context.Context, a cursor.Anchor, latest cursor.BlockRef) error {
 	if latest.Number < f.cfg.Depth {
 		return nil
@@ -284,12 +285,41 @@ func (f *Follower) usedWithoutReceipt(ctx context.Context, a cursor.Anchor, late
 	if agrees && !a.Stale && !f.anchoredElsewhere(a) {
 		return f.recordWithoutReceipt(ctx, a, block.Ref())
 	}
+	if found, err := f.findCommitEvent(ctx, a, block, latest); found || err != nil {
+		return err
+	}
 	f.cfg.Counters.ForeignNonce.Add(1)
 	f.alarm(&ForeignNonceError{Account: a.Account, Nonce: a.Nonce, Confirmed: confirmed})
 	return f.record(ctx, cursor.Failed{
 		Kind: a.Kind, Account: a.Account, Nonce: a.Nonce, Block: block.Ref(),
 		Reason: "the nonce was used by a transaction without an intent",
 	})
+}
+
+// findCommitEvent looks in the contract's logs, from the time of a commit's intent up to a block, for one of the commit's
+// attempts. It takes such an event for the attempt's receipt, and reports whether there is one.
+func (f *Follower) findCommitEvent(ctx context.Context, a cursor.Anchor, to Block, latest cursor.BlockRef) (bool, error) {
+	if a.Kind != cursor.Commit || a.First == 0 || a.Stale || superseded(f.cursors(), a) {
+		return false, nil
+	}
+	intent := func(context.Context, uint64, [32]byte) (int64, bool) { return a.IntentMs, true }
+	seen := Inspection{Number: a.Last, HeaderHash: a.HeaderHashes[len(a.HeaderHashes)-1], Block: to}
+	events, err := f.contract.Hinted(intent).CommitsSinceSeal(ctx, seen)
+	if err != nil {
+		return false, err
+	}
+	for _, e := range events {
+		i := slices.IndexFunc(a.Attempts, func(at cursor.Attempt) bool { return at.TxHash == e.TxHash })
+		if i < 0 {
+			continue // an earlier anchor of the same batch
+		}
+		block, canonical, err := f.canonicalRef(ctx, e.Block, e.BlockHash, latest)
+		if err != nil || !canonical {
+			return true, cmp.Or(err, ErrReorged)
+		}
+		return true, f.recordIncluded(ctx, a, a.Attempts[i], block, latest)
+	}
+	return false, nil
 }
 
 // recheckLost looks again at an anchor that was recorded as lost: a receipt may turn

@@ -9,6 +9,7 @@ package layer1
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sort"
@@ -56,24 +57,43 @@ func (c *Contract) earliest(ctx context.Context, number uint64, hash [32]byte, f
 	return from + uint64(sort.Search(int(to-from+1), late)), ok
 }
 
-// EverCommitted reports whether the inspected block, or an earlier one, has a commit with the inspection's header hash.
-// The usual answer is no, so unlike [Contract.CommitOf] it needs a hint, and reads no logs from before the seal.
-func (c *Contract) EverCommitted(ctx context.Context, seen Inspection) (found bool, err error) {
+// CommitsSinceSeal returns the commits with the inspection's header hash up to the inspected block, reverted ones included.
+// Usually there is none, so unlike [Contract.CommitOf] it needs a hint, and reads no logs from before the seal. No state
+// shows whether an endpoint lacks such logs, so there are none only if no endpoint has any.
+func (c *Contract) CommitsSinceSeal(ctx context.Context, seen Inspection) (commits []CommitEvent, err error) {
 	created, err := c.createdBlock(ctx, seen.Block)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	from, ok := c.earliest(ctx, seen.Number, seen.HeaderHash, created, seen.Block.Number)
+	if ok && from > created { // earliest takes a missing block for an early one, but here the hint is evidence
+		ms, _ := c.sealed(ctx, seen.Number, seen.HeaderHash)
+		before, err := c.client.Block(ctx, AtNumber(from-1))
+		if pruned(err) {
+			return nil, fmt.Errorf("%w: %s", err, historyAdvice)
+		}
+		ok = err == nil && before.TimeMs < ms-clockSlack.Milliseconds()
+	}
 	if !ok {
-		return false, fmt.Errorf("the L1 block at which batch %d was sealed is unknown", seen.Number)
+		return nil, fmt.Errorf("the L1 block at which batch %d was sealed is unknown", seen.Number)
 	}
 	q := query{from: from, to: seen.Block.Number, topics: ofBatch(seen.Number)}
-	err = c.scan(ctx, q, func(logs []types.Log) (bool, error) {
-		events, malformed := c.commitsIn(logs)
-		found = slices.ContainsFunc(events, func(e CommitEvent) bool { return e.HeaderHash == seen.HeaderHash })
-		return found, malformed
+	err = c.client.explained(func() error {
+		failed := c.scan(ctx, q, func(logs []types.Log) (bool, error) {
+			events, malformed := c.commitsIn(logs)
+			other := func(e CommitEvent) bool { return e.HeaderHash != seen.HeaderHash }
+			commits = append(commits, slices.DeleteFunc(events, other)...)
+			return false, malformed
+		})
+		if failed == nil && len(commits) == 0 {
+			return ErrNoEvent
+		}
+		return failed
 	})
-	return found, err
+	if errors.Is(err, ErrNoEvent) {
+		return nil, nil
+	}
+	return commits, err
 }
 
 // nearSeal looks for the commit of an inspected batch in the blocks of q: first from its hint upwards, then below the hint. The

@@ -66,34 +66,34 @@ func (a *Anchorer) recordAllHeld(ctx context.Context, kind cursor.Kind) (bool, e
 	return true, nil
 }
 
-// recordUnseenRevert looks for a commit of the next batch that the cursor has missed, and that the guardian has reverted
-// since. It records that commit and reports true, so that an operator decides whether the batch is anchored again. The
-// cursor misses the commits of others, and those of its own anchors that a rollback has made stale.
-func (r *replica) recordUnseenRevert(ctx context.Context, cur *cursor.Cursor) (bool, error) {
+// missedCommit looks for a commit of the next batch that the cursor has missed, and that the guardian has reverted since.
+// The result's Number is 0 if there is none. Once that commit is recorded, an operator decides whether the batch is anchored
+// again. The cursor misses the commits of others, and those of its own anchors that a rollback has made stale.
+func (r *replica) missedCommit(ctx context.Context, cur *cursor.Cursor) (none layer1.Inspection, _ error) {
 	n, _ := cur.NextAnchor(cursor.Commit)
 	sealed, err := r.parts.Machine.SealedHeader(n)
 	if err != nil || n != cur.Landed(math.MaxUint64)+1 {
-		return false, nil //nolint:nilerr // no batch is next
+		return none, nil //nolint:nilerr // no batch is next
 	}
 	if last, _ := cur.Reconciliation(); last.Plan.Action == cursor.ActionReanchor && last.Outcome == cursor.Done &&
 		last.Plan.To < n && sealed.Index < last.Index {
-		return false, nil // an operator has decided on it
+		return none, nil // an operator has decided on it
 	}
 	seen, err := r.l1.contract.Inspect(ctx, n, r.l1.deep(cur))
 	if err != nil || seen.Committed() {
-		return false, err
+		return none, err
 	}
 	seen.HeaderHash = sealed.Hash
-	if found, err := r.l1.contract.EverCommitted(ctx, seen); !found || err != nil {
-		return false, err
+	if commits, err := r.l1.contract.CommitsSinceSeal(ctx, seen); len(commits) == 0 || err != nil {
+		return none, err
 	}
 	if next, _ := cur.Batch(cur.Heads().Executed + 1); next.Number <= n && givenUp(cur, next) {
-		return false, fmt.Errorf("L1 has reverted batch %d, and %w batch %d", n, errDisputed, next.Number)
+		return none, fmt.Errorf("L1 has reverted batch %d, and %w batch %d", n, errDisputed, next.Number)
 	}
 	if n > min(cur.Heads().Executed, cur.Heads().Published) {
-		return false, errLayersBehind
+		return none, errLayersBehind
 	}
-	return true, r.recordHeldBatch(ctx, cursor.Commit, seen)
+	return seen, nil
 }
 
 // These errors say why the cursor cannot record a commit yet.

@@ -5,6 +5,7 @@ package manager_test
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -157,11 +158,36 @@ func TestAPlanAcceptsNoLaterRevert(t *testing.T) {
 	}
 }
 
-// A transaction that the cursor does not follow brings one of this history's batches to L1, below a foreign one. The
-// guardian reverts both, and so L1 holds what the cursor says again.
-func TestGuardianRevertsWhatTheCursorNeverSawLand(t *testing.T) {
+// Without l1_wins, the cursor learns of a revert that it has missed only with an operator's order, if that order would send
+// the batch again. A dry run foresees the decision.
+func TestAnOrderFindsAMissedRevert(t *testing.T) {
 	t.Parallel()
-	r := newReconcilingRig(t, true)
+	for name, rollBack := range map[string]bool{"a check": false, "a rollback that keeps the batch": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := startRig(&rig{t: t, strategy: consistency.Halt, proofs: true, minVersion: cursor.TypedHalts})
+			n := r.missARevert()
+			r.wantHaltAbove(n)
+			var order reconcile.Order
+			if rollBack {
+				order.To = new(n + 1)
+			}
+			for _, dryRun := range []bool{true, false} {
+				if r.cursor().Landed(math.MaxUint64) > n {
+					t.Error("the commit is recorded without an order")
+				}
+				if got := r.order(order, dryRun).Decision; got.Finding != cursor.Reverted {
+					t.Errorf("dry run %t: %+v", dryRun, got)
+				}
+			}
+		})
+	}
+}
+
+// missARevert returns the newest batch that stays on L1. A transaction that the cursor does not follow brings the next
+// one to L1, below a foreign one. The guardian reverts both, and so L1 holds what the cursor says again.
+func (r *rig) missARevert() uint64 {
+	r.t.Helper()
 	r.submitAndCommit(200)
 	n := r.sealUnanchored(100)
 	own, err := r.leader().machine.Sealed(n + 1)
@@ -169,7 +195,13 @@ func TestGuardianRevertsWhatTheCursorNeverSawLand(t *testing.T) {
 	r.haltByForeignCommit(own, r.rival(n+1).seal(60))
 	r.guardianReverts(n+1, &r.sealedHeader(n).Header)
 	r.submitter.down.Store(false)
-	r.wantHaltAbove(n)
+	return n
+}
+
+func TestGuardianRevertsWhatTheCursorNeverSawLand(t *testing.T) {
+	t.Parallel()
+	r := newReconcilingRig(t, true)
+	r.wantHaltAbove(r.missARevert())
 	if got := r.order(reconcile.Order{}, false).Decision; got.Finding != cursor.Reverted {
 		t.Errorf("%+v", got)
 	}

@@ -44,15 +44,13 @@ func (r *reconciler) reconcileStep(ctx context.Context) (bool, error) {
 	return r.enact(ctx, cur, decision)
 }
 
-// decide is the survey's decision. But before that ends a halt, the cursor learns of a revert that it has missed.
+// decide is the survey's decision. If the survey finds a commit that the cursor has missed, the cursor learns of it first.
 func (r *reconciler) decide(ctx context.Context, s *survey, order *reconcile.Order) (reconcile.Decision, error) {
 	d, err := s.decide(ctx, order)
-	cur := r.parts.Machine.Cursor()
-	resumes := d.L1Agrees && (order != nil || r.config.Strategy == consistency.L1Wins) && reconcile.Ends(cur, 0) != 0
-	if err != nil || !resumes {
+	if err != nil || s.missed.Number == 0 {
 		return d, err
 	}
-	if found, err := r.recordUnseenRevert(ctx, cur); !found || err != nil {
+	if err := r.recordHeldBatch(ctx, cursor.Commit, s.missed); err != nil {
 		return d, err
 	}
 	return s.decide(ctx, order)

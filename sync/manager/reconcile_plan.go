@@ -238,8 +238,12 @@ func (r *reconciler) recordHeld(ctx context.Context, cur *cursor.Cursor, plan cu
 		}
 		return r.recordHeldBatch(ctx, kind, seen)
 	}
-	if found, err := r.recordUnseenRevert(ctx, cur); found || err != nil {
+	missed, err := r.missedCommit(ctx, cur)
+	if err != nil {
 		return err
+	}
+	if missed.Number != 0 {
+		return r.recordHeldBatch(ctx, cursor.Commit, missed)
 	}
 	return r.stepped(ctx, plan, stepHeld)
 }

@@ -42,6 +42,8 @@ type L1 struct {
 	// Passed says that this history's batches above Last belong to the lineage before this one, from which the contract
 	// takes no more.
 	Passed bool
+	// Missed is a batch of this history that L1 has held, although the cursor records no commit of it; 0 if there is none.
+	Missed uint64
 }
 
 // Order is an operator's command. At most one of AcceptForeign, Reanchor and To is set.
@@ -207,11 +209,11 @@ func (in *Input) vouched(h Held) bool {
 }
 
 // landed returns the newest batch that had come to L1 as of the block at depth.
-func (in *Input) landed() uint64 { return in.Cursor.Landed(in.L1.Block.Number) }
+func (in *Input) landed() uint64 { return max(in.Cursor.Landed(in.L1.Block.Number), in.L1.Missed) }
 
 // settled reports whether L1 has stayed the same since the block at depth. A batch that landed after that block and was
 // taken back shows in neither block, only in the cursor.
-func (in *Input) settled() bool { return in.L1.Same && in.Cursor.Landed(math.MaxUint64) == in.landed() }
+func (in *Input) settled() bool { return in.L1.Same && in.Cursor.Landed(math.MaxUint64) <= in.landed() }
 
 // takenBack decides about batches that had landed and that L1 does not hold any more.
 func (in *Input) takenBack(heads cursor.Heads) Decision {
