@@ -1,6 +1,7 @@
 // Each test loads its page once, before the fault.
 import {
-  AdminService, CoreService, FinalityService, HaltScope, MembersService, OrderType, Side, TimeInForce, VerifyService,
+  AdminService, CoreService, FinalityService, HaltScope, MembersService, OrderType, Side, TimeInForce, UnknownOutcome,
+  VerifyService,
 } from '@holdfast-rollup/client'
 import type { Page } from '@playwright/test'
 import { expect } from '@playwright/test'
@@ -54,6 +55,7 @@ test('a failover, watched live', async ({ page, context }) => {
   const [own, book] = [await context.newPage(), await context.newPage()]
   await book.goto(`${site(leader)}/#/markets/1`)
   await expect(book.locator('.spread')).toHaveText(/Spread/)
+  await expect(book.locator('.summary')).toContainText('Trading runs') // so it knows the members
   for (const [tab, id] of [[own, leader], [page, watching]] as const) {
     await tab.goto(site(id))
     await expect(tab.locator('.replicas')).toContainText('One may fail')
@@ -145,11 +147,18 @@ test('an L1 outage and a reorganization, watched live, and a withdrawal that wai
   }).toPass()
 })
 
+/** Repeats an operator's call while its outcome is unknown, as it is if the leader changes meanwhile. */
+const done = (call: () => Promise<unknown>): Promise<unknown> =>
+  call().catch((error: unknown) => {
+    if (error instanceof UnknownOutcome) return done(call)
+    throw error
+  })
+
 test('a halt shows its exit, and its reason stays text', async ({ page }) => {
   const halt = { scope: HaltScope.ANCHORING, reason: '<i>a `drill`</i>\u202e' }, shown = '<i>a `drill`</i>\\u202e'
   const alert = page.locator('[data-alert=HoldfastAnchoringHalted]')
   await page.goto(site())
-  await service(AdminService).halt(halt)
+  await done(() => service(AdminService).halt(halt))
   await expect(page.locator('.summary')).toContainText('nothing is sent to L1')
   await expect(alert).toContainText(`An operator gave the reason “${shown}”.`)
   await expect(alert.locator('code:visible')).toHaveText([/^holdfast cluster resume --scope anchoring/])
@@ -157,7 +166,7 @@ test('a halt shows its exit, and its reason stays text', async ({ page }) => {
   await happened(page, `Anchoring on L1 was halted. ${who}`)
   expect(await page.locator('body').textContent()).not.toContain('\u202e')
   await picture(page, 'halt')
-  await service(AdminService).resume(halt)
+  await done(() => service(AdminService).resume(halt))
   await expect(alert).toHaveCount(0)
   await happened(page, `Anchoring on L1 resumed. ${who}`)
 })
@@ -165,16 +174,18 @@ test('a halt shows its exit, and its reason stays text', async ({ page }) => {
 test('a trading core that differs stops the picture before L1', async ({ page }) => {
   await page.goto(site())
   await advances(page, 'Core')
-  const { heads, cores } = await service(VerifyService).layers({})
-  const subject = { case: 'batch', value: heads?.sealed ?? 0n } as const
-  const { finality } = await service(FinalityService).finality({ subject })
-  const checksums = { orders: 1n }
-  await service(CoreService).attest({ core: cores?.counted, headerHash: finality?.headerHash, checksums })
+  await expect(async () => { // replicas soon release a final batch, so a slow test takes the next
+    const { heads, cores } = await service(VerifyService).layers({})
+    const subject = { case: 'batch', value: heads?.sealed ?? 0n } as const
+    const { finality } = await service(FinalityService).finality({ subject })
+    const checksums = { orders: 1n }
+    await service(CoreService).attest({ core: cores?.counted, headerHash: finality?.headerHash, checksums })
+  }).toPass()
   await expect(page.locator('.stage.disputed')).toContainText('The trading core states other checksums.')
   await expect(page.locator('[data-alert=HoldfastDivergence]')).toContainText('The replicas and the trading core')
   await picture(page, 'core')
 
-  await service(AdminService).resume({ scope: HaltScope.ANCHORING, reason: 'a drill' })
+  await done(() => service(AdminService).resume({ scope: HaltScope.ANCHORING, reason: 'a drill' }))
   await expect(page.locator('.stage.disputed')).toHaveCount(0)
   await advances(page, 'Core')
 })

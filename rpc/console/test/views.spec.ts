@@ -55,6 +55,7 @@ const views: Record<string, (page: Page) => Promise<void>> = {
   batch: async page => {
     // The page follows a batch on its way. Replicas soon release a final one, so a slow page takes the next.
     await expect(async () => {
+      await page.goto('about:blank')
       await page.goto(`${site()}/#/batch/${(await heads())?.sealed ?? 0}`)
       await expect(page.locator('.batch')).toContainText(/Commit on L1(0x\w+, in block|done)/)
       expect(await page.locator('.batch').textContent()).toMatch(/Commit on L10x[0-9a-f]{64}, in block/)
