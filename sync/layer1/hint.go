@@ -68,8 +68,8 @@ func (c *Contract) CommitsSinceSeal(ctx context.Context, seen Inspection) (commi
 	from, ok := c.earliest(ctx, seen.Number, seen.HeaderHash, created, seen.Block.Number)
 	if ok && from > created { // earliest takes a missing block for an early one, but here the hint is evidence
 		ms, _ := c.sealed(ctx, seen.Number, seen.HeaderHash)
-		before, err := c.client.Block(ctx, AtNumber(from-1))
-		if pruned(err) {
+		var before Block
+		if before, err = c.client.Block(ctx, AtNumber(from-1)); pruned(err) {
 			return nil, fmt.Errorf("%w: %s", err, historyAdvice)
 		}
 		ok = err == nil && before.TimeMs < ms-clockSlack.Milliseconds()
