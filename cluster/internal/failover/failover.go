@@ -21,6 +21,7 @@ package failover
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -70,7 +71,8 @@ func (d *Detector) Watch(ctx context.Context, p peers.Peer, hold func(context.Co
 	}
 }
 
-// campaignIfGone campaigns if a majority finds the leader gone, and no voter that answers is a better candidate.
+// campaignIfGone campaigns if this replica votes, a majority finds the leader gone, and no voter that answers is a
+// better candidate.
 func (d *Detector) campaignIfGone(leader string) {
 	if !d.consulting.CompareAndSwap(false, true) {
 		return
@@ -81,6 +83,9 @@ func (d *Detector) campaignIfGone(leader string) {
 	ctx, cancel := context.WithTimeout(d.Tasks.Context(), max(consultTimeout, d.HeartbeatTimeout/4))
 	defer cancel()
 	term, last, voters := d.Raft.CurrentTerm(), d.Raft.LastIndex(), d.Raft.Voters()
+	if !slices.Contains(voters, d.Self) { // Raft would let it win, and it would count itself towards the majority here
+		return
+	}
 	type answer struct{ gone, better bool }
 	answers := make(chan answer, len(voters))
 	asked, agree, best := 0, 1, true

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
 
-// follower is the Raft and the peer service of one of five voters, whose leader is a.
+// follower is the Raft and the peer service of a member. Five members vote, and their leader is a.
 type follower struct {
 	peerv1.PeerServiceClient
 	detector *Detector
@@ -35,18 +35,19 @@ func (f *follower) LeaderGone(
 	return f.detector.LeaderGone(ctx, req), nil
 }
 
-// It takes a majority to start an election, and only the best candidate campaigns.
+// It takes a majority to start an election, and only the best candidate campaigns. f has no vote.
 func TestWhoCampaigns(t *testing.T) {
 	for _, c := range []struct{ refused, longest, want string }{
 		{"b", "", ""}, {"bc", "", ""}, {"bcd", "", "b"}, {"bcde", "d", "d"}, {"bcd", "e", ""},
+		{"bcf", "f", ""}, {"bcdf", "f", "b"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			tasks, followers, campaigned := task.NewGroup(t.Context()), map[string]*follower{}, sync.Map{}
-			book := peers.NewBook("", []peers.Peer{{ID: "a"}, {ID: "b"}, {ID: "c"}, {ID: "d"}, {ID: "e"}})
+			book := peers.NewBook("", []peers.Peer{{ID: "a"}, {ID: "b"}, {ID: "c"}, {ID: "d"}, {ID: "e"}, {ID: "f"}})
 			set := peers.NewSet(book, time.Second, func(id, _ string) (peers.Conn, error) {
 				return peers.Conn{PeerServiceClient: followers[id]}, nil
 			})
-			for id := range strings.SplitSeq("bcde", "") {
+			for id := range strings.SplitSeq("bcdef", "") {
 				f := &follower{last: uint64(strings.Count(c.longest, id))}
 				followers[id], f.detector = f, &Detector{
 					Self: id, Raft: f, Peers: set, Tasks: tasks, Logger: slog.New(slog.DiscardHandler),
