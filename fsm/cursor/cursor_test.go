@@ -448,3 +448,18 @@ func TestLongestVerdictHaltsAndEncodes(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// A new leader can ask about a block from before the commits that the last one has recorded.
+func TestLandedInAnEarlierBlock(t *testing.T) {
+	w := newWorld(t, 4)
+	w.ready(4)
+	w.anchor(cursor.Commit, 1, 1, 0, 90)
+	w.anchor(cursor.Commit, 2, 3, 1, 95)
+	w.must(intent(cursor.Commit, 4, 4, 2),
+		cursor.Included{Kind: cursor.Commit, Nonce: 2, TxHash: tx(cursor.Commit, 2, 0), Block: block(100, 0)})
+	for block, want := range map[uint64]uint64{89: 0, 90: 1, 94: 1, 95: 3, 99: 3, 100: 4} {
+		if got := w.c.Landed(block); got != want {
+			t.Errorf("batches up to %d have landed by block %d, want %d", got, block, want)
+		}
+	}
+}

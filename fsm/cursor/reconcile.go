@@ -266,6 +266,9 @@ func (c *Cursor) Reconciling() (Plan, bool) {
 // that are not committed yet, because their block is not deep enough or their payload was not read back.
 func (c *Cursor) Landed(block uint64) uint64 {
 	n := c.heads.Committed
+	for b := c.record(n); b != nil && b.Commit != nil && b.Commit.Block.Number > block; b = c.record(n) {
+		n-- // a commit can be recorded before the follower has reached its block
+	}
 	for b := c.record(n + 1); b != nil && b.Commit != nil && b.Commit.Block.Number <= block; b = c.record(n + 1) {
 		n++
 	}
