@@ -42,7 +42,8 @@ func (w *world) halt(e cursor.Halting) {
 	w.c.Halt(old.Scope, old.Reason, old.Exit, w.at)
 }
 
-// wantRemedy checks the commands of the safe remedy for a cause, as a replica shows them after a restart.
+// wantRemedy checks the commands of the safe remedy for a cause, as a replica shows them after a restart. Below
+// the version of typed halts, a resume names no cause.
 func (w *world) wantRemedy(kind cursor.HaltKind, want string) {
 	w.t.Helper()
 	c, err := cursor.Decode(w.c.Append(nil))
@@ -54,6 +55,9 @@ func (w *world) wantRemedy(kind cursor.HaltKind, want string) {
 		if h.Kind == kind {
 			got = strings.Join(c.Remedies(h)[0].Commands, ", ")
 		}
+	}
+	if w.at.MinVersion < cursor.TypedHalts {
+		want, _, _ = strings.Cut(want, " --cause")
 	}
 	short := strings.NewReplacer("holdfast ", "", " --reason WHY", "")
 	if got = short.Replace(got); got != want {
@@ -106,21 +110,22 @@ func TestHaltsOutlastAFreezeAndAReconciliation(t *testing.T) {
 }
 
 func TestRemedyOfADisputeFollowsTheState(t *testing.T) {
+	const resume = "cluster resume --scope anchoring --cause core_dispute"
 	underBothForms(t, func(t *testing.T, w *world) {
 		t.Helper()
 		w.dispute()
-		w.wantRemedy(cursor.HaltCoreDispute, "recover reconcile --batch 2, cluster resume --scope anchoring")
+		w.wantRemedy(cursor.HaltCoreDispute, "recover reconcile --batch 2, "+resume)
 		w.at.Index++
 		if _, err := w.c.RollbackTo(2, 2, "drift", nil, w.at); err != nil {
 			t.Fatal(err)
 		}
 		w.seal(3) // other batches under the same numbers
-		w.wantRemedy(cursor.HaltCoreDispute, "cluster resume --scope anchoring")
+		w.wantRemedy(cursor.HaltCoreDispute, resume)
 		if left := w.c.Divergences(); len(left) != 1 || w.c.Disputes(left[0]) {
 			t.Errorf("divergences after the rollback: %+v", left)
 		}
 		w.dispute()
-		w.wantRemedy(cursor.HaltCoreDispute, "recover reconcile --batch 2, cluster resume --scope anchoring")
+		w.wantRemedy(cursor.HaltCoreDispute, "recover reconcile --batch 2, "+resume)
 		if !w.c.Disputes(w.c.Causes()[0]) {
 			t.Error("the replacement is not disputed")
 		}
@@ -129,7 +134,7 @@ func TestRemedyOfADisputeFollowsTheState(t *testing.T) {
 
 func TestRemedyOfMaintenanceAcceptsNoDisputedBatch(t *testing.T) {
 	underBothForms(t, func(_ *testing.T, w *world) {
-		const rollBack = "recover reconcile --batch 2, cluster resume --scope anchoring"
+		const rollBack = "recover reconcile --batch 2, cluster resume --scope anchoring --cause core_dispute"
 		w.halt(maintenance())
 		w.dispute()
 		if w.at.MinVersion < cursor.TypedHalts {
@@ -142,13 +147,33 @@ func TestRemedyOfMaintenanceAcceptsNoDisputedBatch(t *testing.T) {
 	})
 }
 
+// Another halt can begin before the operator runs a remedy, and a recovery adds halts of its own.
+func TestRemedyEndsNoLaterHalt(t *testing.T) {
+	recovers := func(line string) bool { return strings.Contains(line, " --dir ") }
+	for _, kind := range cursor.HaltKinds() {
+		w := newWorld(t, 5)
+		w.at.MinVersion = cursor.TypedHalts
+		w.halt(cursor.Halting{Scope: everything, Kind: kind, HaltDetails: cursor.HaltDetails{Batch: 3}, Reason: "r"})
+		for _, r := range w.c.Remedies(w.c.Halts()[0]) {
+			for i, line := range r.Commands {
+				if strings.Contains(line, " resume ") && !strings.Contains(line, " --cause "+kind.String()) {
+					t.Errorf("%s: %q ends every halt", kind, line)
+				}
+				if recovers(line) && i+1 < len(r.Commands) {
+					t.Errorf("%s: %q comes before the operator has seen the recovered cluster", kind, r.Commands[i+1])
+				}
+			}
+		}
+	}
+}
+
 func TestRemedyRevertsWhatHasLanded(t *testing.T) {
 	underBothForms(t, func(_ *testing.T, w *world) {
 		w.ready(5)
 		w.anchor(cursor.Commit, 1, 4, 0, 90)
 		w.halt(cursor.HeldBack(3))
 		w.wantRemedy(cursor.HaltHeldBack,
-			"contract revert --from 3, recover reconcile --batch 2, cluster resume --scope all")
+			"contract revert --from 3, recover reconcile --batch 2, cluster resume --scope all --cause held_back")
 	})
 }
 
@@ -159,11 +184,7 @@ func TestRemedyKeepsNoRevertedBatch(t *testing.T) {
 		w.anchor(cursor.Commit, 1, 3, 0, 90)
 		w.halt(cursor.HeldBack(5))
 		w.must(verdict(cursor.LocalL1, 2, cursor.Reverted, ""))
-		want := "recover reconcile --batch 1, cluster resume --scope all"
-		if w.at.MinVersion >= cursor.TypedHalts {
-			want += " --cause held_back"
-		}
-		w.wantRemedy(cursor.HaltHeldBack, want)
+		w.wantRemedy(cursor.HaltHeldBack, "recover reconcile --batch 1, cluster resume --scope all --cause held_back")
 	})
 }
 
@@ -238,13 +259,10 @@ func TestRecoveryLosesNoHalt(t *testing.T) {
 		w.halt(maintenance())
 		w.c.BeginHalted(cursor.UnknownDecisions(), w.at)
 		w.c.BeginHalted(cursor.HeldBack(3), w.at)
-		want := "recover reconcile --batch 2, cluster resume --scope all"
-		if w.at.MinVersion >= cursor.TypedHalts {
-			want += " --cause held_back"
-		} else if !bytes.HasSuffix(w.c.Append(nil), make([]byte, 32)) {
+		if w.at.MinVersion < cursor.TypedHalts && !bytes.HasSuffix(w.c.Append(nil), make([]byte, 32)) {
 			t.Error("the cursor ends with a section that earlier releases cannot read")
 		}
-		w.wantRemedy(cursor.HaltHeldBack, want)
+		w.wantRemedy(cursor.HaltHeldBack, "recover reconcile --batch 2, cluster resume --scope all --cause held_back")
 		for _, reason := range []string{maintenance().Reason, cursor.UnknownDecisions().Reason} {
 			if !strings.Contains(fmt.Sprint(w.c.Halts()), reason) {
 				t.Errorf("%q is lost", reason)

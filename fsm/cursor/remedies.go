@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// Remedy is one way to end a halt. Remedies are derived from the present state whenever they are shown.
+// Remedy is one way to end a halt. Remedies are derived from the present state whenever they are shown. No command
+// follows a recovery, because the recovered cluster can have other halts, and shows its own remedies.
 type Remedy struct {
 	Text     string   // when to choose it, what to do first, and what it costs; it may be empty
 	Commands []string // whole command lines, to be run in this order
@@ -49,8 +50,7 @@ func (c *Cursor) ownRemedies(h HaltRecord) []Remedy {
 			scopes = h.Scope
 		}
 		f.resume = resumeScope + scopeName(scopes)
-		other := func(o HaltRecord) bool { return o.Scope&scopes != 0 && o.Kind != h.Kind }
-		if c.typed && slices.ContainsFunc(c.halts, other) {
+		if c.typed { // even if it is the only one: another halt can begin before the operator runs the command
 			f.resume += " --cause " + h.Kind.String()
 		}
 		f.resume += withReason
@@ -158,8 +158,7 @@ func (f remedyFacts) disputedRoots() []Remedy {
 	}
 	return []Remedy{remedy(
 		"stop all replicas, and restart them from the data of a correct one, here node1 (disputed-roots.md)",
-		"holdfast recover quorum --survivor cluster/node1/data --dir recovered --accept-data-loss"+withConfig,
-		f.resume)}
+		"holdfast recover quorum --survivor cluster/node1/data --dir recovered --accept-data-loss"+withConfig)}
 }
 
 func (f remedyFacts) execution() []Remedy {
