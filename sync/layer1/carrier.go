@@ -74,15 +74,20 @@ func (c *Contract) commitsOfHeader(ctx context.Context, one CommitEvent) (commit
 		q.from = min(sealed, one.Block)
 	}
 	err = c.scan(ctx, q, func(logs []types.Log) (verified bool, _ error) {
-		events, malformed := c.commitsIn(logs)
-		other := func(e CommitEvent) bool { return e.HeaderHash != one.HeaderHash }
-		commits = append(commits, slices.DeleteFunc(events, other)...)
+		events, malformed := c.commitsWith(one.HeaderHash, logs)
+		commits = append(commits, events...)
 		for i := 0; i < len(logs) && !verified && malformed == nil; i++ {
 			verified, malformed = c.verifies(&logs[i], seen)
 		}
 		return verified, malformed
 	})
 	return commits, err
+}
+
+// commitsWith returns the commits of a header hash among logs.
+func (c *Contract) commitsWith(headerHash [32]byte, logs []types.Log) ([]CommitEvent, error) {
+	events, err := c.commitsIn(logs)
+	return slices.DeleteFunc(events, func(e CommitEvent) bool { return e.HeaderHash != headerHash }), err
 }
 
 func commitTopic() common.Hash {

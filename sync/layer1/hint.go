@@ -11,7 +11,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sort"
 	"time"
 
@@ -80,9 +79,8 @@ func (c *Contract) CommitsSinceSeal(ctx context.Context, seen Inspection) (commi
 	q := query{from: from, to: seen.Block.Number, topics: ofBatch(seen.Number)}
 	err = c.client.explained(func() error {
 		failed := c.scan(ctx, q, func(logs []types.Log) (bool, error) {
-			events, malformed := c.commitsIn(logs)
-			other := func(e CommitEvent) bool { return e.HeaderHash != seen.HeaderHash }
-			commits = append(commits, slices.DeleteFunc(events, other)...)
+			events, malformed := c.commitsWith(seen.HeaderHash, logs)
+			commits = append(commits, events...)
 			return false, malformed
 		})
 		if failed == nil && len(commits) == 0 {
