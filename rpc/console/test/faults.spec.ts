@@ -1,7 +1,7 @@
 // Each test loads its page once, before the fault.
 import {
-  AdminService, CoreService, FinalityService, HaltScope, MembersService, OrderType, Side, TimeInForce, UnknownOutcome,
-  VerifyService,
+  AdminService, CoreService, FinalityService, HaltScope, MembersService, OrderType, reasonOf, Side, TimeInForce,
+  UnknownOutcome, VerifyService,
 } from '@holdfast-rollup/client'
 import type { Page } from '@playwright/test'
 import { expect } from '@playwright/test'
@@ -171,16 +171,23 @@ test('a halt shows its exit, and its reason stays text', async ({ page }) => {
   await happened(page, `Anchoring on L1 resumed. ${who}`)
 })
 
+/** States wrong checksums for the newest batch. Replicas soon release a final batch, so a slow test takes the next. */
+async function attestWrongly(): Promise<unknown> {
+  const { heads, cores } = await service(VerifyService).layers({})
+  const subject = { case: 'batch', value: heads?.sealed ?? 0n } as const
+  const headerHash = (await service(FinalityService).finality({ subject })).finality?.headerHash
+  if (headerHash?.length === 0) return attestWrongly()
+  return service(CoreService).attest({ core: cores?.counted, headerHash, checksums: { orders: 1n } })
+    .catch((error: unknown) => {
+      if (reasonOf(error) === 'NOT_FOUND') return attestWrongly()
+      throw error
+    })
+}
+
 test('a trading core that differs stops the picture before L1', async ({ page }) => {
   await page.goto(site())
   await advances(page, 'Core')
-  await expect(async () => { // replicas soon release a final batch, so a slow test takes the next
-    const { heads, cores } = await service(VerifyService).layers({})
-    const subject = { case: 'batch', value: heads?.sealed ?? 0n } as const
-    const { finality } = await service(FinalityService).finality({ subject })
-    const checksums = { orders: 1n }
-    await service(CoreService).attest({ core: cores?.counted, headerHash: finality?.headerHash, checksums })
-  }).toPass()
+  await done(attestWrongly)
   await expect(page.locator('.stage.disputed')).toContainText('The trading core states other checksums.')
   await expect(page.locator('[data-alert=HoldfastDivergence]')).toContainText('The replicas and the trading core')
   await picture(page, 'core')

@@ -17,11 +17,10 @@ test('the book is live under a sub-path, and shows no trouble when the proxy clo
     await expect(page.locator('.spread')).not.toHaveText('') // the stream's first message has come
     await page.evaluate(() => {
       new MutationObserver(() => {
-        if (document.querySelector('.book .trouble')) sessionStorage.setItem('trouble', 'shown')
+        if (document.querySelector('.trouble')) sessionStorage.setItem('trouble', 'shown')
       }).observe(document.body, { childList: true, subtree: true })
     })
     await page.waitForResponse(response => response.url().endsWith('/WatchBook'), { timeout: 180_000 })
     expect(await page.evaluate(() => sessionStorage.getItem('trouble'))).toBeNull()
-    await expect(page.locator('.trouble')).toHaveCount(0) // the other panels poll, and a poll may be late
   }))
 })
