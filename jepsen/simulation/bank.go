@@ -26,7 +26,7 @@ type transfer struct {
 // deposit puts a deposit into the pool. mu is held.
 func (l *l1) deposit(t transfer) {
 	data := holdfast.PackDepositToken(t.token, t.account, big.NewInt(t.amount))
-	l.deposits[l.chain.Impersonate(user, &l.address, data)] = t
+	l.deposits[l.chain.Impersonate(user, &l.address, data).Hash] = t
 }
 
 // queueing says whether a deposit or an exit request waits for a block.
@@ -34,7 +34,7 @@ func (l *l1) queueing() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.ContainsFunc(l.chain.Pending(), func(tx *chain.Tx) bool {
-		return l.deposits[tx] != transfer{} || tx.From != user && !isAnchor(tx)
+		return l.deposits[tx.Hash] != transfer{} || tx.From != user && !isAnchor(tx)
 	})
 }
 

@@ -184,9 +184,13 @@ func (l *l1) finalQueue() []command.Transition {
 	if l.sim.earlyCredit {
 		return nil
 	}
+	return append([]command.Transition{}, l.finalState().queue...)
+}
+
+// finalState returns the contract's state at the newest block that an endpoint may call final.
+func (l *l1) finalState() *contractState {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	head := l.chain.Head()
-	depth := min(chain.FinalityDepth, head.Number-l.finalOnFork)
-	return append([]command.Transition{}, l.states[head.Ancestor(depth)].queue...)
+	return l.states[head.Ancestor(min(chain.FinalityDepth, head.Number-l.finalOnFork))]
 }

@@ -31,6 +31,9 @@ func decisionMutants() []quarry {
 		"a rollback that fails forgets the revert, and holds no batch back", "sync/manager/reconcile_plan.go",
 		"r.checkRestorable(plan.To)", "error(nil)")
 	stopped.edits["r.halt(ctx, cursor.NotRolledBack(plan.To+1))"] = "error(nil)"
+	stopped.also = mutant{file: "../sync/manager/held.go", edits: map[string]string{ // L1's logs would show the revert again
+		"err != nil || seen.Committed() {": "true {",
+	}}
 	return []quarry{
 		logs, stopped,
 		m("restore-undoes-revert", "without a decision", all(plays(guardianReverts), plays(restoreBackup)),

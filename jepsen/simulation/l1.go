@@ -72,7 +72,7 @@ type l1 struct {
 	mu          sync.Mutex // guards the fields below, and every block
 	chain       *chain.Chain
 	states      map[*chain.Block]*contractState
-	deposits    map[*chain.Tx]transfer
+	deposits    map[common.Hash]transfer
 	orphan      *chain.Block            // the head before the newest reorganization
 	deploying   bool                    // each transaction is mined at once
 	stopped     bool                    // only an incident makes blocks
@@ -86,7 +86,7 @@ func newL1(s *simulation) *l1 {
 	return &l1{
 		sim: s, chain: chain.New(submitter.Address(), verifier.Address(), guardian.Address(), owner.Address()),
 		assets: map[common.Address]uint32{}, states: map[*chain.Block]*contractState{},
-		deposits: map[*chain.Tx]transfer{}, stalled: map[string]*chain.Block{}, deploying: true,
+		deposits: map[common.Hash]transfer{}, stalled: map[string]*chain.Block{}, deploying: true,
 	}
 }
 
@@ -220,7 +220,7 @@ func (l *l1) requeue(orphaned []*chain.Receipt) {
 		if isAnchor(tx) {
 			l.sim.count(anchorReorged)
 		}
-		switch t, isDeposit := l.deposits[tx]; {
+		switch t, isDeposit := l.deposits[tx.Hash]; {
 		case governs(tx):
 			_ = l.chain.Submit(tx) // its sender has seen it in a block, and relies on it
 		case d.chance(30):

@@ -46,9 +46,10 @@ type day struct {
 	backedUp int    // how many records the clients had when it began
 }
 
-// badDay plays the incidents and ends their halts.
+// badDay plays the incidents and ends their halts. It begins once the commit of the imported book is final: if L1 holds
+// no batch, a recovery tells the operator to begin a new cluster.
 func (s *simulation) badDay(drawn []incident) {
-	await(settleLimit, func() bool { return s.newest().Cursor().Heads().Committed >= s.imported })
+	await(settleLimit, func() bool { return uint64(len(s.l1.finalState().committed)) >= s.imported })
 	s.day.halting.Store(true)
 	for _, happen := range drawn {
 		s.trace.note("incident", "%s", nameOf(happen))

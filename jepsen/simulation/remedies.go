@@ -17,14 +17,17 @@ import (
 
 // The operator ends a halt only with a remedy that the cluster prints, and takes any of those that it offers.
 
-// remedyRounds is how many remedies a bad day may need.
-const remedyRounds = 12
+const (
+	remedyRounds = 12 // how many remedies a bad day may need
+	patience     = 3  // after so many tries of one remedy, the operator takes another if there is one
+)
 
 // mend follows remedies until nothing is halted, and the batches so far are on L1.
 func (s *simulation) mend() {
 	s.day.removeCauses()
 	s.setPaused(false)
 	var failed error
+	tries := map[string]int{}
 	for range remedyRounds {
 		halts := s.awaitHalts()
 		if len(halts) == 0 {
@@ -34,7 +37,7 @@ func (s *simulation) mend() {
 			s.trace.reach("halt", h.GetCause())
 		}
 		halt := pick(s.schedule, halts...)
-		if failed = s.follow(halt, s.chooseRemedy(halt)); failed != nil { // remedies follow L1 only at depth
+		if failed = s.follow(halt, s.chooseRemedy(halt, tries)); failed != nil { // remedies follow L1 only at depth
 			time.Sleep(anchorDepth * blockTime)
 		}
 		failed = cmp.Or(failed, fmt.Errorf("the last halt was %v", halt))
@@ -73,15 +76,18 @@ func statusAt(ctx context.Context, c *rpcclient.Client, addr string) (*pb.Status
 }
 
 // chooseRemedy leaves out those that give up the contract, and those whose outcome the checks cannot predict.
-func (s *simulation) chooseRemedy(halt *pb.ActiveHalt) (commands []string) {
+// It counts its choice in tries.
+func (s *simulation) chooseRemedy(halt *pb.ActiveHalt, tries map[string]int) (commands []string) {
+	var chosen string
 	for _, r := range halt.GetRemedies() {
 		text := strings.Join(r.GetCommands(), "\n")
 		unfit := strings.Contains(text, "book export") || strings.Contains(text, "--accept-foreign") ||
 			strings.Contains(text, "backup restore") && s.day.backup == ""
-		if !unfit && (commands == nil || s.schedule.chance(40)) {
-			commands = r.GetCommands()
+		if !unfit && (commands == nil || s.schedule.chance(40) || tries[chosen] >= patience) {
+			commands, chosen = r.GetCommands(), halt.GetCause()+text
 		}
 	}
+	tries[chosen]++
 	return commands
 }
 
@@ -100,7 +106,7 @@ func (s *simulation) follow(halt *pb.ActiveHalt, commands []string) (err error) 
 			lost := s.loseAll()
 			s.recoverBy(lost, strings.Replace(line, "cluster/node1/data", s.place(lost.leader.current().left), 1))
 			s.release(halt, false)
-			continue
+			return nil
 		}
 		if strings.HasPrefix(line, "contract ") {
 			line += asGuardian // a replica does not know how the guardian signs
