@@ -172,7 +172,7 @@ func (n *Node) openRaft(raftLog *raftLogger) (err error) {
 		return err
 	}
 	n.damaged = append(n.damaged, aside...)
-	n.network.Attach(r, n.stores.Config, n.stores.AwaitDurable)
+	n.network.Attach(cfg.NodeID, r, n.stores.Config, n.stores.AwaitDurable)
 	n.stores.WriteInBackground(n.mayWriteInBackground)
 	n.peers.Configure(n.raft.Servers())
 	for _, path := range n.damaged {

@@ -11,6 +11,9 @@
 // round trips, and no timer. Every other failure, such as a lost host, a partition or a paused process, is left to
 // Raft's timers.
 //
+// As with those timers, a member without a vote never campaigns. So if only the member itself has the entry that took
+// its vote, and the others need that vote, no leader is elected until the old one returns.
+//
 // # Why it is safe
 //
 // The detector only makes an ordinary election start earlier. Raft's rules still decide who wins, so a wrong suspicion
@@ -83,7 +86,7 @@ func (d *Detector) campaignIfGone(leader string) {
 	ctx, cancel := context.WithTimeout(d.Tasks.Context(), max(consultTimeout, d.HeartbeatTimeout/4))
 	defer cancel()
 	term, last, voters := d.Raft.CurrentTerm(), d.Raft.LastIndex(), d.Raft.Voters()
-	if !slices.Contains(voters, d.Self) { // Raft would let it win, and it would count itself towards the majority here
+	if !slices.Contains(voters, d.Self) { // it is no part of a majority, and no candidate
 		return
 	}
 	type answer struct{ gone, better bool }

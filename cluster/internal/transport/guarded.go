@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -39,6 +40,8 @@ type Guard interface {
 // ErrExcluded says that a message or a connection was refused because this replica takes no part in Raft.
 var ErrExcluded = errors.New("cluster: this replica takes no part: the others have not confirmed its state")
 
+var errNoVote = errors.New("cluster: this member has no vote, so it does not stand for election")
+
 // Guarded is a Wire with the safeguards that the package comment lists.
 type Guarded struct {
 	Wire
@@ -55,10 +58,15 @@ type Guarded struct {
 
 // localRaft answers the transport's questions about its replica.
 type localRaft struct {
+	id        string
 	followsIn func(term uint64) bool
 	servers   func() []raft.Server // of the latest configuration
 	snapshots *storage.ConfigWatch
 	durable   func(index uint64) error
+}
+
+func (n *localRaft) isOwnVote(s raft.Server) bool {
+	return string(s.ID) == n.id && s.Suffrage == raft.Voter
 }
 
 // NewGuarded consumes the messages that arrive on wire, until Close. full is Raft's MaxAppendEntries.
@@ -70,10 +78,10 @@ func NewGuarded(wire Wire, guard Guard, full int) *Guarded {
 
 // Attach connects the transport to the Raft that has started on it. Until then, nothing takes the fast path,
 // and the log must be written synchronously. durable waits until the log is on the disk up to an index.
-func (t *Guarded) Attach(r *raft.Raft, snapshots *storage.ConfigWatch, durable func(index uint64) error) {
+func (t *Guarded) Attach(id string, r *raft.Raft, snapshots *storage.ConfigWatch, durable func(index uint64) error) {
 	in := func(term uint64) bool { return r.CurrentTerm() == term && r.State() == raft.Follower }
 	servers := func() []raft.Server { return r.GetConfiguration().Configuration().Servers }
-	t.node.Store(&localRaft{in, servers, snapshots, durable})
+	t.node.Store(&localRaft{id, in, servers, snapshots, durable})
 }
 
 func (t *Guarded) receive() {
@@ -137,6 +145,10 @@ func (t *Guarded) admit(message any) error {
 		return t.guard.MayTake(math.MaxUint64, &storage.LogPoint{Index: q.LastLogIndex, Term: q.LastLogTerm})
 	case *raft.RequestVoteRequest:
 		return t.guard.MayTake(q.Term, &storage.LogPoint{Index: q.LastLogIndex, Term: q.LastLogTerm})
+	case *raft.TimeoutNowRequest:
+		if n := t.node.Load(); n != nil && !slices.ContainsFunc(n.servers(), n.isOwnVote) {
+			return errNoVote
+		}
 	}
 	return nil
 }

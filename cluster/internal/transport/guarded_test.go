@@ -159,6 +159,8 @@ func accept(request any) (response any) {
 		return &raft.RequestPreVoteResponse{Granted: true}
 	case *raft.RequestVoteRequest:
 		return &raft.RequestVoteResponse{Granted: true}
+	case *raft.TimeoutNowRequest:
+		return &raft.TimeoutNowResponse{}
 	}
 	return &raft.InstallSnapshotResponse{Success: true}
 }
@@ -207,6 +209,21 @@ func TestGuardsSeeEveryMessage(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOnlyAVoterIsToldToCampaign(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := pair(&fakeGuard{}, &fakeGuard{})
+		defer func() { _ = errors.Join(a.Close(), b.Close()) }()
+		for own, want := range map[raft.Server]error{
+			{ID: "b"}: nil, {ID: "b", Suffrage: raft.Nonvoter}: errNoVote, {ID: "c"}: errNoVote,
+		} {
+			b.node.Store(&localRaft{id: "b", servers: func() []raft.Server { return []raft.Server{{ID: "a"}, own} }})
+			if err := TimeoutNow(a, storage.Peer{ID: "a"}, raft.Server{ID: "b", Address: "b"}); !errors.Is(err, want) {
+				t.Errorf("as %+v: %v, want %v", own, err, want)
+			}
+		}
+	})
 }
 
 // A member keeps up while it reaches the leader's earlier log ends in time. A muted leader sends nothing.
