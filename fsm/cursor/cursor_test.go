@@ -449,7 +449,7 @@ func TestLongestVerdictHaltsAndEncodes(t *testing.T) {
 	}
 }
 
-// A new leader can ask about a block from before the commits that the last one has recorded.
+// A reconciliation reads L1 at depth, and that block can lie before the commits that the cursor has at depth.
 func TestLandedInAnEarlierBlock(t *testing.T) {
 	w := newWorld(t, 4)
 	w.ready(4)

@@ -267,7 +267,7 @@ func (c *Cursor) Reconciling() (Plan, bool) {
 func (c *Cursor) Landed(block uint64) uint64 {
 	n := c.heads.Committed
 	for b := c.record(n); b != nil && b.Commit != nil && b.Commit.Block.Number > block; b = c.record(n) {
-		n-- // a commit can be recorded before the follower has reached its block
+		n-- // after a reorg or a recovery, the block at depth can lie before that of a committed batch
 	}
 	for b := c.record(n + 1); b != nil && b.Commit != nil && b.Commit.Block.Number <= block; b = c.record(n + 1) {
 		n++

@@ -106,7 +106,7 @@ func (s *simulation) follow(halt *pb.ActiveHalt, commands []string) (err error) 
 			lost := s.loseAll()
 			s.recoverBy(lost, strings.Replace(line, "cluster/node1/data", s.place(lost.leader.current().left), 1))
 			s.release(halt, false)
-			return nil
+			continue
 		}
 		if strings.HasPrefix(line, "contract ") {
 			line += asGuardian // a replica does not know how the guardian signs

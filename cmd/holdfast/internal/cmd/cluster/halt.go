@@ -49,7 +49,7 @@ func newHalt(a *app.App) *cobra.Command {
 deposits wait. Then it drains: it waits until all accepted transitions have reached the
 layer of --drain. With --scope all it then stops anchoring as well, and the cluster sends
 nothing more to L1. The replicas keep serving reads. An interrupt ends only the wait,
-not the halt. ` + "`holdfast cluster resume --scope all --reason WHY`" + ` ends the halt.`,
+not the halt. ` + "`holdfast cluster resume --scope all --cause operator --reason WHY`" + ` ends the halt.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			which, err := parseScopes(scope)
 			if err != nil {
@@ -106,8 +106,8 @@ func runHalt(
 			heads, err := drainLayers(ctx, a, until, wait)
 			if err != nil {
 				return fmt.Errorf("intake is halted, but the drain has not finished: %w; the replicas keep draining: "+
-					"run the same command to wait again, or `holdfast cluster resume --scope intake --reason WHY` to "+
-					"end the halt", err)
+					"run the same command to wait again, or `holdfast cluster resume --scope intake --cause operator "+
+					"--reason WHY` to end the halt", err)
 			}
 			r.Heads = output.Document(heads)
 		}
