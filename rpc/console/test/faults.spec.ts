@@ -31,7 +31,8 @@ async function fits(page: Page, name: string) {
 async function picture(page: Page, name: string) {
   await fits(page, name)
   const raw = /[a-z]_[a-z\d]|\w: \S.*: \S.*: |\b1 transitions/ // an internal name, a chain of errors, a wrong plural
-  expect.soft(await page.locator('body').innerText(), name).not.toMatch(raw)
+  const text = (await page.locator('body').innerText()).replace(/ --cause \w+ --reason /g, ' ') // part of a command
+  expect.soft(text, name).not.toMatch(raw)
 }
 
 /** Waits for an event. On a busy machine further elections may have pushed it off the first page. */
