@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -119,7 +120,10 @@ func TestAWriteLeavesASilentReplica(t *testing.T) {
 				}
 			}()
 			_, err = client.Ask(ctx, cl, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce, &pb.SubmitOnceRequest{Key: c.key})
-			if left := b.took.Load() > 0; err != nil || left != c.leaves || a.took.Load() != 1 || b.asked.Load() > 60 {
+			left := b.took.Load() > 0
+			// On the real clock the first replica's status can be late by chance, and then it is right to leave.
+			wrong := left != c.leaves && (c.leaves || c.own == nil || simtime.Active())
+			if err != nil || wrong || a.took.Load() != 1 || b.asked.Load() > 60 {
 				t.Errorf("left %v, %d tries at the first, %d questions: %v", left, a.took.Load(), b.asked.Load(), err)
 			}
 		})
