@@ -38,8 +38,13 @@ func (f *follower) LeaderGone(
 // It takes a majority to start an election, and only the best candidate campaigns. f has no vote.
 func TestWhoCampaigns(t *testing.T) {
 	for _, c := range []struct{ refused, longest, want string }{
-		{"b", "", ""}, {"bc", "", ""}, {"bcd", "", "b"}, {"bcde", "d", "d"}, {"bcd", "e", ""},
-		{"bcf", "f", ""}, {"bcdf", "f", "b"},
+		{"b", "", ""},
+		{"bc", "", ""},
+		{"bcd", "", "b"},
+		{"bcde", "d", "d"},
+		{"bcd", "e", ""},
+		{"bcf", "f", ""},
+		{"bcdf", "f", "b"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			tasks, followers, campaigned := task.NewGroup(t.Context()), map[string]*follower{}, sync.Map{}
