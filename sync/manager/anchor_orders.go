@@ -114,7 +114,7 @@ func anchorOfOrder(cur *cursor.Cursor, o order) (cursor.Anchor, error) {
 	case !o.cancel && cur.Halted(command.ScopeAnchoring):
 		return a, &OrderRefusedError{
 			Reason: "anchoring is halted",
-			Exit:   "`holdfast status` says why, `holdfast cluster resume --scope anchoring --reason WHY` ends it",
+			Exit:   "`holdfast status` shows each halt with its remedies",
 		}
 	}
 	return a, nil

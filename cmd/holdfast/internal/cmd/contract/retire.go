@@ -33,7 +33,7 @@ func newProgramRetire(a *app.App) *cobra.Command {
 			"reverted. Halt intake (`holdfast cluster halt --reason WHY`). Then run `holdfast contract revert`, "+
 			"`holdfast recover reconcile --batch`, and\n"+
 			"`holdfast cluster upgrade activate --program` with the version for later batches. "+
-			"End with `holdfast cluster resume --scope all --reason WHY`.\n\n"+
+			"End with `holdfast cluster resume --scope all --cause operator --reason WHY`.\n\n"+
 			"On contract version 2, --verifier ends only that adapter, and the version continues with its others. "+
 			"Retire refuses to leave that contract without an active adapter until an exit request can be late.",
 		func(ctx context.Context, x *onchain.Wallet) (layer1.Order, error) {
