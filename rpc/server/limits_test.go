@@ -639,9 +639,12 @@ A client submits orders in a *session*, which holds each receipt until the clien
 receipts of all sessions is soft, so that one client cannot block the others. At the limit, each session may still hold
 1,024 receipts. At three times the limit, each may hold only one.
 
-A session's *owner* is the client that opened it. At that soft limit, an owner that holds most of the receipts cannot
-open another session if it already has 16 or more. Receipts of sessions that have been idle for a minute do not count
-against their owner.
+At the soft limit, the cluster also refuses new sessions to an *owner* (the client that opens a session) if both of
+these are true:
+
+- The owner already has 16 or more sessions.
+- Those sessions hold more than half of all receipts. Receipts of sessions that have been idle for a minute do not count
+  against the owner.
 
 When unanswered requests and unread answers take too many bytes, the replica closes one connection. It picks the one
 that holds the most bytes, weighted by their age.
@@ -661,28 +664,37 @@ all callers count as one identity here.
 | the newest 32,768, which is half of ` + "`" + `sessions.max_sessions` + "`" + ` | ` + "`" + `sessions.expiry` + "`" + `, a day by default |
 | all others | 5 minutes, or ` + "`" + `sessions.expiry` + "`" + ` if that is shorter |
 
-Fewer than 32,768 keys get the longer lifetime if their receipts are large, because together they may take at most
-524,288 entries. A key takes one entry, plus one for each fill and each *reduction* (a resting order that shrank without
-a trade) in its receipt.
+If receipts are large, fewer than 32,768 keys get the longer lifetime. Each key takes one *entry*, plus one for each
+fill and each *reduction* (a resting order that shrank without a trade) in its receipt. Together, the keys with the
+longer lifetime may take at most 524,288 entries.
 
-The faster you use keys, the sooner each is forgotten. By default, a key lasts a day at 32,768 keys a day, 55 minutes at
-10 keys a second, and 5 minutes at 110 or more. One identity can sustain 2,600 keys a second, or 1,300 if each order has
-a fill or a reduction. An order without a key takes none of this capacity.
+The faster you use keys, the sooner each is forgotten. By default, a key lasts:
+
+- a day, at 32,768 keys a day;
+- 55 minutes, at 10 keys a second;
+- 5 minutes, at 110 or more keys a second.
+
+One identity can sustain 2,600 keys a second, or 1,300 if each order has a fill or a reduction. An order without a key
+takes none of this capacity.
 
 **A key that is sent after it was forgotten executes again.** The Go, TypeScript and Python clients resend a key for at
 most two minutes, and then report an unknown outcome. So keep ` + "`sessions.expiry`" + ` well above two minutes.
 
-**Recoveries.** Keys survive failovers, restarts, rollbacks and ` + "`holdfast recover quorum`" + `. A recovery from L1 or from a
-backup forgets the keys that are not in the newest checkpoint, so a retry could execute twice. To prevent that, put the
-cluster's [lineage](../concepts/glossary.md#faults-and-recovery), the id of its history, into the request. Copy it from
-the ` + "`position`" + ` of an earlier answer. A recovered cluster has a new lineage, so it refuses the request with
-LINEAGE_CHANGED. The three clients send the lineage when they retry, and report that refusal as an unknown outcome.
+**Recoveries.** Keys survive failovers, restarts, rollbacks and ` + "`holdfast recover quorum`" + `. But a recovery from L1 or
+from a backup forgets the keys that are not in the newest checkpoint, so a retry could execute twice.
+
+To make a retry safe, put the cluster's [lineage](../concepts/glossary.md#faults-and-recovery), the id of its history,
+into the request. Copy the lineage from the ` + "`position`" + ` of an earlier answer. A recovered cluster has a new lineage, so
+it refuses the retry with LINEAGE_CHANGED. The three clients send the lineage when they retry, and report that refusal
+as an unknown outcome.
 
 **Long waits.** A SubmitOnce can wait until its order has reached a given [stage](../concepts/glossary.md#heads), such
 as finality on L1. A retry is safe only while the key is kept, so the call waits for at most four fifths of the key's
-lifetime. It then answers PENDING, with the receipt. Once your newer keys fill three quarters of the table's first row,
-the call assumes the second row's shorter lifetime. To wait longer, use the call Finality, which reports an order's
+lifetime. It then answers PENDING, with the receipt. To wait longer, use the call Finality, which reports an order's
 stage.
+
+To be safe, SubmitOnce assumes the shorter lifetime (5 minutes) as soon as you have used 24,576 newer keys (three
+quarters of 32,768), or your keys take more than three quarters of the 524,288 entries.
 
 If you ask Finality by key, it answers UNKNOWN once the cluster has dropped both the key and the order's finalized
 batch. Then ask by your receipt's ` + "`accepted_sequence`" + `, which identifies the order until the lineage changes.
