@@ -14,12 +14,14 @@ import (
 const streamHead = `
 ## Following the history
 
-The call Follow streams the history, batch by batch. Its reader may be any number of batches behind. For each reader,
-the replica holds only one decoded batch and the next batch's payload. A reader that asks for receipts, or for an older
-batch's snapshot, also needs a copy of the state. One such copy is always allowed, however large the state is.
+The call Follow streams the history, batch by batch. A reader may be any number of batches behind, because the replica
+holds only one decoded batch and the next batch's payload for each reader.
 
-One identity may use half of each reader limit below. The first limit counts readers with the role ` + "`sequencer`" + `
-separately, so that other readers cannot lock out the exchange's matching engine.
+A reader that asks for receipts, or for an older batch's snapshot, also needs a copy of the state. The table limits
+these copies, but the first copy is always allowed, however large the state is.
+
+One identity may use half of each limit on readers. Readers with the role ` + "`sequencer`" + ` have 256 places of their own, so
+that other readers cannot lock out the exchange's matching engine.
 
 ` + tableHead
 

@@ -622,9 +622,10 @@ func writeRows(page *strings.Builder, rows []limitRow) {
 const pageHead = `# Limits of the API
 
 This page lists the limits that a client can reach. Ordinary clients stay below all of them. Beyond a limit, the replica
-answers quickly and keeps serving. The last column shows what the client gets: an error's
-[reason](../integrate/api.md#errors), the status in a *receipt* (the result of a submitted order), or *closed* if the
-replica ends the connection to free memory.
+answers quickly and keeps serving.
+
+The last column shows what the client then gets. A word in capitals is an error's [reason](../integrate/api.md#errors),
+or the status in an order's receipt. *Closed* means that the replica ends the connection to free memory.
 
 A test tries each row, and generates this page: ` + "`go test ./rpc/server -run TestLimitsPage -write`" + `.
 
@@ -635,19 +636,20 @@ A test tries each row, and generates this page: ` + "`go test ./rpc/server -run 
 ` + tableHead
 
 const sharesText = `
-A client submits orders in a *session*, which holds each receipt until the client acknowledges it. The limit on the
-receipts of all sessions is soft, so that one client cannot block the others. At the limit, each session may still hold
-1,024 receipts. At three times the limit, each may hold only one.
+A client submits orders in a *session*, which holds each order's receipt until the client acknowledges it. When all
+sessions together reach their limit of 1,048,576 receipts, each session may still hold 1,024, so that one client cannot
+block the others. When the total reaches three times the limit, each session may hold only one receipt.
 
-At the soft limit, the cluster also refuses new sessions to an *owner* (the client that opens a session) if both of
-these are true:
+The client that opens a session is its *owner*. While all sessions together are at their limit of receipts, an owner
+gets no new session if both of these are true:
 
 - The owner already has 16 or more sessions.
 - Those sessions hold more than half of all receipts. Receipts of sessions that have been idle for a minute do not count
   against the owner.
 
-When unanswered requests and unread answers take too many bytes, the replica closes one connection. It picks the one
-that holds the most bytes, weighted by their age.
+When unanswered requests and unread answers take too many bytes, the replica closes one connection of the caller that
+holds the most bytes. The replica multiplies each connection's bytes by how long the connection has held them, and
+closes the connection with the highest result.
 
 An *identity* is the name in a client's TLS certificate. Without TLS, a limit for one identity applies to each host, and
 [CPU time is shared](#cpu-shares) between connections instead of identities.
@@ -655,18 +657,20 @@ An *identity* is the name in a client's TLS certificate. Without TLS, a limit fo
 ## Idempotency keys
 
 The call SubmitOnce submits one order under a key that you choose. If you repeat the key, the cluster returns the first
-receipt and does not execute the order again. The table says how long a key is kept after its last use. Other callers
-cannot shorten that time: when space runs out, the cluster refuses new keys instead of forgetting old ones. Without TLS,
-all callers count as one identity here.
+receipt and does not execute the order again.
+
+Other identities cannot make the cluster forget your keys early: when space runs out, the cluster refuses new keys
+instead. Without TLS, however, the keys of all callers belong to one identity. After its last use, a key is kept for the
+following time:
 
 | keys of one identity | kept for |
 | --- | --- |
 | the newest 32,768, which is half of ` + "`" + `sessions.max_sessions` + "`" + ` | ` + "`" + `sessions.expiry` + "`" + `, a day by default |
 | all others | 5 minutes, or ` + "`" + `sessions.expiry` + "`" + ` if that is shorter |
 
-If receipts are large, fewer than 32,768 keys get the longer lifetime. Each key takes one *entry*, plus one for each
-fill and each *reduction* (a resting order that shrank without a trade) in its receipt. Together, the keys with the
-longer lifetime may take at most 524,288 entries.
+The keys with the longer lifetime must also fit into 524,288 *entries*, so fewer than 32,768 get that lifetime if their
+receipts are large. A key takes one entry, plus one for each fill and each reduction in its receipt. A *reduction* is a
+resting order that shrank without a trade.
 
 The faster you use keys, the sooner each is forgotten. By default, a key lasts:
 
@@ -674,8 +678,8 @@ The faster you use keys, the sooner each is forgotten. By default, a key lasts:
 - 55 minutes, at 10 keys a second;
 - 5 minutes, at 110 or more keys a second.
 
-One identity can sustain 2,600 keys a second, or 1,300 if each order has a fill or a reduction. An order without a key
-takes none of this capacity.
+One identity may hold 786,432 entries, and each key is kept for at least 5 minutes by default. So an identity can
+sustain 2,600 keys a second, or 1,300 if each order has a fill or a reduction. An order without a key takes no entry.
 
 **A key that is sent after it was forgotten executes again.** The Go, TypeScript and Python clients resend a key for at
 most two minutes, and then report an unknown outcome. So keep ` + "`sessions.expiry`" + ` well above two minutes.
@@ -688,16 +692,20 @@ into the request. Copy the lineage from the ` + "`position`" + ` of an earlier a
 it refuses the retry with LINEAGE_CHANGED. The three clients send the lineage when they retry, and report that refusal
 as an unknown outcome.
 
-**Long waits.** A SubmitOnce can wait until its order has reached a given [stage](../concepts/glossary.md#heads), such
-as finality on L1. A retry is safe only while the key is kept, so the call waits for at most four fifths of the key's
-lifetime. It then answers PENDING, with the receipt. To wait longer, use the call Finality, which reports an order's
-stage.
+**Long waits.** SubmitOnce can delay its answer until the order has reached a given
+[stage](../concepts/glossary.md#heads), such as finality on L1. The wait ends after at most four fifths of the key's
+lifetime, so that a retry is still safe. If the order has not reached the stage by then, the answer is PENDING, with the
+receipt. To wait longer, use the call Finality, which reports an order's stage.
 
-To be safe, SubmitOnce assumes the shorter lifetime (5 minutes) as soon as you have used 24,576 newer keys (three
-quarters of 32,768), or your keys take more than three quarters of the 524,288 entries.
+The wait is cut to four fifths of the shorter lifetime (5 minutes) when the key comes close to losing the longer
+lifetime. That happens in either of these cases:
 
-If you ask Finality by key, it answers UNKNOWN once the cluster has dropped both the key and the order's finalized
-batch. Then ask by your receipt's ` + "`accepted_sequence`" + `, which identifies the order until the lineage changes.
+- You have used 24,576 newer keys, three quarters of 32,768.
+- Your keys take more than three quarters of the 524,288 entries.
+
+Asking Finality by key works only for a while. Once the key is forgotten, and the order's batch has been finalized and
+dropped from memory, the answer is UNKNOWN. Then ask by your receipt's ` + "`accepted_sequence`" + `, which identifies the order
+until the lineage changes.
 
 ## CPU shares
 

@@ -21,11 +21,11 @@ import (
 const workHead = `
 ## Work that an order causes
 
-Every batch is executed again in the zkVM, so the cluster limits a batch's *cost* (from minimum version 2 on). Each
-*transition* (an order or other input) costs 1. Each *record* of the state that the batch touches, such as a balance,
-costs 4. As soon as one more order could exceed the limit, the cluster closes the batch, even in the middle of a
-request. Executing a batch therefore takes at most 512 MiB and 5 s of one CPU core
-([figures](figures.md#under-background-load)).
+Every batch is executed again in the zkVM. To keep that execution within 512 MiB and 5 s of one CPU core
+([figures](figures.md#under-background-load)), the cluster limits a batch's *cost*, from minimum version 2 on.
+
+Each order or other transition costs 1. Each record of the state that the batch touches, such as a balance, costs 4. As
+soon as one more order could exceed the limit, the cluster closes the batch, even in the middle of a request.
 
 With blobs or call data, a batch is also [closed early enough](../concepts/layers.md#batches-fit-their-provider) to fit
 into one L1 transaction.
