@@ -647,9 +647,9 @@ gets no new session if both of these are true:
 - Those sessions hold more than half of all receipts. Receipts of sessions that have been idle for a minute do not count
   against the owner.
 
-When unanswered requests and unread answers take too many bytes, the replica closes one connection of the caller that
-holds the most bytes. The replica multiplies each connection's bytes by how long the connection has held them, and
-closes the connection with the highest result.
+When unanswered requests and unread answers take too many bytes, the replica closes one connection. It first picks the
+caller that holds the most bytes. Among that caller's connections, it picks the one with the highest product of bytes
+held and time held.
 
 An *identity* is the name in a client's TLS certificate. Without TLS, a limit for one identity applies to each host, and
 [CPU time is shared](#cpu-shares) between connections instead of identities.
