@@ -39,7 +39,9 @@ func TestConsoleAndExamples(t *testing.T) {
 	o.View = func(Sample) { stop() }
 	r := newRun(o)
 	defer func() { _ = r.close() }()
-	if err = r.start(t.Context(), t.TempDir()); err != nil {
+	dir := t.TempDir()
+	defer showLogsIfFailed(t, dir)
+	if err = r.start(t.Context(), dir); err != nil {
 		t.Fatal(err)
 	}
 	flow, end := context.WithCancel(t.Context())
@@ -70,6 +72,19 @@ func TestConsoleAndExamples(t *testing.T) {
 	tests.Stdout, tests.Stderr = t.Output(), t.Output()
 	if err = tests.Run(); err != nil {
 		t.Errorf("npm test: %v", err)
+	}
+}
+
+// showLogsIfFailed prints the end of each replica's log, which is removed with the test's directory.
+func showLogsIfFailed(t *testing.T, dir string) {
+	t.Helper()
+	if !t.Failed() {
+		return
+	}
+	logs, _ := filepath.Glob(filepath.Join(dir, "node*", logFile))
+	for _, path := range logs {
+		text, err := os.ReadFile(path)
+		t.Logf("%s (%v) ends with:\n%s", path, err, text[max(0, len(text)-2000):])
 	}
 }
 

@@ -101,6 +101,7 @@ func newReplicas(ctx context.Context, o Options, dir string, chain *l1, log *slo
 		if o.relays {
 			c.Raft.Advertise = peers[i].Address
 		}
+		c.Disk.HangLimit = time.Minute // the replicas share a busy disk, and no supervisor restarts one that exits
 		if o.budget {
 			c.Disk.BudgetBytes, c.Disk.ReserveBytes = drillBudget, drillReserve
 		}
