@@ -18,8 +18,8 @@
 //   - An excluded replica exchanges no message, and one that may not vote does not campaign. The [Guard] is there from
 //     the start, so there is no window without it. It is told of every ack and vote that this replica receives. It
 //     does not judge the term of a pre-vote, which binds nobody; the vote that follows is judged in full.
-//   - A member that is no voter in its own configuration refuses TimeoutNow. Raft's timers never make it a candidate,
-//     but that message would, and it could win.
+//   - A member that is no voter in its own configuration refuses TimeoutNow, and asks for no votes. Raft's timers
+//     never make it a candidate, but that message would, and it could win.
 //   - A follower commits only up to the last entry that the leader's message matched with its log. Raft would commit up
 //     to the end of the follower's log, and the log of a former leader can end in entries that were never committed.
 //     Both ends apply this limit, because the other end may run an older release.

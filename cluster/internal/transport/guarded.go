@@ -146,11 +146,23 @@ func (t *Guarded) admit(message any) error {
 	case *raft.RequestVoteRequest:
 		return t.guard.MayTake(q.Term, &storage.LogPoint{Index: q.LastLogIndex, Term: q.LastLogTerm})
 	case *raft.TimeoutNowRequest:
-		if n := t.node.Load(); n != nil && !slices.ContainsFunc(n.servers(), n.isOwnVote) {
-			return errNoVote
-		}
+		return t.mustBeVoter()
 	}
 	return nil
+}
+
+// mustBeVoter returns an error if this member has no vote in its latest configuration.
+func (t *Guarded) mustBeVoter() error {
+	if n := t.node.Load(); n != nil && !slices.ContainsFunc(n.servers(), n.isOwnVote) {
+		return errNoVote
+	}
+	return nil
+}
+
+// mayAskForVotes returns an error if this replica must not send its request for a vote or a pre-vote. A candidate votes
+// for itself. It can have lost its vote although it took TimeoutNow, if Raft was storing the demotion at that moment.
+func (t *Guarded) mayAskForVotes(request any) error {
+	return errors.Join(t.admit(request), t.guard.MayVote(), t.mustBeVoter())
 }
 
 // candidateID returns the id under which Raft sees a candidate: always a voter's.
@@ -285,7 +297,7 @@ func limitCommit(q *raft.AppendEntriesRequest) {
 func (t *Guarded) RequestPreVote(
 	id raft.ServerID, target raft.ServerAddress, q *raft.RequestPreVoteRequest, p *raft.RequestPreVoteResponse,
 ) error {
-	if err := errors.Join(t.admit(q), t.guard.MayVote()); err != nil { // a candidate votes for itself
+	if err := t.mayAskForVotes(q); err != nil {
 		return err
 	}
 	return t.Wire.RequestPreVote(id, target, q, p)
@@ -295,7 +307,7 @@ func (t *Guarded) RequestPreVote(
 func (t *Guarded) RequestVote(
 	id raft.ServerID, target raft.ServerAddress, q *raft.RequestVoteRequest, p *raft.RequestVoteResponse,
 ) error {
-	if err := errors.Join(t.admit(q), t.guard.MayVote()); err != nil {
+	if err := t.mayAskForVotes(q); err != nil {
 		return err
 	}
 	err := t.Wire.RequestVote(id, target, q, p)

@@ -211,7 +211,7 @@ func TestGuardsSeeEveryMessage(t *testing.T) {
 	}
 }
 
-func TestOnlyAVoterIsToldToCampaign(t *testing.T) {
+func TestOnlyAVoterCampaigns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := pair(&fakeGuard{}, &fakeGuard{})
 		defer func() { _ = errors.Join(a.Close(), b.Close()) }()
@@ -221,6 +221,12 @@ func TestOnlyAVoterIsToldToCampaign(t *testing.T) {
 			b.node.Store(&localRaft{id: "b", servers: func() []raft.Server { return []raft.Server{{ID: "a"}, own} }})
 			if err := TimeoutNow(a, storage.Peer{ID: "a"}, raft.Server{ID: "b", Address: "b"}); !errors.Is(err, want) {
 				t.Errorf("as %+v: %v, want %v", own, err, want)
+			}
+			a.node.Store(b.node.Load())
+			vote := a.RequestVote("b", "b", &raft.RequestVoteRequest{}, &raft.RequestVoteResponse{})
+			preVote := a.RequestPreVote("b", "b", &raft.RequestPreVoteRequest{}, &raft.RequestPreVoteResponse{})
+			if !errors.Is(vote, want) || !errors.Is(preVote, want) {
+				t.Errorf("as %+v it asks for votes: %v and %v, want %v", own, vote, preVote, want)
 			}
 		}
 	})
