@@ -16,7 +16,6 @@ func decisionMutants() []quarry {
 	}
 	production := func(seed uint64) bool { p := planOf(seed); return p.leased && p.limited && p.quorum > 1 }
 	newest := func(seed uint64) bool { return planOf(seed).minVersion == fsm.Version }
-	frugal := func(seed uint64) bool { return planOf(seed).frugal }
 	older := func(seed uint64) bool { return !newest(seed) }
 	m := func(name, finding string, suits func(uint64) bool, what, file, old, replacement string) quarry {
 		edit := mutant{what, "../" + file, map[string]string{old: replacement}}
@@ -27,7 +26,7 @@ func decisionMutants() []quarry {
 	logs.also = mutant{file: "../sync/layer1/quorum.go", edits: map[string]string{
 		"\tif q.key == nil {": `if q.key == nil || q.method == "eth_getLogs" {`,
 	}}
-	stopped := m("stopped-rollback-resumes", "without a decision", all(frugal, plays(guardianReverts)),
+	stopped := m("stopped-rollback-resumes", "without a decision", plays(lateRevert),
 		"a rollback that fails forgets the revert, and holds no batch back", "sync/manager/reconcile_plan.go",
 		"r.checkRestorable(plan.To)", "error(nil)")
 	stopped.edits["r.halt(ctx, cursor.NotRolledBack(plan.To+1))"] = "error(nil)"

@@ -41,6 +41,11 @@ func quarries() (all []quarry) {
 		mutant{"an interrupted seal is left as it is", "storage/sealedtail.go", map[string]string{"|| !sealed ||": "|| true || !sealed ||"}},
 		"cluster/storage", "TestALogThatEndsInASeal",
 	}, nil)
+	add("fault", 21, coreMutant{mutant: mutant{
+		"a member without a vote campaigns", "internal/transport/guarded.go", map[string]string{
+			"t.guard.MayVote(), t.mustBeVoter())": "t.guard.MayVote())",
+		},
+	}}, plays(removal))
 	for group, list := range [][]coreMutant{coreMutants, writerMutants(), keyMutants()} {
 		for i, m := range list {
 			add([]string{"core", "writer", "key"}[group], i, m, func(seed uint64) bool { return planOf(seed).leased })

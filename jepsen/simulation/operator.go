@@ -121,19 +121,39 @@ func haltByProgram(s *simulation) {
 	})
 }
 
-// guardianReverts pauses the contract, so that nothing more is verified, and reverts some of the other batches.
-func guardianReverts(s *simulation) {
-	kept := func() uint64 { return max(s.l1.state().verified, s.imported) }
-	unverified := func() int { return len(s.l1.state().committed) - int(kept()) }
-	await(5*time.Second, func() bool { return unverified() > 0 })
+func guardianReverts(s *simulation) { s.revertFrom(func(uint64) bool { return true }) }
+
+// lateRevert has the guardian revert batches that no rollback can remove any more when the operator reacts. As with
+// lateReorg, the operator deals with this at once.
+func lateRevert(s *simulation) {
+	s.revertFrom(s.outlivesRollback)
+	s.mend()
+}
+
+// outlivesRollback reports whether the replicas will release the state from before a batch, and cannot rebuild it.
+func (s *simulation) outlivesRollback(batch uint64) bool { return s.frugal && batch%2 == 0 }
+
+// revertFrom pauses the contract, so that nothing more is verified. Then it reverts from an unverified batch that fits.
+func (s *simulation) revertFrom(fits func(batch uint64) bool) {
+	choices := func() (batches []uint64) {
+		l1 := s.l1.state()
+		for n := max(l1.verified, s.imported) + 1; n <= uint64(len(l1.committed)); n++ {
+			if fits(n) {
+				batches = append(batches, n)
+			}
+		}
+		return batches
+	}
+	await(5*time.Second, func() bool { return len(choices()) > 0 })
 	s.day.meddled.Store(true)
 	s.setPaused(true)
 	s.retry(func() error {
-		if unverified() <= 0 || len(s.l1.state().reverted) > 0 {
+		batches := choices()
+		if len(batches) == 0 || len(s.l1.state().reverted) > 0 {
 			return nil
 		}
-		first := kept() + 1 + uint64(s.schedule.below(unverified()))
-		if s.frugal && first%2 == 0 { // by then, no rollback can remove exactly these batches
+		first := pick(s.schedule, batches...)
+		if s.outlivesRollback(first) {
 			defer s.awaitReleased(first - 1)
 		}
 		_, err := s.command("contract revert --from %d"+asGuardian, first)

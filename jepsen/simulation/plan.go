@@ -46,6 +46,8 @@ func planOf(seed uint64) plan {
 	p.freezes = p.program >= state.Version2 && d.chance(10)
 	if p.frugal && d.chance(30) { // no other deployment allows it, and it needs a cluster that is not halted
 		bad.incidents = slices.Insert(bad.incidents, 0, lateReorg)
+	} else if p.frugal && d.chance(40) {
+		bad.incidents = slices.Insert(bad.incidents, 0, lateRevert)
 	}
 	return p
 }

@@ -3,7 +3,6 @@ package simulation
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -357,31 +356,4 @@ func clone(s *simulation, _ *replica, _ []*replica) {
 	if time.Sleep(3 * time.Second); r.current().node.Membership().Index != before {
 		s.checks.fail("the leader takes a clone for %s, and the original loses its vote", r.id)
 	}
-}
-
-// removal removes a running member, which is cut off meanwhile in half of the cases. It must learn that, and stop calling.
-// Then the operator adds it again.
-func removal(s *simulation, leader *replica, followers []*replica) {
-	ctx, cancel := context.WithTimeout(context.Background(), recoveryLimit)
-	defer cancel()
-	r, node := followers[0], leader.current().node
-	if s.schedule.chance(50) {
-		s.net.isolate(r)
-	}
-	_, err := node.Remove(ctx, r.id, 0, false)
-	s.must(err)
-	s.sleepRandom()
-	s.heal()
-	s.expectAlarm(r.current(), "was removed from the cluster")
-	s.within(reportLimit, "silence", func() error {
-		before := r.current().sent.Load()
-		if time.Sleep(time.Second); r.current().sent.Load() > before {
-			return fmt.Errorf("%s was removed and goes on calling", r.id)
-		}
-		return nil
-	})
-	_, err = node.AddNonvoter(ctx, r.id, r.addr, 0)
-	s.must(err)
-	_, err = node.Promote(ctx, r.id, 0, false, nil)
-	s.must(err)
 }
