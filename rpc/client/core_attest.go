@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -37,6 +38,9 @@ type attester struct {
 	client *Client
 	name   string
 	newest chan statement // capacity 1
+
+	sending sync.Mutex // held during a call; guards sent
+	sent    uint64     // the batch of the newest call
 }
 
 func newAttester(c *Client, name string) *attester {
@@ -70,7 +74,15 @@ func (a *attester) run(ctx context.Context) error {
 	}
 }
 
+// attest sends a statement, unless one about a later batch has overtaken it. The cluster shows each core's last
+// statement, so an older agreement would hide a difference there.
 func (a *attester) attest(ctx context.Context, s statement) error {
+	a.sending.Lock()
+	defer a.sending.Unlock()
+	if s.sealed.GetBatch() < a.sent {
+		return nil
+	}
+	a.sent = s.sealed.GetBatch()
 	req := &pb.AttestRequest{Core: a.name, HeaderHash: s.sealed.GetHeaderHash(), Checksums: s.own}
 	_, err := ask(ctx, a.client.write, pb.NewCoreServiceClient, pb.CoreServiceClient.Attest, req)
 	if err != nil && wire.ErrorDetails(err).Reason != wire.ReasonNotFound { // the batch is rolled back, or final and old

@@ -45,10 +45,11 @@ func TestHungCoreLosesItsLease(t *testing.T) {
 // receiptCore counts what the receipts say was filled.
 type receiptCore struct {
 	sequencer
-	filled atomic.Uint64
+	filled, applied atomic.Uint64
 }
 
 func (c *receiptCore) ApplyWithReceipt(sequence uint64, t command.Transition, r *pb.Receipt) error {
+	defer c.applied.Add(1)
 	c.filled.Add(r.GetFilled())
 	return c.Apply(sequence, t)
 }
@@ -62,18 +63,22 @@ func TestReceiptsAndTheDivergenceHook(t *testing.T) {
 	var batch, funds uint64
 	cfg := client.CoreConfig{Name: "a", Diverged: func(at uint64) {
 		batch, funds = at, core.store.Balance(2, 1).Available
+		time.Sleep(time.Second) // meanwhile the agreement with batch 2 is due, which must not hide the difference
 		stop()
 	}}
 	c := g.client(nil)
 	go func() { ended <- c.RunCore(ctx, core, cfg) }()
 	eventually(t, "it loads", func() bool { return core.loads.Load() == 1 })
+	mustAccept(t, session, bid(1, 1, 0))
+	g.seal()
+	eventually(t, "it follows", func() bool { return core.applied.Load() == 1 })
 	core.drift.Store(true)
 	mustAccept(t, session, bid(100, 7, 0))
 	g.seal()
 	if err := receive(t, ended); !errors.Is(err, context.Canceled) {
 		t.Fatal(err)
 	}
-	if filled := core.filled.Load(); filled != 7 || batch != 2 || funds != 701 {
+	if filled := core.filled.Load(); filled != 7 || batch != 3 || funds != 701 {
 		t.Errorf("the receipts filled %d; the hook saw batch %d and funds %d", filled, batch, funds)
 	}
 	if attested := g.leader().machine.Cursor().Attestations(); len(attested) != 1 || attested[0].Equal {
