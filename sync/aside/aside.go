@@ -37,7 +37,7 @@ func Do(work func() error) error {
 }
 
 // Run runs work in a thread that makes way for this process's others, and returns its error. If work panics, Run panics
-// with the same value. On other systems than Linux a thread has no priority of its own, and work runs like any other.
+// with the same value. On other systems than Linux, and under the race detector, work runs at the usual priority.
 func Run(work func() error) error {
 	type outcome struct {
 		err      error

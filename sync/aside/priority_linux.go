@@ -1,3 +1,5 @@
+//go:build !race
+
 package aside
 
 import "golang.org/x/sys/unix"
