@@ -224,10 +224,14 @@ func (c *Checker) count(cur *cursor.Cursor, now time.Time) uint64 {
 // lag judges a head that is behind the head that it follows.
 func (c *Checker) lag(pair cursor.Pair, name string, head, ahead uint64) cursor.Verdict {
 	run, ok := c.moved[name]
+	if c.config.L1 != nil && run.since == 0 {
+		// A new or recovered cluster had followed no block yet, so the whole chain would count as the time of a stall.
+		run.since = c.blocks
+	}
 	if !ok || run.head != head || ahead == head || c.blocks < run.since {
 		run = headRun{head: head, since: c.blocks}
-		c.moved[name] = run
 	}
+	c.moved[name] = run
 	verdict := consistent(pair, head)
 	behind := ahead - head
 	still := c.blocks - run.since

@@ -390,6 +390,19 @@ func TestStalled(t *testing.T) {
 	says("level for long", cursor.Consistent)
 }
 
+// A new or recovered cluster has followed no block yet. The blocks before its first one are no time in which it stalled.
+func TestStallBeginsAtTheFirstFollowedBlock(t *testing.T) {
+	w := newWorld(2)
+	checker := w.checker()
+	checker.Check(t.Context())
+	for i, want := range []cursor.Finding{cursor.Consistent, cursor.Stalled} {
+		w.observe(t, 23_000_000+5*uint64(i))
+		if got := published(t, checker); got != want {
+			t.Errorf("%d blocks after the first: %v, want %v", 5*i, got, want)
+		}
+	}
+}
+
 // The tolerance applies to the proven head too.
 func TestProvenHeadStalls(t *testing.T) {
 	w := newWorld(1)
