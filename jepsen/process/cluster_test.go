@@ -12,6 +12,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -205,7 +206,10 @@ func workDir(t *testing.T) string {
 func startL1(t *testing.T, interval time.Duration) *embedded.Chain {
 	t.Helper()
 	binary(t) // first, so that the chain does not grow during the build
-	chain, err := embedded.Start(t.Context(), embedded.Config{Interval: interval, SafeDepth: 1, FinalizedDepth: 2})
+	chain, err := embedded.Start(t.Context(), embedded.Config{
+		Interval: interval, SafeDepth: 1, FinalizedDepth: 2,
+		BlobRetention: math.MaxUint64, // at this pace, blobs would expire while a slow machine still needs them
+	})
 	must(t, err)
 	t.Cleanup(func() { _ = chain.Close() })
 	return chain

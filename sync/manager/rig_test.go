@@ -6,6 +6,7 @@ import (
 	"errors"
 	"flag"
 	"log/slog"
+	"math"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -187,6 +188,7 @@ func startRig(r *rig) *rig {
 	r.chain, err = counterpart.Start(ctx, kind, embedded.Config{
 		Interval:  cmp.Or(r.slot, time.Duration(pace(kind))*slow*150*time.Millisecond),
 		SafeDepth: 2, FinalizedDepth: r.finalized, AllStates: true,
+		BlobRetention: math.MaxUint64, // at this pace, blobs would expire while a slow machine still needs them
 	})
 	r.check(err)
 	t.Cleanup(func() { r.check(r.chain.Close()) })

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"hash/fnv"
+	"math"
 	"os"
 	"path/filepath"
 	"testing"
@@ -73,7 +74,10 @@ func newContract(t *testing.T, primary da.ProviderID, genesisRoot [32]byte) *wor
 	w := &world{t: t, primary: primary, archive: t.TempDir(), ms: time.Now().UnixMilli() - 1_000_000, refs: map[uint64]cursor.Ref{}, epoch: 1}
 	ctx := t.Context()
 	var err error
-	w.chain, err = embedded.Start(ctx, embedded.Config{Interval: 25 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4, AllStates: true})
+	w.chain, err = embedded.Start(ctx, embedded.Config{
+		Interval: 25 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4, AllStates: true,
+		BlobRetention: math.MaxUint64, // at this pace, blobs would expire while a slow machine still needs them
+	})
 	w.check(err)
 	t.Cleanup(func() { w.check(w.chain.Close()) })
 	w.client, err = layer1.NewClient(layer1.ClientConfig{

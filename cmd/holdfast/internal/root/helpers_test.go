@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"io"
+	"math"
 	"net"
 	"os"
 	"path/filepath"
@@ -89,6 +90,7 @@ func freeAddress(tb testing.TB) string {
 // startChain runs an L1 until the test ends.
 func startChain(t *testing.T, cfg embedded.Config) *embedded.Chain {
 	t.Helper()
+	cfg.BlobRetention = math.MaxUint64 // at the tests' pace, blobs would expire while a slow machine still needs them
 	chain, err := embedded.Start(t.Context(), cfg)
 	if err != nil {
 		t.Fatal(err)
