@@ -32,7 +32,7 @@ type Standing struct {
 	// order.
 	Commits []Commit
 	// Verified is the inclusion that verified the batches above Finalized up to
-	// Proven.
+	// Proven. Its block is one that L1 has reached, even if there are no such batches.
 	Verified cursor.Inclusion
 	// FirstSession is the lowest session id of the new lineage. It is above every
 	// id that the old lineage may have given, including ids that this state does
@@ -103,7 +103,7 @@ func (r *replica) renew(s Standing) error {
 	err = r.cursor.Renew(cursor.Standing{
 		Lineage: s.Lineage, Batches: records, Applied: r.store.Counters().Sequence,
 		Committed: s.Committed, Proven: s.Proven, Finalized: s.Finalized,
-		InboxNext: inbox.Next, InboxHash: inbox.Hash, Previous: previous,
+		InboxNext: inbox.Next, InboxHash: inbox.Hash, Previous: previous, Block: s.Verified.Block,
 		Detail: fmt.Sprintf("batch %d, header %x, is the newest on L1; newest sealed is %d",
 			s.Committed, s.HeaderHash, r.newestBatch()),
 	}, r.at())

@@ -10,12 +10,17 @@ type Epoch struct {
 	Lineage         [16]byte
 	Counter         uint64
 	ContractCounter uint64 // the contract's counter when this one was chosen
-	L1Block         uint64
+	L1Block         uint64 // at which the contract was read; before the first counter, by the recovery
 	L1Hash          Hash
 }
 
 // Epoch returns the anchor epoch.
 func (c *Cursor) Epoch() Epoch { return c.epoch }
+
+// ReachedBlock returns the number of an L1 block that the chain is known to have reached: the follow point, or until
+// there is one, the block at which this lineage has last read the contract. In an earlier block, the contract may lack
+// batches and deposits of this history although nothing was reverted or reorged out.
+func (c *Cursor) ReachedBlock() uint64 { return cmp.Or(c.follow.Latest.Number, c.epoch.L1Block) }
 
 // Genesis records the lineage. It refuses a second one.
 func (c *Cursor) Genesis(lineage [16]byte, at Context) error {
@@ -62,7 +67,11 @@ type Standing struct {
 	Detail                       string // a description for the audit trail
 
 	Previous [16]byte // lineage of the newest batch, for a cursor that has none because its state was replayed
+	Block    BlockRef // at which the recovery has read the contract; zero without an L1
 }
+
+// keepsRecoveryBlock is the minimum version from which a recovered cursor has the block of its [Standing].
+const keepsRecoveryBlock uint32 = 4
 
 // Renew moves the cursor to a new lineage. The audit trail, halts, quarantines,
 // rollbacks, settings, symbols, withdrawal limits and the records of cores and of the
@@ -85,6 +94,9 @@ func (c *Cursor) Renew(s Standing, at Context) error {
 			Applied: s.Applied, Executed: s.Committed, Published: s.Committed, Committed: s.Committed,
 			Proven: s.Proven, Finalized: s.Finalized, Attested: c.heads.Attested,
 		},
+	}
+	if at.MinVersion >= keepsRecoveryBlock {
+		next.epoch.L1Block, next.epoch.L1Hash = s.Block.Number, s.Block.Hash
 	}
 	if last, _ := c.LastVerdict(LocalCore); last.Finding == Divergent {
 		next.verdicts = []VerdictRecord{last}

@@ -63,7 +63,7 @@ func due() map[string]int {
 	set(fewSeeds, "duty", "anchor", "backup", "census", "checkpoint", "credit", "decisions", "execute", "follow",
 		"mark", "publish", "range", "reconcile", "records", "refill", "report", "seal", "trail", "verdict")
 	set(gateSeeds, "path", "damaged snapshot", "demotion during a transfer", "member replaced", "quarantine",
-		"snapshot from a peer")
+		"snapshot from a peer", "endpoints behind a recovery")
 	set(gateSeeds, "recovery", "l1", "quorum", "restore")
 	set(soakSeeds, "recovery", "automatic", "checkpoint", "da")
 	for _, kind := range cursor.HaltKinds() {

@@ -17,6 +17,9 @@ func decisionMutants() []quarry {
 	production := func(seed uint64) bool { p := planOf(seed); return p.leased && p.limited && p.quorum > 1 }
 	newest := func(seed uint64) bool { return planOf(seed).minVersion == fsm.Version }
 	older := func(seed uint64) bool { return !newest(seed) }
+	lagging := func(seed uint64) bool {
+		return planOf(seed).lag > 3 && (plays(loseCluster)(seed) || plays(loseQuorum)(seed) || plays(restoreBackup)(seed))
+	}
 	m := func(name, finding string, suits func(uint64) bool, what, file, old, replacement string) quarry {
 		edit := mutant{what, "../" + file, map[string]string{old: replacement}}
 		return quarry{coreMutant: coreMutant{mutant: edit}, name: name, suits: suits, finding: finding}
@@ -44,6 +47,12 @@ func decisionMutants() []quarry {
 		m("recovery-activates-version", "the minimum version", all(older, plays(loseCluster)),
 			"a recovery raises the minimum version", "fsm/inherit.go", "= d.MinVersion, d.Genesis",
 			"= Version, d.Genesis"),
+		m("lag-as-reorg", "behind a recovery", lagging, "a recovered cluster follows an endpoint that is behind",
+			"sync/layer1/inherited.go", "head.Number >= reached", "true"),
+		m("lag-as-revert", "cause the verdict reverted", lagging, "it compares its batches with that endpoint's",
+			"sync/consistency/l1.go", "cur.ReachedBlock()", "cur.Follow().Latest.Number"),
+		m("lag-as-superseded", "cause the halt superseded", lagging, "it concludes that L1 has moved on",
+			"sync/manager/lineage.go", "seen.Block.Number < cur.ReachedBlock()", "false"),
 		m("key-twice-after-recovery", "a used key", all(newest, plays(loseCluster)),
 			"a request's lineage is ignored", "rpc/server/submit_once.go", "case len(named) == 0:", "case true:"),
 		m("halt-hidden", "no halt says", all(newest, plays(rootsDiffer)), "a scope has one halt",

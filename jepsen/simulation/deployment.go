@@ -41,6 +41,9 @@ type deployment struct {
 	watched     bool // a watcher rebuilds the state from L1
 }
 
+// verificationInterval is how often a replica compares the layers.
+const verificationInterval = 10 * time.Second
+
 // Values of da.primary.
 const inArchive, inCallData, inAltDA = "archive", "calldata", "altda"
 
@@ -91,7 +94,7 @@ func (s *simulation) configOf(r *replica, dir string, user *process) *config.Con
 		c.Disk.HangLimit = runLimit
 	}
 	c.Versions.Recent, c.RPC.FillHistory = 4, 256 // few, so that runs release some
-	c.Batches.MaxTransitions, c.Consistency.VerificationInterval = 24, 10*time.Second
+	c.Batches.MaxTransitions, c.Consistency.VerificationInterval = 24, verificationInterval
 	c.Checkpoints.Batches, c.Checkpoints.Keep = 20, 4
 	if s.leased {
 		c.Core.Required, c.Core.Name = true, "follower"

@@ -29,8 +29,9 @@
 //
 // Once in a run the operator has a bad day (operator.go). Settings, members and the minimum version change, the guardian
 // pauses and reverts, layers dispute a batch (disputes.go), L1 contradicts itself (branches.go), and often the cluster
-// is lost and recovered (recoveries.go). The operator then ends each halt with one of the remedies that the cluster
-// prints (remedies.go). Some runs end with a freeze, after which everybody must be paid exactly (freeze.go).
+// is lost and recovered (recoveries.go), sometimes while its endpoints are behind (lagging.go). The operator then ends
+// each halt with one of the remedies that the cluster prints (remedies.go). Some runs end with a freeze, after which
+// everybody must be paid exactly (freeze.go).
 //
 // Under package simtime a seed also fixes Raft's timers and the order of goroutines, so a run replays exactly
 // (trace.go). Without it, a run uses the real clock, and its only faults are reorgs, stalled endpoints and the like on

@@ -74,6 +74,7 @@ type l1 struct {
 	states      map[*chain.Block]*contractState
 	deposits    map[common.Hash]transfer
 	orphan      *chain.Block            // the head before the newest reorganization
+	syncedTo    *chain.Block            // the head of all endpoints while they catch up with the chain; otherwise nil
 	deploying   bool                    // each transaction is mined at once
 	stopped     bool                    // only an incident makes blocks
 	finalOnFork uint64                  // a block of this chain that a forged branch has declared final

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 )
@@ -22,6 +23,8 @@ type plan struct {
 	deployment
 	acts    [acts]act
 	freezes bool // after the run has settled, the exchange ends by a freeze (freeze.go)
+	// lag is by how many blocks all endpoints are behind when a recovered cluster starts (lagging.go).
+	lag uint64
 }
 
 type act struct {
@@ -48,6 +51,9 @@ func planOf(seed uint64) plan {
 		bad.incidents = slices.Insert(bad.incidents, 0, lateReorg)
 	} else if p.frugal && d.chance(40) {
 		bad.incidents = slices.Insert(bad.incidents, 0, lateRevert)
+	}
+	if p.minVersion == fsm.Version && d.chance(30) { // below it, the cluster halts, as documented
+		p.lag = pick[uint64](d, 3, 12, 40)
 	}
 	return p
 }

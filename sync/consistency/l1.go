@@ -81,9 +81,9 @@ func (c *Checker) compareL1(ctx context.Context, cur *cursor.Cursor) cursor.Verd
 		}
 		cur = c.config.Local.Cursor()
 	}
-	if followed := cur.Follow().Latest.Number; block < followed {
+	if reached := cur.ReachedBlock(); block < reached {
 		return unknown(cursor.LocalL1, 0, cursor.CauseMoving,
-			fmt.Errorf("the L1 endpoint is at block %d, the cursor has followed it to %d", block, followed))
+			fmt.Errorf("the L1 endpoint is at block %d, the cluster has seen block %d", block, reached))
 	}
 	first, anchored, err := firstDifference(ctx, l1, cur, min(last, cur.Heads().Sealed))
 	if err != nil {

@@ -202,6 +202,9 @@ func (f *Follower) alarm(err error) {
 // follow brings the follow point to head.
 func (f *Follower) follow(ctx context.Context, head Block) error {
 	cur := f.cursors()
+	if err := f.checkFirstHead(ctx, cur, head); err != nil {
+		return err
+	}
 	ancestor, err := f.ancestor(ctx, cur, head)
 	if err != nil {
 		return err

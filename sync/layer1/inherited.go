@@ -6,10 +6,30 @@ package layer1
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
+
+// checkFirstHead refuses to begin at a head below the block that the recovery has read. The contract's queue may still
+// lack recovered deposits there, which would look like a reorganization below finality. A chain that was reset is
+// shorter too, but waiting would not end that, so it is told apart by having none of the contract's history.
+func (f *Follower) checkFirstHead(ctx context.Context, cur *cursor.Cursor, head Block) error {
+	reached := cur.ReachedBlock()
+	if cur.Follow().Latest != (cursor.BlockRef{}) || head.Number >= reached {
+		return nil
+	}
+	seen, err := f.contract.Inspect(ctx, 0, head.View())
+	if err != nil && !errors.Is(err, ErrNoContract) {
+		return err
+	}
+	if cur.Heads().Committed > 0 && seen.State.Lineage == ([16]byte{}) {
+		what := fmt.Sprintf("has no batch at %x", f.cfg.Contract)
+		return &AnotherChainError{Head: head.Number, Followed: reached, What: what}
+	}
+	return fmt.Errorf("%w: it is at block %d of %d", ErrBehind, head.Number, reached)
+}
 
 // checkInherited reports whether head's branch has the blocks of all inclusions. stray is the lowest one that it has
 // replaced; 0 if there is none.

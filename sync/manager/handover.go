@@ -75,7 +75,7 @@ func (m *Manager) watchAbility(ctx context.Context) {
 			failures = 0
 			continue
 		}
-		followed := m.parts.Machine.Cursor().Follow().Latest.Number
+		followed := m.parts.Machine.Cursor().ReachedBlock()
 		if stalled && !m.troubled() { // only a later block shows that the chain itself has not stalled
 			l1Block = max(followed, m.Anchorer.follower.Status().Latest.Number) + 1
 		} else if failures == 0 || l1Block > followed {

@@ -17,11 +17,29 @@ var ErrSuperseded = errors.New("superseded: the contract belongs to another line
 
 // checkLineage reads the contract, and checks that it belongs to this lineage.
 func (a *Anchorer) checkLineage(ctx context.Context) (layer1.Inspection, error) {
-	seen, err := a.l1.contract.InspectHead(ctx, a.parts.Machine.Cursor().Follow().Latest)
+	cur := a.parts.Machine.Cursor()
+	seen, err := a.l1.contract.InspectHead(ctx, cur.Follow().Latest)
 	if err != nil {
 		return seen, fmt.Errorf("read the lineage of the contract: %w", err)
 	}
+	if cur.Follow().Latest == (cursor.BlockRef{}) && seen.Block.Number < cur.ReachedBlock() {
+		return seen, a.refuseOldHead(ctx, cur, seen) // once there is a follow point, the client does so
+	}
 	return seen, a.haltIfSuperseded(ctx, seen)
+}
+
+// refuseOldHead returns the error for an endpoint that is behind the recovery. If it shows another lineage, and no leader
+// has seen this one in the contract, the take-over may really be missing, so the cluster halts. That halt has no details:
+// the endpoint's batches do not show that L1 has moved on, and must not lead to another recovery.
+func (a *Anchorer) refuseOldHead(ctx context.Context, cur *cursor.Cursor, seen layer1.Inspection) error {
+	behind := fmt.Errorf("%w: it showed block %d, and the contract was already read at block %d",
+		layer1.ErrBehind, seen.Block.Number, cur.ReachedBlock())
+	epoch, theirs := cur.Epoch(), seen.State.Lineage
+	if epoch.Counter != 0 || theirs == ([16]byte{}) || theirs == epoch.Lineage {
+		return behind
+	}
+	reason := fmt.Sprintf("%v, unless it was handed over in a later block; %v", ErrSuperseded, behind)
+	return errors.Join(behind, a.halt(ctx, halting(bothScopes, cursor.HaltSuperseded, reason)))
 }
 
 // haltIfSuperseded halts intake and anchoring while the contract belongs to another lineage, because accepted

@@ -54,7 +54,7 @@ func newMoney(
 		Contract: contract, Changes: layer1.OpenChangeWatch(contract, filepath.Join(dir, changesFile)),
 		Solvency: solvency.NewMonitor(solvency.Config{
 			Rollup: machine, Client: l1.Client, Contract: l1.Contract, Unregistered: unregistered, Logger: log,
-			Followed: func() uint64 { return machine.Cursor().Follow().Latest.Number },
+			Followed: func() uint64 { return machine.Cursor().ReachedBlock() },
 		}),
 	}
 }
