@@ -95,6 +95,8 @@ class SecureCluster:
     def start(self, node: str) -> None:
         with (self.directory / f"{node}.log").open("a") as log:
             command = [BINARY, "node", "--config", f"{node}/holdfast.yaml"]
+            # The tests share the compiled zkVM program, or each replica of each test would spend seconds on it.
+            command += ["--set", f"zkvm.cache_dir={self.directory.parent / 'compiled'}"]
             self.processes[node] = subprocess.Popen(
                 command, cwd=self.directory, env=environment(self.directory), stdout=log, stderr=log
             )
