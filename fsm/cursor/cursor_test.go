@@ -464,8 +464,8 @@ func TestLandedInAnEarlierBlock(t *testing.T) {
 	}
 }
 
-// A recovered cursor knows the recovery's L1 block, but only where its snapshots may have it. The follow point takes that
-// block's place, even if a reorg has made the chain shorter.
+// A recovered cursor knows the recovery's L1 block, but only where its snapshots may have it. The follow point takes
+// that block's place, even if a reorg has made the chain shorter.
 func TestReachedBlockAfterARecovery(t *testing.T) {
 	for version, want := range map[uint32]uint64{3: 0, 4: 90} {
 		w := newWorld(t, 0)

@@ -141,10 +141,10 @@ func (l *l1) serve(host string, q chain.Request, fault event) ([]byte, error) {
 		l.sim.count(l1StaleHead)
 		head = old
 	}
-	head = cmp.Or(l.syncedTo, head)
 	if fault == l1OtherBackend { // of a load balancer: it lags, or is stuck on the newest orphan
 		head = pick(l.sim.random, head.Ancestor(1), head.Ancestor(3), cmp.Or(l.orphan, head))
 	}
+	head = cmp.Or(l.syncedTo, head)
 	if other := l.sim.day.otherChain.Load(); other != nil {
 		return json.Marshal(other.Serve(other.Head(), q))
 	}

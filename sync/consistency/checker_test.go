@@ -390,7 +390,7 @@ func TestStalled(t *testing.T) {
 	says("level for long", cursor.Consistent)
 }
 
-// A new or recovered cluster has followed no block yet. The blocks before its first one are no time in which it stalled.
+// A new or recovered cluster has followed no block yet. The blocks before its first one do not count as a stall.
 func TestStallBeginsAtTheFirstFollowedBlock(t *testing.T) {
 	w := newWorld(2)
 	checker := w.checker()

@@ -28,9 +28,9 @@ func (a *Anchorer) checkLineage(ctx context.Context) (layer1.Inspection, error) 
 	return seen, a.haltIfSuperseded(ctx, seen)
 }
 
-// refuseOldHead returns the error for an endpoint that is behind the recovery. If it shows another lineage, and no leader
-// has seen this one in the contract, the take-over may really be missing, so the cluster halts. That halt has no details:
-// the endpoint's batches do not show that L1 has moved on, and must not lead to another recovery.
+// refuseOldHead returns the error for an endpoint that is behind the recovery. If it shows another lineage, and no
+// leader has seen this one in the contract, the take-over may really be missing, so the cluster halts. That halt has no
+// details: the endpoint's batches do not show that L1 has moved on, and must not lead to another recovery.
 func (a *Anchorer) refuseOldHead(ctx context.Context, cur *cursor.Cursor, seen layer1.Inspection) error {
 	behind := fmt.Errorf("%w: it showed block %d, and the contract was already read at block %d",
 		layer1.ErrBehind, seen.Block.Number, cur.ReachedBlock())
