@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"cmp"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -106,7 +107,7 @@ func loseClusterAndDecisions(s *simulation) {
 
 // startEmpty has replicas without data recover by themselves.
 func startEmpty(s *simulation) {
-	before, old := s.loseAll(), s.beginLineage(0)
+	before, old := s.loseAll(), s.beginLineage(recovery.Report{})
 	for _, r := range s.replicas {
 		s.start(r, nil, func(c *config.Config) { c.Recovery.Automatic = true })
 	}
@@ -138,7 +139,7 @@ func restoreVolumes(s *simulation) {
 		return
 	}
 	s.loseAll()
-	s.beginLineage(math.MaxUint64).next.stale = true // the remedy decides what is lost
+	s.beginLineage(recovery.Report{Sequence: math.MaxUint64}).next.stale = true // the remedy decides what is lost
 	defer s.unreliable.Store(s.unreliable.Swap(false))
 	for _, r := range s.replicas {
 		s.start(r, older[r])
@@ -225,7 +226,7 @@ func (s *simulation) recoverBy(before lostCluster, line string) *recovery.Report
 		return report
 	}
 	s.trace.note("recovery", "up to transition %d of batch %d; lost: %s", report.Sequence, report.Batch, report.Lost.Text)
-	s.beginLineage(report.Sequence)
+	s.beginLineage(*report)
 	disk, lags := s.imageOf(dir), s.lag > 0 && report.L1Block > 0
 	if lags {
 		defer s.outlastLag(time.Now())
@@ -246,9 +247,12 @@ func (s *simulation) recoverBy(before lostCluster, line string) *recovery.Report
 }
 
 // beginLineage tells the checks and the clients that a new cluster begins, and returns the old one.
-func (s *simulation) beginLineage(kept uint64) *lineage {
-	old := s.lineage.Load()
+func (s *simulation) beginLineage(report recovery.Report) *lineage {
+	old, kept := s.lineage.Load(), report.Sequence
 	old.id, old.anchored = s.newest().Status().Lineage, s.newest().Cursor().Epoch().Counter > 0
+	if report.Way == "l1" && !strings.HasSuffix(report.OldLineage, hex.EncodeToString(old.id[:])) {
+		old.anchored = false // a reorg has removed its take-over, so L1 continues the lineage before it
+	}
 	for l := s.first; l != old; l = l.next {
 		if !l.next.anchored { // L1 may have moved on since, so this recovery may reach further
 			l.kept = max(l.kept, kept)
