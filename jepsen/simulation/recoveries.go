@@ -167,7 +167,8 @@ func (s *simulation) evidence(before lostCluster) string {
 type lostCluster struct {
 	leader    *replica
 	decisions map[string]string
-	records   []record // acknowledged, and not rolled back
+	records   []record      // acknowledged, and not rolled back
+	mark      recovery.Mark // the last one that its leader wrote
 }
 
 // loseAll cuts the power of all replicas, once their decisions have had time to reach the archive.
@@ -178,6 +179,9 @@ func (s *simulation) loseAll() (lost lostCluster) {
 	time.Sleep(decisionsArchived)
 	s.unreliable.Store(true)
 	lost.leader = s.leaderFirst()[0]
+	if m := lost.leader.current().manager; m != nil {
+		lost.mark = m.Keeper.RecoveryStatus().Mark
+	}
 	s.crashAll()
 	time.Sleep(probeLimit) // the last answers arrive
 	if cur := lost.leader.current().machine.Cursor(); wasHalted && cur.Halted(cursor.ScopeAnchoring) {
@@ -222,7 +226,7 @@ func (s *simulation) recoverBy(before lostCluster, line string) *recovery.Report
 	line = strings.Replace(line, "restore backup", "restore "+s.day.backup, 1)
 	s.insist("%s --dir %s --accept-data-loss", line, dir) // the later --dir counts
 	raw, err := os.ReadFile(filepath.Join(dir, "recovery.json"))
-	if s.must(cmp.Or(err, json.Unmarshal(raw, report), checkLoss(report, before.records))); s.checks.err() != nil {
+	if s.must(cmp.Or(err, json.Unmarshal(raw, report), checkLoss(report, before))); s.checks.err() != nil {
 		return report
 	}
 	s.trace.note("recovery", "up to transition %d of batch %d; lost: %s", report.Sequence, report.Batch, report.Lost.Text)
@@ -283,10 +287,19 @@ func (lost lostCluster) keptBy(m *fsm.Machine, way string) error {
 	return nil
 }
 
-// checkLoss checks that a report counts each lost transition that its basis must know of.
-func checkLoss(report *recovery.Report, acked []record) error {
-	lost := report.Lost
-	for _, r := range acked {
+// checkLoss checks that a report counts each lost transition that its basis must know of. If the report
+// counts for another lineage, it must say that it leaves the lost cluster out.
+func checkLoss(report *recovery.Report, before lostCluster) error {
+	lost, id := report.Lost, hex.EncodeToString(before.mark.Lineage[:])
+	if lost.Basis != "none" && id != report.OldLineage && before.mark.TimeMs > lost.AsOfMs {
+		if !slices.ContainsFunc(report.Refused, func(r recovery.Refusal) bool {
+			return strings.Contains(r.What, id) && strings.HasPrefix(r.What, "lineage") || r.What == "high-water marks"
+		}) {
+			return fmt.Errorf("lineage %s is lost, and the report counts only for an earlier one: %+v", id, lost)
+		}
+		return nil
+	}
+	for _, r := range before.records {
 		at := r.receipt.GetTimeMs()
 		known := lost.Basis == "evidence" || lost.Basis == "mark" && at != 0 &&
 			at < lost.AsOfMs-probeLimit.Milliseconds()

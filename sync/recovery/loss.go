@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -23,7 +24,7 @@ type Loss struct {
 
 // estimateLoss states what the old cluster had accepted beyond the target: by evidence or by a mark, whichever is further ahead.
 func (p *Plan) estimateLoss(ctx context.Context) {
-	r := &p.Report
+	r, counted := &p.Report, p.lineage
 	above := r.L1Last - min(r.Batch, r.L1Last)
 	r.Lost = Loss{Basis: "none", Batches: above, Text: fmt.Sprintf("unknown: there is no evidence and no high-water mark; L1 holds %d batches above", above)}
 	if p.config.Evidence != "" {
@@ -34,10 +35,11 @@ func (p *Plan) estimateLoss(ctx context.Context) {
 		if err != nil {
 			r.refuse("evidence "+p.config.Evidence, err)
 		} else {
+			counted = cmp.Or(counted, held.Lineage)
 			r.Lost = Loss{Basis: "evidence", Batches: held.Batch - min(held.Batch, r.Batch), LastSequence: held.Sequence, AsOfMs: held.ClockMs}
 		}
 	}
-	marks, err := p.readMarks(ctx, p.lineage)
+	marks, err := p.readMarks(ctx, counted)
 	if err != nil {
 		r.refuse("high-water marks", err)
 		return
@@ -48,12 +50,45 @@ func (p *Plan) estimateLoss(ctx context.Context) {
 	if m := marks.Newest; m.Sequence > r.Lost.LastSequence { // the mark is further ahead than the evidence
 		r.Lost = Loss{Basis: "mark", Batches: m.Batch - min(m.Batch, r.Batch), LastSequence: m.Sequence, AsOfMs: m.TimeMs, By: hexOf(marks.By[:])}
 	}
+	if r.Lost.Basis == "none" {
+		return
+	}
+	if err = p.nameLaterLineages(ctx, counted, cmp.Or(marks.Latest.TimeMs, r.Lost.AsOfMs)); err != nil {
+		r.refuse("high-water marks", err)
+	}
+}
+
+// nameLaterLineages reports the clusters that ran after the counted one, such as one whose take-over a reorg removed.
+// Their losses cannot be counted, because a mark does not say where its lineage began. Any signer is accepted,
+// because the reorg may have removed a change of the submitter too.
+func (p *Plan) nameLaterLineages(ctx context.Context, counted [16]byte, afterMs int64) error {
+	archive := p.config.Set.Archive()
+	lineages, err := markedLineages(ctx, archive)
+	for _, lineage := range lineages {
+		if lineage == counted {
+			continue
+		}
+		marks, failed := ReadMarks(ctx, archive, lineage, p.authority(), [20]byte{})
+		if failed != nil {
+			return failed
+		}
+		if m := marks.Latest; m.TimeMs > afterMs {
+			p.Report.refuse("lineage "+hexOf(lineage[:]), fmt.Errorf(
+				"that cluster ran later, up to sequence %d as of %s (marks signed by %x). Whatever it accepted "+
+					"outside the recovered batches is lost too, but is not in the count",
+				m.Sequence, time.UnixMilli(m.TimeMs).UTC().Format(time.RFC3339Nano), marks.By))
+		}
+	}
+	return err
 }
 
 // readMarks reads the marks that the contract's submitter has signed for a lineage.
 func (p *Plan) readMarks(ctx context.Context, lineage [16]byte) (Marks, error) {
-	by := Authority{ChainID: p.config.Genesis.ChainID, Contract: p.config.Genesis.Contract}
-	return ReadMarks(ctx, p.config.Set.Archive(), lineage, by, p.history.State.Submitter)
+	return ReadMarks(ctx, p.config.Set.Archive(), lineage, p.authority(), p.history.State.Submitter)
+}
+
+func (p *Plan) authority() Authority {
+	return Authority{ChainID: p.config.Genesis.ChainID, Contract: p.config.Genesis.Contract}
 }
 
 // settleLoss counts the loss once the recovered state's newest transition is known.

@@ -10,6 +10,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"path"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -157,6 +159,17 @@ func ReadMarks(ctx context.Context, archive *da.Archive, lineage [16]byte, by Au
 		return nil
 	})
 	return out, err
+}
+
+// markedLineages returns the lineages that have marks in an archive.
+func markedLineages(ctx context.Context, archive *da.Archive) (lineages [][16]byte, _ error) {
+	err := archive.Entries(ctx, markPrefix, func(e da.Entry) error {
+		if id, err := hex.DecodeString(path.Base(path.Dir(e.Name))); err == nil && len(id) == 16 {
+			lineages = append(lineages, [16]byte(id))
+		}
+		return nil
+	})
+	return slices.Compact(lineages), err
 }
 
 func readMark(ctx context.Context, archive *da.Archive, name string, by Authority) (Mark, [20]byte, error) {

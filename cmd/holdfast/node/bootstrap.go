@@ -72,8 +72,9 @@ func (b *bootstrapper) begin(ctx context.Context, of cluster.Beginning) (func(io
 	}
 	write, err := plan.Restore(ctx, of.Index)
 	if err == nil {
-		d := plan.Report.Decisions
-		b.log.Warn("the state is recovered", "decisions_from", d.Source, "warnings", strings.Join(d.Warnings, "; "))
+		r := plan.Report
+		b.log.Warn("the state is recovered", "lost", r.Lost.Text, "not_used", r.Refused,
+			"decisions_from", r.Decisions.Source, "warnings", strings.Join(r.Decisions.Warnings, "; "))
 	}
 	return write, err
 }

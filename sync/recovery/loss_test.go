@@ -1,0 +1,47 @@
+package recovery_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+// A recovered cluster can trade although L1 does not have its lineage, for example if a reorg removes the take-over.
+// The next recovery cannot count those transitions, and must not pass over them.
+func TestLossNamesLaterLineages(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
+	w.batch(0)
+	w.batch(10)
+	w.anchor(2)
+	by := recovery.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
+	s, archive := w.m.Status(), w.set.Archive()
+	earlier, later, rekeyed := [16]byte{0xe1}, [16]byte{0xe2}, [16]byte{0xe3}
+	for _, m := range []recovery.Mark{
+		{Lineage: earlier, Term: 1, Sequence: 9000, TimeMs: w.ms - 1},
+		{Lineage: s.Lineage, Term: 2, Sequence: s.Heads.Applied, Batch: s.Batch, TimeMs: w.ms},
+		{Lineage: later, Term: 3, Sequence: 3, TimeMs: w.ms + 1},
+		{Lineage: later, Term: 4, Sequence: 7, TimeMs: w.ms + 2}, // it began below L1's last batch
+	} {
+		w.check(recovery.WriteMark(t.Context(), archive, w.signer(submitter), by, m))
+	}
+	w.check(recovery.WriteMark(t.Context(), archive, w.signer(prover), by,
+		recovery.Mark{Lineage: rekeyed, Term: 5, Sequence: 9000, TimeMs: w.ms + 3}))
+	for _, stray := range []string{"marks/notes", "marks/00/00"} {
+		w.check(archive.Put(t.Context(), stray, []byte{1}))
+	}
+	r, _, err := w.run("latest", "", func(c *recovery.Config) { c.TakeOver = nil })
+	w.check(err)
+	if r.Lost.Basis != "mark" || r.Lost.Transitions != 0 {
+		t.Errorf("lost %+v; want nothing of L1's lineage", r.Lost)
+	}
+	if len(r.Refused) != 2 || r.Refused[0].What != fmt.Sprintf("lineage %x", later) ||
+		!strings.Contains(r.Refused[0].Why, "up to sequence 7 ") ||
+		!strings.Contains(r.Refused[1].Why, fmt.Sprintf("signed by %x", w.signer(prover).Address())) {
+		t.Errorf("not used: %+v; want lineages %x and %x", r.Refused, later, rekeyed)
+	}
+}
