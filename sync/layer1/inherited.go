@@ -21,8 +21,8 @@ func (f *Follower) checkFirstHead(ctx context.Context, cur *cursor.Cursor, head 
 		return nil
 	}
 	seen, err := f.contract.Inspect(ctx, 0, head.View())
-	if err != nil && !errors.Is(err, ErrNoContract) {
-		return err
+	if err != nil && (!errors.Is(err, ErrNoContract) || cur.Inbox().To > 0) {
+		return err // asAnotherChain explains a contract that is gone with its deposits
 	}
 	if cur.Heads().Committed > 0 && seen.State.Lineage == ([16]byte{}) {
 		what := fmt.Sprintf("has no batch at %x", f.cfg.Contract)

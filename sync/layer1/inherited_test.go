@@ -54,3 +54,22 @@ func TestRecoveredClusterOnAChainThatWasReset(t *testing.T) {
 		}
 	}
 }
+
+// Before the first commit, only a missing contract shows a reset: a contract without batches is the expected one.
+func TestRecoveredDepositsOnAChainThatWasReset(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	err := r.rep.cur.Renew(cursor.Standing{
+		Lineage: [16]byte{0xee}, Applied: 1, InboxNext: 1, InboxHash: [32]byte{1}, Block: cursor.BlockRef{Number: 1000},
+	}, cursor.Context{MinVersion: cursor.TypedHalts})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err = r.newFollower().Poll(t.Context()); err != nil {
+		t.Errorf("an endpoint that lags: %v", err)
+	}
+	err = r.newFollowerWith(func(c *layer1.FollowerConfig) { c.Contract = [20]byte{0xdd} }).Poll(t.Context())
+	if _, another := errors.AsType[*layer1.AnotherChainError](err); !another {
+		t.Errorf("without the contract: %v, want another chain", err)
+	}
+}
