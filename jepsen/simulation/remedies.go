@@ -29,6 +29,9 @@ func (s *simulation) mend() {
 	var failed error
 	tries := map[string]int{}
 	for range remedyRounds {
+		if split := s.day.splitSeal.Load(); split != 0 && s.newest().Position().Batch < split {
+			s.day.splitSeal.Store(0) // a rollback has ended the dispute, which must not return after the bad day
+		}
 		halts := s.awaitHalts()
 		if len(halts) == 0 {
 			return
