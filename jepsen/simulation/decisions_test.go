@@ -54,6 +54,8 @@ func decisionMutants() []quarry {
 			"sync/consistency/l1.go", "cur.ReachedBlock()", "cur.Follow().Latest.Number"),
 		m("lag-as-superseded", "cause the halt superseded", lagging, "it concludes that L1 has moved on",
 			"sync/manager/lineage.go", "seen.Block.Number < cur.ReachedBlock()", "false"),
+		m("loss-omits-lineage", "counts only for an earlier one", plays(loseClusterTwice),
+			"a report passes over a cluster that L1 lacks", "sync/recovery/loss.go", "m.TimeMs > afterMs", "false"),
 		m("key-twice-after-recovery", "a used key", all(newest, plays(loseCluster)),
 			"a request's lineage is ignored", "rpc/server/submit_once.go", "case len(named) == 0:", "case true:"),
 		m("halt-hidden", "no halt says", all(newest, plays(rootsDiffer)), "a scope has one halt",

@@ -43,7 +43,8 @@ func planOf(seed uint64) plan {
 	for range 1 + d.below(3) {
 		bad.incidents = append(bad.incidents, pick(d, incidents...))
 	}
-	if d.chance(65) {
+	lost := d.chance(65)
+	if lost {
 		bad.incidents = append(bad.incidents, pick(d, recoveries...))
 	}
 	p.freezes = p.program >= state.Version2 && d.chance(10)
@@ -54,6 +55,9 @@ func planOf(seed uint64) plan {
 	}
 	if p.minVersion == fsm.Version && d.chance(30) { // below it, the cluster halts, as documented
 		p.lag = pick[uint64](d, 3, 12, 40)
+	}
+	if !lost && d.chance(15) {
+		bad.incidents = append(bad.incidents, loseClusterTwice)
 	}
 	return p
 }

@@ -50,6 +50,13 @@ func loseCluster(s *simulation) {
 	s.recoverBy(before, "recover l1"+s.evidence(before)+withConfig+s.takeOver())
 }
 
+// loseClusterTwice loses the recovered cluster too, before the guardian has handed the contract to it.
+func loseClusterTwice(s *simulation) {
+	if s.recoverBy(s.loseAll(), "recover l1"+withConfig); s.checks.err() == nil {
+		loseCluster(s)
+	}
+}
+
 // useCheckpoint recovers from a checkpoint that the operator names, if L1 comes to anchor it.
 func useCheckpoint(s *simulation) {
 	var answer struct {
