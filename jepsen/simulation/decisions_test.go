@@ -18,7 +18,7 @@ func decisionMutants() []quarry {
 	newest := func(seed uint64) bool { return planOf(seed).minVersion == fsm.Version }
 	older := func(seed uint64) bool { return !newest(seed) }
 	lagging := func(seed uint64) bool {
-		return planOf(seed).lag > 3 &&
+		return planOf(seed).lag != nil &&
 			(plays(loseCluster)(seed) || plays(loseQuorum)(seed) || plays(restoreBackup)(seed))
 	}
 	m := func(name, finding string, suits func(uint64) bool, what, file, old, replacement string) quarry {

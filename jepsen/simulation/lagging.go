@@ -7,14 +7,32 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/chain"
 )
 
-// fallBehind has all endpoints trail a block by the plan's lag, but not to before the deployment.
-func (l *l1) fallBehind(number uint64) {
+// A lag reports whether a block, after which the contract is as held, is too new for the endpoints to have it.
+type lag func(b *chain.Block, held *contractState, recovered *cursor.Cursor) bool
+
+var lags = []lag{byBlocks(3), byBlocks(12), byBlocks(40), beforeFinalBatch}
+
+func byBlocks(n uint64) lag {
+	return func(b *chain.Block, _ *contractState, recovered *cursor.Cursor) bool {
+		return b.Number+n > recovered.ReachedBlock()
+	}
+}
+
+// beforeFinalBatch makes the contract's last batch one of which the recovered cluster has no record. Few fixed
+// distances do: they end above the finalized batch, or before the first commit.
+func beforeFinalBatch(_ *chain.Block, held *contractState, recovered *cursor.Cursor) bool {
+	return uint64(len(held.committed)) >= recovered.Heads().Finalized
+}
+
+// fallBehind has all endpoints trail a recovered cluster by the plan's lag, but not to before the deployment.
+func (l *l1) fallBehind(recovered *cursor.Cursor) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	b := l.chain.Head()
-	for b.Number+l.sim.lag > number && l.states[b.Ancestor(1)] != nil {
+	for l.sim.lag(b, l.states[b], recovered) && l.states[b.Ancestor(1)] != nil {
 		b = b.Ancestor(1)
 	}
 	l.syncedTo = b

@@ -23,8 +23,8 @@ type plan struct {
 	deployment
 	acts    [acts]act
 	freezes bool // after the run has settled, the exchange ends by a freeze (freeze.go)
-	// lag is by how many blocks all endpoints are behind when a recovered cluster starts (lagging.go).
-	lag uint64
+	// lag is how far all endpoints are behind when a recovered cluster starts (lagging.go); nil if they are not.
+	lag lag
 }
 
 type act struct {
@@ -54,7 +54,7 @@ func planOf(seed uint64) plan {
 		bad.incidents = slices.Insert(bad.incidents, 0, lateRevert)
 	}
 	if p.minVersion == fsm.Version && d.chance(30) { // below it, the cluster halts, as documented
-		p.lag = pick[uint64](d, 3, 12, 40)
+		p.lag = pick(d, lags...)
 	}
 	if !lost && d.chance(15) {
 		bad.incidents = append(bad.incidents, loseClusterTwice)

@@ -238,15 +238,15 @@ func (s *simulation) recoverBy(before lostCluster, line string) *recovery.Report
 	}
 	s.trace.note("recovery", "up to transition %d of batch %d; lost: %s", report.Sequence, report.Batch, report.Lost.Text)
 	s.beginLineage(*report)
-	disk, lags := s.imageOf(dir), s.lag > 0 && report.L1Block > 0
-	if lags {
+	disk, behind := s.imageOf(dir), s.lag != nil && report.L1Block > 0
+	if behind {
 		defer s.outlastLag(time.Now())
 	}
 	for i, r := range s.replicas {
 		if s.start(r, disk.Copied()); i == 0 {
 			s.must(s.checks.inherit(r.current().machine))
-			if lags { // no replica leads yet
-				s.l1.fallBehind(r.current().machine.Cursor().ReachedBlock())
+			if behind { // no replica leads yet
+				s.l1.fallBehind(r.current().machine.Cursor())
 			}
 			if s.day.settings == "" { // now too, because a sequencer that takes the lease again would hide its loss
 				s.must(before.keptBy(r.current().machine, report.Way))
