@@ -261,7 +261,7 @@ func (s *simulation) recoverBy(before lostCluster, line string) *recovery.Report
 func (s *simulation) beginLineage(report recovery.Report) *lineage {
 	old, kept := s.lineage.Load(), report.Sequence
 	old.id, old.anchored = s.newest().Status().Lineage, s.newest().Cursor().Epoch().Counter > 0
-	if report.Way == "l1" && !strings.HasSuffix(report.OldLineage, hex.EncodeToString(old.id[:])) {
+	if report.Way == "l1" && report.OldLineage != hex.EncodeToString(old.id[:]) {
 		old.anchored = false // a reorg has removed its take-over, so L1 continues the lineage before it
 	}
 	for l := s.first; l != old; l = l.next {
@@ -298,13 +298,11 @@ func (lost lostCluster) keptBy(m *fsm.Machine, way string) error {
 // counts for another lineage, it must say that it leaves the lost cluster out.
 func checkLoss(report *recovery.Report, before lostCluster) error {
 	lost, id := report.Lost, hex.EncodeToString(before.mark.Lineage[:])
-	if lost.Basis != "none" && id != report.OldLineage && before.mark.TimeMs > lost.AsOfMs {
-		if !slices.ContainsFunc(report.Refused, func(r recovery.Refusal) bool {
-			return strings.Contains(r.What, id) && strings.HasPrefix(r.What, "lineage") || r.What == "high-water marks"
-		}) {
-			return fmt.Errorf("lineage %s is lost, and the report counts only for an earlier one: %+v", id, lost)
-		}
-		return nil
+	admitted := slices.ContainsFunc(report.Refused, func(r recovery.Refusal) bool {
+		return r.What == "lineage "+id || r.What == "high-water marks"
+	})
+	if lost.Basis != "none" && id != report.OldLineage && before.mark.TimeMs > lost.AsOfMs && !admitted {
+		return fmt.Errorf("lineage %s is lost, and the report counts only for an earlier one: %+v", id, lost)
 	}
 	for _, r := range before.records {
 		at := r.receipt.GetTimeMs()
