@@ -45,3 +45,19 @@ func TestLossNamesLaterLineages(t *testing.T) {
 		t.Errorf("not used: %+v; want lineages %x and %x", r.Refused, later, rekeyed)
 	}
 }
+
+// Before the first commit the contract names no lineage, so the evidence says whose marks count.
+func TestLossBeforeTheFirstCommit(t *testing.T) {
+	t.Parallel()
+	w, _ := newBookWorld(t, da.ProviderArchive, batch.PayloadTransitions)
+	w.trade(5)
+	dir := w.survivor(0)
+	by := recovery.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
+	mark := recovery.Mark{Lineage: firstLineage, Term: 3, Sequence: w.m.Status().Heads.Applied + 8, TimeMs: w.now()}
+	w.check(recovery.WriteMark(t.Context(), w.set.Archive(), w.signer(submitter), by, mark))
+	r, _, err := w.run("latest", "", func(c *recovery.Config) { c.TakeOver, c.Evidence = nil, dir })
+	w.check(err)
+	if r.Lost.Basis != "mark" || r.Lost.LastSequence != mark.Sequence || len(r.Refused) != 0 {
+		t.Errorf("lost %+v, not used %+v; want all up to sequence %d by the mark", r.Lost, r.Refused, mark.Sequence)
+	}
+}

@@ -1,10 +1,12 @@
 package root
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"log/slog"
 	"path/filepath"
+	"regexp"
 	"testing"
 	"time"
 
@@ -15,7 +17,7 @@ import (
 )
 
 // Invariant 12: an empty replica refuses to begin a history beside one that L1 holds. With recovery.automatic it recovers that
-// history instead.
+// history instead, and logs what was lost.
 func TestEmptyReplicasDoNotBeginAnew(t *testing.T) {
 	t.Parallel()
 	chain := startChain(t, embedded.Config{Interval: 200 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4})
@@ -35,9 +37,14 @@ func TestEmptyReplicasDoNotBeginAnew(t *testing.T) {
 		t.Fatalf("an empty replica: %v", err)
 	}
 
-	stop = runNode(t, file, filepath.Join(t.TempDir(), "third"), "recovery.automatic=true")
-	defer stop()
+	var log bytes.Buffer
+	third := filepath.Join(t.TempDir(), "third")
+	stop = runLoggingNode(t, slog.NewTextHandler(&log, nil), file, third, "recovery.automatic=true")
 	if after := reachFinalized(t, endpoint, before.finalized); after.sealed < before.finalized {
 		t.Errorf("recovered %+v, was %+v", after, before)
+	}
+	stop()
+	if !regexp.MustCompile(`"the state is recovered".* lost="(\d+ transitions|unknown)`).Match(log.Bytes()) {
+		t.Errorf("the log does not state the loss:\n%s", &log)
 	}
 }

@@ -25,6 +25,11 @@ import (
 // runNode runs a replica of a configuration in this process until stop is called, or the test ends.
 func runNode(t *testing.T, file, dataDir string, set ...string) (stop func()) {
 	t.Helper()
+	return runLoggingNode(t, slog.DiscardHandler, file, dataDir, set...)
+}
+
+func runLoggingNode(t *testing.T, log slog.Handler, file, dataDir string, set ...string) (stop func()) {
+	t.Helper()
 	cfg, err := config.Load(config.Sources{File: file, Set: append([]string{
 		"batches.max_age=300ms", "l1.poll_interval=100ms", "node.data_dir=" + dataDir, "zkvm.cache_dir=" + zkvm.SharedCache(t.Context()),
 		"disk.hang_limit=1m", // a busy machine's disk is slow
@@ -36,7 +41,7 @@ func runNode(t *testing.T, file, dataDir string, set ...string) (stop func()) {
 	ready, done := make(chan struct{}), make(chan error, 1)
 	go func() {
 		done <- node.Run(ctx, node.Options{
-			Config: cfg, Version: "test", Logger: slog.New(slog.DiscardHandler), Ready: func(*node.Replica) { close(ready) },
+			Config: cfg, Version: "test", Logger: slog.New(log), Ready: func(*node.Replica) { close(ready) },
 		})
 	}()
 	select {
