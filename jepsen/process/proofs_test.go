@@ -13,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/specimen"
@@ -55,8 +56,10 @@ func TestProofsAndBack(t *testing.T) {
 		c.expectOutput(waiting[1], "units of prover gas")
 	}
 
-	reconfigure("  proofs: development\n  rehearsal: true\n  lease: 2s\n")
+	const lease = 2 * time.Second
+	reconfigure(fmt.Sprintf("  proofs: development\n  rehearsal: true\n  lease: %v\n", lease))
 	stuck := c.awaitUnproved(w)
+	time.Sleep(lease) // for so long the new leader keeps the oldest jobs back, and would hand out a later one
 	c.runBlock([]string{"holdfast proof worker --prover development --jobs 1 --endpoints " + c.awaitLeader().rpc})
 	await(t, "the proved batch to be verified on L1", func(ctx context.Context) error {
 		s, failed := c.status(ctx, c.replicas[0])
