@@ -111,8 +111,8 @@ func (x *exchange) checkAcknowledged(chain []history.Batch) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	var lost []int
-	last := 0
-	for i, t := range x.acknowledged {
+	acknowledged, last := slices.Concat(x.acknowledged...), 0
+	for i, t := range acknowledged {
 		switch at := place[nameOf(t)]; {
 		case at == 0:
 			lost = append(lost, i)
@@ -123,10 +123,10 @@ func (x *exchange) checkAcknowledged(chain []history.Batch) {
 		}
 	}
 	if len(lost) > 0 && (!x.mayLose || lost[len(lost)-1]-lost[0] != len(lost)-1) {
-		x.t.Errorf("of %d acknowledged transitions, L1 lacks those at %v", len(x.acknowledged), lost)
+		x.t.Errorf("of %d acknowledged transitions, L1 lacks those at %v", len(acknowledged), lost)
 	}
 	x.t.Logf("%d batches have %d deposits and %d exits; %d of %d acknowledged transitions are lost",
-		len(chain), kinds[command.Deposit], kinds[command.InboxExit], len(lost), len(x.acknowledged))
+		len(chain), kinds[command.Deposit], kinds[command.InboxExit], len(lost), len(acknowledged))
 }
 
 // claim claims every withdrawal, the traders' at the replicas and the saver's at the watcher.

@@ -55,10 +55,12 @@ type exchange struct {
 	saving        sync.WaitGroup
 	takesNoOrders atomic.Bool
 
-	mu           sync.Mutex // guards the fields below
-	rounds       uint64
-	further      []command.Transition // for the next round
-	acknowledged []command.Transition
+	mu      sync.Mutex // guards the fields below
+	rounds  uint64
+	further []command.Transition // for the next round
+	// acknowledged has a list for each tenure, because a sequencer may get its last receipts after the other one has
+	// begun to trade.
+	acknowledged [][]command.Transition
 	failed       error // why a sequencer has given up
 }
 
@@ -160,6 +162,10 @@ func tokenCall(signature string, account [20]byte, rest ...byte) []byte {
 
 // trade submits a round of transitions ten times a second. Each has its round's number as its client id or its amount.
 func (x *exchange) trade(ctx context.Context, t *client.Tenure) error {
+	x.mu.Lock()
+	tenure := len(x.acknowledged)
+	x.acknowledged = append(x.acknowledged, nil)
+	x.mu.Unlock()
 	for harness.Sleep(ctx, 100*time.Millisecond) {
 		if x.open.Err() != nil || x.takesNoOrders.Load() {
 			continue // the lease stays, so that the core attests the last batches
@@ -185,7 +191,7 @@ func (x *exchange) trade(ctx context.Context, t *client.Tenure) error {
 			defer x.mu.Unlock()
 			for i := range group {
 				if r.Outcome(i) == client.OutcomeAcknowledged {
-					x.acknowledged = append(x.acknowledged, group[i])
+					x.acknowledged[tenure] = append(x.acknowledged[tenure], group[i])
 				}
 			}
 		})
@@ -216,14 +222,14 @@ func (x *exchange) save() {
 func (x *exchange) awaitProgress() {
 	x.t.Helper()
 	x.mu.Lock()
-	before := len(x.acknowledged)
+	before := len(slices.Concat(x.acknowledged...))
 	x.mu.Unlock()
 	await(x.t, "further orders", func(context.Context) error {
 		x.mu.Lock()
 		defer x.mu.Unlock()
 		must(x.t, x.failed)
-		if len(x.acknowledged) < before+4 {
-			return fmt.Errorf("%d are acknowledged", len(x.acknowledged))
+		if n := len(slices.Concat(x.acknowledged...)); n < before+4 {
+			return fmt.Errorf("%d are acknowledged", n)
 		}
 		return nil
 	})
