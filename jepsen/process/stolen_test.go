@@ -244,9 +244,11 @@ func (x *theft) ofLineage() {
 	for _, r := range x.replicas {
 		x.stop(r)
 	}
-	for _, commands := range runbook(x.t, "disputed-roots.md", 4)[1:] {
-		x.run(commands)
-	}
+	page := runbook(x.t, "disputed-roots.md", 4)
+	x.run(page[1])
+	x.run(page[2])
+	x.awaitHalts(func(halts string) bool { return !strings.Contains(halts, "superseded") })
+	x.run(page[3])
 	x.reverts(guardianKey, x.contract.PauseOrder(), "NotGuardian")
 }
 
