@@ -56,9 +56,12 @@ func TestDisputedRoots(t *testing.T) {
 	for _, r := range c.replicas {
 		c.stop(r)
 	}
-	for _, commands := range page[1:] {
-		c.runBlock(commands)
+	c.runBlock(page[1])
+	c.runBlock(page[2])
+	if release == "" { // the zkVM may have found the wrong root too; without that halt, the command changes nothing
+		c.operate("cluster resume --scope anchoring --cause execution --reason recovered")
 	}
+	c.runBlock(page[3])
 	checkRecovered()
 }
 
