@@ -265,7 +265,8 @@ func (w *watched) awaitTop(alerts []string) {
 		out, _ := w.runLine(w.commandLine("top --count 1")) // it fails without a leader
 		named := matches(`ALERT (\w+):`, out)
 		for _, name := range named {
-			if !w.pager.fires(name) {
+			// Only Prometheus has a separate alert for a cluster in which no replica answers.
+			if allDown := name == "HoldfastNoLeader" && w.pager.fires("HoldfastClusterDown"); !allDown && !w.pager.fires(name) {
 				return fmt.Errorf("only top names %s:\n%s", name, out)
 			}
 		}

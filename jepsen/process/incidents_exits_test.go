@@ -38,6 +38,7 @@ func exitIncidents() []incident {
 				depth := w.l1.Head().Number - before
 				_, err := w.l1.Reorg(depth, int(depth)+1)
 				must(w.t, err)
+				w.l1.DropPending() // or L1 would mine the freeze again
 				w.l1.Stall(false)
 				resumeFinality()
 			}

@@ -413,7 +413,7 @@ func operatorIncidents() []incident {
 		name: "withdrawals reach their limit", fires: []string{"HoldfastWithdrawalsHigh"},
 		cause: func(w *watched) func() {
 			w.operate("config set risk.daily_withdrawals.1 10")
-			w.operate("withdraw 9 --account 1 --asset 1")
+			w.operate(fmt.Sprintf("withdraw 9 --account %d --asset 1", markedAccount))
 			return func() { w.operate("config unset risk.daily_withdrawals.1") }
 		},
 	}, {
