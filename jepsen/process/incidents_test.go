@@ -305,6 +305,14 @@ func chainIncidents() []incident {
 			"HoldfastHeadStalled head=committed", "HoldfastHeadLagging head=committed",
 		},
 	}, {
+		name:  "L1 is down and a clock is an hour behind", // the rule takes the lowest age that any replica reports
+		fires: []string{"HoldfastHeadLagging head=committed", "HoldfastClockSkewed instance=node3"},
+		cause: func(w *watched) func() {
+			must(w.t, clock.Shift(w.node3.process.Pid(), -time.Hour))
+			heal := faulty(embedded.FaultUnavailable)(w)
+			return func() { heal(); must(w.t, clock.Shift(w.node3.process.Pid(), 0)) }
+		},
+	}, {
 		name: "L1 hangs without a timeout", fires: []string{"HoldfastChecksStopped", "HoldfastDutyHangs duty=follow"},
 		options: options{env: []string{"HOLDFAST_L1_REQUEST_TIMEOUT=1h"}}, cause: faulty(embedded.FaultHang),
 	}, {

@@ -115,6 +115,8 @@ type replayingCluster struct {
 	apply func()
 }
 
+func (replayingCluster) Status() cluster.Status { return cluster.Status{} }
+
 func (r replayingCluster) ReadBarrier(context.Context) (uint64, error) {
 	r.apply()
 	return 0, nil

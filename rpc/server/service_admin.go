@@ -36,7 +36,7 @@ func (a *adminService) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.Sta
 	}
 	resp.Halts, resp.ActiveHalts = a.halts()
 	resp.ConfigDigest, resp.ChainId = a.cfg.ConfigDigest, m.Genesis.ChainID
-	resp.Disk, resp.Contract = diskProto(&c), contractProto(a.cfg.Machine.Cursor(), resp.GetClockMs())
+	resp.Disk, resp.Contract = diskProto(&c), contractProto(a.cfg.Machine.Cursor(), agreedTimeMs(c.Clock))
 	resp.BacklogPercent, resp.Backlog = uint32(min(100*c.BacklogFill, 1e6)), c.Backlog
 	if m.Lease.Epoch > 0 {
 		resp.Lease = leaseProto(&m.Lease)

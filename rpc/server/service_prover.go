@@ -284,7 +284,8 @@ func (p *proverService) ProofQueue(ctx context.Context, req *pb.ProofQueueReques
 	if !p.cfg.Cluster.IsLeader() {
 		return forward(ctx, p.forwarder, pb.NewProverServiceClient, pb.ProverServiceClient.ProofQueue, req)
 	}
-	resp := &pb.ProofQueueResponse{ProofPolicy: p.cfg.ProofPolicy, Leader: p.cfg.NodeID, Term: p.cfg.Cluster.Status().Term}
+	own := p.cfg.Cluster.Status()
+	resp := &pb.ProofQueueResponse{ProofPolicy: p.cfg.ProofPolicy, Leader: p.cfg.NodeID, Term: own.Term}
 	if p.cfg.Prover == nil {
 		return resp, nil
 	}
@@ -292,7 +293,7 @@ func (p *proverService) ProofQueue(ctx context.Context, req *pb.ProofQueueReques
 	if !proofs {
 		return resp, nil
 	}
-	now := time.Now()
+	now, agreedMs := time.Now(), agreedTimeMs(own.Clock)
 	resp.GraceMs = ceilMs(s.Grace)
 	for _, w := range s.Waiting {
 		resp.WaitingTotal += w.Batches()
@@ -303,7 +304,7 @@ func (p *proverService) ProofQueue(ctx context.Context, req *pb.ProofQueueReques
 	}
 	for _, w := range s.Waiting[:min(len(s.Waiting), maxShownQueue)] {
 		m := &pb.QueuedProof{
-			Batch: w.Batch, HeaderHash: hashBytes(w.HeaderHash), AgeMs: uint64(max(0, now.UnixMilli()-w.SealedMs)), Failures: w.Failures,
+			Batch: w.Batch, HeaderHash: hashBytes(w.HeaderHash), AgeMs: uint64(max(0, agreedMs-w.SealedMs)), Failures: w.Failures,
 			FirstBatch: firstOfRange(w.Job), Overdue: w.Overdue, LastFailure: w.LastFailure,
 		}
 		if names := holders[w.Batch]; len(names) > 1 {

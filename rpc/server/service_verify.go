@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -268,11 +267,12 @@ func (v *verifyService) Layers(ctx context.Context, _ *pb.LayersRequest) (*pb.La
 	if c.UsesCore() {
 		lagging = append(lagging, pb.Head_HEAD_ATTESTED)
 	}
+	nowMs := agreedTimeMs(v.cfg.Cluster.Status().Clock)
 	for _, h := range lagging {
 		at, _ := headBatch(heads, h)
 		l := &pb.Lag{Head: h, Batches: heads.Sealed - min(heads.Sealed, at)}
 		if rec, ok := c.OldestAbove(at); ok && l.GetBatches() > 0 {
-			l.AgeMs = max(0, time.Now().UnixMilli()-rec.SealedMs)
+			l.AgeMs = max(0, nowMs-rec.SealedMs)
 		}
 		resp.Lags = append(resp.Lags, l)
 	}

@@ -147,22 +147,25 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 	}
 	w := writer{out}
 	status := s.cluster.Status()
+	// Ages are measured by the voters' clocks. The alert rules combine the replicas' values, so one wrong clock could
+	// otherwise raise an alert, or hide it.
+	now := time.Now().Add(-status.Clock.Skew)
 	w.raft(status)
 	w.quarantines(s.machine.Cursor(), status.Peers)
 	w.machine(s.machine.Status(), s.machine.Stats())
 	w.outflows(s.machine.Cursor().Outflows(s.cluster.TimeMs()))
-	w.layers(s.machine.Cursor(), s.machine.Status().Heads, time.Now())
-	w.deposits(s.machine.Cursor(), s.machine.Status().Deposits, time.Now())
-	w.contract(s.machine.Cursor(), time.Now())
+	w.layers(s.machine.Cursor(), s.machine.Status().Heads, now)
+	w.deposits(s.machine.Cursor(), s.machine.Status().Deposits, now)
+	w.contract(s.machine.Cursor(), now)
 	w.flag("anchoring", "Whether an L1 is configured.", s.anchoring)
 	w.archive(s.archive)
 	w.money(s.money, s.machine.Cursor())
 	w.rebuild(s.rebuild)
 	w.duties(s.manager)
 	w.recovery(s, status.Accepting)
-	w.proofs(s.manager, s.policy, time.Now())
+	w.proofs(s.manager, s.policy, now)
 	if s.credentials != nil {
-		w.credentials(s.credentials.Status(), time.Now())
+		w.credentials(s.credentials.Status(), time.Now()) // TLS checks certificates against the local clock
 	}
 }
 
@@ -298,7 +301,7 @@ func (w writer) machine(s fsm.Status, t fsm.Stats) {
 func (w writer) layers(c *cursor.Cursor, h cursor.Heads, now time.Time) {
 	w.heads(c, h, now)
 	w.verdicts(c)
-	w.cores(c)
+	w.cores(c, now)
 	w.anchors(c, now)
 	w.published(c, h)
 	w.l1Blocks(c.Follow(), now)

@@ -11,11 +11,11 @@ import (
 )
 
 // cores reports the newest attestation of each trading core. The cursor keeps at most cursor.MaxCores of them.
-func (w writer) cores(c *cursor.Cursor) {
+func (w writer) cores(c *cursor.Cursor, now time.Time) {
 	w.flag("core_required", "Whether a batch is anchored only once the trading core has attested it.", c.CoreRequired())
 	age := math.Inf(1)
 	if d, differed := c.LastDifference(); differed {
-		age = max(0, time.Since(time.UnixMilli(d.TimeMs)).Seconds())
+		age = max(0, now.Sub(time.UnixMilli(d.TimeMs)).Seconds())
 	}
 	w.gauge("core_difference_age_seconds",
 		"Time since an attestation or a claim of any trading core last differed; +Inf if none has.", age)
