@@ -7,6 +7,13 @@ func dashboards() []dashboard {
 	return []dashboard{safety(), l1(), speed(), cost()}
 }
 
+// freshest returns a query for the series of the replica that has applied the most, with one value for each value of a
+// label. The lowest value would not do: a replica that was cut off while nothing waited exports 0 for ever.
+func freshest(label, series string) string {
+	const applied = `holdfast_raft_applied_index{job="$job"}`
+	return "min by (" + label + ") (" + series + " unless on (instance) " + applied + " < scalar(max(" + applied + ")))"
+}
+
 func yesNo() map[int]string { return map[int]string{0: "no", 1: "yes"} }
 
 func moneyPanels() []panel {
@@ -81,7 +88,7 @@ func safety() dashboard {
 				},
 				{
 					title: "Age of what is not final", kind: graph, unit: "s", about: "Age of the oldest batch that each head has not reached. What is finalized on L1 stays.",
-					queries: []query{{`min by (head) (holdfast_head_lag_seconds{job="$job"})`, "{{head}}"}},
+					queries: []query{{freshest("head", `holdfast_head_lag_seconds{job="$job"}`), "{{head}}"}},
 				},
 				{
 					title: "Trading cores", kind: graph,
@@ -139,7 +146,7 @@ func l1() dashboard {
 			{
 				{
 					title: "Batches not committed", kind: stat, bad: ">=64", about: "Sealed batches that no transaction on L1 holds.",
-					queries: []query{{`min(holdfast_head_lag_batches{job="$job",head="committed"})`, ""}},
+					queries: []query{{freshest("", `holdfast_head_lag_batches{job="$job",head="committed"}`), ""}},
 				},
 				{
 					title: "Age of the newest block", kind: stat, unit: "s", bad: ">=90", about: "As the freshest replica follows L1.",
@@ -147,7 +154,7 @@ func l1() dashboard {
 				},
 				{
 					title: "Longest pending", kind: stat, unit: "s", bad: ">=300", about: "Age of the oldest transaction that L1 has not included.",
-					queries: []query{{`min by (kind) (holdfast_anchor_pending_seconds{job="$job"})`, "{{kind}}"}},
+					queries: []query{{freshest("kind", `holdfast_anchor_pending_seconds{job="$job"}`), "{{kind}}"}},
 				},
 				{
 					title: "Base fee over its cap", kind: stat, unit: "percentunit", bad: ">=1", about: "At 100 % nothing new is anchored until L1 is cheaper.",
@@ -165,7 +172,10 @@ func l1() dashboard {
 			{
 				{
 					title: "Batches behind sealed", kind: graph, about: "How many batches each head is behind the newest sealed one.",
-					queries: []query{{`min by (head) (holdfast_head_lag_batches{job="$job",head=~"committed|proven|finalized"})`, "{{head}}"}},
+					queries: []query{{
+						freshest("head", `holdfast_head_lag_batches{job="$job",head=~"committed|proven|finalized"}`),
+						"{{head}}",
+					}},
 				},
 				{
 					title: "Batches on L1", kind: graph, unit: "cpm", about: "Batches that reach each head, per minute.",
@@ -236,7 +246,7 @@ func speed() dashboard {
 					title: "Age of what is not attested, executed or published", kind: graph, unit: "s",
 					about: "Behind the trading core, the zkVM layer and the archive.",
 					queries: []query{{
-						`min by (head) (holdfast_head_lag_seconds{job="$job",head=~"attested|executed|published"})`,
+						freshest("head", `holdfast_head_lag_seconds{job="$job",head=~"attested|executed|published"}`),
 						"{{head}}",
 					}},
 				},

@@ -4,6 +4,23 @@
 # that is behind or cut off exports old values. So rules about wrong states take the worst replica, and rules about
 # stalls take the freshest one.
 groups:
+  - name: holdfast-freshest
+    # The freshest replica is the one that has applied the most. The lowest value would not do: a replica that was cut off
+    # while nothing waited exports 0 for ever, and would hide the stall. A watcher has no log, and is never left out.
+    rules:
+      - record: behind:holdfast_raft_applied_index
+        expr: holdfast_raft_applied_index < on (job) group_left max by (job) (holdfast_raft_applied_index)
+      - record: freshest:holdfast_head_lag_seconds
+        expr: holdfast_head_lag_seconds unless on (job, instance) behind:holdfast_raft_applied_index
+      - record: freshest:holdfast_deposit_lag_seconds
+        expr: holdfast_deposit_lag_seconds unless on (job, instance) behind:holdfast_raft_applied_index
+      - record: freshest:holdfast_exit_deadline_elapsed_ratio
+        expr: holdfast_exit_deadline_elapsed_ratio unless on (job, instance) behind:holdfast_raft_applied_index
+      - record: freshest:holdfast_anchor_pending_seconds
+        expr: holdfast_anchor_pending_seconds unless on (job, instance) behind:holdfast_raft_applied_index
+      - record: freshest:holdfast_open_batch_transitions
+        expr: holdfast_open_batch_transitions unless on (job, instance) behind:holdfast_raft_applied_index
+
   - name: holdfast-consistency
     rules:
       - alert: HoldfastDivergence
@@ -173,7 +190,7 @@ groups:
       - alert: HoldfastCoreMissing
         # The attested head also stalls while the core's checksums differ. That is HoldfastDivergence.
         expr: >-
-          min by (job) (holdfast_head_lag_seconds{head="attested"}) > 60
+          min by (job) (freshest:holdfast_head_lag_seconds{head="attested"}) > 60
           and max by (job) (holdfast_core_required) == 1
           unless max by (job) (holdfast_verdict{layers="local_core",finding="divergent"}) == 1
         labels: {severity: critical}
@@ -222,37 +239,37 @@ groups:
         # more), and its proof may take two hours. A recorded proof has five minutes to reach L1.
         expr: >-
           (
-            min by (job, head) (holdfast_head_lag_seconds{head=~"executed|published"}) > 30
+            min by (job, head) (freshest:holdfast_head_lag_seconds{head=~"executed|published"}) > 30
             and max by (job, head) (changes(holdfast_head_batch{head=~"executed|published"}[2m])) == 0
           )
           or
           (
-            min by (job, head) (holdfast_head_lag_seconds{head="committed"}) > 180
+            min by (job, head) (freshest:holdfast_head_lag_seconds{head="committed"}) > 180
             and max by (job, head) (changes(holdfast_head_batch{head="committed"}[5m])) == 0
             and on (job) max by (job) (holdfast_anchoring) == 1
             unless (
-              min by (job, head) (holdfast_head_lag_seconds{head="committed"}) <= 600
+              min by (job, head) (freshest:holdfast_head_lag_seconds{head="committed"}) <= 600
               and on (job) max by (job) (holdfast_proof_policy{policy!="execution"}) == 1
             )
           )
           or
           (
-            min by (job, head) (holdfast_head_lag_seconds{head="proven"}) > 180
+            min by (job, head) (freshest:holdfast_head_lag_seconds{head="proven"}) > 180
             and max by (job, head) (changes(holdfast_head_batch{head="proven"}[5m])) == 0
             and on (job) max by (job) (holdfast_anchoring) == 1
             unless on (job) max by (job) (max_over_time(holdfast_proof_queue_batches[5m])) > 0
             unless (
-              min by (job, head) (holdfast_head_lag_seconds{head="proven"}) <= 1200
+              min by (job, head) (freshest:holdfast_head_lag_seconds{head="proven"}) <= 1200
               and on (job) max by (job) (holdfast_proof_policy{policy!="execution"}) == 1
             )
           )
           or
           (
-            min by (job, head) (holdfast_head_lag_seconds{head="finalized"}) > 3600
+            min by (job, head) (freshest:holdfast_head_lag_seconds{head="finalized"}) > 3600
             and max by (job, head) (changes(holdfast_head_batch{head="finalized"}[30m])) == 0
             and on (job) max by (job) (holdfast_anchoring) == 1
             unless (
-              min by (job, head) (holdfast_head_lag_seconds{head="finalized"}) <= 9000
+              min by (job, head) (freshest:holdfast_head_lag_seconds{head="finalized"}) <= 9000
               and on (job) max by (job) (holdfast_proof_policy{policy!="execution"}) == 1
             )
           )
@@ -340,7 +357,7 @@ groups:
         expr: >-
           max by (job) (changes(holdfast_head_batch{head="sealed"}[10m])) == 0
           and max by (job) (holdfast_head_batch{head="sealed"}) == max by (job) (holdfast_head_batch{head="sealed"} offset 10m)
-          and min by (job) (min_over_time(holdfast_open_batch_transitions[10m])) > 0
+          and min by (job) (min_over_time(freshest:holdfast_open_batch_transitions[10m])) > 0
           and max by (job) (holdfast_raft_accepting) == 1
         for: 1m
         labels: {severity: critical}
@@ -353,33 +370,33 @@ groups:
       - alert: HoldfastHeadLagging
         # With proofs it allows the same waits as HoldfastHeadStalled, and leaves the proven head to HoldfastProofsWaiting.
         expr: >-
-          min by (job, head) (holdfast_head_lag_seconds{head=~"executed|published"}) > 30
+          min by (job, head) (freshest:holdfast_head_lag_seconds{head=~"executed|published"}) > 30
           or
           (
-            min by (job, head) (holdfast_head_lag_seconds{head="attested"}) > 30
+            min by (job, head) (freshest:holdfast_head_lag_seconds{head="attested"}) > 30
             unless on (job) max by (job) (holdfast_core_required) == 1
           )
           or
           (
-            min by (job, head) (holdfast_head_lag_seconds{head="committed"}) > 180
+            min by (job, head) (freshest:holdfast_head_lag_seconds{head="committed"}) > 180
             and on (job) max by (job) (holdfast_anchoring) == 1
             unless (
-              min by (job, head) (holdfast_head_lag_seconds{head="committed"}) <= 600
+              min by (job, head) (freshest:holdfast_head_lag_seconds{head="committed"}) <= 600
               and on (job) max by (job) (holdfast_proof_policy{policy!="execution"}) == 1
             )
           )
           or
           (
-            min by (job, head) (holdfast_head_lag_seconds{head="proven"}) > 180
+            min by (job, head) (freshest:holdfast_head_lag_seconds{head="proven"}) > 180
             and on (job) max by (job) (holdfast_anchoring) == 1
             unless on (job) max by (job) (holdfast_proof_policy{policy!="execution"}) == 1
           )
           or
           (
-            min by (job, head) (holdfast_head_lag_seconds{head="finalized"}) > 3600
+            min by (job, head) (freshest:holdfast_head_lag_seconds{head="finalized"}) > 3600
             and on (job) max by (job) (holdfast_anchoring) == 1
             unless (
-              min by (job, head) (holdfast_head_lag_seconds{head="finalized"}) <= 9000
+              min by (job, head) (freshest:holdfast_head_lag_seconds{head="finalized"}) <= 9000
               and on (job) max by (job) (holdfast_proof_policy{policy!="execution"}) == 1
             )
           )
@@ -465,7 +482,7 @@ groups:
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastProofsWaiting.md
       - alert: HoldfastDepositsWaiting
         # Finality takes L1 about 13 minutes; an hour means that it has stopped, or that a deposit cannot be credited.
-        expr: min by (job) (holdfast_deposit_lag_seconds) > 3600
+        expr: min by (job) (freshest:holdfast_deposit_lag_seconds) > 3600
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -476,7 +493,7 @@ groups:
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastDepositsWaiting.md
       - alert: HoldfastExitRequestLate
         expr: >-
-          min by (job) (holdfast_exit_deadline_elapsed_ratio) >= 0.1
+          min by (job) (freshest:holdfast_exit_deadline_elapsed_ratio) >= 0.1
           unless on (job) max by (job) (holdfast_contract_frozen) == 1
         labels: {severity: critical}
         annotations:
@@ -687,7 +704,7 @@ groups:
             After that, users who exit without the operator need an archive. Run `holdfast backup checkpoint publish`.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastRebuildAtRisk.md
       - alert: HoldfastAnchorPending
-        expr: min by (job, kind) (holdfast_anchor_pending_seconds) > 300
+        expr: min by (job, kind) (freshest:holdfast_anchor_pending_seconds) > 300
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -89,7 +89,9 @@ func prometheusRules(t *testing.T) map[string]string {
 	exprs := map[string]string{}
 	for _, g := range file.Groups {
 		for _, r := range g.Rules {
-			exprs[r.Alert] = r.Expr
+			if r.Alert != "" { // otherwise it is a recording rule
+				exprs[r.Alert] = r.Expr
+			}
 		}
 	}
 	return exprs

@@ -20,6 +20,7 @@ import (
 
 type alertRule struct {
 	Alert       string            `yaml:"alert"`
+	Record      string            `yaml:"record"` // in place of Alert, in a recording rule
 	Expr        string            `yaml:"expr"`
 	For         string            `yaml:"for"`
 	Labels      map[string]string `yaml:"labels"`
@@ -51,7 +52,7 @@ func alerts(t *testing.T) []alertRule {
 			all = append(all, g.Rules...)
 		}
 	}
-	return all
+	return slices.DeleteFunc(all, func(r alertRule) bool { return r.Record != "" })
 }
 
 // forwarding matches the page of an alert that shares another's runbook. The console and released rules link to it.
