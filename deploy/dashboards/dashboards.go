@@ -7,11 +7,10 @@ func dashboards() []dashboard {
 	return []dashboard{safety(), l1(), speed(), cost()}
 }
 
-// freshest returns a query for the series of the replica that has applied the most, with one value for each value of a
-// label. The lowest value would not do: a replica that was cut off while nothing waited exports 0 for ever.
+// freshest returns a query for the freshest replica's series, with one result for each value of a label. The alert rules
+// record which replicas are behind. Without those rules it takes the lowest value, which may be an old one.
 func freshest(label, series string) string {
-	const applied = `holdfast_raft_applied_index{job="$job"}`
-	return "min by (" + label + ") (" + series + " unless on (instance) " + applied + " < scalar(max(" + applied + ")))"
+	return "min by (" + label + ") (" + series + ` unless on (instance) behind:holdfast_raft_applied_index{job="$job"})`
 }
 
 func yesNo() map[int]string { return map[int]string{0: "no", 1: "yes"} }
@@ -150,7 +149,7 @@ func l1() dashboard {
 				},
 				{
 					title: "Age of the newest block", kind: stat, unit: "s", bad: ">=90", about: "As the freshest replica follows L1.",
-					queries: []query{{`min(holdfast_l1_block_age_seconds{job="$job"})`, ""}},
+					queries: []query{{freshest("", `holdfast_l1_block_age_seconds{job="$job"}`), ""}},
 				},
 				{
 					title: "Longest pending", kind: stat, unit: "s", bad: ">=300", about: "Age of the oldest transaction that L1 has not included.",

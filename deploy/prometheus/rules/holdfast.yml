@@ -5,11 +5,25 @@
 # stalls take the freshest one.
 groups:
   - name: holdfast-freshest
-    # The freshest replica is the one that has applied the most. The lowest value would not do: a replica that was cut off
-    # while nothing waited exports 0 for ever, and would hide the stall. A watcher has no log, and is never left out.
+    # The freshest replica is the leader, or without one the replica that has applied the most. The lowest value would
+    # not do: a replica that was cut off while nothing waited exports 0 for ever, and would hide the stall. The index
+    # alone would not do either: a recovered cluster begins a new log, below the index of a survivor that still runs.
+    # A watcher has no log, and is never left out.
     rules:
       - record: behind:holdfast_raft_applied_index
-        expr: holdfast_raft_applied_index < on (job) group_left max by (job) (holdfast_raft_applied_index)
+        expr: >-
+          (
+            holdfast_raft_applied_index
+            and holdfast_raft_accepting == 0
+            and on (job) holdfast_raft_accepting == 1
+          )
+          or
+          (
+            holdfast_raft_applied_index < on (job) group_left max by (job) (holdfast_raft_applied_index)
+            unless on (job) holdfast_raft_accepting == 1
+          )
+      - record: freshest:holdfast_l1_block_age_seconds
+        expr: holdfast_l1_block_age_seconds unless on (job, instance) behind:holdfast_raft_applied_index
       - record: freshest:holdfast_head_lag_seconds
         expr: holdfast_head_lag_seconds unless on (job, instance) behind:holdfast_raft_applied_index
       - record: freshest:holdfast_deposit_lag_seconds
@@ -653,7 +667,7 @@ groups:
     rules:
       - alert: HoldfastL1Stalled
         expr: >-
-          min by (job) (holdfast_l1_block_age_seconds) > 90
+          min by (job) (freshest:holdfast_l1_block_age_seconds) > 90
           or
           (max by (job) (holdfast_anchoring) == 1 and max by (job) (holdfast_l1_block{level="latest"}) == 0)
         for: 1m

@@ -328,33 +328,29 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="HoldfastHeadLagging",alertstate="firing",job="holdfast-a",head="executed",severity="warning"}', value: 1}
 
-  - name: a replica that was cut off while nothing waited hides no alert, whichever of the others is scraped last
+  - name: a replica that was cut off while nothing waited hides no alert, even if its log is of a lost cluster and longer
     interval: 1m
     input_series:
-      - {series: 'holdfast_raft_applied_index{job="holdfast",instance="n1"}', values: '11 12 15 16 19 20 23 24 27 28 31 32 35'}
-      - {series: 'holdfast_raft_applied_index{job="holdfast",instance="n2"}', values: '10 13 14 17 18 21 22 25 26 29 30 33 34'}
-      - {series: 'holdfast_raft_applied_index{job="holdfast",instance="n3"}', values: '9x12'}
+      - {series: 'holdfast_raft_applied_index{job="holdfast",instance="n1"}', values: '10+2x12'}
+      - {series: 'holdfast_raft_applied_index{job="holdfast",instance="n3"}', values: '9000x12'}
       - {series: 'holdfast_raft_accepting{job="holdfast",instance="n1"}', values: '1x12'}
+      - {series: 'holdfast_raft_accepting{job="holdfast",instance="n3"}', values: '0x12'}
+      - {series: 'holdfast_l1_block_age_seconds{job="holdfast",instance="n1"}', values: '100x12'}
+      - {series: 'holdfast_l1_block_age_seconds{job="holdfast",instance="n3"}', values: '0x12'}
       - {series: 'holdfast_core_required{job="holdfast",instance="n1"}', values: '1x12'}
       - {series: 'holdfast_head_batch{job="holdfast",instance="n1",head="sealed"}', values: '7x12'}
       - {series: 'holdfast_head_batch{job="holdfast",instance="n1",head="executed"}', values: '6x12'}
       - {series: 'holdfast_head_lag_seconds{job="holdfast",instance="n1",head="executed"}', values: '100x12'}
-      - {series: 'holdfast_head_lag_seconds{job="holdfast",instance="n2",head="executed"}', values: '100x12'}
       - {series: 'holdfast_head_lag_seconds{job="holdfast",instance="n3",head="executed"}', values: '0x12'}
       - {series: 'holdfast_head_lag_seconds{job="holdfast",instance="n1",head="attested"}', values: '100x12'}
-      - {series: 'holdfast_head_lag_seconds{job="holdfast",instance="n2",head="attested"}', values: '100x12'}
       - {series: 'holdfast_head_lag_seconds{job="holdfast",instance="n3",head="attested"}', values: '0x12'}
       - {series: 'holdfast_deposit_lag_seconds{job="holdfast",instance="n1"}', values: '4000x12'}
-      - {series: 'holdfast_deposit_lag_seconds{job="holdfast",instance="n2"}', values: '4000x12'}
       - {series: 'holdfast_deposit_lag_seconds{job="holdfast",instance="n3"}', values: '0x12'}
       - {series: 'holdfast_exit_deadline_elapsed_ratio{job="holdfast",instance="n1"}', values: '0.5x12'}
-      - {series: 'holdfast_exit_deadline_elapsed_ratio{job="holdfast",instance="n2"}', values: '0.5x12'}
       - {series: 'holdfast_exit_deadline_elapsed_ratio{job="holdfast",instance="n3"}', values: '0x12'}
       - {series: 'holdfast_anchor_pending_seconds{job="holdfast",instance="n1",kind="commit"}', values: '400x12'}
-      - {series: 'holdfast_anchor_pending_seconds{job="holdfast",instance="n2",kind="commit"}', values: '400x12'}
       - {series: 'holdfast_anchor_pending_seconds{job="holdfast",instance="n3",kind="commit"}', values: '0x12'}
       - {series: 'holdfast_open_batch_transitions{job="holdfast",instance="n1"}', values: '3x12'}
-      - {series: 'holdfast_open_batch_transitions{job="holdfast",instance="n2"}', values: '3x12'}
       - {series: 'holdfast_open_batch_transitions{job="holdfast",instance="n3"}', values: '0x12'}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -366,7 +362,22 @@ tests:
           - {labels: '{alertname="HoldfastExitRequestLate"}', value: 1}
           - {labels: '{alertname="HoldfastHeadLagging"}', value: 1}
           - {labels: '{alertname="HoldfastHeadStalled"}', value: 1}
+          - {labels: '{alertname="HoldfastL1Stalled"}', value: 1}
           - {labels: '{alertname="HoldfastSealStalled"}', value: 1}
+
+  - name: without a leader, the replica that has applied the most says whether an exit request is late
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_raft_accepting{job="holdfast",instance="n1"}', values: '0x2'}
+      - {series: 'holdfast_raft_accepting{job="holdfast",instance="n3"}', values: '0x2'}
+      - {series: 'holdfast_raft_applied_index{job="holdfast",instance="n1"}', values: '10x2'}
+      - {series: 'holdfast_raft_applied_index{job="holdfast",instance="n3"}', values: '9x2'}
+      - {series: 'holdfast_exit_deadline_elapsed_ratio{job="holdfast",instance="n1"}', values: '0.5x2'}
+      - {series: 'holdfast_exit_deadline_elapsed_ratio{job="holdfast",instance="n3"}', values: '0x2'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="HoldfastExitRequestLate",alertstate="firing"})
+        eval_time: 1m
+        exp_samples: [{labels: '{}', value: 1}]
 
   - name: intake that stays slowed, not a moment of it
     interval: 15s
