@@ -305,12 +305,12 @@ func chainIncidents() []incident {
 			"HoldfastHeadStalled head=committed", "HoldfastHeadLagging head=committed",
 		},
 	}, {
-		name:  "L1 is down and a clock is an hour behind", // the rule takes the lowest age that any replica reports
-		fires: []string{"HoldfastHeadLagging head=committed", "HoldfastClockSkewed instance=node3"},
+		name:  "L1 is down and the leader has a clock that is an hour behind", // the rule takes the leader's ages
+		fires: []string{"HoldfastHeadLagging head=committed", "HoldfastClockSkewed instance=node1"},
 		cause: func(w *watched) func() {
-			must(w.t, clock.Shift(w.node3.process.Pid(), -time.Hour))
+			must(w.t, clock.Shift(w.node1.process.Pid(), -time.Hour))
 			heal := faulty(embedded.FaultUnavailable)(w)
-			return func() { heal(); must(w.t, clock.Shift(w.node3.process.Pid(), 0)) }
+			return func() { heal(); must(w.t, clock.Shift(w.node1.process.Pid(), 0)) }
 		},
 	}, {
 		name: "L1 hangs without a timeout", fires: []string{"HoldfastChecksStopped", "HoldfastDutyHangs duty=follow"},
