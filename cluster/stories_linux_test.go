@@ -78,11 +78,23 @@ func (s *story) step(d *datadriven.TestData) (answer string) {
 }
 
 // awaitRecord waits until a replica's disk has its commit index, and all that it has recorded of the others.
+// Beats that it hears during the wait do not count. It writes once a second, as the others beat, so its disk can stay
+// one beat behind for ever.
 func (s *story) awaitRecord(r *replica) {
+	beats := map[string]uint64{}
+	for _, o := range s.g.replicas {
+		beats[o.id] = r.node.gate.Remembered(o.id).GetRun().GetBeats()
+	}
 	eventually(s.t, r.id+" to write its record", func() bool {
 		stored := &peerv1.Memory{}
 		raw, err := r.node.stores.Stable.Get(promisesKey)
-		unwritten := func(o *replica) bool { return !proto.Equal(stored.GetOthers()[o.id], r.node.gate.Remembered(o.id)) }
+		unwritten := func(o *replica) bool {
+			got, want := stored.GetOthers()[o.id], r.node.gate.Remembered(o.id)
+			if n := got.GetRun().GetBeats(); n >= beats[o.id] && want.GetRun() != nil {
+				want.Run.Beats = n
+			}
+			return !proto.Equal(got, want)
+		}
 		return err == nil && proto.Unmarshal(raw, stored) == nil && stored.GetCommitted() >= r.node.raft.CommitIndex() &&
 			!slices.ContainsFunc(s.g.replicas, unwritten)
 	})
