@@ -324,6 +324,7 @@ func TestHonestReplicasAreBelieved(t *testing.T) {
 				for _, r := range others {
 					g.open(r)
 				}
+				g.requireNoAmnesia(t)
 				f.awaitProgress(t)
 				g.open(leader)
 			}
@@ -332,6 +333,28 @@ func TestHonestReplicasAreBelieved(t *testing.T) {
 			g.requireNoAmnesia(t)
 		})
 	}
+}
+
+// A status exchange can outlast the stores of a replica that stops, because gRPC does not wait for its handlers.
+func TestAStoppedReplicaHasLostNothing(t *testing.T) {
+	t.Parallel()
+	g := newTCP(t, 3, nil)
+	leader := g.leader()
+	voter := g.replicas[slices.IndexFunc(g.replicas, func(r *replica) bool {
+		return leader.node.gate.Remembered(r.id).GetVoted() > 0
+	})]
+	server := voter.node.PeerServer()
+	late := &peerv1.ExchangeRequest{Status: leader.node.ownStatus(), Remembered: leader.node.gate.Remembered(voter.id)}
+	if err := voter.node.Close(oneMinute(t)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := server.Exchange(t.Context(), late); err != nil {
+		t.Fatal(err)
+	}
+	g.crash(leader)
+	g.open(voter)
+	g.requireNoAmnesia(t)
+	g.submitIn(t, 1) // no majority is left without it
 }
 
 // A node whose data directory is deleted or replaced ends, before it votes again or makes a new directory for a snapshot.

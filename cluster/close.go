@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 )
 
-// The stores are closed only after Raft and all goroutines of the node have stopped.
+// The stores are closed only after Raft and all goroutines of the node have stopped. Calls of peers and of the
+// API may still be in flight then, so they must decide nothing from a read that fails.
 
 // Close transfers leadership, stops and releases everything. If ctx is cancelled first, it returns with goroutines
 // running and the stores open; only the exit of the process ends these. Later calls return the first one's result.

@@ -156,7 +156,7 @@ func (f *TermFence) Close() {
 	f.closed = true
 }
 
-// VotedIn returns the term of the last vote; 0 if there was none.
+// VotedIn returns the term of the last vote; 0 if there was none, or if the stores are closed.
 func (s *Stores) VotedIn() uint64 {
 	term, _ := s.Stable.GetUint64(keyVoteTerm) // stores answer "not found" with errors of their own
 	return term
