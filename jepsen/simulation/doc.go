@@ -81,8 +81,8 @@
 // are disputed, and no batch can be anchored that was not attested (invariant 15).
 //
 // On the wire and on the disks: a replica votes once in a term, and never for a candidate whose log is behind its
-// own. Its term never goes back. All state machines get the same entries. A linearizable read sees every acknowledged
-// write. The log's time is never more than 2 s ahead.
+// own. Its term never goes back. It reports a lost vote or entry only if its disk was ever copied. All state machines
+// get the same entries. A linearizable read sees every acknowledged write. The log's time is never more than 2 s ahead.
 //
 // Before and after each scene: within 30 s the cluster takes writes, and every member votes, is healthy and serves
 // linearizable reads. During a scene: within 5 s the members list or a replica's log says what is wrong.

@@ -40,8 +40,13 @@ func (s *simulation) leaderFirst() []*replica {
 
 func (s *simulation) sleepRandom() { time.Sleep(s.schedule.upTo(2 * time.Second)) }
 
-// cleanStop sends the signal with which a supervisor stops a replica.
+// cleanStop sends the signal with which a supervisor stops a replica. In half of the cases the replica is slow to
+// answer its peers, so that their calls are still in flight when it closes its stores.
 func cleanStop(s *simulation, r *replica) {
+	if s.schedule.chance(50) {
+		r.current().stores.setFaults(func(a *diskFaults) { a.slowReads = true })
+		time.Sleep(stallLimit)
+	}
 	r.current().interrupt()
 	r.current().pause(recoveryLimit)
 	s.sleepRandom()

@@ -46,6 +46,10 @@ func quarries() (all []quarry) {
 			"t.guard.MayVote(), t.mustBeVoter())": "t.guard.MayVote())",
 		},
 	}}, plays(removal))
+	add("fault", 22, coreMutant{mutant: mutant{
+		"a replica compares its closed stores with the others' records", "internal/admission/verify.go",
+		map[string]string{" && g.cfg.Tasks.Context().Err() == nil": ""},
+	}}, plays(cleanStop))
 	for group, list := range [][]coreMutant{coreMutants, writerMutants(), keyMutants()} {
 		for i, m := range list {
 			add([]string{"core", "writer", "key"}[group], i, m, func(seed uint64) bool { return planOf(seed).leased })

@@ -30,6 +30,7 @@ const stallLimit = 800 * time.Millisecond
 type replica struct {
 	id, addr, rpcAddr string
 	skew              atomic.Int64 // of its clock, in nanoseconds
+	copied            atomic.Bool  // a copy of its disk exists, so one of its processes may lack what another promised
 	process           atomic.Pointer[process]
 }
 
@@ -55,6 +56,7 @@ type process struct {
 	interrupt func()        // asks it to stop cleanly
 	ended     chan struct{} // closed when node.Run has returned
 	left      volume.Image  // the disk as the next process finds it; set by powerOff
+	stopped   atomic.Bool   // it ended while it had power, so its last goroutines could still have written to its disk
 	silent    atomic.Bool   // its host is down, so nobody closes its connections
 
 	sent                atomic.Int64  // writes to the connections that it has dialled
@@ -71,7 +73,7 @@ func (s *simulation) newProcess(r *replica) *process {
 	p := &process{sim: s, replica: r, lineage: s.lineage.Load(), ended: make(chan struct{})}
 	p.power, p.powerOff = context.WithCancel(context.Background())
 	p.off, p.stores = p.power.Done(), &stores{process: p}
-	p.archiveURL = p.registerBucket()
+	p.archiveURL, p.alarms.check = p.registerBucket(), p.raised
 	return p
 }
 
@@ -166,7 +168,10 @@ func (p *process) crash() volume.Image {
 }
 
 // snapshot returns the disk as it is now, as a snapshot of a volume does.
-func (p *process) snapshot() volume.Image { return p.sim.cut(p.volume, 100) }
+func (p *process) snapshot() volume.Image {
+	p.replica.copied.Store(true)
+	return p.sim.cut(p.volume, 100)
+}
 
 // crashAll cuts the power of all replicas at once.
 func (s *simulation) crashAll() {
@@ -185,6 +190,7 @@ func (p *process) end(err error) {
 		!errors.As(err, new(*storage.StoreError)) && !errors.As(err, new(*storage.MovedError)) {
 		p.sim.checks.fail("%s: node: %w", p.replica.id, err)
 	}
+	p.stopped.Store(!p.isOff())
 	if p.powerOff(); p.manager == nil {
 		return
 	}
@@ -235,7 +241,10 @@ func (p *process) step() {
 }
 
 // alarms is a slog.Handler that keeps the messages of a process's warnings and errors.
-type alarms struct{ messages sync.Map }
+type alarms struct {
+	messages sync.Map
+	check    func(message string) // gets each one as it is logged
+}
 
 func (a *alarms) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelWarn }
 
@@ -245,6 +254,7 @@ func (a *alarms) WithGroup(string) slog.Handler { return a }
 
 func (a *alarms) Handle(_ context.Context, r slog.Record) error {
 	a.messages.Store(r.Message, nil)
+	a.check(r.Message)
 	return nil
 }
 

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"hash/crc32"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -69,4 +70,15 @@ func (p *process) granted(q *raft.RequestVoteRequest, wasAhead bool) {
 func (p *process) isAheadOf(q *raft.RequestVoteRequest) bool {
 	index, term := p.stores.end()
 	return term < q.Term && (term > q.LastLogTerm || term == q.LastLogTerm && index > q.LastLogIndex)
+}
+
+// lostPromise is part of the message that a replica logs when it has lost a vote or an entry.
+const lostPromise = "has forgotten something"
+
+// raised checks that an alarm about a lost promise is not false. A leader would resync the replica, so no other check
+// would notice, but until then the cluster has one voter less.
+func (p *process) raised(alarm string) {
+	if strings.Contains(alarm, lostPromise) && !p.replica.copied.Load() && (!p.isOff() || p.stopped.Load()) {
+		p.sim.checks.fail("%s says that it %s, although it never ran on an older disk", p.replica.id, lostPromise)
+	}
 }

@@ -234,7 +234,7 @@ func olderCopy(s *simulation, _ *replica, followers []*replica) {
 		s.restart(r)
 	}
 	time.Sleep(election)
-	s.expectAlarm(victim.current(), "has forgotten something")
+	s.expectAlarm(victim.current(), lostPromise)
 }
 
 // majorityOfCopies brings a majority back from older copies, before the others. A replica sees that its files were

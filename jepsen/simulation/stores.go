@@ -33,6 +33,7 @@ type diskFaults struct {
 	slowStart time.Duration         // of the first write of the next leadership
 	slowWrite time.Duration         // of the next write to the log
 	slowTerm  time.Duration         // of the next write of a term
+	slowReads bool                  // each read of a term or a vote stalls
 }
 
 // logKey stands for the log among the keys of the stable store.
@@ -158,6 +159,14 @@ func (s faultyStable) Set(key, value []byte) error {
 	return s.write(string(key), func() error { return s.StableStore.Set(key, value) })
 }
 
+// GetUint64 implements raft.StableStore.
+func (s faultyStable) GetUint64(key []byte) (uint64, error) {
+	if p := s.process; s.currentFaults().slowReads {
+		p.pause(p.sim.random.upTo(stallLimit))
+	}
+	return s.StableStore.GetUint64(key)
+}
+
 // currentTerm is Raft's key for its term.
 const currentTerm = "CurrentTerm"
 
@@ -169,7 +178,7 @@ func (s faultyStable) SetUint64(key []byte, value uint64) error {
 			takes = d.upTo(stallLimit)
 		}
 		p.pause(takes) // votes and heartbeats come meanwhile
-		if before, _ := s.GetUint64(key); value < before && !p.isOff() {
+		if before, _ := s.StableStore.GetUint64(key); value < before && !p.isOff() {
 			p.sim.checks.fail("%s goes back from term %d to term %d", p.replica.id, before, value)
 		}
 	}
