@@ -10,7 +10,7 @@ groups:
     # alone would not do either: a recovered cluster begins a new log, below the index of a survivor that still runs.
     # A watcher has no log, and is never left out.
     rules:
-      - record: behind:holdfast_raft_applied_index
+      - record: not_freshest:holdfast_raft_applied_index
         expr: >-
           (
             holdfast_raft_applied_index
@@ -23,17 +23,17 @@ groups:
             unless on (job) holdfast_raft_accepting == 1
           )
       - record: freshest:holdfast_l1_block_age_seconds
-        expr: holdfast_l1_block_age_seconds unless on (job, instance) behind:holdfast_raft_applied_index
+        expr: holdfast_l1_block_age_seconds unless on (job, instance) not_freshest:holdfast_raft_applied_index
       - record: freshest:holdfast_head_lag_seconds
-        expr: holdfast_head_lag_seconds unless on (job, instance) behind:holdfast_raft_applied_index
+        expr: holdfast_head_lag_seconds unless on (job, instance) not_freshest:holdfast_raft_applied_index
       - record: freshest:holdfast_deposit_lag_seconds
-        expr: holdfast_deposit_lag_seconds unless on (job, instance) behind:holdfast_raft_applied_index
+        expr: holdfast_deposit_lag_seconds unless on (job, instance) not_freshest:holdfast_raft_applied_index
       - record: freshest:holdfast_exit_deadline_elapsed_ratio
-        expr: holdfast_exit_deadline_elapsed_ratio unless on (job, instance) behind:holdfast_raft_applied_index
+        expr: holdfast_exit_deadline_elapsed_ratio unless on (job, instance) not_freshest:holdfast_raft_applied_index
       - record: freshest:holdfast_anchor_pending_seconds
-        expr: holdfast_anchor_pending_seconds unless on (job, instance) behind:holdfast_raft_applied_index
+        expr: holdfast_anchor_pending_seconds unless on (job, instance) not_freshest:holdfast_raft_applied_index
       - record: freshest:holdfast_open_batch_transitions
-        expr: holdfast_open_batch_transitions unless on (job, instance) behind:holdfast_raft_applied_index
+        expr: holdfast_open_batch_transitions unless on (job, instance) not_freshest:holdfast_raft_applied_index
 
   - name: holdfast-consistency
     rules:
