@@ -351,6 +351,9 @@ func TestAStoppedReplicaHasLostNothing(t *testing.T) {
 	if _, err := server.Exchange(t.Context(), late); err != nil {
 		t.Fatal(err)
 	}
+	if _, err := server.ConfirmTerm(t.Context(), &peerv1.ConfirmTermRequest{}); err == nil {
+		t.Error("it confirms its term, although it would no longer notice a lost vote")
+	}
 	g.crash(leader)
 	g.open(voter)
 	g.requireNoAmnesia(t)

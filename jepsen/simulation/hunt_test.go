@@ -48,7 +48,7 @@ func quarries() (all []quarry) {
 	}}, plays(removal))
 	add("fault", 22, coreMutant{mutant: mutant{
 		"a replica compares its closed stores with the others' records", "internal/admission/verify.go",
-		map[string]string{" && g.cfg.Tasks.Context().Err() == nil": ""},
+		map[string]string{" && !g.stopped()": ""},
 	}}, plays(cleanStop))
 	for group, list := range [][]coreMutant{coreMutants, writerMutants(), keyMutants()} {
 		for i, m := range list {

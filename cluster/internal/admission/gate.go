@@ -27,6 +27,7 @@ var ErrUninvited = errors.New("cluster: this node waits for its invitation")
 var (
 	errUnverified = errors.New("cluster: this replica has not yet compared its state with the other replicas' records")
 	errResyncing  = errors.New("cluster: a replica does not vote before it is resynced")
+	errStopped    = errors.New("cluster: this replica has stopped")
 )
 
 // Machine is what this package needs of the state machine.
@@ -193,12 +194,17 @@ func (g *Gate) Excluded() bool { return g.uninvited.Load() || g.unverified.Load(
 // Uninvited reports whether this replica waits for a leader's invitation.
 func (g *Gate) Uninvited() bool { return g.uninvited.Load() }
 
+// stopped reports whether the replica's tasks are cancelled. Its stores may then be closed at any moment.
+func (g *Gate) stopped() bool { return g.cfg.Tasks.Context().Err() != nil }
+
 // MayVote returns an error if this replica must not vote, not even for itself. A resyncing replica must first hold the
 // entries that were committed when it was invited. Otherwise several of them could elect a replica that knows of none
 // of their demotions, because some of those that acknowledged the first demotion have lost it.
 func (g *Gate) MayVote() error {
 	r := g.resync.Load()
 	switch {
+	case g.stopped():
+		return errStopped
 	case g.unverified.Load() || g.asking.Load() > 0:
 		return errUnverified
 	case r == nil:

@@ -37,10 +37,10 @@ func (g *Gate) Verify(by string, p *peerv1.Promise) {
 	if p == nil || g.uninvited.Load() {
 		return
 	}
-	// A peer's call can outlast the replica's stores, and a closed store looks like one without a vote. The stores are
-	// closed only after the tasks were cancelled, so this check must follow the reads. A real loss is not missed by it:
-	// Raft has stopped by then, and the next start asks the others again.
-	if lost := g.lost(p); lost != "" && g.cfg.Tasks.Context().Err() == nil {
+	// A peer's call can outlast the replica's stores, and a closed store looks like one without a vote. So the reads
+	// count only if the replica still runs after them. A real loss may be ignored this way, as if the call had come a
+	// moment later: a stopped replica neither votes nor confirms a term, and its next start asks the others again.
+	if lost := g.lost(p); lost != "" && !g.stopped() {
 		g.requestResync(by + " remembers " + lost)
 	}
 }
