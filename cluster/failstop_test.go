@@ -88,6 +88,8 @@ type dyingStable struct {
 	left atomic.Int64
 }
 
+const plentyOfWrites = 1 << 40
+
 var errDead = errors.New("the process is dead")
 
 func (s *dyingStable) live(key []byte) bool {
@@ -115,7 +117,6 @@ func (s *dyingStable) SetUint64(key []byte, value uint64) error {
 // without a comparison of logs.
 func TestAVoteIsOnDiskWholeOrNotAtAll(t *testing.T) {
 	t.Parallel()
-	const plentyOfWrites = 1 << 40
 	for writes := range int64(4) { // the term, and the two records of the vote
 		stable := &dyingStable{InmemStore: raft.NewInmemStore()}
 		stable.left.Store(plentyOfWrites)
@@ -140,6 +141,40 @@ func TestAVoteIsOnDiskWholeOrNotAtAll(t *testing.T) {
 			t.Errorf("a crash after %d writes of a vote leaves it to %q (%v)", writes, candidate, err)
 		}
 	}
+}
+
+// Until its process has ended, a replica that could not write a new term still accepts a leader's message that needs no
+// write. After its restart it lacks that term, but has lost nothing that a commit or an election rests on.
+func TestAnUnwrittenTermIsNoLostPromise(t *testing.T) {
+	t.Parallel()
+	stables := map[string]*dyingStable{}
+	g := newTCP(t, 3, all(steady, func(cfg *Config) {
+		stable := &dyingStable{InmemStore: raft.NewInmemStore()}
+		stable.left.Store(plentyOfWrites)
+		cfg.Seams.Stable, stables[cfg.NodeID] = stable, stable
+	}))
+	g.submitIn(t, 1)
+	g.awaitEqual()
+	leader := g.leader()
+	r, end := g.followers(leader)[0], leader.node.stores.End()
+	stables[r.id].left.Store(0)
+	first := &raft.AppendEntriesRequest{
+		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader.id)},
+		Term:      end.Term + 1, PrevLogEntry: end.Index, PrevLogTerm: end.Term,
+	}
+	var answer raft.AppendEntriesResponse
+	err := leader.node.network.AppendEntries(raft.ServerID(r.id), raft.ServerAddress(r.cfg.Bind), first, &answer)
+	if err != nil || !answer.Success || !errors.Is(fatalOf(t, r), errDead) {
+		t.Fatalf("the message is not accepted in spite of a failed write: %+v, %v", answer, err)
+	}
+	remembered := leader.node.gate.Remembered(r.id)
+	for _, o := range g.replicas {
+		g.crash(o)
+	}
+	stables[r.id].left.Store(plentyOfWrites)
+	g.open(r)
+	r.node.gate.Verify(leader.id, remembered)
+	g.requireNoAmnesia(t)
 }
 
 // Half a vote, as an older release may have left it, counts for no candidate.

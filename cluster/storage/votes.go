@@ -54,8 +54,8 @@ func (p *voteStore) SetUint64(key []byte, value uint64) error {
 	case string(keyTerm):
 		if p.terms.Raise(value) {
 			_ = p.log.drain() // after a failure the write below is refused
-			// Raft panics on an error. After one this replica gives no vote and acknowledges nothing, so no other
-			// replica relies on its term.
+			// Raft panics on an error. After one this replica gives no vote and stores no entry, so no other replica
+			// relies on its term.
 			_ = p.write("the term", func() error { return p.StableStore.SetUint64(key, value) })
 		}
 		return nil
@@ -156,7 +156,7 @@ func (f *TermFence) Close() {
 	f.closed = true
 }
 
-// VotedIn returns the term of the last vote; 0 if there was none, or if the stores are closed.
+// VotedIn returns the term of the last vote; 0 if there was none, or if it cannot be read.
 func (s *Stores) VotedIn() uint64 {
 	term, _ := s.Stable.GetUint64(keyVoteTerm) // stores answer "not found" with errors of their own
 	return term

@@ -16,8 +16,9 @@
 // arguments.
 //
 //   - An excluded replica exchanges no message, and one that may not vote does not campaign. The [Guard] is there from
-//     the start, so there is no window without it. It is told of every ack and vote that this replica receives. It
-//     does not judge the term of a pre-vote, which binds nobody; the vote that follows is judged in full.
+//     the start, so there is no window without it. It is told of every vote for this replica, and of every ack that can
+//     commit an entry. It does not judge the term of a pre-vote, which binds nobody; the vote that follows is judged in
+//     full.
 //   - A member that is no voter in its own configuration refuses TimeoutNow, and asks for no votes. Raft's timers
 //     never make it a candidate, but that message would, and it could win.
 //   - A follower commits only up to the last entry that the leader's message matched with its log. Raft would commit up

@@ -214,6 +214,16 @@ func lastCompared(q *raft.AppendEntriesRequest) uint64 {
 	return q.PrevLogEntry + uint64(len(q.Entries))
 }
 
+// reachesOwnTerm reports whether a follower that accepts the request holds an entry of the request's term. Only then is
+// its ack a promise. A leader commits nothing on other acks, and they may need no write, so they can come from a
+// follower that has failed to write the term and is about to exit.
+func reachesOwnTerm(q *raft.AppendEntriesRequest) bool {
+	if n := len(q.Entries); n > 0 {
+		return q.Entries[n-1].Term == q.Term
+	}
+	return q.PrevLogTerm == q.Term
+}
+
 // SetHeartbeatHandler implements raft.Transport.
 func (t *Guarded) SetHeartbeatHandler(handle func(raft.RPC)) {
 	t.Wire.SetHeartbeatHandler(func(rpc raft.RPC) {
@@ -259,7 +269,9 @@ func (t *Guarded) AppendEntries(
 		return err
 	}
 	t.Retention.Confirmed(id, q, t.full)
-	t.guard.NoteLogEnd(string(id), q.Term, lastCompared(q))
+	if reachesOwnTerm(q) {
+		t.guard.NoteLogEnd(string(id), q.Term, lastCompared(q))
+	}
 	if n := t.node.Load(); n != nil {
 		return n.durable(lastCompared(q))
 	}

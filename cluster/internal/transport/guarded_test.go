@@ -195,7 +195,9 @@ func TestGuardsSeeEveryMessage(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			a, b := pair(c.a, c.b)
 			defer func() { _ = errors.Join(a.Close(), b.Close()) }()
-			entries := &raft.AppendEntriesRequest{RPCHeader: from, Term: 2, PrevLogEntry: 5, Entries: []*raft.Log{{}}, LeaderCommitIndex: 4}
+			entries := &raft.AppendEntriesRequest{
+				RPCHeader: from, Term: 2, PrevLogEntry: 5, Entries: []*raft.Log{{Term: 2}}, LeaderCommitIndex: 4,
+			}
 			snapshot := &raft.InstallSnapshotRequest{}
 			results := map[string]error{
 				"entries":  a.AppendEntries("b", "b", entries, &raft.AppendEntriesResponse{}),
@@ -209,6 +211,27 @@ func TestGuardsSeeEveryMessage(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAnAckIsAPromiseFromTheLeadersTermOn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		guard := &fakeGuard{}
+		a, b := pair(guard, &fakeGuard{})
+		defer func() { _ = errors.Join(a.Close(), b.Close()) }()
+		for _, q := range []*raft.AppendEntriesRequest{
+			{Term: 2, PrevLogEntry: 4, PrevLogTerm: 1},
+			{Term: 2, PrevLogEntry: 4, PrevLogTerm: 1, Entries: []*raft.Log{{Term: 1}}},
+			{Term: 2, PrevLogEntry: 5, PrevLogTerm: 1, Entries: []*raft.Log{{Term: 1}, {Term: 2}}},
+			{Term: 2, PrevLogEntry: 9, PrevLogTerm: 2}, // as after a snapshot
+		} {
+			if err := a.AppendEntries("b", "b", q, &raft.AppendEntriesResponse{}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got, want := fmt.Sprint(guard.noted), "[[log b 2 7] [log b 2 9]]"; got != want {
+			t.Errorf("recorded %s, want %s", got, want)
+		}
+	})
 }
 
 func TestOnlyAVoterCampaigns(t *testing.T) {
