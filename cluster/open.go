@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"net"
-	"syscall"
 
 	"github.com/hashicorp/raft"
 
@@ -87,13 +85,13 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if err = n.openNetwork(ctx, raftLog); err != nil {
 		return err
 	}
-	if err = n.openRaft(raftLog); isDamage(err) && errors.Is(err, storage.ErrDamagedSnapshot) {
+	if err = n.openRaft(raftLog); storage.IsDamage(err) && errors.Is(err, storage.ErrDamagedSnapshot) {
 		err = n.replayLog(err, raftLog)
 	}
 	switch {
 	case n.repairable(err):
 		return n.startOver(err, raftLog)
-	case isDamage(err) && len(n.peers.Others()) == 0:
+	case storage.IsDamage(err) && len(n.peers.Others()) == 0:
 		return fmt.Errorf("%w; no other replica has this data: keep %s as it is, "+
 			"and see deploy/manual/runbooks/corrupted-node.md", err, cfg.DataDir)
 	}
@@ -182,22 +180,6 @@ func (n *Node) openRaft(raftLog *raftLogger) (err error) {
 	return nil
 }
 
-// isDamage reports whether an error of openRaft is damage. A disk that is full, or that this process may not use, is
-// not damaged.
-func isDamage(err error) bool {
-	if !errors.Is(err, storage.ErrDamagedLog) && !errors.Is(err, storage.ErrDamagedSnapshot) {
-		return false
-	}
-	for _, transient := range []error{
-		syscall.ENOSPC, syscall.EDQUOT, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.EROFS, fs.ErrPermission,
-	} {
-		if errors.Is(err, transient) {
-			return false
-		}
-	}
-	return true
-}
-
 // mayWriteInBackground reports whether this replica leads and needs a follower for every commit. Followers of earlier
 // releases take each entry that they receive for a promise of the leader's disk.
 func (n *Node) mayWriteInBackground() bool {
@@ -207,8 +189,8 @@ func (n *Node) mayWriteInBackground() bool {
 
 // repairable reports whether an error of openRaft is damage that the other replicas can repair.
 func (n *Node) repairable(err error) bool {
-	return isDamage(err) && n.dir != nil && n.mux != nil && !n.cfg.Seams.anyStore() && len(n.peers.Others()) > 0 &&
-		n.machine.AppliedIndex() == 0
+	return storage.IsDamage(err) && n.dir != nil && n.mux != nil && !n.cfg.Seams.anyStore() &&
+		len(n.peers.Others()) > 0 && n.machine.AppliedIndex() == 0
 }
 
 // replayLog opens Raft without the damaged snapshots, if the log has all their entries. Otherwise it returns cause.

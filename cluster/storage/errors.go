@@ -4,6 +4,9 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io/fs"
+	"slices"
+	"syscall"
 	"time"
 )
 
@@ -20,6 +23,19 @@ var (
 	// ErrNotEmpty says that a directory that should be new holds something.
 	ErrNotEmpty = errors.New("cluster: the directory is not empty")
 )
+
+// IsDamage reports whether an error shows that the log or a snapshot is damaged. ErrDamagedLog and ErrDamagedSnapshot
+// alone do not: they also wrap the errors of a disk that is full, or that this process may not use.
+func IsDamage(err error) bool {
+	return (errors.Is(err, ErrDamagedLog) || errors.Is(err, ErrDamagedSnapshot)) && !causedByHost(err)
+}
+
+// causedByHost reports whether an error says nothing about a file's content, so that nothing may be quarantined for it.
+func causedByHost(err error) bool {
+	return slices.ContainsFunc([]error{
+		syscall.ENOSPC, syscall.EDQUOT, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.EROFS, fs.ErrPermission,
+	}, func(cause error) bool { return errors.Is(err, cause) })
+}
 
 // ForeignError says that a directory or a peer belongs to another history or
 // another node.

@@ -46,11 +46,14 @@ type RefillRecord struct {
 func (r *RefillRecord) WantsVote() bool { return r != nil && r.Voter }
 
 // Refill reads the record of a refill, nil if there is none. It completes a move of the stores that a crash interrupted. If the
-// file cannot be read, the stores may be incomplete, and are set aside.
+// file is damaged, the stores may be incomplete, and are set aside.
 func (d *Directory) Refill() (*RefillRecord, error) {
 	raw, err := ReadChecked(filepath.Join(d.Path, refillFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
+	}
+	if causedByHost(err) {
+		return nil, fmt.Errorf("cluster: read %s: %w", refillFile, err)
 	}
 	r := &RefillRecord{}
 	if err == nil {

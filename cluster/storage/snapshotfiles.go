@@ -100,6 +100,9 @@ func (s *snapshotFiles) check(id string, meta *raft.SnapshotMeta) (summed bool, 
 	if errors.Is(err, os.ErrNotExist) {
 		return false, nil
 	}
+	if causedByHost(err) {
+		return false, err
+	}
 	if err != nil {
 		return false, fmt.Errorf("%w: %w", ErrDamagedSnapshot, err)
 	}
@@ -153,7 +156,9 @@ func (s *snapshotFiles) damaged() (ids []string, err error) {
 		var meta raft.SnapshotMeta
 		if err != nil || json.Unmarshal(raw, &meta) != nil {
 			ids = append(ids, e.Name())
-		} else if _, err = s.check(e.Name(), &meta); err != nil {
+		} else if _, err = s.check(e.Name(), &meta); causedByHost(err) {
+			return nil, fmt.Errorf("cluster: check snapshot %s: %w", e.Name(), err)
+		} else if err != nil {
 			ids = append(ids, e.Name())
 		}
 	}
