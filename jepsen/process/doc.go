@@ -28,7 +28,8 @@
 //
 // The procedures on a running exchange use production's layout (layout_test.go), whose S3 server `.ci/with-s3` starts.
 // Sequencers trade under a lease meanwhile, and users deposit and force exits (exchange_test.go). In the end the settings
-// must be the same, L1 must have the acknowledged orders, and every user must be paid exactly.
+// must be the same, L1 must have the acknowledged orders, and every user must be paid exactly. These tests need two
+// idle cores: the chain and the traders keep their pace, so with less the proofs fall behind until a wait times out.
 //
 // A plain cluster serves where that layout cannot: for a bootstrap, a release that had no rehearsal, a cluster that begins
 // without proofs, contract 1, and a new program or verifier, for which production's contract waits 30 days.
