@@ -8,9 +8,10 @@ func dashboards() []dashboard {
 }
 
 // freshest returns a query for the freshest replica's series, with one result for each value of a label. The alert rules
-// record which replicas are behind. Without those rules it takes the lowest value, which may be an old one.
+// record the other replicas. Without those rules it takes the lowest value, which may be an old one.
 func freshest(label, series string) string {
-	return "min by (" + label + ") (" + series + ` unless on (instance) not_freshest:holdfast_raft_applied_index{job="$job"})`
+	return "min by (" + label + ") (" + series +
+		` unless on (instance) not_freshest:holdfast_raft_applied_index{job="$job"})`
 }
 
 func yesNo() map[int]string { return map[int]string{0: "no", 1: "yes"} }
