@@ -9,8 +9,14 @@ export default tseslint.config(
     languageOptions: { parserOptions: { project: './tsconfig.json' } },
     rules: {
       '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true }],
-      // What a replica says goes into the page as text.
-      'no-restricted-properties': ['error', ...['innerHTML', 'outerHTML', 'insertAdjacentHTML'].map(property => ({ property }))],
+      'no-restricted-properties': [
+        'error',
+        // What a replica says goes into the page as text.
+        ...['innerHTML', 'outerHTML', 'insertAdjacentHTML'].map(property => ({ property })),
+        ...['evaluateAll', '$$eval', 'allInnerTexts', 'allTextContents'].map(property => ({
+          property, message: 'The page can change between finding the elements and reading them. Use page.evaluate.',
+        })),
+      ],
       'no-restricted-syntax': ['error', { selector: "JSXAttribute[name.name='dangerouslySetInnerHTML']", message: 'Text only.' }],
     },
   },

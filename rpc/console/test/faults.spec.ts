@@ -43,8 +43,9 @@ async function happened(page: Page, text: string | RegExp, timeout = 180_000) {
   }), { timeout }).toMatch(text)
 }
 
-/** Runs in the page: how many of the elements are painted in a green. */
-function green(elements: Element[]): number {
+/** Runs in the page: how many of the view's elements are painted in a green. */
+function green(): number {
+  const elements = [...document.querySelectorAll('main *')]
   return elements.map(e => getComputedStyle(e)).flatMap(s => [s.backgroundColor, s.borderLeftColor, s.color])
     .map(color => /^rgb\((\d+), (\d+)/.exec(color)).filter(rgb => Number(rgb?.[2]) > Number(rgb?.[1]) + 40).length
 }
@@ -61,7 +62,7 @@ test('a failover, watched live', async ({ page, context }) => {
     await tab.goto(site(id))
     await expect(tab.locator('.replicas')).toContainText('One may fail')
   }
-  await expect.poll(() => own.locator('main *').evaluateAll(green)).toBeGreaterThan(0)
+  await expect.poll(() => own.evaluate(green)).toBeGreaterThan(0)
 
   await cause(`kill/${leader}`)
   await expect(page.locator(`.leader:not([data-member=${leader}])`)).toContainText('leads')
@@ -80,7 +81,7 @@ test('a failover, watched live', async ({ page, context }) => {
 
   await expect(own.getByRole('alert')).toContainText(`${leader}, which serves this page, does not answer.`)
   await expect(own.getByRole('link', { name: /^Continue on/ })).toHaveCount(2)
-  await expect.poll(() => own.locator('main *').evaluateAll(green)).toBe(0)
+  await expect.poll(() => own.evaluate(green)).toBe(0)
   await picture(own, 'gone')
   const onward = `Continue on ${watching}`
   await expect(book.getByRole('link', { name: onward })).toHaveAttribute('href', `${site(watching)}/#/markets/1`)

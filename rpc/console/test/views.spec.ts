@@ -15,7 +15,8 @@ async function changes(part: Locator) {
 }
 
 /** Runs in the page: for each stage, where its squares stand, from the oldest batch to the newest. */
-function placesByStage(squares: HTMLElement[]): number[][] {
+function placesByStage(): number[][] {
+  const squares = [...document.querySelectorAll<HTMLElement>('.square')]
   const value = (square: HTMLElement, name: string) => Number(square.style.getPropertyValue(name))
   const sorted = squares.sort((a, b) => Number(a.textContent) - Number(b.textContent))
   return [0, 1, 2, 3, 4, 5].map(stage =>
@@ -32,7 +33,7 @@ const views: Record<string, (page: Page) => Promise<void>> = {
     await expect(page.locator('[data-event]').first()).toBeVisible()
     await expect(page.locator('.history polyline')).toHaveCount(2)
     await expect(page.locator('.square.s4').nth(1)).toBeVisible()
-    const stages = await page.locator('.square').evaluateAll(placesByStage)
+    const stages = await page.evaluate(placesByStage)
     for (const places of stages) expect(places, 'in the order of the batches').toEqual(places.map((_, i) => i))
     await expect(page.locator('[data-rate]')).toHaveText(/^[1-9]/)
     await expect(page.locator('[data-latency]')).toHaveText(/\d m?s$/)
