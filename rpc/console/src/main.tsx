@@ -1,5 +1,5 @@
 import { render } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { AccountView } from './account'
 import { BatchView } from './batch'
 import type { Cluster } from './cluster'
@@ -15,7 +15,7 @@ import { escapeAllText } from './printable'
 function useRoute(): string[] {
   const read = () => location.hash.replace(/^#\/|\?.*/g, '').split('/')
   const [route, setRoute] = useState(read)
-  useEffect(() => {
+  useLayoutEffect(() => { // a plain effect runs later, and would miss a change until then
     const moved = () => { setRoute(read()) }
     addEventListener('hashchange', moved)
     return () => { removeEventListener('hashchange', moved) }

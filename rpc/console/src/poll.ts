@@ -1,5 +1,5 @@
 import { ConnectError } from '@holdfast-rollup/client'
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 
 /** What was last heard, and when. After a failure the value before it stays, next to the error. */
 export interface Heard<T> { value?: T, atMs?: number, error?: ConnectError }
@@ -9,7 +9,7 @@ export const answered = (heard: Heard<unknown>) => heard.value !== undefined || 
 /** Whether anybody can see the page; the replicas are left alone while nobody does. */
 function useVisible(): boolean {
   const [visible, setVisible] = useState(!document.hidden)
-  useEffect(() => {
+  useLayoutEffect(() => { // a plain effect runs later, and would miss a change until then
     const changed = () => { setVisible(!document.hidden) }
     document.addEventListener('visibilitychange', changed)
     return () => { document.removeEventListener('visibilitychange', changed) }

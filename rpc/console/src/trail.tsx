@@ -24,10 +24,15 @@ export function haltCause(reason: string, operator = 'An operator'): ComponentCh
   return cause.split(' ').length > 3 ? `${capitalized(cause)}.` : 'A safety check failed.'
 }
 
-/** Names the operator whose call of a method led to an entry. A call is recorded just before it runs. */
+/**
+ * Names the operator whose call of a method led to an entry. A call is recorded before it runs, and its outcome after
+ * that. If calls of several operators have no outcome yet, the trail does not say which of them it was.
+ */
 function caller(method: string, earlier: AuditEntry[]): string | undefined {
-  const call = earlier.findLast(e => e.kind === 'operator')
-  if (!call?.detail.startsWith(`AdminService/${method} `)) return undefined
+  const ended = new Set(earlier.filter(e => e.kind === 'outcome').map(e => numbersIn(e.detail)[0]))
+  const [call, ...others] = earlier.filter(e =>
+    e.kind === 'operator' && e.detail.startsWith(`AdminService/${method} `) && !ended.has(e.number))
+  if (!call || others.some(e => e.subject !== call.subject)) return undefined
   const [, host] = /^plaintext ?(.*)/.exec(call.subject) ?? []
   return host === undefined ? call.subject : `An operator${host && ` at ${host}`}`
 }

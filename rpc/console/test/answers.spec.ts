@@ -139,6 +139,20 @@ test('a watcher names its contract and tokens', ({ page }) => play(page, site(),
   shows: [`--contract ${devnet.contract}`, `USDC, asset 10x${'ab'.repeat(20)}`],
 }]))
 
+test('a halt names its operator only if no other can have caused it', ({ page }) => {
+  const call = (subject: string, method: string) => ({ kind: 'operator', subject, detail: `AdminService/${method} ` })
+  const outcome = (entry: number) => ({ kind: 'outcome', detail: `entry ${entry}, AdminService/Halt: done` })
+  const halt = (reason: string) => ({ kind: 'halt', subject: 'intake', detail: `operator: ${reason}` })
+  const entries = [
+    call('ann', 'Halt'), call('bob', 'Halt'), halt('one'), outcome(1), outcome(2),
+    call('eve', 'Halt'), call('bob', 'Resume'), halt('two'),
+  ].map((entry, i) => create(pb.AuditEntrySchema, { ...entry, number: BigInt(i + 1) }))
+  return play(page, site(), [{
+    changes: [edit(audit, a => { a.entries = entries }), edit(getJournal, a => { a.events = [] })],
+    shows: ['An operator gave the reason “one”', 'eve gave the reason “two”'],
+  }])
+})
+
 const leaderless = edit(listMembers, a => { a.leader = '' })
 
 const trades = (n: number, size: bigint, timeMs: bigint) => edit(listTrades, a => {

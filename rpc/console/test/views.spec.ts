@@ -121,6 +121,23 @@ test('the keyboard alone leads through the views', async ({ page }) => {
   await reach(page.locator('.square[href]'))
 })
 
+test('a page that is shown and moved right after its first drawing follows', async ({ page }) => {
+  await page.addInitScript(() => {
+    let hidden = true
+    Object.defineProperty(document, 'hidden', { get: () => hidden })
+    new MutationObserver((_, observer) => {
+      if (!document.querySelector('header')) return
+      observer.disconnect()
+      hidden = false
+      document.dispatchEvent(new Event('visibilitychange'))
+      history.replaceState(null, '', '#/markets/1')
+      dispatchEvent(new Event('hashchange'))
+    }).observe(document, { childList: true, subtree: true })
+  })
+  await page.goto(site())
+  await expect(page.locator('.rules')).toContainText('TradedETH')
+})
+
 test('a view of something that the replica does not have says so', async ({ page }) => {
   for (const [view, name] of [['markets', 'market'], ['account', 'account'], ['batch', 'batch']]) {
     await page.goto(`${site()}/#/${view}/99999`)
