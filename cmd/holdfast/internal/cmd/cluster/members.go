@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"strings"
 	"sync"
 	"time"
@@ -129,9 +130,10 @@ func newMembersList(a *app.App) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			began := time.Now()
 			return a.Allowing(wait).WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				resp, err := remote.ListMembers(ctx, c)
+				list := func(ctx context.Context) (*pb.ListMembersResponse, error) { return remote.ListMembers(ctx, c) }
+				resp, err := list(ctx)
 				if err == nil && wait > 0 {
-					resp, err = awaitHealth(ctx, c, began, wait, resp)
+					resp, err = awaitHealth(ctx, list, began, wait, resp)
 				}
 				if resp == nil {
 					return err
@@ -149,21 +151,29 @@ func newMembersList(a *app.App) *cobra.Command {
 // healthPoll is the time between two requests of --wait.
 const healthPoll = 250 * time.Millisecond
 
-// awaitHealth repeats the request until every member is healthy and there is a leader. It ignores reports that members
-// made before the command began, because a member may have restarted since.
+// awaitHealth repeats the request until every member is healthy and there is a leader. A member may have just
+// restarted, and for a few seconds the leader calls it healthy for what its earlier process did. So each member must
+// have reported since the command began, and must hold the entries that were committed then.
 func awaitHealth(
-	ctx context.Context, c *client.Client, began time.Time, wait time.Duration, resp *pb.ListMembersResponse,
+	ctx context.Context, list func(context.Context) (*pb.ListMembersResponse, error),
+	began time.Time, wait time.Duration, resp *pb.ListMembersResponse,
 ) (*pb.ListMembersResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
+	answered, committed := time.Now(), uint64(math.MaxUint64)
 	for {
+		if resp.GetLeader() != "" {
+			committed = min(committed, resp.GetCommitIndex())
+		}
 		var unhealthy []string
 		for _, m := range resp.GetMembers() {
 			switch {
 			case !m.GetHealthy():
 				unhealthy = append(unhealthy, m.GetId()+" ("+m.GetProblem()+")")
-			case m.GetId() != resp.GetObserver() && time.Since(began).Milliseconds() <= m.GetLastContactMs():
+			case m.GetId() != resp.GetObserver() && answered.Sub(began).Milliseconds() <= m.GetLastContactMs():
 				unhealthy = append(unhealthy, m.GetId()+" (has not reported yet)")
+			case resp.GetLeader() != "" && m.GetLastIndex() < committed:
+				unhealthy = append(unhealthy, m.GetId()+" (has not caught up yet)")
 			}
 		}
 		if resp.GetLeader() != "" && len(unhealthy) == 0 {
@@ -175,8 +185,8 @@ func awaitHealth(
 					wait, strings.Join(append(unhealthy, "leader "+output.OrDash(resp.GetLeader())), ", ")),
 			}
 		}
-		if next, err := remote.ListMembers(ctx, c); err == nil {
-			resp = next
+		if next, err := list(ctx); err == nil {
+			resp, answered = next, time.Now()
 		}
 	}
 }
