@@ -192,6 +192,8 @@ func (r *rig) missARevert() uint64 {
 	n := r.sealUnanchored(100)
 	own, err := r.leader().machine.Sealed(n + 1)
 	r.check(err)
+	r.failing.Store(new("held" + manager.Unrecorded)) // the anchor duty may come upon the batch before the halt
+	defer r.failing.Store(nil)
 	r.haltByForeignCommit(own, r.rival(n+1).seal(60))
 	r.guardianReverts(n+1, &r.sealedHeader(n).Header)
 	r.submitter.down.Store(false)
