@@ -162,7 +162,7 @@ func awaitHealth(
 	defer cancel()
 	answered, committed := time.Now(), uint64(math.MaxUint64)
 	for {
-		if resp.GetLeader() != "" {
+		if resp.GetLeader() != "" && resp.GetCommitIndex() > 0 { // a restarted leader knows none until it commits
 			committed = min(committed, resp.GetCommitIndex())
 		}
 		var unhealthy []string

@@ -61,6 +61,7 @@ func TestWaitJudgesTheRestartedProcess(t *testing.T) {
 		"the leader is gone too":  {seen(20, 20, 100), nil, nil, seen(20, 20, 0)},
 		"it has missed entries":   {seen(20, 10, 0), seen(30, 19, 0), seen(40, 20, 0)},
 		"at first nobody leads":   {{}, seen(20, 10, 0), seen(30, 20, 0)},
+		"the leader is new":       {seen(0, 10, 0), seen(20, 10, 0), seen(30, 20, 0)},
 		"the history begins anew": {seen(20, 10, 0), seen(3, 3, 0)},
 	} {
 		t.Run(name, func(t *testing.T) {
