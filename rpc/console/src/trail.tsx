@@ -26,10 +26,11 @@ export function haltCause(reason: string, operator = 'An operator'): ComponentCh
 
 /**
  * Names the operator whose call of a method led to an entry. A call is recorded before it runs, and its outcome after
- * that. If calls of several operators have no outcome yet, the trail does not say which of them it was.
+ * that. If calls of several operators have no known outcome, the trail does not say which of them it was.
  */
 function caller(method: string, earlier: AuditEntry[]): string | undefined {
-  const ended = new Set(earlier.filter(e => e.kind === 'outcome').map(e => numbersIn(e.detail)[0]))
+  const outcomes = earlier.filter(e => e.kind === 'outcome' && !/^entry \d+, \S+ unknown: /.test(e.detail))
+  const ended = new Set(outcomes.map(e => numbersIn(e.detail)[0]))
   const [call, ...others] = earlier.filter(e =>
     e.kind === 'operator' && e.detail.startsWith(`AdminService/${method} `) && !ended.has(e.number))
   if (!call || others.some(e => e.subject !== call.subject)) return undefined

@@ -141,15 +141,16 @@ test('a watcher names its contract and tokens', ({ page }) => play(page, site(),
 
 test('a halt names its operator only if no other can have caused it', ({ page }) => {
   const call = (subject: string, method: string) => ({ kind: 'operator', subject, detail: `AdminService/${method} ` })
-  const outcome = (entry: number) => ({ kind: 'outcome', detail: `entry ${entry}, AdminService/Halt: done` })
+  const outcome = (n: number, was = 'done') => ({ kind: 'outcome', detail: `entry ${n}, AdminService/Halt: ${was}` })
   const halt = (reason: string) => ({ kind: 'halt', subject: 'intake', detail: `operator: ${reason}` })
   const entries = [
     call('ann', 'Halt'), call('bob', 'Halt'), halt('one'), outcome(1), outcome(2),
-    call('eve', 'Halt'), call('bob', 'Resume'), halt('two'),
+    call('eve', 'Halt'), call('bob', 'Resume'), halt('two'), outcome(6),
+    call('ann', 'Halt'), outcome(10, 'unknown: too late'), halt('three'),
   ].map((entry, i) => create(pb.AuditEntrySchema, { ...entry, number: BigInt(i + 1) }))
   return play(page, site(), [{
     changes: [edit(audit, a => { a.entries = entries }), edit(getJournal, a => { a.events = [] })],
-    shows: ['An operator gave the reason “one”', 'eve gave the reason “two”'],
+    shows: ['An operator gave the reason “one”', 'eve gave the reason “two”', 'ann gave the reason “three”'],
   }])
 })
 
