@@ -281,3 +281,24 @@ func TestReplicationTracksAMember(t *testing.T) {
 		phase("muted", func() uint64 { return end }, false, false)
 	})
 }
+
+// A member that returns with the whole log keeps up from its first answer on, however long it was away.
+func TestAMemberThatMissedNothingKeepsUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const timeout = 5 * time.Second
+		for _, away := range []time.Duration{timeout - time.Millisecond, timeout, time.Hour} {
+			for _, missed := range []uint64{0, 1} {
+				end := uint64(10)
+				r := NewReplication(nil, func() uint64 { return end }, nil, timeout)
+				r.note("b", 1, 10, time.Now())
+				end += missed
+				time.Sleep(away)
+				r.note("b", 1, 10, time.Now())
+				time.Sleep(time.Second)
+				if got := r.KeepsUp("b"); got != (missed == 0) {
+					t.Errorf("away for %v, with %d entries missed, it keeps up: %t", away, missed, got)
+				}
+			}
+		}
+	})
+}

@@ -84,6 +84,9 @@ func (r *Replication) note(id raft.ServerID, term, lastLog uint64, now time.Time
 	if lastLog >= f.nextIndex {
 		f.keptUp, f.next, f.nextIndex = f.next, now, end
 	}
+	if lastLog == end { // it lacks nothing, however long ago its previous answer was
+		f.keptUp = now
+	}
 }
 
 // Silence says for how long a member has not answered this leader; it is empty if the member answers.
