@@ -125,8 +125,9 @@ func newMembersList(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Short: "Show the members, their health, and how many may fail", Args: cli.NoArgs,
 		Annotations: cli.Traits(cli.OnlyReads),
-		Long: "List asks the leader. With --wait it repeats this until every member is healthy, and exits with status 1 if that takes\n" +
-			"longer. Use it between two steps of a rolling restart.",
+		Long: "List asks the leader. With --wait it repeats this until every member is healthy and holds the entries\n" +
+			"that were committed when the command began, and exits with status 1 if that takes longer. Use it\n" +
+			"between two steps of a rolling restart.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			began := time.Now()
 			return a.Allowing(wait).WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
