@@ -50,7 +50,7 @@ func (w *world) loseArchive() {
 }
 
 // A restore ends at the newest state that the backup, the archive or L1 has, and counts what came after it.
-func TestRestore(t *testing.T) {
+func TestRestoreEndsAtTheNewestState(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		// after continues a history of two batches, the first on L1, and of an open batch; all are in the backup. It calls
