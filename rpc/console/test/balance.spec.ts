@@ -40,13 +40,16 @@ test('a changed proof or header is refuted', async ({ page }) => {
     [(a: ProveResponse) => a.header, /^Do not trust this replica: L1 holds another header/],
   ] as const) {
     await page.route('**/Prove', async route => {
-      const answer = fromBinary(ProveResponseSchema, await (await route.fetch()).body()), bytes = part(answer)
+      const response = await route.fetch()
+      if (!response.ok()) return route.fulfill({ response }) // as in an election; the page asks again
+      const answer = fromBinary(ProveResponseSchema, await response.body()), bytes = part(answer)
       bytes?.set([(bytes.at(-1) ?? 0) ^ 1], bytes.length - 1)
       const body = Buffer.from(toBinary(ProveResponseSchema, answer))
       await route.fulfill({ contentType: 'application/proto', body })
-    }, { times: 1 })
+    })
     await check(page, outcome)
     await expect(page.locator('.steps')).toHaveCount(0)
+    await page.unroute('**/Prove')
   }
 })
 
