@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	rpcclient "github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/manager"
 )
 
 // The operator ends a halt only with a remedy that the cluster prints, and takes any of those that it offers.
@@ -28,13 +29,16 @@ func (s *simulation) mend() {
 	s.setPaused(false)
 	var failed error
 	tries := map[string]int{}
-	for range remedyRounds {
+	for round := 0; ; round++ {
 		if split := s.day.splitSeal.Load(); split != 0 && s.newest().Position().Batch < split {
 			s.day.splitSeal.Store(0) // a rollback has ended the dispute, which must not return after the bad day
 		}
 		halts := s.awaitHalts()
 		if len(halts) == 0 {
 			return
+		}
+		if round == remedyRounds {
+			break
 		}
 		for _, h := range halts {
 			s.trace.reach("halt", h.GetCause())
@@ -97,12 +101,32 @@ func (s *simulation) chooseRemedy(halt *pb.ActiveHalt, tries map[string]int) (co
 var (
 	recovering   = regexp.MustCompile(`^(recover (l1|quorum)|backup restore) `)
 	rollBackExit = regexp.MustCompile("exit: `holdfast (recover reconcile --batch [^`]*)`")
+	quoted       = regexp.MustCompile("holdfast [^`]*")
 )
 
-// follow runs the commands of a remedy until one fails. The state may have changed since it was printed.
-func (s *simulation) follow(halt *pb.ActiveHalt, commands []string) (err error) {
+// follow takes a remedy. Below TypedHalts a halt can hide another, whose remedy only the refused command names.
+func (s *simulation) follow(halt *pb.ActiveHalt, commands []string) error {
 	s.trace.note("remedy", "for the halt %s: %s", halt.GetCause(), halt.GetReason())
 	s.release(halt, strings.Contains(strings.Join(commands, " "), "--batch"))
+	err := s.runRemedy(halt, commands)
+	_, refusal, superseded := strings.Cut(fmt.Sprint(err), manager.ErrSuperseded.Error())
+	switch {
+	case superseded && !strings.Contains(refusal, "exit: "):
+		s.checks.fail("a remedy leads nowhere: %w", err)
+	case s.newest().Status().MinVersion >= cursor.TypedHalts:
+	case halt.GetCause() == cursor.HaltSuperseded.String(): // it can hide a difference from L1
+		if exit := rollBackExit.FindStringSubmatch(fmt.Sprint(err)); exit != nil {
+			_, err = s.command("%s", exit[1])
+		}
+	case superseded:
+		choice := pick(s.schedule, strings.Split(refusal, "; or ")...)
+		err = errors.Join(err, s.runRemedy(halt, quoted.FindAllString(choice, -1)))
+	}
+	return err
+}
+
+// runRemedy runs the commands of a remedy until one fails. The state may have changed since it was printed.
+func (s *simulation) runRemedy(halt *pb.ActiveHalt, commands []string) (err error) {
 	untyped := s.newest().Status().MinVersion < cursor.TypedHalts
 	for _, line := range commands {
 		if line = strings.TrimPrefix(line, "holdfast "); recovering.MatchString(line) {
@@ -122,12 +146,6 @@ func (s *simulation) follow(halt *pb.ActiveHalt, commands []string) (err error) 
 			break
 		}
 		s.awaitFinal()
-	}
-	// Below TypedHalts this halt can hide a difference from L1, whose remedy only the command names.
-	if halt.GetCause() == cursor.HaltSuperseded.String() && s.newest().Status().MinVersion < cursor.TypedHalts {
-		if exit := rollBackExit.FindStringSubmatch(fmt.Sprint(err)); exit != nil {
-			_, err = s.command("%s", exit[1])
-		}
 	}
 	return err
 }

@@ -50,27 +50,58 @@ func (a *Anchorer) haltIfSuperseded(ctx context.Context, seen layer1.Inspection)
 		return nil
 	}
 	err := fmt.Errorf("%w: contract %x has %x, this cluster is %x", ErrSuperseded, a.l1.config.Contract, theirs, own)
-	inherited := a.newestInherited(cur, own)
-	details := supersededDetails(cur, inherited, seen.State)
-	if inherited > 0 && cur.Epoch().Counter != 0 {
-		had, failed := a.l1.contract.LineageUsed(ctx, own, seen.Block)
-		if failed != nil {
-			return errors.Join(err, failed)
-		}
-		if !had {
-			err = fmt.Errorf("%w; a reorg removed the take-over from the lineage before this one", err)
-			details.Obstacle = cursor.ObstacleOlderLineage
-		}
+	details, failed := a.readSuperseded(ctx, cur, own, seen)
+	if failed != nil {
+		return errors.Join(err, failed)
+	}
+	if details.Obstacle == cursor.ObstacleOlderLineage {
+		err = fmt.Errorf("%w; a reorg removed the take-over from the lineage before this one", err)
 	}
 	h := halting(bothScopes, cursor.HaltSuperseded, err.Error())
 	h.HaltDetails = details
 	err = errors.Join(err, a.halt(ctx, h))
-	if min(inherited, seen.State.LastCommitted) > cur.Heads().Committed {
+	if min(a.newestInherited(cur, own), seen.State.LastCommitted) > cur.Heads().Committed {
 		// A reorg may have moved commits of that lineage to other blocks, and the take-over must name the last one.
-		_, failed := a.recordAllHeld(ctx, cursor.Commit)
+		_, failed = a.recordAllHeld(ctx, cursor.Commit)
 		err = errors.Join(err, failed)
 	}
 	return err
+}
+
+// refuseIfSuperseded returns an error unless the contract belongs to this lineage both at depth and at the head. The
+// error names the remedy, because below cursor.TypedHalts another halt can hide the one that shows it.
+func (r *replica) refuseIfSuperseded(ctx context.Context, cur *cursor.Cursor, deep, newest layer1.Inspection) error {
+	own := r.parts.Machine.Status().Lineage
+	foreign := func(lineage [16]byte) bool { return lineage != [16]byte{} && lineage != own }
+	theirs, exit := deep.State.Lineage, "wait until the take-over is at depth, and try again"
+	if foreign(newest.State.Lineage) {
+		details, err := r.readSuperseded(ctx, cur, own, newest)
+		if err != nil {
+			return err
+		}
+		halt := cursor.HaltRecord{Kind: cursor.HaltSuperseded, HaltDetails: details}
+		theirs, exit = newest.State.Lineage, cursor.Advice(cur.Remedies(halt))
+	}
+	if !foreign(theirs) {
+		return nil
+	}
+	return fmt.Errorf("%w: the contract has %x, this cluster is %x; exit: %s", ErrSuperseded, theirs, own, exit)
+}
+
+// readSuperseded is supersededDetails, and also asks L1 whether a reorg has removed this lineage's take-over.
+func (r *replica) readSuperseded(
+	ctx context.Context, cur *cursor.Cursor, own [16]byte, seen layer1.Inspection,
+) (cursor.HaltDetails, error) {
+	inherited := r.newestInherited(cur, own)
+	details := supersededDetails(cur, inherited, seen.State)
+	if inherited == 0 || cur.Epoch().Counter == 0 {
+		return details, nil
+	}
+	had, err := r.l1.contract.LineageUsed(ctx, own, seen.Block)
+	if err == nil && !had {
+		details.Obstacle = cursor.ObstacleOlderLineage
+	}
+	return details, err
 }
 
 // newestInherited returns the newest batch of an earlier lineage that the cursor records; 0 if there is none.

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
@@ -104,6 +105,45 @@ func TestARecoveredClusterWaitsForTheContract(t *testing.T) {
 	r.submit(100)
 	r.proveAll()
 	r.awaitFinalAndConsistent()
+}
+
+// Below TypedHalts, a halt that needs an operator hides the one for the missing take-over. The refused rollback then
+// names the take-over, so that the operator need not resume, and release the held batches, to see it.
+func TestARefusedRollbackNamesTheTakeOver(t *testing.T) {
+	t.Parallel()
+	r := newReconcilingRig(t, true)
+	r.submitAndCommit(200)
+	keep, both := r.heads().Sealed, command.ScopeIntake|command.ScopeAnchoring
+	r.loseAllReplicas()
+	r.recoverFromL1(recovery.Target{Kind: recovery.ToLatest}, "", nil)
+	r.awaitHalt(both)
+	hidden := r.cursor().Halts()[0].Exit
+	r.propose(command.TypeHalt, command.Halt{Scope: both, Reason: "operator: test", TimeMs: now()}.Append(nil))
+	awaitRefusal := func(other string) (text string) {
+		r.eventually("a refusal", func() bool {
+			_, err := r.leader().manager.Reconcile(t.Context(), reconcile.Order{Who: "test", To: &keep}, false, nil)
+			text = fmt.Sprint(err)
+			return errors.Is(err, manager.ErrSuperseded) && text != other
+		})
+		return text
+	}
+	refusal := awaitRefusal("")
+	if r.cursor().HaltedFor(cursor.HaltSuperseded) != 0 || !strings.HasSuffix(refusal, "; exit: "+hidden) {
+		t.Fatalf("the halts are %+v, and the refusal is %q", r.cursor().Halts(), refusal)
+	}
+	r.chain.Stall(true)
+	r.mineAlone(guardianKey, func() error { return r.takeOverAs(refusal) })
+	if refusal = awaitRefusal(refusal); !strings.Contains(refusal, "; exit: wait") {
+		t.Errorf("before the take-over is at depth, the refusal is %q", refusal)
+	}
+	r.chain.Stall(false)
+	r.eventually("a reconciliation", func() bool {
+		_, err := r.leader().manager.Reconcile(t.Context(), reconcile.Order{Who: "test"}, false, nil)
+		return err == nil
+	})
+	if r.cursor().HaltedFor(cursor.HaltOperator) != both {
+		t.Errorf("the remedy has ended another halt: %+v", r.cursor().Halts())
+	}
 }
 
 // The guardian hands the contract over without the last recovered batch, which cannot be sent again. The halts must then

@@ -121,12 +121,10 @@ func (s *survey) readL1(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, 
 	if err != nil {
 		return reconcile.L1{}, err
 	}
-	own := s.parts.Machine.Status().Lineage
-	for _, seen := range []layer1.Inspection{deep, newest} {
-		if seen.State.Lineage != ([16]byte{}) && seen.State.Lineage != own {
-			return reconcile.L1{}, fmt.Errorf("%w: the contract has %x, this cluster is %x", ErrSuperseded, seen.State.Lineage, own)
-		}
+	if err = s.refuseIfSuperseded(ctx, cur, deep, newest); err != nil {
+		return reconcile.L1{}, err
 	}
+	own := s.parts.Machine.Status().Lineage
 	view := reconcile.L1{
 		Last: deep.State.LastCommitted, Block: deep.Block.Ref(), Verified: newest.State.LastVerified,
 		Same: newest.State.LastCommitted == deep.State.LastCommitted && newest.State.LastHash == deep.State.LastHash,
