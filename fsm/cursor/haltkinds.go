@@ -98,6 +98,7 @@ const (
 	ObstacleFinalized                        // the difference reaches below the finalized head
 	ObstacleReverted                         // the guardian reverted the batch
 	ObstacleOlderLineage                     // the same, and the contract no longer accepts the batch's lineage
+	ObstacleReplaced                         // only with HaltSuperseded: this lineage had the contract, and lost it
 	obstacleEnd
 )
 

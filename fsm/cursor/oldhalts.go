@@ -61,6 +61,7 @@ var oldObstacles = []struct {
 	{" stopped: ", ObstacleConsent},
 	{" is finalized", ObstacleFinalized},
 	{"the lineage before this one", ObstacleOlderLineage},
+	{"handed on to a later lineage", ObstacleReplaced},
 }
 
 // readOldHalt returns the halt that a reason and an exit stand for, without its scope.

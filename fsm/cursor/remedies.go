@@ -217,7 +217,7 @@ func (d HaltDetails) L1Remedies() []Remedy {
 		return []Remedy{rollBack, remedy("send the reverted batches to L1 again", reconcile+" --re-anchor"+withReason)}
 	case ObstacleOlderLineage:
 		return []Remedy{{Commands: rollBack.Commands}}
-	case ObstacleConsent, obstacleEnd:
+	case ObstacleConsent, ObstacleReplaced, obstacleEnd:
 	}
 	return []Remedy{remedy("read the plan, and carry it out", dryRun, reconcile)}
 }
@@ -245,7 +245,7 @@ func (f remedyFacts) anotherChain() []Remedy {
 // superseded relies on two rules of the contract: it is handed over only at its newest batch, and it reverts no batch
 // that is verified.
 func (f remedyFacts) superseded() []Remedy {
-	if f.c.epoch.Counter != 0 && f.Obstacle != ObstacleOlderLineage { // otherwise it still awaits the contract
+	if f.Obstacle == ObstacleReplaced || f.c.epoch.Counter != 0 && f.Obstacle != ObstacleOlderLineage {
 		return []Remedy{remedy("stop this cluster: another one has taken its place")}
 	}
 	v, _ := f.c.LastVerdict(LocalL1)

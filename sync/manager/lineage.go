@@ -57,6 +57,9 @@ func (a *Anchorer) haltIfSuperseded(ctx context.Context, seen layer1.Inspection)
 	if details.Obstacle == cursor.ObstacleOlderLineage {
 		err = fmt.Errorf("%w; a reorg removed the take-over from the lineage before this one", err)
 	}
+	if details.Obstacle == cursor.ObstacleReplaced {
+		err = fmt.Errorf("%w; the contract was handed on to a later lineage", err)
+	}
 	h := halting(bothScopes, cursor.HaltSuperseded, err.Error())
 	h.HaltDetails = details
 	err = errors.Join(err, a.halt(ctx, h))
@@ -88,18 +91,23 @@ func (r *replica) refuseIfSuperseded(ctx context.Context, cur *cursor.Cursor, de
 	return fmt.Errorf("%w: the contract has %x, this cluster is %x; exit: %s", ErrSuperseded, theirs, own, exit)
 }
 
-// readSuperseded is supersededDetails, and also asks L1 whether a reorg has removed this lineage's take-over.
+// readSuperseded is supersededDetails, and also asks L1 whether this lineage ever had the contract. The epoch does not
+// tell: a reorg can remove the take-over, and a cluster that is halted or stopped claims no epoch.
 func (r *replica) readSuperseded(
 	ctx context.Context, cur *cursor.Cursor, own [16]byte, seen layer1.Inspection,
 ) (cursor.HaltDetails, error) {
-	inherited := r.newestInherited(cur, own)
+	inherited, claimed := r.newestInherited(cur, own), cur.Epoch().Counter != 0
 	details := supersededDetails(cur, inherited, seen.State)
-	if inherited == 0 || cur.Epoch().Counter == 0 {
+	if inherited == 0 && claimed {
 		return details, nil
 	}
 	had, err := r.l1.contract.LineageUsed(ctx, own, seen.Block)
-	if err == nil && !had {
+	switch {
+	case err != nil:
+	case claimed && !had:
 		details.Obstacle = cursor.ObstacleOlderLineage
+	case had && !claimed:
+		details = cursor.HaltDetails{Obstacle: cursor.ObstacleReplaced}
 	}
 	return details, err
 }

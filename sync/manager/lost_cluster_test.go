@@ -107,6 +107,38 @@ func TestARecoveredClusterWaitsForTheContract(t *testing.T) {
 	r.awaitFinalAndConsistent()
 }
 
+// A recovered cluster claims no epoch while it is halted or stopped. If a second recovery replaces it in that time, its
+// remedy must not turn against the successor.
+func TestAClusterReplacedBeforeItsFirstEpochIsToldToStop(t *testing.T) {
+	t.Parallel()
+	r := newReconcilingRig(t, true)
+	r.submitAndCommit(200)
+	r.loseAllReplicas()
+	head := r.recoverDirectories(recovery.Target{Kind: recovery.ToLatest}, "", r.signer(guardianKey)).Batch
+	c, both := r.l1Contract(), command.ScopeIntake|command.ScopeAnchoring
+	_, err := c.Send(t.Context(), r.signer(guardianKey), c.TakeOverOrder([16]byte{0xee}, head, r.onL1(head).HeaderHash))
+	r.check(err)
+	r.openAll()
+	wantStop := func(when string) {
+		r.awaitHalt(both)
+		r.eventually("a refusal", func() bool {
+			_, err = r.leader().manager.Reconcile(t.Context(), reconcile.Order{Who: "test"}, true, nil)
+			return errors.Is(err, manager.ErrSuperseded)
+		})
+		cur := r.cursor()
+		for _, advice := range []string{err.Error(), cursor.Advice(cur.Remedies(cur.Halts()[0]))} {
+			if !strings.Contains(advice, "stop this cluster") || strings.Contains(advice, "`") {
+				t.Errorf("%s, the advice is: %s", when, advice)
+			}
+		}
+	}
+	wantStop("below TypedHalts")
+	typed := command.Activate{MinVersion: cursor.TypedHalts, ProgramVersion: 1, AtBatch: head + 1, TimeMs: now()}
+	r.propose(command.TypeActivate, typed.Append(nil))
+	r.resume(both)
+	wantStop("with typed halts")
+}
+
 // Below TypedHalts, a halt that needs an operator hides the one for the missing take-over. The refused rollback then
 // names the take-over, so that the operator need not resume, and release the held batches, to see it.
 func TestARefusedRollbackNamesTheTakeOver(t *testing.T) {

@@ -104,7 +104,7 @@ func TestFormerNamesAreTheSameCommands(t *testing.T) {
 func TestRemediesAreCommands(t *testing.T) {
 	lines := map[string]bool{}
 	for _, kind := range cursor.HaltKinds() {
-		for obstacle := range cursor.ObstacleOlderLineage + 1 {
+		for obstacle := range cursor.ObstacleReplaced + 1 {
 			h := cursor.HaltRecord{Scope: cursor.ScopeIntake, Kind: kind}
 			h.Batch, h.Obstacle = 3, obstacle
 			for _, remedy := range cursor.New().Remedies(h) {
