@@ -34,6 +34,7 @@ func (p *process) checkApplied(before *cursor.Cursor, entries int) error {
 				s.anchors.recorded.Store(attempt.TxHash, nil)
 			}
 		}
+		p.lineage.staleRollbacks = append(p.lineage.staleRollbacks, after.Rollbacks()[len(before.Rollbacks()):]...)
 		return nil
 	}
 	if index <= p.lineage.checked {

@@ -20,6 +20,8 @@ type lineage struct {
 	// The fields below are guarded by anchorHistory.mu.
 	checked   uint64 // Raft index
 	rollbacks []cursor.RollbackRecord
+	// staleRollbacks are those that stale replicas have applied. They end leases, but excuse no lost transition.
+	staleRollbacks []cursor.RollbackRecord
 
 	// These are set when the cluster is lost.
 	id       [16]byte

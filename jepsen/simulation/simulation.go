@@ -311,7 +311,7 @@ func (s *simulation) finish(ctx context.Context) error {
 				s.summary.Rollbacks++
 			}
 		}
-		err = errors.Join(err, l.grants.check(s.acked.records, l.rollbacks))
+		err = errors.Join(err, l.grants.check(s.acked.records, slices.Concat(l.rollbacks, l.staleRollbacks)))
 	}
 	return errors.Join(err, s.retryAll(ctx), s.retryOldKeys(ctx), s.againstModel(), s.onTime(),
 		s.checks.final(s.l1.state()))
