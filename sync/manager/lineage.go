@@ -51,7 +51,8 @@ func (a *Anchorer) haltIfSuperseded(ctx context.Context, seen layer1.Inspection)
 	}
 	err := fmt.Errorf("%w: contract %x has %x, this cluster is %x", ErrSuperseded, a.l1.config.Contract, theirs, own)
 	details, failed := a.readSuperseded(ctx, cur, own, seen)
-	if failed != nil {
+	// A cluster without an epoch may be accepting its first orders, so its first halt does not wait for the details.
+	if failed != nil && (cur.Epoch().Counter != 0 || cur.HaltedFor(cursor.HaltSuperseded) == bothScopes) {
 		return errors.Join(err, failed)
 	}
 	if details.Obstacle == cursor.ObstacleOlderLineage {
@@ -62,7 +63,7 @@ func (a *Anchorer) haltIfSuperseded(ctx context.Context, seen layer1.Inspection)
 	}
 	h := halting(bothScopes, cursor.HaltSuperseded, err.Error())
 	h.HaltDetails = details
-	err = errors.Join(err, a.halt(ctx, h))
+	err = errors.Join(err, failed, a.halt(ctx, h))
 	if min(a.newestInherited(cur, own), seen.State.LastCommitted) > cur.Heads().Committed {
 		// A reorg may have moved commits of that lineage to other blocks, and the take-over must name the last one.
 		_, failed = a.recordAllHeld(ctx, cursor.Commit)

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/ethereum/go-ethereum/crypto"
+
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -16,6 +18,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
@@ -137,6 +140,24 @@ func TestAClusterReplacedBeforeItsFirstEpochIsToldToStop(t *testing.T) {
 	r.propose(command.TypeActivate, typed.Append(nil))
 	r.resume(both)
 	wantStop("with typed halts")
+}
+
+// The question to L1 that refines the remedy must not delay the halt.
+func TestASupersededClusterHaltsWithoutItsDetails(t *testing.T) {
+	t.Parallel()
+	r := &rig{t: t, strategy: consistency.L1Wins, proofs: true}
+	e := r.startBehindOneEndpoint()
+	r.submitAndCommit(200)
+	r.loseAllReplicas()
+	call := fmt.Sprintf("0x%x", crypto.Keccak256([]byte("lineageUsed(bytes16)"))[:4])
+	e.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
+		if strings.Contains(q.Param(0), call) {
+			return quirk.Error(-32000, "missing trie node")
+		}
+		return nil
+	}))
+	r.recoverFromL1(recovery.Target{Kind: recovery.ToLatest}, "", nil)
+	r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
 }
 
 // Below TypedHalts, a halt that needs an operator hides the one for the missing take-over. The refused rollback then
