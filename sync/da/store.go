@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"sync/atomic"
 	"time"
 
@@ -144,7 +145,11 @@ func (s *store) close() error {
 var errTimeout = fmt.Errorf("%w: %w", ErrUnreachable, context.DeadlineExceeded)
 
 // storeError removes the URL from a store's error, and marks it as ErrUnreachable if the store gave no answer.
+// The result never matches io.EOF, which a reader of a checkpoint would take for the end of a truncated one.
 func storeError(err error) error {
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return fmt.Errorf("%w: %s", ErrUnreachable, withoutURL(err).Error())
+	}
 	if !errors.Is(err, ErrUnreachable) && unanswered(err) {
 		return fmt.Errorf("%w: %w", ErrUnreachable, withoutURL(err))
 	}

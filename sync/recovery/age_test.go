@@ -64,7 +64,7 @@ type buckets struct{ sync.Map }
 
 func (b *buckets) OpenBucketURL(_ context.Context, u *url.URL) (*blob.Bucket, error) {
 	found, _ := b.Load(u.Host)
-	return blob.NewBucket(found.(*aged)), nil
+	return blob.NewBucket(found.(driver.Bucket)), nil
 }
 
 func (a *aged) request() {

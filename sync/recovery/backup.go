@@ -149,7 +149,7 @@ func (b *Backup) Verify(ctx context.Context, config fsm.Config) error {
 	return err
 }
 
-// copyCheckpoints copies a checkpoint, and the books that histories began with.
+// copyCheckpoints copies a checkpoint, and the books that histories began with. With errUnread, a book may be left out.
 func copyCheckpoints(ctx context.Context, from, to *da.Archive, m *Manifest) error {
 	source := NewCheckpoints(from)
 	list, err := source.List(ctx)
@@ -175,7 +175,7 @@ func copyCheckpoints(ctx context.Context, from, to *da.Archive, m *Manifest) err
 			return fmt.Errorf("copy checkpoint %s: %w", w.Name(), err)
 		}
 	}
-	return nil
+	return Unread(list, 0, 0)
 }
 
 // copyObjects copies the payloads and the other objects that the target lacks. held is how many payloads it has then.

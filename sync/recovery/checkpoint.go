@@ -288,6 +288,21 @@ type Listed struct {
 	Err      error     // why it cannot be read
 }
 
+// Unread returns the store's error for a manifest that may be intact, if its name has a batch from first to last.
+// The caller must then not conclude that those batches have no checkpoint.
+func Unread(list []Listed, first, last uint64) error {
+	for _, l := range list {
+		var n uint64
+		_, numbers, _ := strings.Cut(l.Name, "-")
+		if _, err := fmt.Sscanf(numbers, "%x-", &n); err == nil && first <= n && n <= last && mayPass(l.Err) {
+			return fmt.Errorf("%w: %w", errUnread, l.Err)
+		}
+	}
+	return nil
+}
+
+var errUnread = errors.New("a checkpoint that may be needed cannot be read")
+
 // List returns all checkpoints, newest first: by batch, then by index, over all lineages.
 func (c *Checkpoints) List(ctx context.Context) ([]Listed, error) {
 	var names []string
@@ -465,6 +480,9 @@ func (c *Checkpoints) Verify(ctx context.Context, m *Manifest, config fsm.Config
 		return v, v.Damaged[0]
 	}
 	if v.Summary, err = fsm.VerifySnapshot(config, content); err != nil {
+		if _, unread := io.Copy(io.Discard, content); mayPass(unread) { // the reader repeats a store's error
+			return v, unread
+		}
 		return v, fmt.Errorf("%w: checkpoint %s: %w", ErrDamaged, m.Name(), err)
 	}
 	p := v.Summary.Position

@@ -88,9 +88,7 @@ func (c *Claims) Archived(ctx context.Context, headerHash [32]byte) (_ batch.Hea
 		if failed == nil {
 			return o.Header, o.Payload, nil
 		}
-		if err == nil || errors.Is(err, da.ErrAbsent) {
-			err = failed
-		}
+		err = leastFinal(err, failed)
 	}
 	return batch.Header{}, nil, err
 }

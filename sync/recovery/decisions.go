@@ -5,6 +5,7 @@ package recovery
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -124,7 +125,12 @@ func (p *Plan) shared(ctx context.Context, batches []batch.Header) (uint64, erro
 		if w.HeaderHash == h.Hash() {
 			return h.LastSequence, nil
 		}
-		recovered, _ := p.fetcher().anyHeader(ctx, w) // the replay reports a batch that cannot be read
+		// Without the header this batch's keys are lost, so its last source must have answered.
+		recovered, err := p.fetcher().anyHeader(ctx, w)
+		_, silent := errors.AsType[*layer1.TransportError](err)
+		if _, few := errors.AsType[*layer1.QuorumError](err); silent || few || !w.onL1() && mayPass(err) {
+			return 0, fmt.Errorf("recovery: read the header of batch %d: %w", h.Number, err)
+		}
 		if last := decide.Shared(h, recovered); last > 0 {
 			return last, nil
 		}

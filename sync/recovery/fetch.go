@@ -24,6 +24,8 @@ type Wanted struct {
 	Block      uint64     // of its commit; 0 if it is unknown
 }
 
+func (w Wanted) onL1() bool { return w.TxHash != [32]byte{} }
+
 func wantedOf(e layer1.CommitEvent) Wanted {
 	return Wanted{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref, TxHash: e.TxHash, Block: e.Block}
 }
@@ -56,9 +58,11 @@ func (f *fetcher) get(ctx context.Context, w Wanted) (Fetched, error) {
 		return Fetched{Header: object.Header, Content: object.Payload, Source: ownArchive}, nil
 	}
 	if f.other != nil {
-		if object, err = f.other.Load(ctx, w.HeaderHash); err == nil {
-			return Fetched{Header: object.Header, Content: object.Payload, Source: "another archive"}, nil
+		theirs, failed := f.other.Load(ctx, w.HeaderHash)
+		if failed == nil {
+			return Fetched{Header: theirs.Header, Content: theirs.Payload, Source: "another archive"}, nil
 		}
+		err = leastFinal(err, failed)
 	}
 	if ctx.Err() != nil {
 		return Fetched{}, ctx.Err()
@@ -79,6 +83,15 @@ func (f *fetcher) get(ctx context.Context, w Wanted) (Fetched, error) {
 	return Fetched{Header: header, Content: got.Payload, Source: got.Provider}, nil
 }
 
+// leastFinal chooses between the errors of two archives. It returns da.ErrAbsent only if neither has failed in another
+// way, because callers then give the batch up.
+func leastFinal(earlier, later error) error {
+	if earlier == nil || errors.Is(earlier, da.ErrAbsent) {
+		return later
+	}
+	return earlier
+}
+
 // header reads a header from its commit transaction.
 func (f *fetcher) header(ctx context.Context, w Wanted) (batch.Header, error) {
 	headers, err := f.contract.HeadersOf(ctx, layer1.CommitEvent{TxHash: w.TxHash, Block: w.Block})
@@ -97,9 +110,13 @@ func (f *fetcher) header(ctx context.Context, w Wanted) (batch.Header, error) {
 func (f *fetcher) anyHeader(ctx context.Context, w Wanted) (batch.Header, error) {
 	h, err := f.set.Archive().Header(ctx, w.HeaderHash)
 	if err != nil && f.other != nil {
-		h, err = f.other.Header(ctx, w.HeaderHash)
+		theirs, failed := f.other.Header(ctx, w.HeaderHash)
+		if failed == nil {
+			return theirs, nil
+		}
+		err = leastFinal(err, failed)
 	}
-	if err != nil && f.contract != nil {
+	if err != nil && f.contract != nil && w.onL1() {
 		return f.header(ctx, w)
 	}
 	return h, err

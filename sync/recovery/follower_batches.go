@@ -73,7 +73,8 @@ func (f *Follower) advance(ctx context.Context) (behind bool, err error) {
 		return false, err
 	}
 	if stop != nil && stop.Finding == cursor.Missing {
-		if skipped, failed := f.borrowCheckpoint(ctx, stop.Batch); skipped || failed != nil {
+		if skipped, failed := f.borrowCheckpoint(ctx, stop.Batch); skipped ||
+			failed != nil && !errors.Is(failed, errUnread) {
 			return skipped, failed
 		}
 		switch failed := f.loadPublished(ctx, stop.Batch, true); {

@@ -54,11 +54,15 @@ func (f *Follower) load(ctx context.Context) error {
 		}
 		return failed
 	}
-	if loaded, failed := f.borrowCheckpoint(ctx, 0); loaded || failed != nil {
-		return failed
+	borrowed, err := f.borrowCheckpoint(ctx, 0)
+	if borrowed || err != nil && !errors.Is(err, errUnread) {
+		return err
 	}
 	if unpublished = f.loadPublished(ctx, 0, true); !errors.Is(unpublished, errNonePublished) { // waiting may help
 		return unpublished
+	}
+	if err != nil {
+		return err
 	}
 	return fmt.Errorf("%w, of root %x: name its file (--book), or an archive that has it (--archive); %w",
 		ErrNoBook, genesis, unpublished)
@@ -164,6 +168,7 @@ func (f *Follower) loadCheckpoint(ctx context.Context, l Listed) (loaded bool, _
 }
 
 // borrowCheckpoint copies and loads the source's oldest checkpoint of a finalized batch from n on, if it has one.
+// errUnread must not keep the caller from other ways, because a user cannot repair the source.
 func (f *Follower) borrowCheckpoint(ctx context.Context, n uint64) (loaded bool, _ error) {
 	if f.config.Source == nil {
 		return false, nil
@@ -182,7 +187,7 @@ func (f *Follower) borrowCheckpoint(ctx context.Context, n uint64) (loaded bool,
 		}
 		f.unusable[l.Name] = true
 	}
-	return false, nil
+	return false, Unread(list, n, f.l1.Finalized)
 }
 
 func (f *Follower) borrow(ctx context.Context, theirs *Checkpoints, l Listed) (loaded bool, _ error) {

@@ -297,7 +297,9 @@ func (r *RestorePlan) Run(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	p.config.Progress(Progress{Stage: StagePayloads})
-	if err := copyCheckpoints(ctx, r.backup.store, archive, r.backup.Manifest); err != nil {
+	if err := copyCheckpoints(ctx, r.backup.store, archive, r.backup.Manifest); errors.Is(err, errUnread) {
+		p.Report.refuse("the backup's book", err) // the restored state does not depend on it
+	} else if err != nil {
 		return nil, fmt.Errorf("recovery: refill the archive: %w", err)
 	}
 	_, copied, err := copyObjects(ctx, r.backup.store, archive, true)

@@ -52,7 +52,11 @@ func (r *reader) rejoin(ctx context.Context) error {
 		return err
 	}
 	// A recovered cluster continues the batches of the lost one, never the other way round.
-	if h, err := r.header(ctx, shared.batch); err == nil && h.Lineage == shared.lineage {
+	h, err := r.header(ctx, shared.batch)
+	if outage, ok := errors.AsType[*Error](err); ok {
+		return outage
+	}
+	if err == nil && h.Lineage == shared.lineage {
 		return &Error{Reason: wire.ReasonLineageChanged, Message: fmt.Sprintf(
 			"the mark is of lineage %x, which has replaced this cluster's lineage %x", r.at.lineage, shared.lineage)}
 	}

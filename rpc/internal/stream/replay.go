@@ -111,15 +111,18 @@ func (r *reader) loadReplay(ctx context.Context) error {
 		return err
 	}
 	for _, c := range checkpoints {
-		if c.Batch > r.at.batch {
+		if c.Manifest == nil || c.Manifest.Batch > min(r.at.batch, r.history.Batch) {
 			continue
 		}
-		if err = r.loadCheckpoint(ctx, c); !errors.Is(err, errUnusable) {
+		if err = r.loadCheckpoint(ctx, c.Manifest); !errors.Is(err, errUnusable) {
 			return err
 		}
 	}
 	first, err := r.batchAfter(ctx, 0)
 	if _, missing := errors.AsType[*missingError](err); missing || err == nil && first.start.sequence != 0 {
+		if err = recovery.Unread(checkpoints, 0, r.at.batch); err != nil {
+			return archiveError(r.at.batch+1, err)
+		}
 		return &missingError{batch: r.at.batch + 1, noState: true}
 	}
 	if err == nil {
@@ -149,21 +152,16 @@ func (r *reader) loadVersion(ctx context.Context, n uint64, version *pin) error 
 	return nil
 }
 
-// checkpoints lists the readable manifests of the archive, the newest batch first. Some may be of other histories.
-func (r *reader) checkpoints(ctx context.Context) (manifests []*recovery.Manifest, err error) {
+// checkpoints lists those of the archive, the newest batch first. Some may be unreadable, or of other histories.
+func (r *reader) checkpoints(ctx context.Context) (list []recovery.Listed, err error) {
 	if r.Archive == nil {
 		return nil, nil
 	}
-	err = r.Pace.Fetch(ctx, func() error {
-		all, failed := recovery.NewCheckpoints(r.Archive).List(ctx)
-		for _, c := range all {
-			if c.Manifest != nil && c.Manifest.Batch <= r.history.Batch {
-				manifests = append(manifests, c.Manifest)
-			}
-		}
+	err = r.Pace.Fetch(ctx, func() (failed error) {
+		list, failed = recovery.NewCheckpoints(r.Archive).List(ctx)
 		return archiveError(r.at.batch+1, failed)
 	})
-	return manifests, err
+	return list, err
 }
 
 var errUnusable = errors.New("the checkpoint is damaged, or not on the part of this history that can be read")
@@ -216,12 +214,23 @@ func (r *reader) openCheckpoint(ctx context.Context, c *recovery.Manifest) (*tre
 func (r *reader) oldestStart(ctx context.Context, n uint64) (uint64, error) {
 	versions := r.history.Versions
 	i, _ := slices.BinarySearch(versions, n)
-	kept := versions[min(i, len(versions)-1)]
+	oldest := versions[min(i, len(versions)-1)]
 	checkpoints, err := r.checkpoints(ctx)
+	if err != nil {
+		return 0, err
+	}
 	for _, c := range slices.Backward(checkpoints) {
-		if n <= c.Batch && c.Batch < kept && r.checkCheckpoint(ctx, c) == nil {
-			return c.Batch, nil
+		if m := c.Manifest; m == nil || m.Batch < n || m.Batch >= oldest {
+			continue
+		}
+		if err = r.checkCheckpoint(ctx, c.Manifest); err == nil {
+			oldest = c.Manifest.Batch
+		} else if !errors.Is(err, errUnusable) {
+			return 0, err
 		}
 	}
-	return kept, err
+	if oldest <= n {
+		return oldest, nil
+	}
+	return oldest, archiveError(n, recovery.Unread(checkpoints, n, oldest-1))
 }

@@ -497,6 +497,7 @@ func TestMarksOfAnOlderLineage(t *testing.T) {
 	}
 
 	// A replica of the lost cluster that returns must not take the readers back.
+	old.failEachRead(&pb.FollowRequest{After: readers["at batch 6"].mark})
 	_, err := old.tryRead(old.source(), &pb.FollowRequest{After: readers["at batch 6"].mark})
 	if ended, ok := errors.AsType[*stream.Error](err); !ok || ended.Reason != wire.ReasonLineageChanged {
 		t.Errorf("got %v, want LINEAGE_CHANGED", err)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"gocloud.dev/blob"
 	"gocloud.dev/blob/memblob"
 	"google.golang.org/protobuf/proto"
 
@@ -31,6 +32,7 @@ import (
 type world struct {
 	testing.TB
 	machine *fsm.Machine
+	bucket  *blob.Bucket // of the archive
 	archive *da.Archive
 	flow    *workload.Market
 	log     []*raft.Log
@@ -55,8 +57,9 @@ func testGenesis() command.Genesis {
 func emptyWorld(tb testing.TB, seed uint64, accounts int) *world {
 	tb.Helper()
 	flow, err := workload.Generator(seed, workload.Options{Accounts: accounts, Markets: 2, Live: 40})
+	bucket := memblob.OpenBucket(nil)
 	w := &world{
-		TB: tb, machine: fsm.New(fsm.Config{}), archive: da.NewArchive(memblob.OpenBucket(nil), da.ArchiveOptions{}),
+		TB: tb, machine: fsm.New(fsm.Config{}), bucket: bucket, archive: da.NewArchive(bucket, da.ArchiveOptions{}),
 		flow: flow, timeMs: 1000, sealed: map[uint64]*fsm.SealedBatch{}, receipts: map[uint64]state.Receipt{},
 	}
 	w.check(err)

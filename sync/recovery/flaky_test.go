@@ -1,0 +1,159 @@
+package recovery_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"testing"
+
+	"gocloud.dev/blob/driver"
+	"gocloud.dev/gcerrors"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+// flaky is a bucket that drops the connections of some reads in a row.
+type flaky struct {
+	*store
+	left  atomic.Int64 // reads up to and including the first of those
+	burst atomic.Int64 // how many fail
+}
+
+func (f *flaky) NewRangeReader(
+	ctx context.Context, name string, from, n int64, o *driver.ReaderOptions,
+) (driver.Reader, error) {
+	if left := f.left.Add(-1); left <= 0 && -left < f.burst.Load() {
+		return nil, &url.Error{Op: "Get", URL: name, Err: io.EOF}
+	}
+	return f.store.NewRangeReader(ctx, name, from, n, o)
+}
+
+func (*flaky) ErrorCode(err error) gcerrors.ErrorCode {
+	if errors.Is(err, errNone) {
+		return gcerrors.NotFound
+	}
+	return gcerrors.Unknown
+}
+
+// failEachRead runs an operation on a copy of the archive, and again for each of its reads, which then fails alone
+// or with the next two. The result must be the same, or else an error that blames the store and not the data.
+func (w *world) failEachRead(operation func(*da.Set) (string, error)) {
+	w.t.Helper()
+	bucket, files := &flaky{store: &store{objects: map[string][]byte{}}}, os.DirFS(w.archive)
+	w.check(fs.WalkDir(files, ".", func(name string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() {
+			bucket.objects[name], err = fs.ReadFile(files, name)
+		}
+		return err
+	}))
+	host := fmt.Sprintf("%p", bucket)
+	agedBuckets().Store(host, bucket)
+	defer agedBuckets().Delete(host)
+	set, err := da.Open(w.t.Context(), da.Config{Primary: da.ProviderArchive, ArchiveURL: "aged://" + host}, nil, nil)
+	w.check(err)
+	defer func() { w.check(set.Close()) }()
+	want, err := operation(set)
+	w.check(err)
+	reads := -bucket.left.Load()
+	if reads == 0 {
+		w.t.Fatal("the operation reads nothing")
+	}
+	lasting := []error{da.ErrAbsent, recovery.ErrDamaged, recovery.ErrNoBook, recovery.ErrNoCheckpoint}
+	for i := range 2 * reads {
+		n, burst := 1+i/2, 1+i%2*2
+		bucket.left.Store(n)
+		bucket.burst.Store(burst)
+		got, failed := operation(set)
+		blamesData := slices.ContainsFunc(lasting, func(e error) bool { return errors.Is(failed, e) })
+		if failed == nil && got != want || blamesData {
+			w.t.Errorf("%d reads fail from number %d on: %v\n got %s\nwant %s", burst, n, failed, got, want)
+		}
+	}
+}
+
+func TestAFailedReadCostsARestoreNothing(t *testing.T) {
+	t.Parallel()
+	w := newDecidingWorld(t, fsm.Version)
+	w.withdraw("open")
+	backup, _ := w.backUp(t.TempDir(), false)
+	w.batch(5)
+	w.batch(5)
+	w.failEachRead(func(set *da.Set) (string, error) {
+		config := w.config(filepath.Join(t.TempDir(), "data"))
+		config.Set = set
+		plan, err := recovery.PlanRestore(t.Context(), config, backup)
+		if err != nil {
+			return "", err
+		}
+		defer plan.Close()
+		if err = plan.Check(t.Context()); err != nil {
+			return "", err
+		}
+		r := plan.DryRun()
+		return fmt.Sprint(r.Batch, r.Sequence, r.Lost, r.Decisions.Parts), nil
+	})
+}
+
+func TestAFailedReadLosesNoCheckpoint(t *testing.T) {
+	t.Parallel()
+	w, _ := newBookWorld(t, da.ProviderArchive, batch.PayloadTransitions)
+	w.batch(5)
+	w.anchor(1)
+	newest, ctx := w.checkpoint(), t.Context()
+	w.failEachRead(func(set *da.Set) (string, error) { // a backup has the book
+		to := w.store(t.TempDir())
+		if _, _, err := recovery.MakeBackup(ctx, set.Archive(), to, newest, fsm.Config{}, false); err != nil {
+			return "", err
+		}
+		list, err := recovery.NewCheckpoints(to).List(ctx)
+		return fmt.Sprint(len(list), " checkpoints"), err
+	})
+	w.failEachRead(func(set *da.Set) (string, error) {
+		v, err := recovery.NewCheckpoints(set.Archive()).Verify(ctx, newest, fsm.Config{})
+		return fmt.Sprint("damaged: ", v.Damaged), err
+	})
+	w.failEachRead(func(set *da.Set) (string, error) { // a watcher finds the book
+		f, err := recovery.OpenFollower(ctx, recovery.FollowerConfig{
+			Client: w.client, Contract: w.contract, Source: set.Archive(),
+			DA: da.Config{Primary: da.ProviderArchive, ArchiveURL: "file://" + t.TempDir()},
+		})
+		if err != nil {
+			return "", err
+		}
+		_, err = f.Step(ctx)
+		return "", errors.Join(err, f.Close())
+	})
+}
+
+// A manifest that stays unreadable blocks neither a restore nor a watcher that can do without it.
+func TestAnUnreadableManifestBlocksNoOtherWay(t *testing.T) {
+	t.Parallel()
+	w, _ := newBookWorld(t, da.ProviderArchive, batch.PayloadTransitions)
+	w.batch(5)
+	w.anchor(1)
+	dir := t.TempDir()
+	backup, _ := w.backUp(dir, false)
+	for _, archive := range []string{w.archive, dir} {
+		loop := filepath.Join(archive, "checkpoints", fmt.Sprintf("%032x-%016x-%016x.json", 1, 0, 1))
+		w.check(os.Symlink(loop, loop))
+	}
+	w.follow(t.TempDir(), w.archive).reaches(1, 0)
+	plan, err := recovery.PlanRestore(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), backup)
+	w.check(err)
+	defer plan.Close()
+	report, err := plan.Run(t.Context())
+	w.check(err)
+	if !slices.ContainsFunc(report.Refused, func(r recovery.Refusal) bool { return r.What == "the backup's book" }) {
+		t.Errorf("the report does not name the manifest: %+v", report.Refused)
+	}
+}
