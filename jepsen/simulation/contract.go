@@ -25,6 +25,7 @@ import (
 // contractState is the contract's state after one block. It never changes.
 type contractState struct {
 	epoch     uint64
+	takers    [][16]byte     // the lineages that have taken the contract over
 	committed []batch.Header // from batch 1 on
 	verified  uint64
 	paused    bool
@@ -66,8 +67,8 @@ func (l *l1) applyLog(c *contractState, log *types.Log) error {
 		c.committed = slices.Clip(c.committed[:min(len(c.committed), int(e.Number-1))])
 		c.reverted = append(slices.Clip(c.reverted), e.HeaderHash)
 	}
-	if _, err := holdfast.UnpackTakenOverEvent(log); err == nil {
-		c.epoch = 0
+	if e, err := holdfast.UnpackTakenOverEvent(log); err == nil {
+		c.epoch, c.takers = 0, append(slices.Clip(c.takers), e.To)
 	}
 	if _, err := holdfast.UnpackPausedEvent(log); err == nil {
 		c.paused = true

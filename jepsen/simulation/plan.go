@@ -58,6 +58,8 @@ func planOf(seed uint64) plan {
 	}
 	if !lost && d.chance(15) {
 		bad.incidents = append(bad.incidents, loseClusterTwice)
+	} else if !lost && d.chance(15) {
+		bad.incidents = append(bad.incidents, loseRecovery)
 	}
 	return p
 }

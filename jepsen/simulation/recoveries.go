@@ -57,6 +57,24 @@ func loseClusterTwice(s *simulation) {
 	}
 }
 
+// loseRecovery loses the result of a recovery that has taken the contract over. The next recovery must still find the
+// cluster that ran last, which in a restore is newer than the backup's.
+func loseRecovery(s *simulation) {
+	line := pick(s.schedule, "recover l1", "backup restore backup")
+	if line != "recover l1" {
+		takeBackup(s)
+		if s.recoverBy(s.loseAll(), "recover l1"+withConfig+asGuardian); s.checks.err() != nil {
+			return
+		}
+	}
+	line += withConfig + asGuardian
+	before := s.loseAll()
+	first, _ := s.runRecovery(before, line)
+	if again := s.recoverBy(before, line); again.OldLineage != first.OldLineage && readMarks(first) && readMarks(again) {
+		s.must(fmt.Errorf("a repeated recovery continues lineage %s, not %s", again.OldLineage, first.OldLineage))
+	}
+}
+
 // useCheckpoint recovers from a checkpoint that the operator names, if L1 comes to anchor it.
 func useCheckpoint(s *simulation) {
 	var answer struct {
@@ -227,13 +245,20 @@ func decisionsOf(m *fsm.Machine) map[string]string {
 	return d
 }
 
-// recoverBy runs a command that recovers, and starts each replica on a copy of the result.
-func (s *simulation) recoverBy(before lostCluster, line string) *recovery.Report {
+// runRecovery runs a command that recovers, checks its report, and returns it with the directory that it has made.
+func (s *simulation) runRecovery(before lostCluster, line string) (*recovery.Report, string) {
 	dir, report := s.place(nil), new(recovery.Report)
 	line = strings.Replace(line, "restore backup", "restore "+s.day.backup, 1)
 	s.insist("%s --dir %s --accept-data-loss", line, dir) // the later --dir counts
 	raw, err := os.ReadFile(filepath.Join(dir, "recovery.json"))
-	if s.must(cmp.Or(err, json.Unmarshal(raw, report), checkLoss(report, before))); s.checks.err() != nil {
+	s.must(cmp.Or(err, json.Unmarshal(raw, report), checkLoss(report, before)))
+	return report, dir
+}
+
+// recoverBy runs a recovery, and starts each replica on a copy of the result.
+func (s *simulation) recoverBy(before lostCluster, line string) *recovery.Report {
+	report, dir := s.runRecovery(before, line)
+	if s.checks.err() != nil {
 		return report
 	}
 	s.trace.note("recovery", "up to transition %d of batch %d; lost: %s", report.Sequence, report.Batch, report.Lost.Text)
@@ -261,7 +286,7 @@ func (s *simulation) recoverBy(before lostCluster, line string) *recovery.Report
 func (s *simulation) beginLineage(report recovery.Report) *lineage {
 	old, kept := s.lineage.Load(), report.Sequence
 	old.id, old.anchored = s.newest().Status().Lineage, s.newest().Cursor().Epoch().Counter > 0
-	if report.Way == "l1" && report.OldLineage != hex.EncodeToString(old.id[:]) {
+	if report.Way == "l1" && old.id != s.first.id && !slices.Contains(s.l1.state().takers, old.id) {
 		old.anchored = false // a reorg has removed its take-over, so L1 continues the lineage before it
 	}
 	for l := s.first; l != old; l = l.next {
@@ -298,9 +323,7 @@ func (lost lostCluster) keptBy(m *fsm.Machine, way string) error {
 // counts for another lineage, it must say that it leaves the lost cluster out.
 func checkLoss(report *recovery.Report, before lostCluster) error {
 	lost, id := report.Lost, hex.EncodeToString(before.mark.Lineage[:])
-	admitted := slices.ContainsFunc(report.Refused, func(r recovery.Refusal) bool {
-		return r.What == "lineage "+id || r.What == "high-water marks"
-	})
+	admitted := refuses(report, "lineage "+id) || !readMarks(report)
 	if lost.Basis != "none" && id != report.OldLineage && before.mark.TimeMs > lost.AsOfMs && !admitted {
 		return fmt.Errorf("lineage %s is lost, and the report counts only for an earlier one: %+v", id, lost)
 	}
@@ -313,6 +336,12 @@ func checkLoss(report *recovery.Report, before lostCluster) error {
 		}
 	}
 	return nil
+}
+
+func readMarks(report *recovery.Report) bool { return !refuses(report, "high-water marks") }
+
+func refuses(report *recovery.Report, what string) bool {
+	return slices.ContainsFunc(report.Refused, func(r recovery.Refusal) bool { return r.What == what })
 }
 
 // keepsAll checks that a recovery loses none of the transitions.

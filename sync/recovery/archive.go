@@ -58,7 +58,7 @@ func PlanDA(ctx context.Context, c Config, root [32]byte) (*Plan, error) {
 	}
 	hash := tip.Hash()
 	p.keep, p.lineage = tip.Number, tip.Lineage
-	r.Batch, r.HeaderHash, r.Root, r.OldLineage = tip.Number, hexOf(hash[:]), hexOf(tip.PostRoot[:]), hexOf(tip.Lineage[:])
+	r.Batch, r.HeaderHash, r.Root = tip.Number, hexOf(hash[:]), hexOf(tip.PostRoot[:])
 	p.describe(ctx)
 	reason, exit := unconfirmed(c)
 	r.Next = append(r.Next, "the cluster begins read-only: "+reason+"; "+exit)

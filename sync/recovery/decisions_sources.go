@@ -119,19 +119,11 @@ func (p *Plan) lineagesOf(ctx context.Context, loaded origin) (lineages [][16]by
 			lineages = append(lineages, lineage)
 		}
 	}
-	add(p.history.State.Lineage)
-	if n := len(p.history.Commits); n > 0 {
-		last, unread := p.fetcher().anyHeader(ctx, wantedOf(p.history.Commits[n-1]))
-		if unread != nil || last.Lineage != p.history.State.Lineage {
-			after, err := p.config.Contract.Aftermath(ctx, p.history)
-			if err != nil {
-				return nil, err
-			}
-			for _, lineage := range slices.Backward(after.Lineages) {
-				add(lineage)
-			}
-		}
-		add(last.Lineage)
+	if err := p.readHolders(ctx); err != nil {
+		return nil, err
+	}
+	for _, lineage := range p.holders {
+		add(lineage)
 	}
 	add(p.lineage)
 	// A checkpoint that the plan chose itself may be a trial's, unless the history has a batch of its lineage.

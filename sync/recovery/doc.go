@@ -38,7 +38,8 @@
 //  5. The run writes the data directory and its report, and removes the work directory (run.go).
 //
 // The report states the loss (loss.go). An old node's directory, given as evidence, shows it exactly. If the newest signed
-// [Mark] is further ahead, the mark shows it. Without either, the loss is unknown.
+// [Mark] is further ahead, the mark shows it. Without either, the loss is unknown. It is the loss of the last cluster that
+// ran, whose lineage need not be the contract's (holders.go).
 //
 // A span of time is written into the work directory too, and gets its own name when it is whole and proved.
 //

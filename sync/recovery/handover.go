@@ -17,7 +17,7 @@ import (
 // handover returns the facts that the new lineage begins with, among them L1's position. If there is a guardian, it takes the
 // contract over first.
 func (p *Plan) handover(ctx context.Context, newest *fsm.SealedBatch) (fsm.Handover, error) {
-	lineage, err := p.work.drawLineage(p.lineage, p.history.State.Lineage)
+	lineage, err := p.work.drawLineage(p.history.State.Lineage)
 	if err != nil {
 		return fsm.Handover{}, err
 	}

@@ -24,22 +24,26 @@ type Loss struct {
 
 // estimateLoss states what the old cluster had accepted beyond the target: by evidence or by a mark, whichever is further ahead.
 func (p *Plan) estimateLoss(ctx context.Context) {
-	r, counted := &p.Report, p.lineage
+	r := &p.Report
 	above := r.L1Last - min(r.Batch, r.L1Last)
 	r.Lost = Loss{Basis: "none", Batches: above, Text: fmt.Sprintf("unknown: there is no evidence and no high-water mark; L1 holds %d batches above", above)}
+	var held Held
+	var unusable error
 	if p.config.Evidence != "" {
-		held, err := ReadEvidence(ctx, p.config.Evidence, p.config.Machine)
-		if anchored := p.history.State.Lineage != ([16]byte{}); err == nil && anchored && held.Lineage != p.lineage {
-			err = fmt.Errorf("it is of lineage %x, and the recovered state of %x", held.Lineage, p.lineage)
+		held, unusable = ReadEvidence(ctx, p.config.Evidence, p.config.Machine)
+	}
+	counted, marks, err := p.lastToRun(ctx, held.Lineage)
+	r.OldLineage = hexOf(counted[:])
+	if p.config.Evidence != "" {
+		if anchored := p.history.State.Lineage != ([16]byte{}); unusable == nil && anchored && held.Lineage != counted {
+			unusable = fmt.Errorf("it is of lineage %x, and the recovered state of %x", held.Lineage, counted)
 		}
-		if err != nil {
-			r.refuse("evidence "+p.config.Evidence, err)
+		if unusable != nil {
+			r.refuse("evidence "+p.config.Evidence, unusable)
 		} else {
-			counted = cmp.Or(counted, held.Lineage)
 			r.Lost = Loss{Basis: "evidence", Batches: held.Batch - min(held.Batch, r.Batch), LastSequence: held.Sequence, AsOfMs: held.ClockMs}
 		}
 	}
-	marks, err := p.readMarks(ctx, counted)
 	if err != nil {
 		r.refuse("high-water marks", err)
 		return

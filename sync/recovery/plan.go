@@ -91,7 +91,10 @@ type Plan struct {
 	chain   headerChain
 	starts  []start  // to be tried in order
 	keep    uint64   // from this batch on, the state keeps every batch's version
-	lineage [16]byte // lineage that wrote the newest batch
+	lineage [16]byte // lineage that the history has come to
+	// holders have had the contract since its last commit, the present one first; nil until readHolders. If nothing was
+	// ever committed, the last one is zero, and stands for the first cluster.
+	holders [][16]byte
 	warned  sync.Once
 
 	published  *Published     // nil unless the replay may begin at a checkpoint on L1
@@ -151,10 +154,11 @@ func PlanL1(ctx context.Context, c Config, target Target, from string) (*Plan, e
 	}
 	p.want(n)
 	p.keep, p.lineage = max(min(p.Report.Finalized, n), 1), p.history.State.Lineage
-	if before, ours := p.work.drawn(p.history.State.Lineage); ours {
-		p.lineage = before
+	if p.history.State.Epoch == 0 { // otherwise the present holder has committed, so it ran
+		if err := p.readHolders(ctx); err != nil {
+			return nil, fmt.Errorf("recovery: %w", err)
+		}
 	}
-	p.Report.OldLineage = hexOf(p.lineage[:])
 	if from == "" {
 		p.published = NewPublished(c.Contract, c.Set.Beacon())
 	}

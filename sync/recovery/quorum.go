@@ -128,7 +128,7 @@ func (q *QuorumPlan) Run(ctx context.Context) (*Report, error) {
 // first.
 func (q *QuorumPlan) newStanding(ctx context.Context) (fsm.Standing, error) {
 	p, c := q.plan, q.plan.config
-	lineage, err := p.work.drawLineage(p.lineage, p.history.State.Lineage)
+	lineage, err := p.work.drawLineage(p.history.State.Lineage)
 	now := time.Now().UnixMilli()
 	s := fsm.Standing{
 		Lineage: lineage, Witness: "recovery", TimeMs: now, Inherits: p.inherits, Payload: p.releasedPayload(ctx),

@@ -116,20 +116,7 @@ func (r *RestorePlan) readL1(ctx context.Context) error {
 	}
 	p.want(p.Report.L1Last)
 	p.keep = max(p.Report.Finalized, 1)
-	// If the contract has another lineage, the cluster was recovered since the backup. That supersedes the backup's
-	// newest transitions, unless the recovered cluster never ran.
-	for _, lineage := range [][16]byte{p.history.State.Lineage, r.held.Lineage} {
-		marks, err := p.readMarks(ctx, lineage)
-		if err != nil {
-			return fmt.Errorf("recovery: read the high-water marks: %w", err)
-		}
-		if r.latest = marks.Latest; r.latest.Sequence > 0 {
-			p.lineage, r.lineages = lineage, [][16]byte{lineage}
-			return nil
-		}
-	}
-	r.lineages = append(r.lineages, p.history.State.Lineage)
-	return nil
+	return r.chooseLineages(ctx)
 }
 
 // gather returns the facts that decide the restore.
@@ -198,7 +185,7 @@ func archived(h batch.Header) Wanted {
 // follow extends the chain by the restored batches, and reports the forks.
 func (r *RestorePlan) follow(restored decide.Restored) {
 	p := r.plan
-	p.unanchored, p.Report.OldLineage = restored.Path, hexOf(p.lineage[:])
+	p.unanchored = restored.Path
 	for _, h := range restored.Path {
 		w := archived(h)
 		p.chain.wanted, r.sequence = append(p.chain.wanted, w), h.LastSequence

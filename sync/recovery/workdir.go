@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -73,27 +74,20 @@ func (w workDir) saved() (_ start, hash [32]byte, ok bool) {
 	return start{name: fmt.Sprintf("state %d", s.Batch), batch: s.Batch, path: path}, s.HeaderHash, true
 }
 
-// drawn says whether an interrupted run drew owner, the lineage that now has the contract, and returns the lineage before it.
-func (w workDir) drawn(owner [16]byte) (before [16]byte, ours bool) {
-	var l, from []byte
+// drawn says whether the last interrupted run drew a lineage.
+func (w workDir) drawn(lineage [16]byte) bool {
 	text, err := os.ReadFile(w.path(lineageFile))
-	if err == nil {
-		_, err = fmt.Sscanf(string(text), "%x %x", &l, &from)
-	}
-	if err != nil || len(l) != 16 || len(from) != 16 || [16]byte(l) != owner {
-		return before, false
-	}
-	return [16]byte(from), true
+	return err == nil && strings.HasPrefix(string(text), hexOf(lineage[:])) // older releases wrote more after it
 }
 
-// drawLineage draws the successor of the old lineage at random. If owner, which has the contract, is the lineage of an
+// drawLineage draws the new lineage at random. If owner, which has the contract, is the lineage of an
 // interrupted run, it returns that one: a lineage that loses the contract can never get it back.
-func (w workDir) drawLineage(old, owner [16]byte) (l [16]byte, err error) {
-	if _, ours := w.drawn(owner); ours {
+func (w workDir) drawLineage(owner [16]byte) (l [16]byte, err error) {
+	if w.drawn(owner) {
 		return owner, nil
 	}
 	if _, err = rand.Read(l[:]); err == nil {
-		err = durable.WriteFile(w.path(lineageFile), fmt.Appendf(nil, "%x %x", l, old), 0o600)
+		err = durable.WriteFile(w.path(lineageFile), []byte(hexOf(l[:])), 0o600)
 	}
 	if err != nil {
 		return l, fmt.Errorf("recovery: draw a lineage: %w", err)
