@@ -9,6 +9,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
 
 // readHolders finds the lineages that have had the contract since its last commit, once.
@@ -58,27 +61,32 @@ func (p *Plan) lastToRun(ctx context.Context, evidence [16]byte) (lineage [16]by
 	return lineage, marks, err
 }
 
-// chooseLineages finds the lineages whose batches may continue a backup. If the contract has another lineage, the
-// cluster was recovered since. That supersedes the backup's newest transitions, unless the recovered cluster never ran.
-func (r *RestorePlan) chooseLineages(ctx context.Context) error {
-	p := r.plan
-	if err := p.readHolders(ctx); err != nil {
-		return fmt.Errorf("recovery: %w", err)
+// chooseLineage finds the lineage that a restore continues, after readHolders. later are the batches that L1 lacks.
+func (r *RestorePlan) chooseLineage(ctx context.Context, later map[[32]byte]batch.Header) error {
+	p, latest, lastMs := r.plan, map[[16]byte]Mark{}, map[[16]byte]int64{r.held.Lineage: r.held.ClockMs}
+	for _, h := range later {
+		lastMs[h.Lineage] = max(lastMs[h.Lineage], h.SealTimeMs)
 	}
-	var unmarked [][16]byte // if one of them has sealed a batch, it ran after all
-	for i, lineage := range append(slices.Clone(p.holders), r.held.Lineage) {
+	lineages, own := p.holders, slices.Index(p.holders, r.held.Lineage)
+	if own < 0 {
+		lineages, own = append(slices.Clip(lineages), r.held.Lineage), len(lineages)
+	}
+	traces := make([]decide.Trace, len(lineages))
+	for i, lineage := range lineages {
 		marks, err := p.readMarks(ctx, lineage)
 		if err != nil {
 			return fmt.Errorf("recovery: read the high-water marks: %w", err)
 		}
-		switch own := lineage == r.held.Lineage; {
-		case !own && marks.Latest.Sequence == 0:
-			unmarked = append(unmarked, lineage)
+		traces[i] = decide.Trace{Lineage: lineage, LastMs: lastMs[lineage], InvalidMarks: len(marks.Refused) > 0}
+		if latest[lineage] = marks.Latest; marks.Latest.Sequence > 0 {
+			traces[i].Marked, traces[i].LastMs = true, max(traces[i].LastMs, marks.Latest.TimeMs)
+		}
+	}
+	p.lineage = decide.Continued(traces[:len(p.holders)], traces[own])
+	r.latest = latest[p.lineage]
+	for _, lineage := range lineages[:slices.Index(lineages, p.lineage)] {
+		if latest[lineage].Sequence == 0 {
 			p.nameUnmarked(lineage)
-		// A former holder that stopped before the backup precedes the backup's cluster, which never got the contract.
-		case own || i == 0 || marks.Latest.TimeMs > r.held.ClockMs:
-			p.lineage, r.latest, r.lineages = lineage, marks.Latest, slices.Insert(unmarked, 0, lineage)
-			return nil
 		}
 	}
 	return nil

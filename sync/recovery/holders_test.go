@@ -115,7 +115,7 @@ func TestRestoreContinuesTheLastClusterThatRan(t *testing.T) {
 			defer plan.Close()
 			r, err := plan.Run(t.Context())
 			w.check(err)
-			if r.Batch != 3 || r.Root != rootOf(w, 3) || c.marked && r.Lost.Transitions != 0 {
+			if r.Batch != 3 || r.Root != rootOf(w, 3) || r.Lost.Transitions != 0 || c.marked == (r.Lost.Basis == "none") {
 				t.Errorf("restored batch %d, and lost %+v; want the successor's batch 3", r.Batch, r.Lost)
 			}
 		})

@@ -27,7 +27,6 @@ type RestorePlan struct {
 	backup   *Backup
 	machine  *fsm.Machine // the backup's state; nil once it is known that the replay is needed
 	held     fsm.Status   // of that state
-	lineages [][16]byte   // whose batches may continue the history
 	latest   Mark         // the last one that a leader wrote; zero if there is none
 	sequence uint64       // the newest transition that is restored; 0 if its batch cannot be read
 }
@@ -92,11 +91,10 @@ func (r *RestorePlan) load(ctx context.Context) (err error) {
 	return nil
 }
 
-// readL1 begins the chain with L1's batches, or without an L1 with the backup's newest batch. It also finds out which
-// lineage the history has come to.
+// readL1 begins the chain with L1's batches, or without an L1 with the backup's newest batch.
 func (r *RestorePlan) readL1(ctx context.Context) error {
 	p, m := r.plan, r.backup.Manifest
-	p.lineage, p.keep, r.lineages = r.held.Lineage, 1, [][16]byte{r.held.Lineage}
+	p.lineage, p.keep = r.held.Lineage, 1
 	if p.config.Contract == nil {
 		if p.chain.genesis = m.Root; m.Batch > 0 {
 			p.chain = headerChain{unknown: m.Batch - 1, wanted: []Wanted{{Number: m.Batch, HeaderHash: m.HeaderHash}}}
@@ -116,16 +114,19 @@ func (r *RestorePlan) readL1(ctx context.Context) error {
 	}
 	p.want(p.Report.L1Last)
 	p.keep = max(p.Report.Finalized, 1)
-	return r.chooseLineages(ctx)
+	return nil
 }
 
 // gather returns the facts that decide the restore.
 func (r *RestorePlan) gather(ctx context.Context, own *fsm.Decisions) (decide.RestoreFacts, error) {
 	p := r.plan
 	later, err := r.laterBatches(ctx)
+	if err == nil && p.config.Contract != nil {
+		err = r.chooseLineage(ctx, later)
+	}
 	f := decide.RestoreFacts{
 		Backup:        decide.Point{Sequence: r.held.Heads.Applied, Batch: r.held.Batch, TimeMs: r.held.ClockMs},
-		BackupLineage: r.held.Lineage, BackupHash: r.backup.Manifest.HeaderHash, Lineages: r.lineages,
+		BackupLineage: r.held.Lineage, BackupHash: r.backup.Manifest.HeaderHash, Lineage: p.lineage,
 		Mark:      decide.Point{Sequence: r.latest.Sequence, Batch: r.latest.Batch, TimeMs: r.latest.TimeMs},
 		Rollbacks: p.learned.rollbacksAfter(own),
 		OtherBook: r.held.Batch == 0 && r.held.Root != p.chain.genesis,

@@ -25,7 +25,7 @@ type RestoreFacts struct {
 	BackupHash    [32]byte // of its newest sealed batch
 	OtherBook     bool     // it has no batch, and not the root that the history began with
 
-	Lineages  [][16]byte              // whose batches may continue the history; the first is the one that ran last
+	Lineage   [16]byte                // whose batches continue the history; see [Continued]
 	Mark      Point                   // the last that a leader wrote; zero if there is none
 	Rollbacks []cursor.RollbackRecord // those after the backup
 
@@ -115,7 +115,7 @@ func (f RestoreFacts) path(headers []batch.Header) []batch.Header {
 }
 
 func (f RestoreFacts) refuseBatch(h batch.Header) Refusal {
-	if !slices.Contains(f.Lineages, h.Lineage) {
+	if h.Lineage != f.Lineage {
 		return OtherLineage
 	}
 	if h.SealTimeMs < f.Backup.TimeMs && h.LastSequence > f.Backup.Sequence {
@@ -128,7 +128,7 @@ func (f RestoreFacts) refuseBatch(h batch.Header) Refusal {
 }
 
 func (f RestoreFacts) refuseWhole(path []batch.Header) Refusal {
-	if f.Lineages[0] != f.BackupLineage {
+	if f.Lineage != f.BackupLineage {
 		return OtherLineage
 	}
 	if slices.ContainsFunc(f.Rollbacks, func(r cursor.RollbackRecord) bool { return r.AppliedTo < f.Backup.Sequence }) {

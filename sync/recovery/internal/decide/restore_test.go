@@ -78,7 +78,7 @@ func TestRestore(t *testing.T) {
 		"removed before the backup": {headers{earlier}, nil, whole},
 		"a trial's batch":           {headers{trial}, nil, whole},
 		"recovered since": {
-			nil, func(f *facts) { f.Lineages = [][16]byte{theirs, ours} }, replay(OtherLineage),
+			nil, func(f *facts) { f.Lineage = theirs }, Restored{Replay: OtherLineage},
 		},
 		"a missing batch":             {headers{four}, nil, Restored{Path: headers{two}, Stranded: &four}},
 		"a recorded rollback":         {headers{three}, rollBack(20, three.Hash()), replay(RolledBack)},
@@ -97,7 +97,7 @@ func TestRestore(t *testing.T) {
 	} {
 		f := facts{
 			Backup: Point{Sequence: 25, Batch: 2, TimeMs: backupMs}, BackupLineage: ours, BackupHash: two.Hash(),
-			Lineages: [][16]byte{ours}, EndHash: one.Hash(), Later: append(c.later, two),
+			Lineage: ours, EndHash: one.Hash(), Later: append(c.later, two),
 		}
 		if c.edit != nil {
 			c.edit(&f)
