@@ -84,7 +84,10 @@ func TestLossIsOfTheLastClusterThatRan(t *testing.T) {
 func TestRestoreContinuesTheLastClusterThatRan(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ committed, marked, ownBackup, noContract bool }{
-		{}, {marked: true}, {marked: true, committed: true}, {ownBackup: true},
+		{},
+		{marked: true},
+		{marked: true, committed: true},
+		{ownBackup: true},
 		{marked: true, ownBackup: true, noContract: true},
 	} {
 		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
