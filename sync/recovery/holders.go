@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
 
@@ -61,15 +60,18 @@ func (p *Plan) lastToRun(ctx context.Context, evidence [16]byte) (lineage [16]by
 	return lineage, marks, err
 }
 
-// chooseLineage finds the lineage that a restore continues, after readHolders. later are the batches that L1 lacks.
-func (r *RestorePlan) chooseLineage(ctx context.Context, later map[[32]byte]batch.Header) error {
-	p, latest, lastMs := r.plan, map[[16]byte]Mark{}, map[[16]byte]int64{r.held.Lineage: r.held.ClockMs}
-	for _, h := range later {
+// chooseLineage finds the lineage that a restore continues, and completes the facts with it and its last mark.
+func (p *Plan) chooseLineage(ctx context.Context, f *decide.RestoreFacts) error {
+	if err := p.readHolders(ctx); err != nil {
+		return fmt.Errorf("recovery: %w", err)
+	}
+	latest, lastMs := map[[16]byte]Mark{}, map[[16]byte]int64{f.BackupLineage: f.Backup.TimeMs}
+	for _, h := range f.Later {
 		lastMs[h.Lineage] = max(lastMs[h.Lineage], h.SealTimeMs)
 	}
-	lineages, own := p.holders, slices.Index(p.holders, r.held.Lineage)
+	lineages, own := p.holders, slices.Index(p.holders, f.BackupLineage)
 	if own < 0 {
-		lineages, own = append(slices.Clip(lineages), r.held.Lineage), len(lineages)
+		lineages, own = append(slices.Clip(lineages), f.BackupLineage), len(lineages)
 	}
 	traces := make([]decide.Trace, len(lineages))
 	for i, lineage := range lineages {
@@ -82,8 +84,9 @@ func (r *RestorePlan) chooseLineage(ctx context.Context, later map[[32]byte]batc
 			traces[i].Marked, traces[i].LastMs = true, max(traces[i].LastMs, marks.Latest.TimeMs)
 		}
 	}
-	p.lineage = decide.Continued(traces[:len(p.holders)], traces[own])
-	r.latest = latest[p.lineage]
+	p.lineage = decide.Continued(*f, traces[:len(p.holders)], traces[own])
+	mark := latest[p.lineage]
+	f.Lineage, f.Mark = p.lineage, decide.Point{Sequence: mark.Sequence, Batch: mark.Batch, TimeMs: mark.TimeMs}
 	for _, lineage := range lineages[:slices.Index(lineages, p.lineage)] {
 		if latest[lineage].Sequence == 0 {
 			p.nameUnmarked(lineage)

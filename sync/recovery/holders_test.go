@@ -124,3 +124,90 @@ func TestRestoreContinuesTheLastClusterThatRan(t *testing.T) {
 		})
 	}
 }
+
+func namesBackup(r *recovery.Report) bool {
+	return strings.Contains(fmt.Sprint(r.Refused), "the backup's newest transitions")
+}
+
+// A replaced cluster runs on, so its backup can be newer than everything that its successor has left.
+func TestRestoreOfAClusterThatOutlivedItsSuccessor(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ marked, abandoned, allOnL1, evidence, busy bool }{
+		{},
+		{marked: true, busy: true},
+		{marked: true, abandoned: true},
+		{allOnL1: true},
+		{allOnL1: true, evidence: true},
+	} {
+		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
+			w.batch(20)
+			w.anchor(1)
+			old := *w
+			w.replaceCluster(w.signer(guardian))
+			w.batch(9)
+			w.anchor(2)
+			if w.batch(9); c.allOnL1 {
+				w.anchor(3)
+			}
+			w.trade(4)
+			config, want := w.config(filepath.Join(t.TempDir(), "data")), recovery.Loss{Basis: "none"}
+			if c.marked {
+				w.mark()
+				want = recovery.Loss{Basis: "mark", Transitions: 4}
+			}
+			if c.evidence {
+				config.Evidence, want = w.survivor(0), recovery.Loss{Basis: "evidence", Transitions: 4}
+			}
+			if c.abandoned {
+				w.abandonTakeOver([16]byte{0xe1})
+			}
+			old.ms = w.ms + 60_000
+			if old.batch(3); c.busy { // its sequence passes the successor's
+				old.batch(40)
+			}
+			old.mark()
+			b, _ := old.backUp(t.TempDir(), false)
+			plan, err := recovery.PlanRestore(t.Context(), config, b)
+			w.check(err)
+			defer plan.Close()
+			r, err := plan.Run(t.Context())
+			w.check(err)
+			if r.Root != rootOf(w, 3) || r.Lost.Basis != want.Basis || r.Lost.Transitions != want.Transitions {
+				t.Errorf("restored batch %d, lost %+v; want the successor's batch 3, and %+v", r.Batch, r.Lost, want)
+			}
+			if want.Basis != "none" && !namesBackup(r) {
+				t.Errorf("the count hides the backup's own transitions; not used: %v", r.Refused)
+			}
+		})
+	}
+}
+
+// A restored cluster publishes the batches that it inherits again, under its own lineage. If it is lost halfway,
+// nothing shows whether it kept the others.
+func TestRestoreNamesWhatASuccessorHasNotPublished(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
+	w.batch(20)
+	w.anchor(1)
+	w.batch(9)
+	w.batch(9)
+	b, _ := w.backUp(t.TempDir(), false)
+	for _, want := range []uint64{3, 2} {
+		dir := filepath.Join(t.TempDir(), "data")
+		plan, err := recovery.PlanRestore(t.Context(), w.config(dir), b)
+		w.check(err)
+		t.Cleanup(plan.Close)
+		r, err := plan.Run(t.Context())
+		w.check(err)
+		whole := want == 3
+		if r.Batch != want || namesBackup(r) == whole || strings.HasPrefix(r.Lost.Text, "nothing") != whole {
+			t.Fatalf("restored batch %d, want %d; lost: %s; not used: %v", r.Batch, want, r.Lost.Text, r.Refused)
+		}
+		inherited, err := w.recovered(dir).Sealed(2)
+		w.check(err)
+		_, err = w.set.Publish(t.Context(), inherited.Header, inherited.Content())
+		w.check(err)
+	}
+}

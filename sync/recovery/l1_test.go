@@ -187,7 +187,12 @@ func TestInterruptedAfterTheTakeOver(t *testing.T) {
 			t.Fatal(err)
 		}
 		lineages = append(lineages, plan.Report.Lineage)
-		c.Progress = nil
+		if c.Progress = nil; err != nil { // the work file as 0.3.0 leaves it
+			text := fmt.Appendf(nil, " %x", old)
+			path := filepath.Join(c.Directory+".recovery", "lineage")
+			drawn, failed := os.ReadFile(path)
+			w.check(errors.Join(failed, os.WriteFile(path, append(drawn, text...), 0o600)))
+		}
 	}
 	if lineages[0] != lineages[1] {
 		t.Errorf("lineages %v", lineages)
@@ -229,12 +234,7 @@ func TestTheTakeOverIsTakenBack(t *testing.T) {
 		t.Errorf("L1 is of lineage %x, %v; recovered %x", seen.State.Lineage, ierr, m.Position().Lineage)
 	}
 	for name, meanwhile := range map[string]func(uint64){
-		"somebody else takes over": func(uint64) {
-			now, ierr := w.contract.Inspect(t.Context(), 0, layer1.Latest)
-			w.check(ierr)
-			_, ierr = w.contract.Send(t.Context(), w.signer(guardian), w.contract.TakeOverOrder([16]byte{0xee}, now.State.LastCommitted, now.State.LastHash))
-			w.check(ierr)
-		},
+		"somebody else takes over": func(uint64) { w.abandonTakeOver([16]byte{0xee}) },
 		"the guardian takes batches back": func(block uint64) {
 			reorg(block)
 			first, serr := w.m.SealedHeader(1)

@@ -27,7 +27,7 @@ type RestorePlan struct {
 	backup   *Backup
 	machine  *fsm.Machine // the backup's state; nil once it is known that the replay is needed
 	held     fsm.Status   // of that state
-	latest   Mark         // the last one that a leader wrote; zero if there is none
+	used     bool         // the contract has belonged to its lineage
 	sequence uint64       // the newest transition that is restored; 0 if its batch cannot be read
 }
 
@@ -64,7 +64,7 @@ func PlanRestore(ctx context.Context, c Config, b *Backup) (_ *RestorePlan, err 
 	if err != nil {
 		return nil, err
 	}
-	r.describeLoss(restored.Stranded)
+	r.describeLoss(restored.Stranded, facts.Superseded())
 	return r, nil
 }
 
@@ -106,10 +106,14 @@ func (r *RestorePlan) readL1(ctx context.Context) error {
 	if _, err := p.readAnchors(ctx); err != nil {
 		return err
 	}
-	if err := p.config.Contract.CheckNotFrozen(ctx); err != nil {
+	err := p.config.Contract.CheckNotFrozen(ctx)
+	if err == nil {
+		r.used, err = p.config.Contract.LineageUsed(ctx, r.held.Lineage, p.history.Block)
+	}
+	if err != nil {
 		return fmt.Errorf("recovery: %w", err)
 	}
-	if err := p.reach(ctx, 0); err != nil { // the archive's other objects may continue the history
+	if err = p.reach(ctx, 0); err != nil { // the archive's other objects may continue the history
 		return err
 	}
 	p.want(p.Report.L1Last)
@@ -121,14 +125,10 @@ func (r *RestorePlan) readL1(ctx context.Context) error {
 func (r *RestorePlan) gather(ctx context.Context, own *fsm.Decisions) (decide.RestoreFacts, error) {
 	p := r.plan
 	later, err := r.laterBatches(ctx)
-	if err == nil && p.config.Contract != nil {
-		err = r.chooseLineage(ctx, later)
-	}
 	f := decide.RestoreFacts{
 		Backup:        decide.Point{Sequence: r.held.Heads.Applied, Batch: r.held.Batch, TimeMs: r.held.ClockMs},
 		BackupLineage: r.held.Lineage, BackupHash: r.backup.Manifest.HeaderHash, Lineage: p.lineage,
-		Mark:      decide.Point{Sequence: r.latest.Sequence, Batch: r.latest.Batch, TimeMs: r.latest.TimeMs},
-		Rollbacks: p.learned.rollbacksAfter(own),
+		Rollbacks: p.learned.rollbacksAfter(own), HadContract: r.used,
 		OtherBook: r.held.Batch == 0 && r.held.Root != p.chain.genesis,
 	}
 	for _, hash := range slices.SortedFunc(maps.Keys(later), compareHashes) {
@@ -136,6 +136,9 @@ func (r *RestorePlan) gather(ctx context.Context, own *fsm.Decisions) (decide.Re
 	}
 	if n := p.chain.last(); n > 0 {
 		f.EndHash = p.chain.hashOf(n)
+	}
+	if err == nil && p.config.Contract != nil {
+		err = p.chooseLineage(ctx, &f)
 	}
 	return f, err
 }
@@ -239,12 +242,22 @@ func (r *RestorePlan) planReplay(ctx context.Context) error {
 }
 
 // describeLoss corrects the loss that the marks or the evidence show by what the backup and the archive show.
-func (r *RestorePlan) describeLoss(stranded *batch.Header) {
+func (r *RestorePlan) describeLoss(stranded *batch.Header, superseded bool) {
 	report := &r.plan.Report
 	l := report.Lost
-	if stale := l.LastSequence < r.held.Heads.Applied && l.AsOfMs < r.held.ClockMs; l.Basis == "none" || stale {
+	stale := !superseded && l.LastSequence < r.held.Heads.Applied && l.AsOfMs < r.held.ClockMs
+	if l.Basis == "none" || stale {
 		report.Lost = Loss{Basis: "none", Text: "nothing that the backup, the archive or L1 holds; " +
 			"the archive has no newer high-water mark, so it is unknown whether later transitions were accepted"}
+	}
+	ahead := r.sequence > 0 && r.held.Heads.Applied > r.sequence
+	if later := l.Basis != "none" && r.held.ClockMs > l.AsOfMs; r.plan.lineage != r.held.Lineage && (ahead || later) {
+		report.refuse("the backup's newest transitions", fmt.Errorf("they go up to sequence %d of lineage %x, but the "+
+			"history continues with another lineage. Those outside the restored batches are lost, and may be missing "+
+			"from the count", r.held.Heads.Applied, r.held.Lineage))
+		if report.Lost.Basis == "none" {
+			report.Lost.Text = "unknown: the backup is of another lineage than the restored history"
+		}
 	}
 	if stranded == nil {
 		return

@@ -24,6 +24,7 @@ type RestoreFacts struct {
 	BackupLineage [16]byte
 	BackupHash    [32]byte // of its newest sealed batch
 	OtherBook     bool     // it has no batch, and not the root that the history began with
+	HadContract   bool     // its lineage has the contract, or once had it
 
 	Lineage   [16]byte                // whose batches continue the history; see [Continued]
 	Mark      Point                   // the last that a leader wrote; zero if there is none
@@ -32,6 +33,10 @@ type RestoreFacts struct {
 	EndHash [32]byte       // of L1's last batch; without an L1, of the backup's
 	Later   []batch.Header // the intact batches above that one
 }
+
+// Superseded says that the history continues with a successor of the backup's cluster. A replaced cluster can run on,
+// so the backup's time and sequence then say nothing about that history.
+func (f RestoreFacts) Superseded() bool { return f.HadContract && f.Lineage != f.BackupLineage }
 
 // Refusal is the reason for which a batch, or a backup's whole state, is not restored.
 type Refusal string
@@ -118,7 +123,7 @@ func (f RestoreFacts) refuseBatch(h batch.Header) Refusal {
 	if h.Lineage != f.Lineage {
 		return OtherLineage
 	}
-	if h.SealTimeMs < f.Backup.TimeMs && h.LastSequence > f.Backup.Sequence {
+	if !f.Superseded() && h.SealTimeMs < f.Backup.TimeMs && h.LastSequence > f.Backup.Sequence {
 		return BeforeBackup
 	}
 	if removed(f.Rollbacks, h.Hash()) {

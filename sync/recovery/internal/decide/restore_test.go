@@ -48,7 +48,8 @@ func TestRestore(t *testing.T) {
 	four := child(three, 40, 400)
 	onlyOpen, cutBefore, atOnce := child(two, 25, 400), child(two, 25, 250), child(two, 30, backupMs)
 	trial, otherTwo := three, child(one, 15, 400)
-	trial.Lineage = theirs
+	foreign := child(one, 30, backupMs-1)
+	trial.Lineage, foreign.Lineage = theirs, theirs
 	mark := func(sequence, number uint64, ms int64) func(*facts) {
 		return func(f *facts) { f.Mark = Point{Sequence: sequence, Batch: number, TimeMs: ms} }
 	}
@@ -80,6 +81,16 @@ func TestRestore(t *testing.T) {
 		"recovered since": {
 			nil, func(f *facts) { f.Lineage = theirs }, Restored{Replay: OtherLineage},
 		},
+		"a successor's batch before the backup": {
+			headers{foreign},
+			func(f *facts) { f.Lineage = theirs },
+			Restored{Path: headers{foreign}, Replay: OtherLineage},
+		},
+		"a predecessor's batch that the backup lacks": {
+			headers{foreign},
+			func(f *facts) { f.Lineage, f.HadContract = theirs, false },
+			Restored{Replay: OtherLineage},
+		},
 		"a missing batch":             {headers{four}, nil, Restored{Path: headers{two}, Stranded: &four}},
 		"a recorded rollback":         {headers{three}, rollBack(20, three.Hash()), replay(RolledBack)},
 		"a rollback to the backup":    {nil, rollBack(25), whole},
@@ -97,7 +108,7 @@ func TestRestore(t *testing.T) {
 	} {
 		f := facts{
 			Backup: Point{Sequence: 25, Batch: 2, TimeMs: backupMs}, BackupLineage: ours, BackupHash: two.Hash(),
-			Lineage: ours, EndHash: one.Hash(), Later: append(c.later, two),
+			Lineage: ours, EndHash: one.Hash(), Later: append(c.later, two), HadContract: true,
 		}
 		if c.edit != nil {
 			c.edit(&f)
