@@ -123,7 +123,11 @@ func (c *Cluster) campaign() error {
 	if slices.ContainsFunc(c.Replicas, func(r *Replica) bool { return r.Node.Term() > 1 }) {
 		return nil
 	}
-	return c.Replicas[rand.IntN(len(c.Replicas))].Node.Campaign() //nolint:gosec // any replica will do
+	r := c.Replicas[rand.IntN(len(c.Replicas))] //nolint:gosec // any replica will do
+	if err := r.Node.Campaign(); err != nil {   // a stall of the machine can outlast this call's timeout
+		r.Logger.Warn("the first election waits for Raft's timer", slog.Any("error", err))
+	}
+	return nil
 }
 
 // Open starts a stopped replica on what its directory holds.
