@@ -177,6 +177,9 @@ func TestRestoreOfAClusterThatOutlivedItsSuccessor(t *testing.T) {
 			if r.Root != rootOf(w, 3) || r.Lost.Basis != want.Basis || r.Lost.Transitions != want.Transitions {
 				t.Errorf("restored batch %d, lost %+v; want the successor's batch 3, and %+v", r.Batch, r.Lost, want)
 			}
+			if want.Basis == "none" && !strings.HasPrefix(r.Lost.Text, "unknown") {
+				t.Errorf("the backup's own transitions are gone, but the loss is: %s", r.Lost.Text)
+			}
 			if want.Basis != "none" && !namesBackup(r) {
 				t.Errorf("the count hides the backup's own transitions; not used: %v", r.Refused)
 			}

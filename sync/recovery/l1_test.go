@@ -164,6 +164,12 @@ func TestAnAnchorWasOnItsWay(t *testing.T) {
 // If a run is interrupted after the take-over, the next one keeps the new lineage, and still reports on the old one. This test
 // and the next are not parallel: they act in the few blocks before the take-over is final.
 func TestInterruptedAfterTheTakeOver(t *testing.T) {
+	t.Run("this release", func(t *testing.T) { resumeAfterTheTakeOver(t, false) })
+	t.Run("0.3.0", func(t *testing.T) { resumeAfterTheTakeOver(t, true) })
+}
+
+func resumeAfterTheTakeOver(t *testing.T, oldWorkFile bool) {
+	t.Helper()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(0)
 	w.batch(30)
@@ -187,7 +193,7 @@ func TestInterruptedAfterTheTakeOver(t *testing.T) {
 			t.Fatal(err)
 		}
 		lineages = append(lineages, plan.Report.Lineage)
-		if c.Progress = nil; err != nil { // the work file as 0.3.0 leaves it
+		if c.Progress = nil; err != nil && oldWorkFile {
 			text := fmt.Appendf(nil, " %x", old)
 			path := filepath.Join(c.Directory+".recovery", "lineage")
 			drawn, failed := os.ReadFile(path)

@@ -250,14 +250,15 @@ func (r *RestorePlan) describeLoss(stranded *batch.Header, superseded bool) {
 		report.Lost = Loss{Basis: "none", Text: "nothing that the backup, the archive or L1 holds; " +
 			"the archive has no newer high-water mark, so it is unknown whether later transitions were accepted"}
 	}
-	ahead := r.sequence > 0 && r.held.Heads.Applied > r.sequence
-	if later := l.Basis != "none" && r.held.ClockMs > l.AsOfMs; r.plan.lineage != r.held.Lineage && (ahead || later) {
+	replaced, ahead := r.plan.lineage != r.held.Lineage, r.sequence > 0 && r.held.Heads.Applied > r.sequence
+	if later := l.Basis != "none" && r.held.ClockMs > l.AsOfMs; replaced && (ahead || later) {
 		report.refuse("the backup's newest transitions", fmt.Errorf("they go up to sequence %d of lineage %x, but the "+
 			"history continues with another lineage. Those outside the restored batches are lost, and may be missing "+
 			"from the count", r.held.Heads.Applied, r.held.Lineage))
-		if report.Lost.Basis == "none" {
-			report.Lost.Text = "unknown: the backup is of another lineage than the restored history"
-		}
+	}
+	if replaced && report.Lost.Basis == "none" {
+		report.Lost.Text = "unknown: the backup is of another lineage than the restored history, " +
+			"and no high-water mark shows what was accepted last"
 	}
 	if stranded == nil {
 		return
