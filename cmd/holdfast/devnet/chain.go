@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"net"
 	"net/http"
 	"os"
@@ -124,6 +125,9 @@ func (x *l1) startEmbedded(ctx context.Context, o Options, dir string, log *slog
 	}
 	if o.quick {
 		c.SafeDepth, c.FinalizedDepth, x.poll = quickSafeDepth, quickFinalizedDepth, quickPoll
+	}
+	if o.keepBlobs {
+		c.BlobRetention = math.MaxUint64
 	}
 	if o.wantsDefaultPorts() {
 		c.Port = defaultL1Port

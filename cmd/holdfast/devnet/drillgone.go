@@ -51,6 +51,7 @@ func operatorGone(ctx context.Context, d *drill, dir string) (_ *DrillReport, er
 	defer func() { err = errors.Join(err, d.close()) }()
 	d.run.o.Program, d.run.o.Rollup, d.run.o.ExitDeadline = 2, true, goneDeadline
 	d.run.o.DA, d.run.o.core.Required, d.run.o.core.Name = da.ProviderBlob.String(), false, ""
+	d.run.o.keepBlobs = true // or the checkpoint's blobs could expire before a slow machine has started the watcher
 	d.round, d.began = 1, time.Now()
 	g := &goneDrill{drill: d, dir: dir, accounts: map[party]uint64{}}
 	for _, step := range []func(context.Context) error{
@@ -105,13 +106,19 @@ func (g *goneDrill) startWatcher(ctx context.Context) error {
 		"--beacon", g.chain.beacon, "--rpc", first.RPC.Bind, "--http", first.HTTP.Bind, "--poll", g.o.BlockTime.String())...)
 	process.Stdout, process.Stderr, process.SysProcAttr = log, log, ownGroup()
 	ended := make(chan error, 1)
-	if err = child.Start(process, func(end error) { ended <- errors.Join(end, log.Close()) }); err != nil {
+	ctx, stopWaiting := context.WithCancel(ctx)
+	defer stopWaiting()
+	if err = child.Start(process, func(end error) {
+		ended <- errors.Join(end, log.Close())
+		stopWaiting()
+	}); err != nil {
 		return errors.Join(fmt.Errorf("start the watcher: %w", err), log.Close())
 	}
 	g.atClose(func() error {
 		_ = process.Process.Signal(os.Interrupt) // it may have ended already
 		if end := <-ended; end != nil {
-			return fmt.Errorf("the watcher ended: %w", end)
+			said, unread := os.ReadFile(log.Name()) // the drill's directory may be removed
+			return errors.Join(fmt.Errorf("the watcher ended: %w; its log:\n%s", end, said), unread)
 		}
 		return nil
 	})

@@ -86,6 +86,8 @@ type Options struct {
 	relays bool        // put relays between the replicas, so that links can be cut
 	budget bool        // give the replicas a budget for their disks
 	core   config.Core // the settings with which the cluster begins
+
+	keepBlobs bool // the chain in this process lets no blob expire by itself
 }
 
 // Beginning is an existing order book.
