@@ -22,7 +22,9 @@
 // on its lost promises. The leader demotes such a replica, resyncs it, and promotes it again (package membership). The
 // replica keeps asking for its vote until it has it, in its status and in the file REFILL, so a new leader finishes the
 // job. It does not vote before its log reaches the commit index of its invitation. Otherwise two of five replicas that
-// resync concurrently, and one that knows of neither demotion, would be a majority of the old configuration.
+// resync concurrently, and one that knows of neither demotion, would be a majority of the old configuration. A
+// former leader that has stalled would count their acks in the same way. So the replica stores the inviting leader's
+// term as its floor (see "A restored majority"), and takes no entry of an earlier term.
 //
 // Second: all founding members were empty at one instant, so nobody has promised anything. Each directory has a random
 // number. A replica that finds all others empty in two rounds, under the same numbers, knows of such an instant between

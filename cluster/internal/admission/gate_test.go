@@ -231,6 +231,34 @@ func TestTheStepsOfAResync(t *testing.T) {
 	})
 }
 
+// Invariant 11: a leader of an earlier term may have stalled, and still count this replica as a voter. It gets no ack,
+// even if it calls before the inviting leader does.
+func TestAnInvitedReplicaRefusesFormerLeaders(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const current = term + 2
+		r := newReplica(AwaitIfCopied)
+		r.answer = &peerv1.ExchangeResponse{
+			Remembered: &peerv1.Promise{Voted: current},
+			Invited:    true, Status: &peerv1.NodeStatus{Term: current, CommitIndex: 20},
+		}
+		r.start()
+		defer r.stop()
+		if time.Sleep(time.Second); r.Excluded() {
+			t.Fatal("it has not accepted the invitation")
+		}
+		if r.MayTake(current-1, nil) == nil {
+			t.Error("it follows a former leader")
+		}
+		log := &storage.LogPoint{Index: 20, Term: current}
+		if r.MayTake(current, log) == nil {
+			t.Error("it may vote a second time in the term of its invitation")
+		}
+		if err := errors.Join(r.MayTake(current, nil), r.MayTake(current+1, log)); err != nil {
+			t.Errorf("it refuses its leader or a later candidate: %v", err)
+		}
+	})
+}
+
 // Invariant 6: the log refuses to delete committed entries, and a leader with another history is not followed.
 func TestAForkIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -160,8 +160,7 @@ func (m *record) runs() *peerv1.Biography {
 	return m.durable
 }
 
-// resetRuns begins a new run list, because the promises before the invitation are void. floor takes their place; it
-// is nil after a leader's invitation.
+// resetRuns begins a new run list, because the promises before the invitation are void. floor takes their place.
 func (m *record) resetRuns(committed uint64, floor *peerv1.Floor) error {
 	m.mu.Lock()
 	m.memory.Floor = floor

@@ -15,7 +15,7 @@ import (
 // If a majority has lost promises, no leader can resync them. This file tells the operator what can be done then, and
 // lets a replica rejoin on the operator's command. The package comment says why that is safe.
 
-var errBelowFloor = errors.New("cluster: this replica was restored, and the sender is behind the other restored voters")
+var errBelowFloor = errors.New("cluster: the sender is behind the term or the log at which this replica was admitted")
 
 func pointOf(p *peerv1.LogPoint) storage.LogPoint {
 	return storage.LogPoint{Index: p.GetIndex(), Term: p.GetTerm()}
@@ -169,8 +169,8 @@ func (g *Gate) forked() (forked bool) {
 	return forked
 }
 
-// MayTake returns an error if a message of this term is below the floor of a replica that has rejoined. candidate is
-// the end of the log that the message asks a vote for, and nil for a leader's message.
+// MayTake returns an error if a message of this term is below the floor of an invited or rejoined replica. candidate
+// is the end of the log that the message asks a vote for, and nil for a leader's message.
 func (g *Gate) MayTake(term uint64, candidate *storage.LogPoint) error {
 	f := g.record.floor()
 	if err := g.mayElect(candidate); err != nil || f == nil {

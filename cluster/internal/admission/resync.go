@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
@@ -69,11 +70,12 @@ func (g *Gate) requestDemotion() error {
 	return nil
 }
 
-// acceptInvitation lets this replica take part. committed is the leader's commit index at the invitation.
-func (g *Gate) acceptInvitation(committed uint64) error {
+// acceptInvitation lets this replica take part. leader is the status that came with the invitation.
+func (g *Gate) acceptInvitation(leader *peerv1.NodeStatus) error {
 	r := g.currentResync("empty")
-	r.Since, r.Lost = committed, nil
-	if err := errors.Join(g.record.resetRuns(committed, nil), g.persistResync(r)); err != nil {
+	r.Since, r.Lost = leader.GetCommitIndex(), nil
+	floor := &peerv1.Floor{Term: leader.GetTerm()}
+	if err := errors.Join(g.record.resetRuns(r.Since, floor), g.persistResync(r)); err != nil {
 		return err
 	}
 	g.resync.Store(r)

@@ -921,7 +921,7 @@ func (x *LogPoint) GetIndex() uint64 {
 	return 0
 }
 
-// Floor stands in for the lost promises of a restored replica that took part again without a leader's invitation.
+// Floor stands in for the lost promises of a replica. After an invitation, it has only the leader's term.
 type Floor struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// It follows no leader of an earlier term, and votes only in later terms.
