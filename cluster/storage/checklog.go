@@ -44,7 +44,7 @@ func (s *Stores) CheckLog(initialized bool) error {
 	if err = s.checkRecords(first, last); err != nil {
 		return err
 	}
-	s.Config.noteSnapshot(newest.ConfigurationIndex, newest.Configuration)
+	s.Config.noteSnapshot(newest.Index, newest.ConfigurationIndex, newest.Configuration)
 	return nil
 }
 

@@ -15,7 +15,7 @@ import (
 type ConfigWatch struct {
 	mu     sync.Mutex // guards the fields below
 	floor  configAt   // the configuration in the newest snapshot
-	logged []configAt // the configurations in the log, ascending
+	logged []configAt // the configurations in the log after that snapshot, ascending
 
 	snapshot atomic.Uint64             // index of the snapshot that is being written or was written last
 	newest   atomic.Pointer[LogPoint]  // end of the newest whole snapshot, nil if there is none
@@ -84,26 +84,24 @@ func (w *ConfigWatch) noteEntry(index uint64, data []byte) {
 	w.logged = append(w.logged, configAt{index, slices.Clone(data)})
 }
 
-// noteSnapshot takes the configuration in a snapshot.
-func (w *ConfigWatch) noteSnapshot(index uint64, c raft.Configuration) {
+// noteSnapshot takes the configuration in a snapshot, which replaces all entries up to its end. One of those may hold a
+// later configuration, which a deposed leader never committed.
+func (w *ConfigWatch) noteSnapshot(end, index uint64, c raft.Configuration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if index > w.floor.index {
 		w.floor = configAt{index, raft.EncodeConfiguration(c)}
 	}
-	for len(w.logged) > 0 && w.logged[0].index <= w.floor.index {
+	for len(w.logged) > 0 && w.logged[0].index <= end {
 		w.logged = w.logged[1:]
 	}
 }
 
-// cut forgets the configurations from an index on, because Raft deletes these entries from the end
-// of the log.
-func (w *ConfigWatch) cut(from uint64) {
+// cut forgets the configurations in entries that were deleted from the log.
+func (w *ConfigWatch) cut(first, last uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for n := len(w.logged); n > 0 && w.logged[n-1].index >= from; n-- {
-		w.logged = w.logged[:n-1]
-	}
+	w.logged = slices.DeleteFunc(w.logged, func(c configAt) bool { return first <= c.index && c.index <= last })
 }
 
 // watchedSnapshots tells the watch of every snapshot that begins, whether this replica takes it or
@@ -138,7 +136,7 @@ type watchedSink struct {
 func (s *watchedSink) Close() error {
 	err := s.SnapshotSink.Close()
 	if err == nil {
-		s.watch.noteSnapshot(s.configurationIndex, s.configuration)
+		s.watch.noteSnapshot(s.end.Index, s.configurationIndex, s.configuration)
 		s.watch.newest.Store(s.end)
 	}
 	return err

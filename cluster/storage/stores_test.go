@@ -218,7 +218,7 @@ func TestEntriesAreKeptForAMemberThatRestores(t *testing.T) {
 // A removed voter stays possible until its removal is committed, also if only a snapshot names it.
 func TestPossibleVoters(t *testing.T) {
 	w := &ConfigWatch{}
-	w.noteSnapshot(3, Voters([]Peer{{ID: "a"}, {ID: "b"}, {ID: "c"}}))
+	w.noteSnapshot(3, 3, Voters([]Peer{{ID: "a"}, {ID: "b"}, {ID: "c"}}))
 	w.noteEntry(7, raft.EncodeConfiguration(Voters([]Peer{{ID: "a"}, {ID: "b"}})))
 	expect := func(committed uint64, want ...string) {
 		t.Helper()
@@ -230,7 +230,7 @@ func TestPossibleVoters(t *testing.T) {
 	expect(7, "a", "b")
 	w.noteEntry(9, raft.EncodeConfiguration(Voters([]Peer{{ID: "a"}})))
 	expect(0, "a", "b")
-	w.cut(7)
+	w.cut(7, 99)
 	expect(9, "a", "b", "c")
 }
 
@@ -244,14 +244,16 @@ func TestConfigurationIndex(t *testing.T) {
 		{func() {}, 0},
 		{func() { w.noteEntry(1, nil) }, 1},
 		{func() { w.noteEntry(7, nil) }, 7},
-		{func() { w.cut(8) }, 7},
-		{func() { w.cut(7) }, 1},
+		{func() { w.cut(8, 99) }, 7},
+		{func() { w.cut(7, 99) }, 1},
 		{func() { w.noteEntry(9, nil) }, 9},
-		{func() { w.noteSnapshot(1, raft.Configuration{}) }, 9},
-		{func() { w.cut(2) }, 1},
-		{func() { w.noteSnapshot(12, raft.Configuration{}) }, 12},
-		{func() { w.cut(1) }, 12},
-		{func() { w.noteEntry(20, nil); w.noteSnapshot(12, raft.Configuration{}) }, 20},
+		{func() { w.noteSnapshot(1, 1, raft.Configuration{}) }, 9},
+		{func() { w.cut(2, 99) }, 1},
+		{func() { w.noteSnapshot(12, 12, raft.Configuration{}) }, 12},
+		{func() { w.cut(1, 99) }, 12},
+		{func() { w.noteEntry(20, nil); w.noteSnapshot(12, 12, raft.Configuration{}) }, 20},
+		{func() { w.noteSnapshot(19, 12, raft.Configuration{}); w.cut(1, 19) }, 20},
+		{func() { w.noteSnapshot(20, 12, raft.Configuration{}) }, 12}, // the change at 20 was abandoned
 	} {
 		if step.do(); w.Index() != step.want {
 			t.Errorf("index %d, want %d", w.Index(), step.want)
@@ -358,5 +360,14 @@ func TestNoWriteHidesAHungOne(t *testing.T) {
 		if hung := o.look(&w); hung != (look == hangTicks) {
 			t.Fatalf("look %d: hung is %t", look, hung)
 		}
+	}
+}
+
+// A leader may replace the whole of a follower's log, if that begins right after a snapshot.
+func TestAChangeAtTheBeginningOfTheLogIsReplaced(t *testing.T) {
+	log := &watchedLog{LogStore: raft.NewInmemStore(), watch: &WriteWatch{}, config: &ConfigWatch{}}
+	err := errors.Join(log.StoreLog(&raft.Log{Index: 7, Type: raft.LogConfiguration}), log.DeleteRange(7, 7))
+	if got := log.config.Index(); err != nil || got != 0 {
+		t.Errorf("index %d, %v", got, err)
 	}
 }

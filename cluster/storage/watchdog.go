@@ -124,12 +124,9 @@ func (l *watchedLog) StoreLogs(entries []*raft.Log) error {
 
 func (l *watchedLog) DeleteRange(first, last uint64) error {
 	defer l.watch.begin()()
-	begin, err := l.FirstIndex()
+	err := l.LogStore.DeleteRange(first, last)
 	if err == nil {
-		err = l.LogStore.DeleteRange(first, last)
-	}
-	if err == nil && begin != 0 && first > begin { // deleted from the end; entries deleted from the beginning are in a snapshot
-		l.config.cut(first)
+		l.config.cut(first, last)
 	}
 	return err
 }
