@@ -2,6 +2,7 @@ package membership
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"sync"
 	"time"
@@ -16,18 +17,20 @@ const (
 	resyncTimeout = time.Minute
 	// resyncBackoff is how long the leader waits after a step of a resync has failed.
 	resyncBackoff = 5 * time.Second
-	// addressBackoff is the time between two attempts to commit an address.
-	addressBackoff = time.Second
+	// commitBackoff is the time between two attempts to commit an address or a stalled change.
+	commitBackoff = time.Second
 )
 
 // Maintain makes the leader's automatic changes: it resyncs members that lost durable state, removes dead voters, and
-// commits new addresses. Call it at the start of a leadership term; it returns when ctx is cancelled.
+// commits new addresses and stalled changes. Call it at the start of a leadership term; it returns when ctx is
+// cancelled.
 func (m *Manager) Maintain(ctx context.Context) {
 	began := time.Now()
 	var loops sync.WaitGroup
 	loops.Go(func() { m.resyncMembers(ctx, began) })
 	loops.Go(func() { m.removeDeadVoters(ctx, began) })
 	loops.Go(func() { m.commitAddresses(ctx) })
+	loops.Go(func() { m.commitStalledChanges(ctx) })
 	loops.Wait()
 }
 
@@ -141,7 +144,25 @@ func (m *Manager) commitAddresses(ctx context.Context) {
 			}
 			m.Logger.WarnContext(ctx, "a member's new address is not committed yet",
 				slog.String("member", id), slog.Any("error", err))
-			task.Sleep(ctx, addressBackoff)
+			task.Sleep(ctx, commitBackoff)
+		}
+	}
+}
+
+// commitStalledChanges appends an entry after a configuration that stays uncommitted for an interval. hashicorp/raft
+// replicates a configuration before it adopts it, and drops a new voter's ack that arrives in between. Only the ack of
+// a later entry makes up for that, and an idle cluster has none. An audit entry serves, because every release reads it.
+func (m *Manager) commitStalledChanges(ctx context.Context) {
+	for ctx.Err() == nil {
+		index := m.Raft.ConfigIndex()
+		task.Sleep(ctx, m.Interval)
+		if ctx.Err() != nil || m.Raft.ConfigCommitted() || m.Raft.ConfigIndex() != index {
+			continue
+		}
+		err := m.Leader.RecordAction(ctx, "cluster.CommitChange", fmt.Sprintf("configuration %d", index))
+		if err != nil && ctx.Err() == nil {
+			m.Logger.WarnContext(ctx, "a change of members is not committed yet", slog.Any("error", err))
+			task.Sleep(ctx, commitBackoff)
 		}
 	}
 }
