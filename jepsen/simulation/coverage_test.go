@@ -70,7 +70,7 @@ func due() map[string]int {
 		set(soakSeeds, "halt", kind.String())
 	}
 	set(gateSeeds, "duty", "upload")
-	set(soakSeeds, "path", "archive refilled")
+	set(soakSeeds, "path", "archive refilled", "abandoned change of members")
 	return within
 }
 

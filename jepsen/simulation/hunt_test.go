@@ -50,6 +50,22 @@ func quarries() (all []quarry) {
 		"a replica compares its closed stores with the others' records", "internal/admission/verify.go",
 		map[string]string{" && !g.stopped()": ""},
 	}}, plays(cleanStop))
+	add("fault", 23, coreMutant{ // the simulated cluster is never idle
+		mutant{"no entry follows a stalled change", "internal/membership/maintain.go", map[string]string{
+			"|| m.Raft.ConfigCommitted() ||": "|| true ||",
+		}}, "cluster", "TestAnIdleLeaderCommitsAPromotion",
+	}, nil)
+	add("fault", 24, coreMutant{mutant: mutant{
+		"an abandoned change outlasts a snapshot", "storage/configwatch.go", map[string]string{
+			"index <= end {":                      "index <= w.floor.index {",
+			"first <= c.index && c.index <= last": "first <= c.index && last > w.snapshot.Load()",
+		},
+	}}, plays(slowRestore))
+	add("fault", 25, coreMutant{
+		mutant{"an invited replica follows former leaders", "internal/admission/resync.go", map[string]string{
+			"Term: leader.GetTerm()": "",
+		}}, "cluster/internal/admission", "TestAnInvitedReplicaRefusesFormerLeaders",
+	}, nil)
 	for group, list := range [][]coreMutant{coreMutants, writerMutants(), keyMutants()} {
 		for i, m := range list {
 			add([]string{"core", "writer", "key"}[group], i, m, func(seed uint64) bool { return planOf(seed).leased })

@@ -94,3 +94,17 @@ func (s *simulation) demote(leader *process, r *replica) {
 		})
 	})
 }
+
+// abandonChange makes a process the leader, cuts it off, and has it demote a replica. It returns when another leads.
+func (s *simulation) abandonChange(p *process, demoted *replica) {
+	s.makeLeader(p.replica)
+	s.net.isolate(p.replica)
+	ctx, cancel := context.WithTimeout(p.power, election)
+	defer cancel()
+	before := p.node.Membership().Index
+	if _, err := p.node.Demote(ctx, demoted.id, 0, true); err != nil && p.node.Membership().Index > before {
+		s.trace.reach("path", "abandoned change of members")
+	}
+	// Until then, its longer log could still win an election, and the demotion would take effect.
+	s.within(recoveryLimit, "successor", func() error { return s.atLeader((*process).probeWrite) })
+}

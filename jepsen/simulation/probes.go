@@ -104,8 +104,8 @@ func (s *simulation) restartEnded() {
 	}
 }
 
-// recovers checks that the cluster becomes whole: it takes writes, and every member votes, is healthy and serves
-// linearizable reads.
+// recovers checks that the cluster becomes whole: it takes writes, and every member votes, is healthy, serves
+// linearizable reads and has the leader's configuration.
 func (s *simulation) recovers() bool {
 	return s.within(recoveryLimit, "recovery", func() error {
 		s.restartEnded()
@@ -128,8 +128,23 @@ func (s *simulation) checkHealthy(leader *process) error {
 		if err := r.current().probeRead(); err != nil {
 			return fmt.Errorf("%s serves no linearizable read: %w", r.id, err)
 		}
+		if got, want := r.current().configuration(), leader.configuration(); got != want {
+			return fmt.Errorf("%s has configuration %s, and the leader %s", r.id, got, want)
+		}
 	}
 	return nil
+}
+
+// configuration returns the index and the voters of a process's newest configuration.
+func (p *process) configuration() string {
+	list := p.node.Membership()
+	var voters []string
+	for _, m := range list.Members {
+		if m.Voter {
+			voters = append(voters, m.ID)
+		}
+	}
+	return fmt.Sprint(list.Index, voters)
 }
 
 // expectAlarm checks that a process logs a warning or an error with these words, or ends with them.

@@ -201,8 +201,12 @@ func forgetfulNetwork(s *simulation, _ *replica, _ []*replica) {
 }
 
 // slowRestore has a follower fall behind, whose restore of a snapshot takes longer than the entries of a short log last.
-func slowRestore(s *simulation, _ *replica, followers []*replica) {
+// In half of the cases, it has led for a moment, and its log ends with a change of members that nobody else has.
+func slowRestore(s *simulation, leader *replica, followers []*replica) {
 	p := followers[0].current()
+	if s.schedule.chance(50) {
+		s.abandonChange(p, leader)
+	}
 	p.restore.Store(int64(4 * time.Second))
 	defer p.restore.Store(0)
 	s.net.isolate(p.replica)
