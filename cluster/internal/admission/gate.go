@@ -124,7 +124,8 @@ func (g *Gate) Guard(stores *storage.Stores, bootstrap func() error) (err error)
 		return err
 	}
 	g.stores = stores
-	if err = errors.Join(g.detectCopy(), stores.RaiseTermToLog()); err != nil {
+	floor := g.record.floor().GetTerm() // the others learn of it only through Raft's term
+	if err = errors.Join(g.detectCopy(), stores.RaiseTermToLog(), stores.RaiseTerm(floor)); err != nil {
 		return err
 	}
 	if g.cfg.Dir == nil {

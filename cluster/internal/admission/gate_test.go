@@ -256,6 +256,11 @@ func TestAnInvitedReplicaRefusesFormerLeaders(t *testing.T) {
 		if err := errors.Join(r.MayTake(current, nil), r.MayTake(current+1, log)); err != nil {
 			t.Errorf("it refuses its leader or a later candidate: %v", err)
 		}
+		r.stop()
+		must(r.Guard(r.stores, nil))
+		if stored, err := r.store.GetUint64([]byte("CurrentTerm")); stored != current {
+			t.Errorf("it restarts in term %d (%v), so a restored majority does not learn of its floor", stored, err)
+		}
 	})
 }
 

@@ -1,7 +1,6 @@
 package admission
 
 import (
-	"errors"
 	"log/slog"
 
 	"github.com/hashicorp/raft"
@@ -74,8 +73,10 @@ func (g *Gate) requestDemotion() error {
 func (g *Gate) acceptInvitation(leader *peerv1.NodeStatus) error {
 	r := g.currentResync("empty")
 	r.Since, r.Lost = leader.GetCommitIndex(), nil
-	floor := &peerv1.Floor{Term: leader.GetTerm()}
-	if err := errors.Join(g.record.resetRuns(r.Since, floor), g.persistResync(r)); err != nil {
+	if err := g.record.resetRuns(r.Since, &peerv1.Floor{Term: leader.GetTerm()}); err != nil {
+		return err // REFILL must not admit a replica without its floor
+	}
+	if err := g.persistResync(r); err != nil {
 		return err
 	}
 	g.resync.Store(r)

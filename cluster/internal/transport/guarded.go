@@ -236,7 +236,7 @@ func (t *Guarded) SetHeartbeatHandler(handle func(raft.RPC)) {
 // tryFastPath lets a heartbeat take the fast path if this replica already follows in the heartbeat's term.
 func (t *Guarded) tryFastPath(rpc raft.RPC, handle func(raft.RPC)) bool {
 	beat, ok := rpc.Command.(*raft.AppendEntriesRequest)
-	if !ok || t.excluded() != nil || !t.Terms.Enter(beat.Term) {
+	if !ok || t.excluded() != nil || t.guard.MayTake(beat.Term, nil) != nil || !t.Terms.Enter(beat.Term) {
 		return false
 	}
 	defer t.Terms.Leave()

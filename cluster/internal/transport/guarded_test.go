@@ -74,6 +74,19 @@ func TestNoHeartbeatIsAtWorkOnAClosedTransport(t *testing.T) {
 	}
 }
 
+// An older copy may still follow a former leader when it is invited. It must not keep that leader in office.
+func TestAHeartbeatBelowTheFloorTakesNoFastPath(t *testing.T) {
+	for _, refusal := range []error{nil, errors.New("below the floor")} {
+		server := &Guarded{guard: &fakeGuard{take: refusal}}
+		server.node.Store(&localRaft{followsIn: func(uint64) bool { return true }})
+		server.Terms.Raise(1)
+		beat := raft.RPC{Command: &raft.AppendEntriesRequest{Term: 1}}
+		if taken := server.tryFastPath(beat, func(raft.RPC) {}); taken != (refusal == nil) {
+			t.Errorf("with the refusal %v, taken: %t", refusal, taken)
+		}
+	}
+}
+
 // A follower of an older release commits up to the end of its log. So a leader names no commit index beyond the entries
 // that its message compares.
 func TestALeaderNamesNoCommitIndexBeyondItsMessage(t *testing.T) {
