@@ -327,9 +327,11 @@ func (c *Client) repeat(
 		}
 		conn, err := c.conn(addr)
 		if err == nil {
+			began := time.Now()
 			if err = try(ctx, conn); err == nil {
 				return nil
 			}
+			err = c.orTimedOut(ctx, began, err)
 			applied = applied || write && perhapsApplied(err)
 		}
 		if !retryable(err) && ctx.Err() == nil {
@@ -351,6 +353,17 @@ func (c *Client) repeat(
 			return gaveUp(write && (applied || !free), err, werr)
 		}
 	}
+}
+
+// orTimedOut replaces the error of a try that was cancelled at a deadline. A gRPC server cancels a call then, and its
+// answer can arrive before the timer of this process fires.
+func (c *Client) orTimedOut(ctx context.Context, began time.Time, err error) error {
+	deadline, limited := ctx.Deadline()
+	late := time.Since(began) >= c.cfg.TryTimeout || limited && time.Until(deadline) <= 0
+	if late && status.Code(err) == codes.Canceled {
+		return status.FromContextError(context.DeadlineExceeded).Err()
+	}
+	return err
 }
 
 // gaveUp returns the error of a call whose ctx ended. For a write that may have taken effect the error matches

@@ -2,12 +2,15 @@ package client_test
 
 import (
 	"context"
+	"errors"
 	"net"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
@@ -43,6 +46,46 @@ func TestAReplicaThatHangsCostsOneTry(t *testing.T) {
 	mustAccept(t, s, bid(100, 5, 77))
 	if h.calls.Load() < 2 || !h.deadline.Load() || s.State().Next != 4 {
 		t.Errorf("%d calls, deadline %v, next %d", h.calls.Load(), h.deadline.Load(), s.State().Next)
+	}
+}
+
+// lateTimer is a context whose deadline has passed, and whose timer has yet to fire.
+type lateTimer struct{ context.Context }
+
+func (lateTimer) Deadline() (time.Time, bool) { return time.Now().Add(-time.Second), true }
+
+// At a deadline, a replica's "cancelled" can arrive before the client's own timer fires. The interceptor gives that
+// answer to the first try.
+func TestATryThatIsCancelledAtItsDeadlineHasTimedOut(t *testing.T) {
+	cancelled := status.FromContextError(context.Canceled).Err()
+	second := status.Error(codes.NotFound, "the answer to the second try")
+	for name, c := range map[string]struct {
+		limit, takes time.Duration
+		late         bool
+		want         error
+	}{
+		"before any deadline":    {time.Hour, 0, false, cancelled},
+		"at the try's deadline":  {time.Millisecond, time.Millisecond, false, second},
+		"at the call's deadline": {time.Hour, 0, true, second},
+	} {
+		var tried atomic.Bool
+		answer := func(context.Context, string, any, any, *grpc.ClientConn, grpc.UnaryInvoker, ...grpc.CallOption) error {
+			if tried.Swap(true) {
+				return second
+			}
+			time.Sleep(c.takes)
+			return cancelled
+		}
+		cfg := client.Config{TryTimeout: c.limit, DialOptions: []grpc.DialOption{grpc.WithUnaryInterceptor(answer)}}
+		cl, _ := clientOfFake(t, cfg, &pb.SequencerService_ServiceDesc, &hangingReplica{})
+		ctx := t.Context()
+		if c.late {
+			ctx = lateTimer{ctx}
+		}
+		_, err := cl.ResumeSession(client.SessionState{ID: 7, Next: 3}).Submit(ctx, bid(100, 5, 77))
+		if !errors.Is(err, c.want) || !errors.Is(err, client.ErrUnknownOutcome) {
+			t.Errorf("%s: %v, want an unknown outcome with %v", name, err, c.want)
+		}
 	}
 }
 

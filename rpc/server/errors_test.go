@@ -91,3 +91,23 @@ func TestForwardErrors(t *testing.T) {
 		t.Errorf("the leader's word became %v", got)
 	}
 }
+
+// gRPC may cancel a call at its deadline. Released clients try another replica after a timeout, but not after Canceled.
+func TestACallThatIsCancelledAtItsDeadlineHasTimedOut(t *testing.T) {
+	for _, c := range []struct {
+		left time.Duration
+		err  error
+		want codes.Code
+	}{
+		{time.Hour, context.Canceled, codes.Canceled},
+		{0, context.Canceled, codes.DeadlineExceeded},
+		{0, &cluster.NotLeaderError{}, codes.Unavailable},
+		{0, nil, codes.OK},
+	} {
+		ctx, cancel := context.WithTimeout(t.Context(), c.left)
+		cancel()
+		if got := status.Code(new(Server).finishCall(ctx, "", time.Now(), c.err, nil)); got != c.want {
+			t.Errorf("%v with %v left: %v, want %v", c.err, c.left, got, c.want)
+		}
+	}
+}

@@ -79,6 +79,11 @@ func (s *Server) finishCall(ctx context.Context, method string, start time.Time,
 		err = status.Error(codes.Internal, "internal error; the replica's log has the details")
 	}
 	err = statusError(err)
+	if status.Code(err) == codes.Canceled { // gRPC cancels a call at its deadline, in a race with the context's timer
+		if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) <= 0 {
+			err = statusError(context.DeadlineExceeded)
+		}
+	}
 	if status.Code(err) == codes.Internal && panicked == nil {
 		s.log.ErrorContext(ctx, "call failed unexpectedly", "method", method, "error", err)
 	}
