@@ -234,6 +234,9 @@ func (t *Guarded) SetHeartbeatHandler(handle func(raft.RPC)) {
 }
 
 // tryFastPath lets a heartbeat take the fast path if this replica already follows in the heartbeat's term.
+//
+// Unlike admit, it does not ask MayFollow. A heartbeat commits nothing, and votes do not compare histories, so this
+// replica would depose and elect a leader with another history again and again, until the operator stops that leader.
 func (t *Guarded) tryFastPath(rpc raft.RPC, handle func(raft.RPC)) bool {
 	beat, ok := rpc.Command.(*raft.AppendEntriesRequest)
 	if !ok || t.excluded() != nil || t.guard.MayTake(beat.Term, nil) != nil || !t.Terms.Enter(beat.Term) {

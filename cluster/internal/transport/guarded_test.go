@@ -75,14 +75,21 @@ func TestNoHeartbeatIsAtWorkOnAClosedTransport(t *testing.T) {
 }
 
 // An older copy may still follow a former leader when it is invited. It must not keep that leader in office.
-func TestAHeartbeatBelowTheFloorTakesNoFastPath(t *testing.T) {
-	for _, refusal := range []error{nil, errors.New("below the floor")} {
-		server := &Guarded{guard: &fakeGuard{take: refusal}}
+func TestWhichHeartbeatsTakeTheFastPath(t *testing.T) {
+	refusal := errors.New("refused")
+	for name, guard := range map[string]*fakeGuard{
+		"admitted":        {},
+		"excluded":        {excluded: true},
+		"below the floor": {take: refusal},
+		"another history": {follow: refusal},
+	} {
+		server := &Guarded{guard: guard}
 		server.node.Store(&localRaft{followsIn: func(uint64) bool { return true }})
 		server.Terms.Raise(1)
 		beat := raft.RPC{Command: &raft.AppendEntriesRequest{Term: 1}}
-		if taken := server.tryFastPath(beat, func(raft.RPC) {}); taken != (refusal == nil) {
-			t.Errorf("with the refusal %v, taken: %t", refusal, taken)
+		want := name == "admitted" || name == "another history"
+		if taken := server.tryFastPath(beat, func(raft.RPC) {}); taken != want {
+			t.Errorf("%s: taken: %t", name, taken)
 		}
 	}
 }
