@@ -45,12 +45,24 @@ type ledgerState struct {
 	Seen               map[[2]uint64]uint64 // (session, sequence) -> index
 	Markers            []uint64             // term hints
 	Halts, Quarantines int
-	ClockMs            int64 // newest timestamp, of entries, markers and the genesis
-	Actions            int   // of the audit trail
+	ClockMs            int64    // newest timestamp, of entries, markers and the genesis
+	Actions            []string // the methods in the audit trail
 }
 
 func newLedger() *ledger {
 	return &ledger{changed: make(chan struct{}), ledgerState: ledgerState{Seen: map[[2]uint64]uint64{}}}
+}
+
+// audited counts the audit trail's entries of one method.
+func (l *ledger) audited(method string) (n int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, m := range l.Actions {
+		if m == method {
+			n++
+		}
+	}
+	return n
 }
 
 func (l *ledger) Cursor() *cursor.Cursor {
@@ -133,11 +145,12 @@ func (l *ledger) apply(log *raft.Log) *fsm.Result {
 			l.onSeal(l.Seals[len(l.Seals)-1])
 		}
 	case command.TypeCursor:
-		if !cursor.IsHalting(body) {
-			l.Actions++
-		} else if halt, err := cursor.DecodeEvent(body); err == nil {
+		event, err := cursor.DecodeEvent(body)
+		if action, ok := event.(cursor.OperatorAction); ok {
+			l.Actions = append(l.Actions, action.Method)
+		} else if err == nil && cursor.IsHalting(body) {
 			halted := cursor.New()
-			_ = halted.Apply(halt, cursor.Context{})
+			_ = halted.Apply(event, cursor.Context{})
 			l.cursor.Store(halted)
 			l.Halts++
 		}

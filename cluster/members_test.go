@@ -358,11 +358,9 @@ func TestDeadVotersAreCleanedUp(t *testing.T) {
 				t.Fatalf("%d voters", got)
 			}
 		}
-		leader.ledger.mu.Lock()
-		if leader.ledger.Actions != 2 {
-			t.Errorf("%d removals in the audit trail", leader.ledger.Actions)
+		if n := leader.ledger.audited("cluster.CleanUp"); n != 2 {
+			t.Errorf("%d removals in the audit trail", n)
 		}
-		leader.ledger.mu.Unlock()
 		g.crash(rest[2])
 		eventually(t, "it to be missed for long", func() bool {
 			m := leader.node.Membership()

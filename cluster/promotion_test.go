@@ -113,7 +113,7 @@ func TestAnIdleLeaderCommitsAPromotion(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(10 * time.Second)
-		if n := read(leader.ledger, func(s *ledgerState) ledgerState { return *s }).Actions; n != 1 {
+		if n := leader.ledger.audited("cluster.CommitChange"); n != 1 {
 			t.Errorf("%d audit entries, want one for the promotion and none for the demotion", n)
 		}
 	})

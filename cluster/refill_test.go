@@ -160,11 +160,8 @@ func TestADamagedReplicaIsFilledByItsPeers(t *testing.T) {
 	g.open(victim)
 	g.awaitRefilled(t, victim)
 	g.awaitEqual()
-	leader := g.leader().ledger
-	leader.mu.Lock()
-	defer leader.mu.Unlock()
-	if leader.Actions < 3 {
-		t.Errorf("%d refills in the audit trail", leader.Actions)
+	if n := g.leader().ledger.audited("cluster.Refill"); n < 3 {
+		t.Errorf("%d refills in the audit trail", n)
 	}
 }
 

@@ -93,8 +93,9 @@
 // the replicas on a round: each floor is safe alone. Entries from after the newest backup are on no voter; package
 // manager finds their trace in the archive, and halts.
 //
-// Raft's own term may be below the floor's. A pre-vote promises nothing, so it is checked for its log alone. A
-// candidate thus learns the others' terms, or raises its own with each failed election, until it is above the floor.
+// A start raises Raft's own term to the floor's, unless the stores are empty. Until then it may be lower. A pre-vote
+// promises nothing, so it is checked for its log alone. A candidate thus learns the others' terms, or raises its own
+// with each failed election, until it is above the floor.
 //
 // # Who the voters are
 //
