@@ -439,19 +439,17 @@ func TestExec(t *testing.T) {
 // A program is told to end when its job is lost.
 func TestExecEndsWithItsJob(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	began := make(chan struct{})
-	var once sync.Once
-	stderr := writer(func(b []byte) (int, error) {
-		once.Do(func() { close(began) })
-		return len(b), nil
-	})
-	go func() {
-		<-began
+	defer cancel()
+	// The child reports itself, because a shell's child can miss a signal between fork and exec.
+	program := shell("trap 'echo told >&2; exit 0' TERM; sh -c 'echo up >&2; exec sleep 600' & wait")
+	var said strings.Builder
+	program.Stderr = writer(func(b []byte) (int, error) {
 		cancel()
-	}()
-	_, err := prover.Exec{Command: []string{"sh", "-c", "trap 'kill $!; exit 0' TERM; echo up >&2; sleep 600 & wait"}, Stderr: stderr}.Prove(ctx, prover.Job{MaxProofBytes: 9})
-	if !errors.Is(err, context.Canceled) {
-		t.Error(err)
+		return said.Write(b)
+	})
+	_, err := program.Prove(ctx, prover.Job{MaxProofBytes: 9})
+	if !errors.Is(err, context.Canceled) || !strings.Contains(said.String(), "told") {
+		t.Errorf("the program said %q: %v", said.String(), err)
 	}
 }
 
