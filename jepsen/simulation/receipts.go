@@ -179,14 +179,18 @@ func (s *simulation) unanswered(history []command.Transition, answered []record)
 }
 
 // mayBecome reports whether a client's transition may be the history's t, which names an order only by its id. An
-// order's id is the number of the transition that placed it.
+// order's id is the number of the transition that placed it, or of the amend that replaced an earlier order by it.
 func mayBecome(sent, t command.Transition, history []command.Transition) bool {
-	if t.Order != 0 && t.Order <= uint64(len(history)) && history[t.Order-1].Kind == command.Place {
-		t.Account, t.ClientID = history[t.Order-1].Account, history[t.Order-1].ClientID
+	for id := t.Order; id != 0 && id <= uint64(len(history)); id = history[id-1].Order {
+		if origin := history[id-1]; origin.Kind == command.Place {
+			t.Account, t.ClientID = origin.Account, origin.ClientID
+		} else if origin.Kind != command.Amend {
+			break
+		}
 	}
 	fits := func(a, b uint64) bool { return a == b || a == 0 || b == 0 } // either may leave a field out
 	return sent.Kind == t.Kind && fits(sent.Account, t.Account) && fits(sent.ClientID, t.ClientID) &&
-		fits(sent.Order, t.Order) && fits(sent.Amount, t.Amount)
+		fits(sent.Order, t.Order) && fits(sent.Amount, t.Amount) && fits(sent.Price, t.Price) && fits(sent.Size, t.Size)
 }
 
 // bookFills compares an order's receipt with the model's outcome, and books its fills.
