@@ -36,12 +36,14 @@ const outcomeFile = "outcome.json"
 func simulate(t *testing.T, seed uint64, env ...string) (o outcome) {
 	t.Helper()
 	t.Run(fmt.Sprint(seed), func(t *testing.T) {
-		dir := cmp.Or(*keepFlag, t.TempDir())
-		_ = os.Remove(filepath.Join(dir, outcomeFile)) // of an earlier run
+		dir := t.TempDir() // not the kept directory, where a concurrent run could replace the outcome
 		out, crash := simtime.Rerun(t, seed, env, "-test.run=^TestOneSeed$", fmt.Sprint("-seed=", seed), "-keep="+dir)
 		reported, err := os.ReadFile(filepath.Join(dir, outcomeFile))
 		err = cmp.Or(crash, err, json.Unmarshal(reported, &o))
 		t.Logf("seed=%d trace=%s", seed, o.Trace)
+		if *keepFlag != "" {
+			keepRecords(t, dir, *keepFlag)
+		}
 		switch o.Events.counts = o.Counts; {
 		case o.Finding != "":
 			t.Fatalf("seed %d is flagged: %s\nreplay it: make simulate SEED=%[1]d\n%[3]s%s", seed, o.Finding, o.Timeline, out)
@@ -55,6 +57,20 @@ func simulate(t *testing.T, seed uint64, env ...string) (o outcome) {
 		t.Logf("seed %d holds: %+v", seed, o.Summary)
 	})
 	return o
+}
+
+// keepRecords copies the files that the process of a seed wrote, over those of an earlier run.
+func keepRecords(t *testing.T, from, to string) {
+	t.Helper()
+	files, err := os.ReadDir(from)
+	err = errors.Join(err, os.MkdirAll(to, 0o750))
+	for _, f := range files {
+		content, unread := os.ReadFile(filepath.Join(from, f.Name()))
+		err = errors.Join(err, unread, os.WriteFile(filepath.Join(to, f.Name()), content, 0o600))
+	}
+	if err != nil {
+		t.Error(err)
+	}
 }
 
 // TestOneSeed is the process that simulate starts. It always formats the logs, because a run without them would take
