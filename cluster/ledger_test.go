@@ -53,16 +53,15 @@ func newLedger() *ledger {
 	return &ledger{changed: make(chan struct{}), ledgerState: ledgerState{Seen: map[[2]uint64]uint64{}}}
 }
 
-// audited counts the audit trail's entries of one method.
-func (l *ledger) audited(method string) (n int) {
+// audited counts the audit trail's entries by method.
+func (l *ledger) audited() map[string]int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, m := range l.Actions {
-		if m == method {
-			n++
-		}
+	counts := map[string]int{}
+	for _, method := range l.Actions {
+		counts[method]++
 	}
-	return n
+	return counts
 }
 
 func (l *ledger) Cursor() *cursor.Cursor {

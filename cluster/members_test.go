@@ -358,8 +358,10 @@ func TestDeadVotersAreCleanedUp(t *testing.T) {
 				t.Fatalf("%d voters", got)
 			}
 		}
-		if n := leader.ledger.audited("cluster.CleanUp"); n != 2 {
-			t.Errorf("%d removals in the audit trail", n)
+		audited := leader.ledger.audited()
+		delete(audited, "cluster.CommitChange") // follows any change that is slow to commit
+		if len(audited) != 1 || audited["cluster.CleanUp"] != 2 {
+			t.Errorf("audit entries %v, want two removals", audited)
 		}
 		g.crash(rest[2])
 		eventually(t, "it to be missed for long", func() bool {

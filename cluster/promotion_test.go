@@ -113,8 +113,8 @@ func TestAnIdleLeaderCommitsAPromotion(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(10 * time.Second)
-		if n := leader.ledger.audited("cluster.CommitChange"); n != 1 {
-			t.Errorf("%d audit entries, want one for the promotion and none for the demotion", n)
+		if got := leader.ledger.audited(); len(got) != 1 || got["cluster.CommitChange"] != 1 {
+			t.Errorf("audit entries %v, want one for the promotion and none for the demotion", got)
 		}
 	})
 }

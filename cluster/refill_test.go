@@ -160,7 +160,7 @@ func TestADamagedReplicaIsFilledByItsPeers(t *testing.T) {
 	g.open(victim)
 	g.awaitRefilled(t, victim)
 	g.awaitEqual()
-	if n := g.leader().ledger.audited("cluster.Refill"); n < 3 {
+	if n := g.leader().ledger.audited()["cluster.Refill"]; n < 3 {
 		t.Errorf("%d refills in the audit trail", n)
 	}
 }
