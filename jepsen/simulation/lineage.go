@@ -30,14 +30,18 @@ type lineage struct {
 	kept     uint64   // the newest accepted sequence that next began with
 }
 
+// bypassed reports whether the cluster was replaced before it had the contract. The history then continues without its
+// transitions and its rollbacks.
+func (l *lineage) bypassed() bool { return l.next != nil && !l.anchored }
+
 // removed reports whether a rollback or a recovery has removed an accepted transition.
 func (r record) removed() bool {
 	index, sequence := r.receipt.GetIndex(), r.receipt.GetAcceptedSequence()
 	removes := func(back cursor.RollbackRecord) bool { return index < back.Index && sequence > back.AppliedTo }
 	for l := r.lineage; l != nil; l, index = l.next, 0 {
-		if slices.ContainsFunc(l.rollbacks, removes) || l.next != nil && sequence > l.kept {
+		if !l.bypassed() && slices.ContainsFunc(l.rollbacks, removes) || l.next != nil && sequence > l.kept {
 			return true
 		}
 	}
-	return r.lineage.next != nil && !r.lineage.anchored // it was replaced before it had the contract
+	return r.lineage.bypassed()
 }

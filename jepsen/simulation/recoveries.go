@@ -286,7 +286,9 @@ func (s *simulation) recoverBy(before lostCluster, line string) *recovery.Report
 func (s *simulation) beginLineage(report recovery.Report) *lineage {
 	old, kept := s.lineage.Load(), report.Sequence
 	old.id, old.anchored = s.newest().Status().Lineage, s.newest().Cursor().Epoch().Counter > 0
-	if report.Way == "l1" && old.id != s.first.id && !slices.Contains(s.l1.state().takers, old.id) {
+	if slices.Contains(s.l1.state().takers, old.id) {
+		old.anchored = true // also if it has opened no epoch, because its anchoring was halted
+	} else if report.Way == "l1" && old.id != s.first.id {
 		old.anchored = false // a reorg has removed its take-over, so L1 continues the lineage before it
 	}
 	for l := s.first; l != old; l = l.next {
