@@ -1,10 +1,12 @@
 package simulation
 
 import (
+	"encoding/hex"
 	"slices"
 	"sync/atomic"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // lineage is what the checks know of one cluster, from its founding or recovery until it is lost.
@@ -25,23 +27,32 @@ type lineage struct {
 
 	// These are set when the cluster is lost.
 	id       [16]byte
-	anchored bool     // it has had the contract
+	bypassed bool     // the history continues without its transitions and its rollbacks
 	next     *lineage // that has recovered this one
 	kept     uint64   // the newest accepted sequence that next began with
 }
 
-// bypassed reports whether the cluster was replaced before it had the contract. The history then continues without its
-// transitions and its rollbacks.
-func (l *lineage) bypassed() bool { return l.next != nil && !l.anchored }
+// continues reports whether a recovery continues the history of the lost cluster, and not that of an earlier one.
+func continues(report recovery.Report, lost [16]byte, hadContract, openedEpoch bool) bool {
+	switch report.Way {
+	case "quorum":
+		return true
+	case "l1": // a reorg may have removed the take-over
+		return hadContract && openedEpoch
+	case "restore": // a halted cluster opens no epoch, and counts if it has left a trace in the archive
+		return openedEpoch || hadContract && report.OldLineage == hex.EncodeToString(lost[:])
+	}
+	return openedEpoch
+}
 
 // removed reports whether a rollback or a recovery has removed an accepted transition.
 func (r record) removed() bool {
 	index, sequence := r.receipt.GetIndex(), r.receipt.GetAcceptedSequence()
 	removes := func(back cursor.RollbackRecord) bool { return index < back.Index && sequence > back.AppliedTo }
 	for l := r.lineage; l != nil; l, index = l.next, 0 {
-		if !l.bypassed() && slices.ContainsFunc(l.rollbacks, removes) || l.next != nil && sequence > l.kept {
+		if !l.bypassed && slices.ContainsFunc(l.rollbacks, removes) || l.next != nil && sequence > l.kept {
 			return true
 		}
 	}
-	return r.lineage.bypassed()
+	return r.lineage.bypassed
 }

@@ -285,14 +285,11 @@ func (s *simulation) recoverBy(before lostCluster, line string) *recovery.Report
 // beginLineage tells the checks and the clients that a new cluster begins, and returns the old one.
 func (s *simulation) beginLineage(report recovery.Report) *lineage {
 	old, kept := s.lineage.Load(), report.Sequence
-	old.id, old.anchored = s.newest().Status().Lineage, s.newest().Cursor().Epoch().Counter > 0
-	if slices.Contains(s.l1.state().takers, old.id) {
-		old.anchored = true // also if it has opened no epoch, because its anchoring was halted
-	} else if report.Way == "l1" && old.id != s.first.id {
-		old.anchored = false // a reorg has removed its take-over, so L1 continues the lineage before it
-	}
+	old.id = s.newest().Status().Lineage
+	hadContract := slices.Contains(s.l1.state().takers, old.id) || old.id == s.first.id
+	old.bypassed = !continues(report, old.id, hadContract, s.newest().Cursor().Epoch().Counter > 0)
 	for l := s.first; l != old; l = l.next {
-		if !l.next.anchored { // L1 may have moved on since, so this recovery may reach further
+		if l.next.bypassed { // L1 may have moved on since, so this recovery may reach further
 			l.kept = max(l.kept, kept)
 		}
 	}
