@@ -182,10 +182,15 @@ func (s *simulation) holdBack(hash cursor.Hash, why cursor.HaltKind) {
 	}
 }
 
-// checkDecided returns an error if a batch is held back.
-func (d *day) checkDecided(header batch.Header) error {
+// checkDecided returns an error if a batch is held back. A halt cannot recall a transaction that L1 mines again after a
+// reorg, so that may commit a batch which merely waits behind the halt.
+func (d *day) checkDecided(header batch.Header, minedAgain bool) error {
 	for key := range d.heldBack.Range {
-		if h := key.(held); h.root == header.PostRoot && h.firstMs == header.FirstTimeMs {
+		h := key.(held)
+		if minedAgain && h.why == cursor.HaltOperator {
+			continue
+		}
+		if h.root == header.PostRoot && h.firstMs == header.FirstTimeMs {
 			return fmt.Errorf("batch %d is committed without a decision about its halt (%s)", header.Number, h.why)
 		}
 	}
