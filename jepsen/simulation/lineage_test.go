@@ -38,3 +38,16 @@ func TestWhatSurvivesTwoRecoveries(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUnseenRollbackExcusesOnlyWhatItRemoves(t *testing.T) {
+	lost := lostCluster{rollbacks: 1}
+	rollbacks := []cursor.RollbackRecord{
+		{Number: 1, AppliedTo: 10, AppliedFrom: 40}, {Number: 2, AppliedTo: 20, AppliedFrom: 30},
+	}
+	for sequence, left := range map[uint64]int{20: 1, 21: 0, 30: 0, 31: 1} {
+		lost.records = []record{{receipt: &pb.Receipt{AcceptedSequence: sequence}}}
+		if got := len(lost.afterUnseen(rollbacks)); got != left {
+			t.Errorf("transition %d: %d records are left, want %d", sequence, got, left)
+		}
+	}
+}

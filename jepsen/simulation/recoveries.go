@@ -34,14 +34,10 @@ const decisionsArchived = 4 * time.Second
 
 // loseQuorum leaves one disk. If that is the leader's, no acknowledged transition is lost.
 func loseQuorum(s *simulation) {
-	before, survivor, old := s.loseAll(), pick(s.schedule, s.replicas...), s.lineage.Load()
+	before, survivor := s.loseAll(), pick(s.schedule, s.replicas...)
 	report := s.recoverBy(before, "recover quorum --survivor "+s.place(survivor.current().left)+withConfig+s.takeOver())
-	unseen := func(back cursor.RollbackRecord) bool { // it was in the log, and nobody had applied it
-		return back.Index > old.checked && back.AppliedFrom > report.Sequence && back.AppliedTo <= report.Sequence
-	}
-	if err := keepsAll(report, before.records); err != nil && survivor == before.leader &&
-		!slices.ContainsFunc(s.newest().Cursor().Rollbacks(), unseen) {
-		s.must(err)
+	if keepsAll(report, before.records) != nil && survivor == before.leader {
+		s.must(keepsAll(report, before.afterUnseen(s.newest().Cursor().Rollbacks())))
 	}
 }
 
@@ -69,7 +65,8 @@ func loseRecovery(s *simulation) {
 	}
 	line += withConfig + asGuardian
 	before := s.loseAll()
-	first, _ := s.runRecovery(before, line)
+	first, _ := s.runRecovery(line)
+	s.must(checkLoss(first, before))
 	if again := s.recoverBy(before, line); again.OldLineage != first.OldLineage && readMarks(first) && readMarks(again) {
 		s.must(fmt.Errorf("a repeated recovery continues lineage %s, not %s", again.OldLineage, first.OldLineage))
 	}
@@ -194,6 +191,18 @@ type lostCluster struct {
 	decisions map[string]string
 	records   []record      // acknowledged, and not rolled back
 	mark      recovery.Mark // the last one that its leader wrote
+	rollbacks uint64        // how many its leader has applied
+}
+
+// afterUnseen returns the records that remain after the rollbacks that were in the log, but not yet applied. A recovery
+// from a survivor, or with evidence, applies them.
+func (lost lostCluster) afterUnseen(recovered []cursor.RollbackRecord) []record {
+	return slices.DeleteFunc(slices.Clone(lost.records), func(r record) bool {
+		n := r.receipt.GetAcceptedSequence()
+		return slices.ContainsFunc(recovered, func(back cursor.RollbackRecord) bool {
+			return back.Number > lost.rollbacks && back.AppliedTo < n && n <= back.AppliedFrom
+		})
+	})
 }
 
 // loseAll cuts the power of all replicas, once their decisions have had time to reach the archive.
@@ -209,7 +218,9 @@ func (s *simulation) loseAll() (lost lostCluster) {
 	}
 	s.crashAll()
 	time.Sleep(probeLimit) // the last answers arrive
-	if cur := lost.leader.current().machine.Cursor(); wasHalted && cur.Halted(cursor.ScopeAnchoring) {
+	cur := lost.leader.current().machine.Cursor()
+	lost.rollbacks = uint64(len(cur.Rollbacks()))
+	if wasHalted && cur.Halted(cursor.ScopeAnchoring) {
 		for n, _ := cur.NextAnchor(cursor.Commit); n <= cur.Heads().Sealed; n++ {
 			b, _ := cur.Batch(n)
 			s.holdBack(b.HeaderHash, cursor.HaltOperator)
@@ -245,19 +256,19 @@ func decisionsOf(m *fsm.Machine) map[string]string {
 	return d
 }
 
-// runRecovery runs a command that recovers, checks its report, and returns it with the directory that it has made.
-func (s *simulation) runRecovery(before lostCluster, line string) (*recovery.Report, string) {
+// runRecovery runs a command that recovers, and returns its report with the directory that it has made.
+func (s *simulation) runRecovery(line string) (*recovery.Report, string) {
 	dir, report := s.place(nil), new(recovery.Report)
 	line = strings.Replace(line, "restore backup", "restore "+s.day.backup, 1)
 	s.insist("%s --dir %s --accept-data-loss", line, dir) // the later --dir counts
 	raw, err := os.ReadFile(filepath.Join(dir, "recovery.json"))
-	s.must(cmp.Or(err, json.Unmarshal(raw, report), checkLoss(report, before)))
+	s.must(cmp.Or(err, json.Unmarshal(raw, report)))
 	return report, dir
 }
 
 // recoverBy runs a recovery, and starts each replica on a copy of the result.
 func (s *simulation) recoverBy(before lostCluster, line string) *recovery.Report {
-	report, dir := s.runRecovery(before, line)
+	report, dir := s.runRecovery(line)
 	if s.checks.err() != nil {
 		return report
 	}
@@ -269,6 +280,10 @@ func (s *simulation) recoverBy(before lostCluster, line string) *recovery.Report
 	}
 	for i, r := range s.replicas {
 		if s.start(r, disk.Copied()); i == 0 {
+			if checkLoss(report, before) != nil {
+				before.records = before.afterUnseen(r.current().machine.Cursor().Rollbacks())
+				s.must(checkLoss(report, before))
+			}
 			s.must(s.checks.inherit(r.current().machine))
 			if behind { // no replica leads yet
 				s.l1.fallBehind(r.current().machine.Cursor())
