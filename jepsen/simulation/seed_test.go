@@ -30,7 +30,13 @@ type outcome struct {
 	Seconds, CPUSeconds      float64 // simulated, and used
 }
 
-const outcomeFile = "outcome.json"
+// The files that the process of a seed writes.
+const (
+	outcomeFile  = "outcome.json"
+	timelineFile = "timeline"
+	stepsFile    = "steps"
+	logsFile     = "logs"
+)
 
 // simulate runs one seed as a subtest, with additional environment variables.
 func simulate(t *testing.T, seed uint64, env ...string) (o outcome) {
@@ -59,11 +65,14 @@ func simulate(t *testing.T, seed uint64, env ...string) (o outcome) {
 	return o
 }
 
-// keepRecords copies the files that the process of a seed wrote, over those of an earlier run.
+// keepRecords replaces the files of an earlier run with those that the process of a seed wrote. A crash leaves none.
 func keepRecords(t *testing.T, from, to string) {
 	t.Helper()
 	files, err := os.ReadDir(from)
 	err = errors.Join(err, os.MkdirAll(to, 0o750))
+	for _, name := range []string{outcomeFile, timelineFile, stepsFile, logsFile} {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(to, name)))
+	}
 	for _, f := range files {
 		content, unread := os.ReadFile(filepath.Join(from, f.Name()))
 		err = errors.Join(err, unread, os.WriteFile(filepath.Join(to, f.Name()), content, 0o600))
@@ -94,7 +103,7 @@ func TestOneSeed(t *testing.T) {
 	reported, err := json.Marshal(o)
 	err = errors.Join(err, os.MkdirAll(*keepFlag, 0o750))
 	for name, content := range map[string][]byte{
-		outcomeFile: reported, "timeline": tr.timeline.Bytes(), "steps": tr.steps.Bytes(), "logs": log.Bytes(),
+		outcomeFile: reported, timelineFile: tr.timeline.Bytes(), stepsFile: tr.steps.Bytes(), logsFile: log.Bytes(),
 	} {
 		err = errors.Join(err, os.WriteFile(filepath.Join(*keepFlag, name), content, 0o600))
 	}
