@@ -45,6 +45,17 @@ func continues(report recovery.Report, lost [16]byte, hadContract, openedEpoch b
 	return openedEpoch
 }
 
+// recoveredUpTo notes how far the recovery of lost reaches, which is l or a later lineage. If it bypasses a lineage, it
+// continues the one before, and may keep more of that than the earlier recovery did, because L1 has moved on.
+func (l *lineage) recoveredUpTo(lost *lineage, sequence uint64) {
+	for ; l != lost; l = l.next {
+		if l.next.bypassed {
+			l.kept = max(l.kept, sequence)
+		}
+	}
+	lost.kept = max(lost.kept, sequence)
+}
+
 // removed reports whether a rollback or a recovery has removed an accepted transition.
 func (r record) removed() bool {
 	index, sequence := r.receipt.GetIndex(), r.receipt.GetAcceptedSequence()

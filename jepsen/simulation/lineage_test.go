@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
-// The second of three clusters rolls back to transition 20, and the third begins with 30 transitions.
+// The second of three clusters begins with 25 transitions and rolls back to 20. The third begins with 30.
 func TestWhatSurvivesTwoRecoveries(t *testing.T) {
 	id := [16]byte{2}
 	own := hex.EncodeToString(id[:])
@@ -25,29 +25,38 @@ func TestWhatSurvivesTwoRecoveries(t *testing.T) {
 		"restore, without a trace of it": {"restore", "", true, false, false},
 		"restore, without the contract":  {"restore", own, false, false, false},
 	} {
-		second := &lineage{kept: 30, next: &lineage{}, rollbacks: []cursor.RollbackRecord{{Index: 5, AppliedTo: 20}}}
+		second := &lineage{next: &lineage{}, rollbacks: []cursor.RollbackRecord{{Index: 5, AppliedTo: 20}}}
 		report := recovery.Report{Way: c.way, OldLineage: c.reported}
 		second.bypassed = !continues(report, id, c.hadContract, c.openedEpoch)
-		first := &lineage{kept: 30, next: second}
+		first := &lineage{kept: 25, next: second}
+		first.recoveredUpTo(second, 30)
 		survives := func(l *lineage, sequence uint64) bool {
 			return !record{lineage: l, receipt: &pb.Receipt{Index: 9, AcceptedSequence: sequence}}.removed()
 		}
-		got := [...]bool{survives(first, 20), survives(first, 21), survives(second, 21), survives(first, 31)}
-		if want := [...]bool{true, !c.continued, c.continued, false}; got != want {
+		got := [...]bool{
+			survives(first, 20), survives(first, 21), survives(first, 30), survives(second, 21), survives(first, 31),
+		}
+		if want := [...]bool{true, !c.continued, !c.continued, c.continued, false}; got != want {
 			t.Errorf("%s: %v survive, want %v", name, got, want)
 		}
 	}
 }
 
 func TestAnUnseenRollbackExcusesOnlyWhatItRemoves(t *testing.T) {
-	lost := lostCluster{rollbacks: 1}
 	rollbacks := []cursor.RollbackRecord{
-		{Number: 1, AppliedTo: 10, AppliedFrom: 40}, {Number: 2, AppliedTo: 20, AppliedFrom: 30},
+		{Number: 1, Index: 70, AppliedTo: 10, AppliedFrom: 40}, // the lost leader had applied it
+		{Number: 2, Index: 90, AppliedTo: 20, AppliedFrom: 30},
+		{Number: 3, Index: 91, AppliedTo: 10, AppliedFrom: 40}, // no log had it
 	}
-	for sequence, left := range map[uint64]int{20: 1, 21: 0, 30: 0, 31: 1} {
-		lost.records = []record{{receipt: &pb.Receipt{AcceptedSequence: sequence}}}
-		if got := len(lost.afterUnseen(rollbacks)); got != left {
-			t.Errorf("transition %d: %d records are left, want %d", sequence, got, left)
+	report := &recovery.Report{Sequence: 10}
+	report.Lost.Basis = "evidence"
+	for sequence, excused := range map[uint64]bool{20: false, 21: true, 30: true, 31: false} {
+		acked := []record{{receipt: &pb.Receipt{AcceptedSequence: sequence}}}
+		for name, lost := range map[string]lostCluster{"acknowledged": {records: acked}, "saved": {saved: acked}} {
+			lost.rollbacks, lost.logged = 1, 90
+			if err := checkLoss(report, lost.afterUnseen(rollbacks)); (err == nil) != excused {
+				t.Errorf("%s transition %d: got %v, want excused = %t", name, sequence, err, excused)
+			}
 		}
 	}
 }

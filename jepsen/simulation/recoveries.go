@@ -35,10 +35,10 @@ const decisionsArchived = 4 * time.Second
 // loseQuorum leaves one disk. If that is the leader's, no acknowledged transition is lost.
 func loseQuorum(s *simulation) {
 	before, survivor := s.loseAll(), pick(s.schedule, s.replicas...)
-	report := s.recoverBy(before, "recover quorum --survivor "+s.place(survivor.current().left)+withConfig+s.takeOver())
-	if keepsAll(report, before.records) != nil && survivor == before.leader {
-		s.must(keepsAll(report, before.afterUnseen(s.newest().Cursor().Rollbacks())))
+	if survivor == before.leader {
+		before.saved = before.records
 	}
+	s.recoverBy(before, "recover quorum --survivor "+s.place(survivor.current().left)+withConfig+s.takeOver())
 }
 
 func loseCluster(s *simulation) {
@@ -99,8 +99,8 @@ func restoreBackup(s *simulation) {
 	}
 	backedUp := s.acked.all()[:s.day.backedUp]
 	before := s.loseAll()
-	backedUp = slices.DeleteFunc(backedUp, record.removed)
-	s.must(keepsAll(s.recoverBy(before, "backup restore backup"+s.evidence(before)+withConfig+s.takeOver()), backedUp))
+	before.saved = slices.DeleteFunc(backedUp, record.removed)
+	s.recoverBy(before, "backup restore backup"+s.evidence(before)+withConfig+s.takeOver())
 }
 
 // loseClusterAndL1 recovers from the archive alone. That cluster only serves reads, until its remedy replaces it.
@@ -135,7 +135,7 @@ func startEmpty(s *simulation) {
 	}
 	await(settleLimit, func() bool {
 		for _, r := range s.replicas {
-			old.kept = max(old.kept, r.current().machine.Cursor().Heads().Applied)
+			s.first.recoveredUpTo(old, r.current().machine.Cursor().Heads().Applied)
 		}
 		return old.kept > 0
 	})
@@ -190,19 +190,24 @@ type lostCluster struct {
 	leader    *replica
 	decisions map[string]string
 	records   []record      // acknowledged, and not rolled back
+	saved     []record      // those that the recovery's source has for certain
 	mark      recovery.Mark // the last one that its leader wrote
 	rollbacks uint64        // how many its leader has applied
+	logged    uint64        // the last index of its longest log
 }
 
-// afterUnseen returns the records that remain after the rollbacks that were in the log, but not yet applied. A recovery
-// from a survivor, or with evidence, applies them.
-func (lost lostCluster) afterUnseen(recovered []cursor.RollbackRecord) []record {
-	return slices.DeleteFunc(slices.Clone(lost.records), func(r record) bool {
+// afterUnseen returns the cluster after the rollbacks that were in a log, but not yet applied. A recovery from a
+// survivor, or with evidence, applies them. A rollback beyond the end of every log excuses nothing.
+func (lost lostCluster) afterUnseen(recovered []cursor.RollbackRecord) lostCluster {
+	removed := func(r record) bool {
 		n := r.receipt.GetAcceptedSequence()
 		return slices.ContainsFunc(recovered, func(back cursor.RollbackRecord) bool {
-			return back.Number > lost.rollbacks && back.AppliedTo < n && n <= back.AppliedFrom
+			return back.Number > lost.rollbacks && back.Index <= lost.logged && back.AppliedTo < n && n <= back.AppliedFrom
 		})
-	})
+	}
+	lost.records = slices.DeleteFunc(slices.Clone(lost.records), removed)
+	lost.saved = slices.DeleteFunc(slices.Clone(lost.saved), removed)
+	return lost
 }
 
 // loseAll cuts the power of all replicas, once their decisions have had time to reach the archive.
@@ -220,6 +225,10 @@ func (s *simulation) loseAll() (lost lostCluster) {
 	time.Sleep(probeLimit) // the last answers arrive
 	cur := lost.leader.current().machine.Cursor()
 	lost.rollbacks = uint64(len(cur.Rollbacks()))
+	for _, r := range s.replicas {
+		index, _ := r.current().stores.end()
+		lost.logged = max(lost.logged, index)
+	}
 	if wasHalted && cur.Halted(cursor.ScopeAnchoring) {
 		for n, _ := cur.NextAnchor(cursor.Commit); n <= cur.Heads().Sealed; n++ {
 			b, _ := cur.Batch(n)
@@ -280,10 +289,7 @@ func (s *simulation) recoverBy(before lostCluster, line string) *recovery.Report
 	}
 	for i, r := range s.replicas {
 		if s.start(r, disk.Copied()); i == 0 {
-			if checkLoss(report, before) != nil {
-				before.records = before.afterUnseen(r.current().machine.Cursor().Rollbacks())
-				s.must(checkLoss(report, before))
-			}
+			s.must(checkLoss(report, before.afterUnseen(r.current().machine.Cursor().Rollbacks())))
 			s.must(s.checks.inherit(r.current().machine))
 			if behind { // no replica leads yet
 				s.l1.fallBehind(r.current().machine.Cursor())
@@ -299,16 +305,12 @@ func (s *simulation) recoverBy(before lostCluster, line string) *recovery.Report
 
 // beginLineage tells the checks and the clients that a new cluster begins, and returns the old one.
 func (s *simulation) beginLineage(report recovery.Report) *lineage {
-	old, kept := s.lineage.Load(), report.Sequence
+	old := s.lineage.Load()
 	old.id = s.newest().Status().Lineage
 	hadContract := slices.Contains(s.l1.state().takers, old.id) || old.id == s.first.id
 	old.bypassed = !continues(report, old.id, hadContract, s.newest().Cursor().Epoch().Counter > 0)
-	for l := s.first; l != old; l = l.next {
-		if l.next.bypassed { // L1 may have moved on since, so this recovery may reach further
-			l.kept = max(l.kept, kept)
-		}
-	}
-	old.next, old.kept = &lineage{number: old.number + 1}, kept
+	s.first.recoveredUpTo(old, report.Sequence)
+	old.next = &lineage{number: old.number + 1}
 	s.lineage.Store(old.next)
 	return old
 }
@@ -333,9 +335,15 @@ func (lost lostCluster) keptBy(m *fsm.Machine, way string) error {
 	return nil
 }
 
-// checkLoss checks that a report counts each lost transition that its basis must know of. If the report
-// counts for another lineage, it must say that it leaves the lost cluster out.
+// checkLoss checks that a recovery keeps what its source has, and that its report counts each lost transition that its
+// basis must know of. If the report counts for another lineage, it must say that it leaves the lost cluster out.
 func checkLoss(report *recovery.Report, before lostCluster) error {
+	for _, r := range before.saved {
+		if n := r.receipt.GetAcceptedSequence(); n > report.Sequence {
+			return fmt.Errorf("a recovery by %s ends at transition %d, although its source has %d",
+				report.Way, report.Sequence, n)
+		}
+	}
 	lost, id := report.Lost, hex.EncodeToString(before.mark.Lineage[:])
 	admitted := refuses(report, "lineage "+id) || !readMarks(report)
 	if lost.Basis != "none" && id != report.OldLineage && before.mark.TimeMs > lost.AsOfMs && !admitted {
@@ -356,17 +364,6 @@ func readMarks(report *recovery.Report) bool { return !refuses(report, "high-wat
 
 func refuses(report *recovery.Report, what string) bool {
 	return slices.ContainsFunc(report.Refused, func(r recovery.Refusal) bool { return r.What == what })
-}
-
-// keepsAll checks that a recovery loses none of the transitions.
-func keepsAll(report *recovery.Report, acked []record) error {
-	for _, r := range acked {
-		if n := r.receipt.GetAcceptedSequence(); n > report.Sequence {
-			return fmt.Errorf("a recovery by %s ends at transition %d, although its source has %d",
-				report.Way, report.Sequence, n)
-		}
-	}
-	return nil
 }
 
 // inherit learns a recovered machine's batches. Nobody may have seen the newest ones sealed.
