@@ -48,10 +48,14 @@ func continues(report recovery.Report, lost [16]byte, hadContract, openedEpoch b
 // recoveredUpTo notes how far the recovery of lost reaches, which is l or a later lineage. If it bypasses a lineage, it
 // continues the one before, and may keep more of that than the earlier recovery did, because L1 has moved on.
 func (l *lineage) recoveredUpTo(lost *lineage, sequence uint64) {
+	continued := l
 	for ; l != lost; l = l.next {
-		if l.next.bypassed {
-			l.kept = max(l.kept, sequence)
+		if !l.next.bypassed {
+			continued = l.next
 		}
+	}
+	for l = continued; l != lost; l = l.next {
+		l.kept = max(l.kept, sequence)
 	}
 	lost.kept = max(lost.kept, sequence)
 }

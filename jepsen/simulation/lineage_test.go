@@ -42,9 +42,20 @@ func TestWhatSurvivesTwoRecoveries(t *testing.T) {
 	}
 }
 
+// The second cluster was bypassed. Unless the third is too, the transitions after 25 are the third's own.
+func TestAThirdRecoveryExtendsOnlyTheLineageThatItContinues(t *testing.T) {
+	for bypassed, want := range map[bool]uint64{false: 25, true: 100} {
+		third := &lineage{bypassed: bypassed}
+		first := &lineage{kept: 25, next: &lineage{kept: 25, bypassed: true, next: third}}
+		if first.recoveredUpTo(third, 100); first.kept != want {
+			t.Errorf("third bypassed = %t: the first keeps %d transitions, want %d", bypassed, first.kept, want)
+		}
+	}
+}
+
 func TestAnUnseenRollbackExcusesOnlyWhatItRemoves(t *testing.T) {
 	rollbacks := []cursor.RollbackRecord{
-		{Number: 1, Index: 70, AppliedTo: 10, AppliedFrom: 40}, // the lost leader had applied it
+		{Number: 1, Index: 70, AppliedTo: 10, AppliedFrom: 40}, // a replica had applied it
 		{Number: 2, Index: 90, AppliedTo: 20, AppliedFrom: 30},
 		{Number: 3, Index: 91, AppliedTo: 10, AppliedFrom: 40}, // no log had it
 	}
@@ -53,7 +64,7 @@ func TestAnUnseenRollbackExcusesOnlyWhatItRemoves(t *testing.T) {
 	for sequence, excused := range map[uint64]bool{20: false, 21: true, 30: true, 31: false} {
 		acked := []record{{receipt: &pb.Receipt{AcceptedSequence: sequence}}}
 		for name, lost := range map[string]lostCluster{"acknowledged": {records: acked}, "saved": {saved: acked}} {
-			lost.rollbacks, lost.logged = 1, 90
+			lost.rollbacks, lost.logged = []cursor.RollbackRecord{{Number: 1, Index: 80, AppliedTo: 10, AppliedFrom: 40}}, 90
 			if err := checkLoss(report, lost.afterUnseen(rollbacks)); (err == nil) != excused {
 				t.Errorf("%s transition %d: got %v, want excused = %t", name, sequence, err, excused)
 			}

@@ -192,17 +192,24 @@ type lostCluster struct {
 	records   []record      // acknowledged, and not rolled back
 	saved     []record      // those that the recovery's source has for certain
 	mark      recovery.Mark // the last one that its leader wrote
-	rollbacks uint64        // how many its leader has applied
 	logged    uint64        // the last index of its longest log
+	// rollbacks are those that any replica has applied, in any lineage. A leader on an older copy knows fewer.
+	rollbacks []cursor.RollbackRecord
 }
 
 // afterUnseen returns the cluster after the rollbacks that were in a log, but not yet applied. A recovery from a
-// survivor, or with evidence, applies them. A rollback beyond the end of every log excuses nothing.
+// survivor, or with evidence, applies them.
 func (lost lostCluster) afterUnseen(recovered []cursor.RollbackRecord) lostCluster {
+	unseen := slices.DeleteFunc(slices.Clone(recovered), func(back cursor.RollbackRecord) bool {
+		return back.Index > lost.logged || slices.ContainsFunc(lost.rollbacks, func(seen cursor.RollbackRecord) bool {
+			// A recovery may lower the index and the time of a rollback that it inherits.
+			return seen.Number == back.Number && seen.AppliedTo == back.AppliedTo && seen.AppliedFrom == back.AppliedFrom
+		})
+	})
 	removed := func(r record) bool {
 		n := r.receipt.GetAcceptedSequence()
-		return slices.ContainsFunc(recovered, func(back cursor.RollbackRecord) bool {
-			return back.Number > lost.rollbacks && back.Index <= lost.logged && back.AppliedTo < n && n <= back.AppliedFrom
+		return slices.ContainsFunc(unseen, func(back cursor.RollbackRecord) bool {
+			return back.AppliedTo < n && n <= back.AppliedFrom
 		})
 	}
 	lost.records = slices.DeleteFunc(slices.Clone(lost.records), removed)
@@ -224,7 +231,10 @@ func (s *simulation) loseAll() (lost lostCluster) {
 	s.crashAll()
 	time.Sleep(probeLimit) // the last answers arrive
 	cur := lost.leader.current().machine.Cursor()
-	lost.rollbacks = uint64(len(cur.Rollbacks()))
+	lost.rollbacks = cur.Rollbacks()
+	for l := s.first; l != nil; l = l.next {
+		lost.rollbacks = append(lost.rollbacks, l.rollbacks...)
+	}
 	for _, r := range s.replicas {
 		index, _ := r.current().stores.end()
 		lost.logged = max(lost.logged, index)
