@@ -45,13 +45,13 @@ func (l *l1) stateAfter(before *contractState, b *chain.Block) (_ *contractState
 			err = errors.Join(err, l.judgeFailure(r))
 			continue
 		}
-		again := slices.Contains(l.commits, r.Tx)
+		irrevocable := slices.Contains(l.irrevocable, r.Tx)
 		for _, h := range committedBy(r.Data) {
-			l.commits = append(l.commits, r.Tx)
+			l.irrevocable = append(l.irrevocable, r.Tx)
 			if h.Number != uint64(len(c.committed))+1 {
 				err = fmt.Errorf("invariant 5: L1 takes a commit of batch %d after batch %d", h.Number, len(c.committed))
 			}
-			err = cmp.Or(err, l.sim.day.checkDecided(h, again))
+			err = cmp.Or(err, l.sim.day.checkDecided(h, irrevocable))
 			c.committed = append(c.committed, h)
 		}
 		for _, log := range r.Logs {

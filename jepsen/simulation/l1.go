@@ -73,7 +73,7 @@ type l1 struct {
 	chain       *chain.Chain
 	states      map[*chain.Block]*contractState
 	deposits    map[common.Hash]transfer
-	commits     []*chain.Tx             // that were mined, on any branch
+	irrevocable []*chain.Tx             // commits that were mined on any branch, and what a lost cluster left in the pool
 	orphan      *chain.Block            // the head before the newest reorganization
 	syncedTo    *chain.Block            // the head of all endpoints while they catch up with the chain; otherwise nil
 	deploying   bool                    // each transaction is mined at once

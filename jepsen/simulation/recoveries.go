@@ -245,6 +245,7 @@ func (s *simulation) loseAll() (lost lostCluster) {
 			s.holdBack(b.HeaderHash, cursor.HaltOperator)
 		}
 	}
+	s.l1.with(func() { s.l1.irrevocable = append(s.l1.irrevocable, s.l1.chain.Pending()...) })
 	s.day.removeCauses() // the new cluster has other machines
 	s.day.splitSeal.Store(0)
 	s.day.meddled.Store(true)

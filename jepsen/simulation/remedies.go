@@ -183,11 +183,11 @@ func (s *simulation) holdBack(hash cursor.Hash, why cursor.HaltKind) {
 }
 
 // checkDecided returns an error if a batch is held back. A halt cannot recall a transaction that L1 mines again after a
-// reorg, so that may commit a batch which merely waits behind the halt.
-func (d *day) checkDecided(header batch.Header, minedAgain bool) error {
+// reorg, or that a lost cluster left in the pool. Such a one may commit a batch which merely waits behind the halt.
+func (d *day) checkDecided(header batch.Header, irrevocable bool) error {
 	for key := range d.heldBack.Range {
 		h := key.(held)
-		if minedAgain && h.why == cursor.HaltOperator {
+		if irrevocable && h.why == cursor.HaltOperator {
 			continue
 		}
 		if h.root == header.PostRoot && h.firstMs == header.FirstTimeMs {
