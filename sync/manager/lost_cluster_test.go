@@ -1,6 +1,7 @@
 package manager_test
 
 import (
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
@@ -220,6 +221,37 @@ func TestATakeOverBelowTheRecoveredHead(t *testing.T) {
 	r.eventually("only the rollback as a remedy, for both scopes", func() bool {
 		halts, rollBack := r.cursor().Causes(), fmt.Sprintf("`holdfast recover reconcile --batch %d --reason WHY`", keep)
 		return len(halts) == 2 && halts[0].Exit == rollBack && halts[1].Exit == rollBack
+	})
+	r.mustReconcile(reconcile.Order{To: &keep})
+	r.submitAndCommit(100)
+}
+
+// A reorg removes a recovered batch, and the contract is handed over without it before the cluster starts. Nothing is
+// superseded or reverted, but the batch cannot be sent again, so anchoring must halt and name the rollback.
+func TestAReorgRemovesARecoveredBatchForGood(t *testing.T) {
+	t.Parallel()
+	r := startRig(&rig{t: t, strategy: consistency.L1Wins, finalized: 60})
+	r.submitAndCommit(200)
+	keep := r.heads().Sealed
+	parent := r.sealedHeader(keep)
+	r.submitAndCommit(200)
+	r.chain.Stall(true)
+	removed, _ := r.cursor().Batch(keep + 1)
+	r.loseAllReplicas()
+	lineage, err := hex.DecodeString(r.recoverDirectories(recovery.Target{Kind: recovery.ToLatest}, "", nil).Lineage)
+	r.check(err)
+	r.reorgAndStall(removed.Commit.Block.Number)
+	r.chain.DropPending()
+	r.mineAlone(guardianKey, func() error {
+		c := r.l1Contract()
+		_, err := c.Send(t.Context(), r.signer(guardianKey), c.TakeOverOrder([16]byte(lineage), keep, parent.Hash))
+		return err
+	})
+	r.chain.Stall(false)
+	r.openAll()
+	r.eventually("a halt that names the rollback", func() bool {
+		halts := r.cursor().Causes()
+		return len(halts) == 1 && halts[0].Exit == fmt.Sprintf("`holdfast recover reconcile --batch %d --reason WHY`", keep)
 	})
 	r.mustReconcile(reconcile.Order{To: &keep})
 	r.submitAndCommit(100)

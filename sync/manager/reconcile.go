@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math"
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -33,7 +34,7 @@ func (r *reconciler) reconcileStep(ctx context.Context) (bool, error) {
 	if plan, ok := cur.Reconciling(); ok {
 		return r.advancePlan(ctx, cur, plan)
 	}
-	if r.config.Strategy == "" || !needsDecision(cur) {
+	if r.config.Strategy == "" || !needsDecision(cur) && !r.nextIsInherited(cur) {
 		r.survey, r.logged = nil, ""
 		return false, nil
 	}
@@ -70,6 +71,13 @@ func needsDecision(cur *cursor.Cursor) bool {
 		return true
 	}
 	return slices.ContainsFunc(cur.Halts(), func(h cursor.HaltRecord) bool { return h.Cause == cursor.L1Differs })
+}
+
+// nextIsInherited reports whether anchoring runs, and the next batch for L1 is of an earlier lineage. A reorg has then
+// removed its commit, and the contract refuses a new one. No verdict shows that, because L1 merely seems to lag.
+func (r *reconciler) nextIsInherited(cur *cursor.Cursor) bool {
+	next, err := r.parts.Machine.SealedHeader(cur.Landed(math.MaxUint64) + 1)
+	return err == nil && next.Header.Lineage != cur.Epoch().Lineage && !cur.Halted(cursor.ScopeAnchoring)
 }
 
 // enact carries out a decision.
