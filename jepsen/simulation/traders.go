@@ -61,7 +61,8 @@ func (s *simulation) tradeInSessions(ctx, faulty context.Context) error {
 				s.acked.abandon(sub)
 			}
 		}
-		if opened == s.lineage.Load() || !errors.Is(err, rpcclient.ErrSessionLost) {
+		ended := errors.Is(err, rpcclient.ErrSessionLost) || errors.Is(err, rpcclient.ErrStaleState)
+		if opened == s.lineage.Load() || !ended {
 			return err
 		}
 	}

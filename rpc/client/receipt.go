@@ -13,10 +13,10 @@ import (
 
 // checkSettled returns nil if the receipt settles the submission. If the submission had no effect and its number is still
 // free, the error allows another try. If the session is gone or belongs to another program, the error is ErrSessionLost; an
-// earlier try may then have had an effect.
+// earlier try may then have had an effect. All earlier submissions must be settled.
 func (s *Session) checkSettled(r *pb.Receipt) error {
 	switch r.GetStatus() {
-	case pb.ReceiptStatus_RECEIPT_STATUS_GAP, pb.ReceiptStatus_RECEIPT_STATUS_HALTED, pb.ReceiptStatus_RECEIPT_STATUS_WINDOW_FULL:
+	case pb.ReceiptStatus_RECEIPT_STATUS_HALTED, pb.ReceiptStatus_RECEIPT_STATUS_WINDOW_FULL:
 		return &notTakenError{receipt: r}
 	case pb.ReceiptStatus_RECEIPT_STATUS_UNKNOWN_SESSION, pb.ReceiptStatus_RECEIPT_STATUS_EXPIRED:
 		return fmt.Errorf("%w: sequence %d of session %d is %v", ErrSessionLost, r.GetSequence(), r.GetSession(), r.GetStatus())
@@ -28,6 +28,9 @@ func (s *Session) checkSettled(r *pb.Receipt) error {
 	case pb.ReceiptStatus_RECEIPT_STATUS_ACKNOWLEDGED: // a Session never repeats a number that it has acknowledged
 		return s.misnumbered(fmt.Errorf("sequence %d of session %d was used and acknowledged", r.GetSequence(),
 			r.GetSession()))
+	case pb.ReceiptStatus_RECEIPT_STATUS_GAP: // all earlier numbers are settled, so no retry can fill the gap
+		return s.misnumbered(fmt.Errorf("session %d has not reached sequence %d; a recovery may have lost earlier ones",
+			r.GetSession(), r.GetSequence()))
 	default:
 		return nil
 	}

@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -60,6 +61,47 @@ func TestStaleStateIsRefused(t *testing.T) {
 				t.Errorf("a session that never was: %v", err)
 			}
 		})
+	}
+}
+
+// recoveredCluster is a cluster that a recovery has left with a session, but without that session's first transition.
+type recoveredCluster struct {
+	pb.UnimplementedSequencerServiceServer
+}
+
+func (recoveredCluster) OpenSession(context.Context, *pb.OpenSessionRequest) (*pb.OpenSessionResponse, error) {
+	return &pb.OpenSessionResponse{Session: 7, MaxInFlight: 8}, nil
+}
+
+func (recoveredCluster) SubmitOne(_ context.Context, q *pb.SubmitOneRequest) (*pb.SubmitOneResponse, error) {
+	r := &pb.Receipt{Session: 7, Sequence: q.GetSubmission().GetSequence(), Status: pb.ReceiptStatus_RECEIPT_STATUS_GAP}
+	if r.GetSequence() == 1 { // before the recovery
+		r.Status = pb.ReceiptStatus_RECEIPT_STATUS_EXECUTED
+	}
+	return &pb.SubmitOneResponse{Receipt: r}, nil
+}
+
+func (f recoveredCluster) Submit(stream pb.SequencerService_SubmitServer) error {
+	q, err := stream.Recv()
+	if err != nil {
+		return err
+	}
+	one, _ := f.SubmitOne(stream.Context(), &pb.SubmitOneRequest{Submission: q.GetSubmissions()[0]})
+	return stream.Send(&pb.SubmitResponse{Receipts: []*pb.Receipt{one.GetReceipt()}})
+}
+
+func TestASessionThatIsAheadOfTheClusterStopsRetrying(t *testing.T) {
+	t.Parallel()
+	c, _ := clientOfFake(t, client.Config{}, &pb.SequencerService_ServiceDesc, recoveredCluster{})
+	ctx, order := within(t, time.Minute), bid(100, 1, 0)
+	s := openWith(t, c, order)
+	_, submitted := s.Submit(ctx, order)
+	stream := s.Stream(ctx, client.StreamConfig{}, func(client.Result) { t.Error("a receipt") })
+	streamed := errors.Join(stream.Send(ctx, []command.Transition{order}), stream.Close(ctx))
+	for name, err := range map[string]error{"Submit": submitted, "Stream": streamed} {
+		if !errors.Is(err, client.ErrStaleState) || errors.Is(err, client.ErrSessionLost) {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }
 

@@ -7,7 +7,7 @@ from typing import Any
 import grpc
 import pytest
 
-from holdfast import Client, Session, SessionLost, pb
+from holdfast import Client, Session, SessionLost, StaleState, pb
 from rig import bid, until
 
 WINDOW = 2
@@ -89,4 +89,13 @@ async def test_a_lost_session_fails_the_calls_that_wait(session: Session, replic
     replica.answers.set()
     results = await asyncio.gather(*(session.submit(bid(i)) for i in range(1, 7)), return_exceptions=True)
     assert [type(result) for result in results] == [SessionLost] * 6
+    assert replica.submissions == numbered(1, 2)
+
+
+async def test_a_session_that_is_ahead_of_the_cluster_stops_retrying(session: Session, replica: Replica) -> None:
+    replica.answers.set()
+    await session.submit(bid(1))
+    replica.status = pb.RECEIPT_STATUS_GAP  # a recovery has lost the first transition
+    with pytest.raises(StaleState):
+        await asyncio.wait_for(session.submit(bid(2)), 30)
     assert replica.submissions == numbered(1, 2)

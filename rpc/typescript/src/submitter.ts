@@ -30,8 +30,8 @@ interface Pending { submission: Uint8Array, resolve: (receipt: Receipt) => void,
 
 const maxGroup = 2048
 
-/** After these statuses a submission's number is still free. */
-const sendAgain = [ReceiptStatus.HALTED, ReceiptStatus.WINDOW_FULL, ReceiptStatus.GAP]
+/** After these statuses a submission's number is still free. No retry can fill a gap that follows neither of them. */
+const sendAgain = [ReceiptStatus.HALTED, ReceiptStatus.WINDOW_FULL]
 
 export class Submitter {
   /** Why no further transition is taken. */

@@ -1,4 +1,4 @@
-// Sessions and leases, on receipts that a cluster gives only after a takeover, an expiry or a rollback.
+// Sessions and leases, on receipts that a cluster gives only after a takeover, an expiry, a rollback or a recovery.
 import { create } from '@bufbuild/protobuf'
 import { createRouterTransport } from '@connectrpc/connect'
 import { expect, test } from '@playwright/test'
@@ -28,6 +28,7 @@ const outcome = (receipt: Promise<unknown>) => receipt.then(() => 'receipt', (er
 for (const [status, second] of [
   [ReceiptStatus.FENCED, 'UnknownOutcome'], [ReceiptStatus.EXPIRED, 'UnknownOutcome'],
   [ReceiptStatus.UNKNOWN_SESSION, 'UnknownOutcome'], [ReceiptStatus.CONFLICT, 'NotExecuted'],
+  [ReceiptStatus.GAP, 'UnknownOutcome'],
 ] as const) {
   test(`a session's state stays at the first number that is ${ReceiptStatus[status]}`, async () => {
     const cluster = answering(ReceiptStatus.DUPLICATE, status, status, ReceiptStatus.GAP)

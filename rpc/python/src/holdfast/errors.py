@@ -55,7 +55,7 @@ class TakenOver(SessionLost):
 
 
 class StaleState(SessionLost):
-    """The session has used this program's next number, so the program does not know what the session has submitted.
+    """This program's next number is not the session's, so the program does not know what the session has submitted.
 
     Catch it before SessionLost: in a new session, transitions that have run would run again.
     """

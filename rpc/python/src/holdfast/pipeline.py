@@ -27,13 +27,15 @@ from .errors import (
 )
 
 MAX_GROUP = 2048
-NOT_EXECUTED = {pb.RECEIPT_STATUS_GAP, pb.RECEIPT_STATUS_HALTED, pb.RECEIPT_STATUS_WINDOW_FULL}
+NOT_EXECUTED = {pb.RECEIPT_STATUS_HALTED, pb.RECEIPT_STATUS_WINDOW_FULL}
 LOST = {
     pb.RECEIPT_STATUS_UNKNOWN_SESSION: (SessionLost, "the cluster does not know the session"),
     pb.RECEIPT_STATUS_EXPIRED: (SessionLost, "the session has expired or was closed"),
     pb.RECEIPT_STATUS_FENCED: (TakenOver, "another program has resumed the session"),
     pb.RECEIPT_STATUS_CONFLICT: (StaleState, "the number was used for another transition"),
     pb.RECEIPT_STATUS_ACKNOWLEDGED: (StaleState, "the number was used and acknowledged"),
+    # Receipts are settled in order, so no retry can fill a gap.
+    pb.RECEIPT_STATUS_GAP: (StaleState, "the session has not reached it; a recovery may have lost earlier ones"),
 }
 
 # A submission without its sequence. One that has no claim may be just its encoded transition: building a message for
