@@ -257,6 +257,26 @@ func TestAReorgRemovesARecoveredBatchForGood(t *testing.T) {
 	r.submitAndCommit(100)
 }
 
+// A contract that has lost its first commit has no lineage, and takes the recovered batches again. They need no rollback.
+func TestAReorgRemovesEveryRecoveredBatch(t *testing.T) {
+	t.Parallel()
+	r := startRig(&rig{t: t, strategy: consistency.L1Wins, finalized: 60})
+	r.submitAndCommit(200)
+	r.chain.Stall(true)
+	first, _ := r.cursor().Batch(1)
+	r.loseAllReplicas()
+	r.recoverDirectories(recovery.Target{Kind: recovery.ToLatest}, "", nil)
+	r.reorgAndStall(first.Commit.Block.Number)
+	r.chain.DropPending()
+	r.chain.Stall(false)
+	r.submitter.down.Store(true)
+	r.openAll()
+	r.eventually("the reorg followed", func() bool { return r.heads().Committed == 0 })
+	r.eventually("L1 found to agree", func() bool { return r.order(reconcile.Order{}, true).Decision.L1Agrees })
+	r.submitter.down.Store(false)
+	r.eventually("the first batch on L1 again", func() bool { return r.onL1(1).Committed() })
+}
+
 // takeOverAs has the guardian send the take-over that a halt's exit names.
 func (r *rig) takeOverAs(exit string) error {
 	var lineage, hash []byte

@@ -130,7 +130,7 @@ func (s *survey) readL1(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, 
 		Same: newest.State.LastCommitted == deep.State.LastCommitted && newest.State.LastHash == deep.State.LastHash,
 	}
 	if next, serr := s.parts.Machine.SealedHeader(view.Last + 1); serr == nil {
-		view.Passed = next.Header.Lineage != own
+		view.Passed = next.Header.Lineage != own && newest.State.Lineage == own // a contract without one takes any
 	}
 	at := deep.Block.View()
 	first, err := s.firstMissing(ctx, cur, view.Last, at)
