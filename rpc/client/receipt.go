@@ -29,8 +29,9 @@ func (s *Session) checkSettled(r *pb.Receipt) error {
 		return s.misnumbered(fmt.Errorf("sequence %d of session %d was used and acknowledged", r.GetSequence(),
 			r.GetSession()))
 	case pb.ReceiptStatus_RECEIPT_STATUS_GAP: // all earlier numbers are settled, so no retry can fill the gap
-		return s.misnumbered(fmt.Errorf("session %d has not reached sequence %d; a recovery may have lost earlier ones",
+		s.ahead = s.misnumbered(fmt.Errorf("session %d has not reached sequence %d; a recovery may have lost some",
 			r.GetSession(), r.GetSequence()))
+		return s.ahead
 	default:
 		return nil
 	}

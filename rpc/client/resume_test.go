@@ -98,7 +98,7 @@ func TestASessionThatIsAheadOfTheClusterStopsRetrying(t *testing.T) {
 	_, submitted := s.Submit(ctx, order)
 	stream := s.Stream(ctx, client.StreamConfig{}, func(client.Result) { t.Error("a receipt") })
 	streamed := errors.Join(stream.Send(ctx, []command.Transition{order}), stream.Close(ctx))
-	for name, err := range map[string]error{"Submit": submitted, "Stream": streamed} {
+	for name, err := range map[string]error{"Submit": submitted, "Stream": streamed, "Close": s.Close(ctx)} {
 		if !errors.Is(err, client.ErrStaleState) || errors.Is(err, client.ErrSessionLost) {
 			t.Errorf("%s: %v", name, err)
 		}

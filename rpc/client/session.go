@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -31,6 +32,7 @@ type Session struct {
 	takenOver bool   // the session comes from TakeOverSession
 	resumedAt uint64 // state.Next when the session was resumed
 	stale     error  // why the cluster's session cannot continue there
+	ahead     error  // a receipt has shown that the cluster's session has not reached state.Next
 
 	unsettled []byte // encoded submissions of unknown fate, beginning with number state.Next
 	leader    string // the replica that answered last
@@ -138,10 +140,10 @@ func (s *Session) AcknowledgeRollback(ctx context.Context, rollback uint64) erro
 }
 
 // Close closes the session in the cluster. It leaves open a session that it could not resume, which another program may
-// use.
+// use, and one that has lost transitions, so that TakeOverSession can still tell which.
 func (s *Session) Close(ctx context.Context) error {
-	if s.stale != nil {
-		return fmt.Errorf("close session %d: %w", s.state.ID, s.stale)
+	if err := cmp.Or(s.stale, s.ahead); err != nil {
+		return fmt.Errorf("close session %d: %w", s.state.ID, err)
 	}
 	err := s.client.write(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		_, err := pb.NewSequencerServiceClient(conn).CloseSession(ctx, &pb.CloseSessionRequest{Session: max(s.reference, s.state.ID)})
@@ -158,6 +160,7 @@ func (s *Session) Close(ctx context.Context) error {
 
 // Submit submits one transition and returns its receipt, whether it was accepted or rejected. After an error that matches
 // ErrUnknownOutcome, submit the same transition next, to learn its fate. Any other transition gets an *UnsettledError.
+// No repetition helps if the error also matches ErrStaleState or ErrSessionLost.
 func (s *Session) Submit(ctx context.Context, t command.Transition) (*pb.Receipt, error) {
 	return s.SubmitClaimed(ctx, t, command.Claim{})
 }
