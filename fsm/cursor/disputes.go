@@ -54,6 +54,17 @@ func (c *Cursor) Divergences() []HaltRecord {
 	return all
 }
 
+// GuardianRevert returns the halt for batches that the guardian has reverted, with the first of them as its Batch. A
+// halt that a recovery has kept does not count, because the recovery holds those batches back itself.
+func (c *Cursor) GuardianRevert() (HaltRecord, bool) {
+	for _, h := range slices.Backward(c.halts) { // anchoring is halted first
+		if h.Batch = h.firstReverted(); h.Batch != 0 && !c.recoveredSince(h) {
+			return h, true
+		}
+	}
+	return HaltRecord{}, false
+}
+
 // precedes reports whether the halt began before a point in the log. Time decides first, because a recovery may begin a
 // log whose indices are lower.
 func (h HaltRecord) precedes(timeMs int64, index uint64) bool {

@@ -177,6 +177,17 @@ func TestRemedyRevertsWhatHasLanded(t *testing.T) {
 	})
 }
 
+func TestRemedyRevertsWhatIsStillUnverified(t *testing.T) {
+	underBothForms(t, func(_ *testing.T, w *world) {
+		w.ready(5)
+		w.anchor(cursor.Commit, 1, 4, 0, 90)
+		w.anchor(cursor.Verify, 1, 3, 0, 91)
+		w.halt(cursor.HeldBack(2))
+		w.wantRemedy(cursor.HaltHeldBack,
+			"contract revert --from 4, recover reconcile --batch 3, cluster resume --scope all --cause held_back")
+	})
+}
+
 // A rollback sends the reverted batches that it keeps to L1 again, so the remedy of another halt must not keep any.
 func TestRemedyKeepsNoRevertedBatch(t *testing.T) {
 	underBothForms(t, func(_ *testing.T, w *world) {

@@ -96,6 +96,20 @@ func readOldHalt(reason, exit string) Halting {
 	return e
 }
 
+// firstReverted returns the first batch of the guardian's revert that the halt is for; 0 if it is for none. Until the
+// revert is at depth, under another obstacle, and below TypedHalts, only the reason says so. The result is never stored.
+func (h HaltRecord) firstReverted() uint64 {
+	switch {
+	case h.Kind != HaltL1Differs:
+		return 0
+	case strings.HasPrefix(h.Reason, "local_l1 reverted: batch "):
+		return numberAfter(h.Reason, "L1 now holds ") + 1
+	case h.Obstacle == ObstacleReverted, strings.HasSuffix(h.Reason, " had landed on L1 and are taken back"):
+		return h.Batch
+	}
+	return numberAfter(h.Reason, "after the guardian's revert from batch ")
+}
+
 // numberAfter returns the decimal number that follows the first occurrence of some words; 0 if there is none.
 func numberAfter(text, words string) uint64 {
 	_, rest, _ := strings.Cut(text, words)

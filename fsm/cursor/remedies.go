@@ -190,12 +190,29 @@ func (f remedyFacts) l1Differs() []Remedy {
 		return []Remedy{remedy("it ends with the reconciliation in flight; to see that", dryRun)}
 	}
 	v, _ := f.c.LastVerdict(LocalL1)
+	revert, reverted := f.c.GuardianRevert()
+	missing := v.Finding == Unknown || v.Finding.Stops() && v.Batch <= revert.Batch
+	if reverted && !missing && revert.precedes(v.TimeMs, v.Index) {
+		return f.revertUndone(max(revert.Batch, f.c.heads.Proven+1))
+	}
 	details := f.l1Details()
 	agrees := v.Finding != Unknown && !v.Finding.Stops() && f.precedes(v.FirstMs, v.FirstIndex)
 	if agrees && details.Obstacle != ObstacleOlderLineage { // the checker does not compare lineages
 		return []Remedy{remedy("L1 agrees with this history again", reconcile)}
 	}
 	return details.L1Remedies()
+}
+
+// revertUndone is for the reverted batches from first on, which L1 holds again, or would take again.
+func (f remedyFacts) revertUndone(first uint64) []Remedy {
+	const undone = "L1 no longer shows the guardian's revert, so a reorg has undone it or an endpoint was wrong; "
+	if first > f.c.heads.Sealed {
+		return []Remedy{remedy(undone+"read the plan, and carry it out", dryRun, reconcile)}
+	}
+	f.Batch, f.resume = first, "" // the rollback ends this halt
+	remove := f.removal(first - 1)[0]
+	remove.Text = undone + remove.Text
+	return []Remedy{remove, remedy(fmt.Sprintf("if batch %d and the later ones are right, keep them", first), reconcile)}
 }
 
 // L1Remedies returns the ways past the obstacle of a difference from L1, the safe choice first.
@@ -307,11 +324,14 @@ func (remedyFacts) recoveredWithoutL1() []Remedy {
 }
 
 func (f remedyFacts) heldBack() []Remedy {
+	if h := f.c.heads; h.Proven < h.Sealed { // a verification in flight may have taken only the first ones
+		f.Batch = max(f.Batch, h.Proven+1)
+	}
 	text := fmt.Sprintf("if batch %d and the later ones are right, anchor them", f.Batch)
 	return append(f.removal(f.Batch-1), remedy(text, f.resume))
 }
 
 func (f remedyFacts) unknownDecisions() []Remedy {
-	return []Remedy{remedy("set the lost cluster's limits and settings again, and check the batches that L1 lacks",
+	return []Remedy{remedy("set the lost cluster's limits and settings again, and check the unverified batches",
 		f.resume)}
 }

@@ -4,14 +4,19 @@ package process_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"regexp"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/ethereum/go-ethereum/ethclient"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
@@ -20,6 +25,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 )
 
 // The blocks of stolen-keys.md.
@@ -53,6 +59,7 @@ func TestStolenKeys(t *testing.T) {
 	skipWithoutRunbooks(t)
 	for name, steal := range map[string]func(*theft){
 		"sequencer":    (*theft).ofSequencer,
+		"stuck-commit": (*theft).ofSequencerWithStuckCommit,
 		"certificates": (*theft).ofCertificates,
 		"submitter":    (*theft).ofSubmitter,
 		"prover":       (*theft).ofProver,
@@ -81,6 +88,8 @@ type theft struct {
 	version int    // of the contract
 	funds   string // the flags that name the deposit's account and asset
 	page    [][]string
+	// endpoint is where the replicas find L1; nil in production's layout.
+	endpoint *quirk.Endpoint
 	// limited is an asset and its daily limit.
 	limited [2]string
 	// production says that the contract is in rollup mode, and that the replicas' L1 keys are keystores.
@@ -90,7 +99,10 @@ type theft struct {
 func newTheft(t *testing.T, version int) *theft {
 	t.Helper()
 	x := &theft{version: version, page: runbook(t, "stolen-keys.md", stolenBlocks), limited: [2]string{"1", "1000"}}
+	chain := startL1(t, blockInterval)
+	x.endpoint = quirk.Before(t, chain.URL())
 	x.cluster = newCluster(t, options{
+		chain: chain, l1: x.endpoint.URL,
 		tls: true, env: []string{ // no case is about elections, which a busy machine causes
 			"HOLDFAST_TLS_RELOAD_INTERVAL=500ms", "HOLDFAST_RAFT_HEARTBEAT_TIMEOUT=2s", "HOLDFAST_RAFT_ELECTION_TIMEOUT=2s",
 		},
@@ -124,6 +136,50 @@ func (x *theft) ofSequencer() {
 	x.follow(rollBackBlock, "BATCH", fmt.Sprint(stolen), "PREVIOUS", fmt.Sprint(stolen-1))
 	x.follow(resumeBlock)
 	x.refused(withdraw+" --timeout 3s", "certificate")
+}
+
+// ofSequencerWithStuckCommit has the theft's commit wait in a pool that takes no replacement, until after the resume.
+func (x *theft) ofSequencerWithStuckCommit() {
+	if release != "" {
+		x.t.Skip("no release's page had this case")
+	}
+	var stuck atomic.Pointer[types.Transaction]
+	mend := x.endpoint.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
+		tx := new(types.Transaction)
+		if q.Method != "eth_sendRawTransaction" || tx.UnmarshalBinary(common.FromHex(q.Param(0))) != nil {
+			return nil
+		}
+		if from, _ := types.Sender(types.LatestSignerForChainID(tx.ChainId()), tx); from != embedded.DevAddress(submitterKey) {
+			return nil
+		}
+		stuck.CompareAndSwap(nil, tx)
+		return quirk.Result(strconv.Quote(tx.Hash().Hex()))
+	}))
+	stolen := x.state().LastCommitted + 1
+	x.do("withdraw 900 --to " + devAddress(strangerKey) + x.funds + asSequencer)
+	await(x.t, "the commit", func(context.Context) error {
+		if stuck.Load() == nil {
+			return errors.New("it is not sent")
+		}
+		return nil
+	})
+	x.follow(pauseBlock)
+	x.follow(haltBlock)
+	x.changeAuthority()
+	lines := adapted(x.replicas[0], x.page[rollBackBlock], "BATCH", fmt.Sprint(stolen), "PREVIOUS", fmt.Sprint(stolen-1))
+	endSessions, revert, rollBack := lines[:1], lines[1:2], strings.TrimPrefix(lines[2], "holdfast ")
+	x.run(endSessions)
+	x.expectOutput(x.commandLine(rollBack), stuck.Load().Hash().Hex())
+	x.follow(resumeBlock)
+
+	builder, err := ethclient.DialContext(x.t.Context(), x.l1.URL())
+	must(x.t, err)
+	defer builder.Close()
+	must(x.t, builder.SendTransaction(x.t.Context(), stuck.Load()))
+	x.awaitHalt(fmt.Sprint("contract revert --from ", stolen))
+	mend()
+	x.run(revert)
+	x.awaitHalts(func(halts string) bool { return halts == "" })
 }
 
 func (x *theft) ofCertificates() {

@@ -249,6 +249,7 @@ func (p *people) exit(x *replica, h cursor.HaltRecord) {
 	switch {
 	case strings.Contains(h.Exit, " reconcile"):
 		order := reconcile.Order{Who: "operator", Reanchor: strings.Contains(h.Exit, "--re-anchor")}
+		order.AcceptForeign = strings.Contains(h.Exit, "--accept-foreign") // a batch that it removed has returned
 		if last := max(setup, c.onL1(0).State.LastCommitted); order.Reanchor && p.random.IntN(3) == 0 {
 			order = reconcile.Order{Who: "operator", To: &last}
 			c.note("and goes back to batch %d", last)

@@ -105,7 +105,8 @@ func (r *reconciler) advanceRollback(ctx context.Context, cur *cursor.Cursor, pl
 		return r.stepped(ctx, plan, stepTakenBack)
 	case plan.Action == cursor.ActionRollBack && step != stepRolledBack:
 		s := r.parts.Machine.Status()
-		if s.Batch > plan.To || s.Cut.Number != 0 || s.Open.Transitions > 0 { // else an earlier leader did it, and died
+		removes := s.Batch > plan.To || s.Cut.Number != 0 || s.Open.Transitions > 0
+		if removes || reorgCameFirst(cur, plan.To) { // else an earlier leader did it, and died
 			if err := r.rollBack(ctx, plan); err != nil {
 				return err
 			}
@@ -113,6 +114,19 @@ func (r *reconciler) advanceRollback(ctx context.Context, cur *cursor.Cursor, pl
 		return r.stepped(ctx, plan, stepRolledBack) // before the state takes new transactions
 	}
 	return r.finish(ctx, cur, plan)
+}
+
+// reorgCameFirst reports whether a reorg has rolled back batches above a target since a plan last went back that far.
+// An operator's rollback to the target must then be recorded although it removes nothing, or those batches would be
+// adopted if they land again.
+func reorgCameFirst(cur *cursor.Cursor, to uint64) bool {
+	for _, r := range slices.Backward(cur.Rollbacks()) {
+		evidence, _ := cursor.DecodeEvent(r.Evidence)
+		if _, reorg := evidence.(cursor.L1Reorg); reorg && r.From > to || !reorg && r.To <= to {
+			return reorg
+		}
+	}
+	return false
 }
 
 // checkRestorable returns an error if the replicas have released what a rollback to a batch needs.
@@ -144,10 +158,11 @@ func (r *reconciler) recordTakenBack(ctx context.Context, cur *cursor.Cursor, pl
 	return r.record(ctx, cursor.TakenBack{To: last, Block: seen.Block.Ref()})
 }
 
-// rollBack takes the state back to where a plan wants it.
+// rollBack takes the state back to where a plan wants it. A reorg may have taken it further back meanwhile.
 func (r *reconciler) rollBack(ctx context.Context, plan cursor.Plan) error {
 	c := command.Rollback{
-		ToBatch: plan.To, Reason: clip(cursor.L1Differs.Mark(plan.Reason), command.MaxReason),
+		ToBatch:  min(plan.To, r.parts.Machine.Status().Batch),
+		Reason:   clip(cursor.L1Differs.Mark(plan.Reason), command.MaxReason),
 		Evidence: cursor.Append(nil, cursor.Planned{Plan: plan}), TimeMs: r.parts.Cluster.TimeMs(),
 	}
 	return r.propose(ctx, command.TypeRollback, c.Append(nil))

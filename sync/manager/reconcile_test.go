@@ -311,7 +311,7 @@ func TestTheGuardianTakesBackWhatWasNotReadBack(t *testing.T) {
 	r.awaitFinalAndConsistent()
 }
 
-// Under l1_wins the cluster needs no order to adopt its own batch, which a rollback removed and L1 still holds.
+// Under l1_wins the cluster needs no order to adopt its own batch, which it rolled back itself and L1 holds.
 func TestOwnContentOnL1IsAdoptedAgain(t *testing.T) {
 	t.Parallel()
 	r := newReconcilingRig(t, true)
@@ -350,9 +350,11 @@ func TestAdoptedBatchesAreFoundAgainAfterAReorg(t *testing.T) {
 	r.submitAndCommit(60)
 }
 
+// rollBackTo rolls back as the cluster does by itself, when a reorg has removed a deposit.
 func (r *rig) rollBackTo(n uint64) {
 	r.t.Helper()
-	r.propose(command.TypeRollback, command.Rollback{ToBatch: n, Reason: "test", TimeMs: now()}.Append(nil))
+	back := command.Rollback{ToBatch: n, Reason: "test", Evidence: cursor.Append(nil, cursor.L1Reorg{}), TimeMs: now()}
+	r.propose(command.TypeRollback, back.Append(nil))
 }
 
 // The next leader goes on with a plan from wherever the one before died: here in the middle of the adoption.

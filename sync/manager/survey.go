@@ -137,11 +137,6 @@ func (s *survey) readL1(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, 
 	if err != nil || first == 0 {
 		return view, err
 	}
-	program, err := s.l1.contract.Program(ctx, s.parts.Machine.Status().ProgramVersion)
-	if err != nil {
-		return view, err
-	}
-	view.Verifies = program.Kind == layer1.AdapterSP1 || program.Kind == layer1.AdapterRiscZero
 	last := min(view.Last, first+reconcile.MaxAdopted-1)
 	for n := first; n <= last; n++ {
 		s.progress.tell("read", n-first, last-first+1, "batch %d of L1 and DA", n)
@@ -151,7 +146,26 @@ func (s *survey) readL1(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, 
 		}
 		view.Above = append(view.Above, held)
 	}
-	return view, nil
+	view.Verifies, err = s.checksProofs(ctx, view.Above)
+	return view, err
+}
+
+// checksProofs reports whether the contract checks proofs for the program version of each batch. A batch whose header
+// is unknown, or which L1 has not verified, counts with the cluster's version.
+func (s *survey) checksProofs(ctx context.Context, batches []reconcile.Held) (bool, error) {
+	versions := slices.Repeat([]uint32{s.parts.Machine.Status().ProgramVersion}, len(batches))
+	for i, h := range batches {
+		if h.Verified {
+			versions[i] = cmp.Or(s.known[h.HeaderHash].header.ProgramVersion, versions[i])
+		}
+	}
+	for _, version := range slices.Compact(versions) {
+		program, err := s.l1.contract.Program(ctx, version)
+		if err != nil || program.Kind != layer1.AdapterSP1 && program.Kind != layer1.AdapterRiscZero {
+			return false, err
+		}
+	}
+	return true, nil
 }
 
 // inspect reads the contract at the head, and at its ancestor that is followed to depth.

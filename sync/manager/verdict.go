@@ -20,6 +20,7 @@ type verdicts struct {
 	*Checker
 	ofTerm uint64              // term of the leadership that the fields below are of
 	halts  []cursor.HaltRecord // at the last step
+	planAt uint64              // the index at which a reconciliation had last advanced by then
 	fresh  uint64              // the first check that certainly began in this leadership, and after the last halt ended
 	since  map[cursor.Pair]findingSince
 }
@@ -45,10 +46,11 @@ func (d *verdicts) verdictStep(ctx context.Context) (bool, error) {
 	// An operator who ended a halt may have removed its cause since the last check: an older report must not halt again.
 	// The check under way may have begun before the end; the one after it has not.
 	ended := func(h cursor.HaltRecord) bool { return h.Scope&^cur.HaltedFor(h.Kind) == command.ScopeAnchoring }
-	if slices.ContainsFunc(d.halts, ended) {
+	plan, _ := cur.Reconciliation() // it too removes a cause, and its halts can begin and end between two steps
+	if slices.ContainsFunc(d.halts, ended) || plan.Index != d.planAt {
 		d.fresh = d.checks.Load() + 2
 	}
-	d.halts = cur.Halts()
+	d.halts, d.planAt = cur.Halts(), plan.Index
 	if checks < d.fresh {
 		return false, nil
 	}

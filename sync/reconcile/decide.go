@@ -112,7 +112,7 @@ const MaxAdopted = cursor.MaxRange
 
 // Decide returns the decision that follows from an Input.
 func Decide(in Input) Decision {
-	d := in.aboutL1()
+	d := in.respectRevert(in.aboutL1())
 	divergences := in.Cursor.Divergences()
 	if in.Order == nil || d.Finding != cursor.Consistent || len(divergences) == 0 {
 		return d
@@ -124,6 +124,33 @@ func Decide(in Input) Decision {
 		return d.advise(first.Reason, in.Cursor.Remedies(first))
 	}
 	return d
+}
+
+// respectRevert keeps the duty from ending the halt for a guardian's revert, or from moving it to a later batch
+// (invariant 16). A reorg, or another holder of the submitter's key, can undo the revert. L1 then agrees with this
+// history again, and the cluster would prove the batches that the guardian meant to remove.
+func (in *Input) respectRevert(d Decision) Decision {
+	halt, reverted := in.Cursor.GuardianRevert()
+	if !reverted {
+		return d
+	}
+	releases := d.L1Agrees || d.Details.Batch > halt.Batch ||
+		d.Plan.Action == cursor.ActionAdopt && !in.verified(d.Plan.To+uint64(len(d.Plan.Adopts)))
+	if !releases {
+		if o := d.Details.Obstacle; o != 0 && o != cursor.ObstacleReverted { // its halt replaces that for the revert
+			if d.Finding == cursor.Reverted { // a second revert may have gone deeper
+				halt.Batch = d.First
+			}
+			d.Reason = fmt.Sprintf("after the guardian's revert from batch %d on, %s", halt.Batch, d.Reason)
+		}
+		return d
+	}
+	undone := fmt.Sprintf("the guardian's revert from batch %d on has been undone", halt.Batch)
+	if in.Order != nil {
+		d.Reason += "; " + undone + ", and ending the halt lets L1 verify the batches"
+		return d
+	}
+	return Decision{Finding: cursor.Reverted, First: halt.Batch, Halts: d.Halts}.advise(undone, in.Cursor.Remedies(halt))
 }
 
 // aboutL1 decides by comparing this history with L1's.
@@ -147,65 +174,6 @@ func (in *Input) aboutL1() Decision {
 		Verb: Nothing, Finding: cursor.Consistent, L1Agrees: true,
 		Reason: "L1 holds what this history holds, as far as it has come",
 	}
-}
-
-// adopt decides about batches that L1 holds and this history does not.
-func (in *Input) adopt(heads cursor.Heads) Decision {
-	above := in.L1.Above[:min(len(in.L1.Above), MaxAdopted)]
-	first := above[0].Number
-	d := Decision{Finding: cursor.Foreign, First: first, Halts: in.stops()}
-	foreign := slices.IndexFunc(above, func(h Held) bool { return !in.Cursor.Owns(h.HeaderHash) })
-	if foreign != 0 {
-		d.Finding = cursor.Divergent
-	}
-	where := fmt.Sprintf("L1 holds batches %d to %d that this history does not", first, above[len(above)-1].Number)
-	switch refused := slices.IndexFunc(above, func(h Held) bool { return h.Refused != nil }); {
-	case first-1 < heads.Finalized:
-		return d.blocked(where+fmt.Sprintf(", and %d is finalized", heads.Finalized),
-			in.obstacle(cursor.ObstacleFinalized, d.First))
-	case in.Kind != batch.PayloadTransitions:
-		return d.blocked(where+"; L1's data hold net diffs, which no execution can prove",
-			in.obstacle(cursor.ObstacleNetDiffs, first))
-	case refused >= 0:
-		return d.blocked(fmt.Sprintf("%s, and %v: it is never adopted", where, above[refused].Refused),
-			in.obstacle(cursor.ObstacleRefused, above[refused].Number))
-	case in.Order != nil && (in.Order.Reanchor || in.Order.To != nil):
-		return d.blocked(where+": going back or sending again does not remove them",
-			in.obstacle(cursor.ObstacleUnvouched, first))
-	}
-	if foreign >= 0 {
-		if h := above[foreign]; !in.vouched(h) {
-			return d.blocked(fmt.Sprintf("%s; nobody vouches for %d, header %x, which %x submitted "+
-				"(verified on L1: %t, by a verifier of proofs: %t, submitter allow-listed: %t)",
-				where, h.Number, h.HeaderHash, h.Submitter, h.Verified, in.L1.Verifies,
-				slices.Contains(in.Allowed, h.Submitter)),
-				in.obstacle(cursor.ObstacleUnvouched, h.Number))
-		}
-	}
-	if in.Order == nil && in.Strategy != consistency.L1Wins {
-		return d.blocked(where, in.obstacle(cursor.ObstacleConsent, d.First))
-	}
-	if i := slices.IndexFunc(above, func(h Held) bool { return h.Missing != nil }); i >= 0 {
-		return d.blocked(fmt.Sprintf("%s; batch %d cannot be read: %v", where, above[i].Number, above[i].Missing),
-			in.obstacle(cursor.ObstacleUnreadable, above[i].Number))
-	}
-	if !in.settled() {
-		return d.unsettled(where)
-	}
-	plan := cursor.Plan{Action: cursor.ActionAdopt, To: first - 1}
-	for _, h := range above {
-		plan.Adopts = append(plan.Adopts, h.HeaderHash)
-	}
-	return in.act(d, plan, where)
-}
-
-// vouched reports whether a foreign batch may be adopted: an operator accepts it, or L1 verified it with a verifier that
-// checks proofs and an allow-listed account submitted it.
-func (in *Input) vouched(h Held) bool {
-	if in.Order != nil && in.Order.AcceptForeign {
-		return true
-	}
-	return h.Verified && in.L1.Verifies && slices.Contains(in.Allowed, h.Submitter)
 }
 
 // landed returns the newest batch that had come to L1 as of the block at depth.
@@ -272,32 +240,6 @@ func (in *Input) keptDisputes(to uint64) []cursor.HaltRecord {
 	})
 }
 
-// rollbackSteps says what a rollback keeps and what it removes.
-func (in *Input) rollbackSteps(to uint64) []string {
-	removes := "remove what is open, which goes to the Reverted stream"
-	if sealed := in.Cursor.Heads().Sealed; sealed > to {
-		removes = "remove " + batches(to+1, sealed) + " and what is open, which go to the Reverted stream"
-	}
-	out := []string{fmt.Sprintf("roll back to batch %d: keep %s; %s", to, batches(1, to), removes)}
-	for _, h := range in.keptDisputes(to) {
-		out = append(out, fmt.Sprintf("keep batch %d, although it is disputed (%s)", h.Batch, h.Kind))
-	}
-	if reverted := min(to, in.landed()); reverted > in.L1.Last {
-		out = append(out, "send "+batches(in.L1.Last+1, reverted)+" to L1 again, despite the guardian's revert")
-	}
-	return out
-}
-
-func batches(first, last uint64) string {
-	if first > last {
-		return "no batch"
-	}
-	if first == last {
-		return fmt.Sprintf("batch %d", first)
-	}
-	return fmt.Sprintf("batches %d to %d", first, last)
-}
-
 // stops returns the scopes that have to stop while L1 holds batches that this history lacks.
 func (in *Input) stops() command.Scope {
 	if in.Strategy == consistency.AlertOnly && in.Order == nil {
@@ -315,7 +257,7 @@ func (in *Input) act(d Decision, plan cursor.Plan, where string) Decision {
 		return d.blocked(fmt.Sprintf("%s; reconciliation %d stopped: %s", where, last.Number, last.Detail),
 			in.obstacle(cursor.ObstacleConsent, d.First))
 	}
-	plan.Who, plan.Reason = "strategy "+string(in.Strategy), where
+	plan.Who, plan.Reason = byStrategy+string(in.Strategy), where
 	if in.Order != nil {
 		plan.Who = in.Order.Who
 		if in.Order.Reason != "" {
@@ -341,30 +283,6 @@ func Ends(c *cursor.Cursor, scopes command.Scope) (ends command.Scope) {
 		}
 	}
 	return ends | scopes
-}
-
-// steps returns the steps of a plan in words.
-func (in *Input) steps(p cursor.Plan) (out []string) {
-	heads, l1 := in.Cursor.Heads(), in.L1
-	if p.Action != cursor.ActionReanchor {
-		out = append(out, "halt intake and anchoring")
-	}
-	if l1.Last < in.landed() {
-		out = append(out, fmt.Sprintf("record that L1 holds batches up to %d alone, as of block %d", l1.Last, l1.Block.Number))
-	}
-	switch p.Action {
-	case cursor.ActionAdopt:
-		out = append(out, in.rollbackSteps(p.To)...)
-		for i, hash := range p.Adopts {
-			out = append(out, fmt.Sprintf("adopt batch %d with header %x from DA: execute it, prove its root", p.To+1+uint64(i), hash))
-		}
-		out = append(out, "let the zkVM execute them and the archive keep them, then record that L1 holds them")
-	case cursor.ActionRollBack:
-		out = append(out, in.rollbackSteps(p.To)...)
-	case cursor.ActionReanchor:
-		out = append(out, fmt.Sprintf("send batches %d to %d again, as they are, at new nonces", p.To+1, heads.Sealed))
-	}
-	return append(out, "end the halts that go with the divergence from L1; other halts stay")
 }
 
 func (d Decision) stop(reason, exit string) Decision {

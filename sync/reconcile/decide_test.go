@@ -90,8 +90,8 @@ func TestForeignBatches(t *testing.T) {
 							t.Run(name, func(t *testing.T) {
 								c := world(t, 3, 1)
 								held := above(4, 5, func(h *reconcile.Held) { h.Verified = verified })
-								if own { // sealed here before a rollback
-									if _, err := c.RollbackTo(3, 3, "r", nil, cursor.Context{}); err != nil {
+								if own { // sealed here before an automatic rollback
+									if _, err := c.RollbackTo(3, 3, "r", afterReorg, cursor.Context{}); err != nil {
 										t.Fatal(err)
 									}
 									held = above(4, 5, func(h *reconcile.Held) { h.HeaderHash = hash(1000 + h.Number); h.Verified = verified })

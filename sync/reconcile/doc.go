@@ -21,8 +21,10 @@
 //   - A batch that this cluster never sealed is foreign. Without an operator it is adopted only if L1 verified it with a
 //     verifier that checks proofs and an allow-listed account submitted it. Otherwise intake and anchoring stop, and the
 //     exits are the contract's guardian or an operator's command that accepts it.
-//   - A batch that this cluster did seal, in this history or before a rollback, is its own: L1 holds it, so it is adopted again.
-//   - A duty never sends a batch again that the guardian reverted. An operator chooses: send it as it is, or roll back to a batch.
+//   - A batch that an operator rolled back is foreign too, until L1 has verified it. Any other batch that this cluster
+//     sealed is its own: L1 holds it, so it is adopted again.
+//   - A duty never sends or proves a batch that the guardian reverted, even if a reorg undoes the revert. An operator
+//     chooses: keep it as it is, or roll back to a batch.
 //   - A batch whose content does not give the anchored root when it is executed is never adopted, whatever an operator orders.
 //   - No decision rests on blocks that are not at depth, and none reaches below the finalized head.
 //

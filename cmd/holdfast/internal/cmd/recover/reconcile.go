@@ -57,7 +57,8 @@ func newReconcile(a *app.App) *cobra.Command {
 		Long: "Reconcile compares this history with L1's, finds the first differing batch and its differing keys, and executes L1's\n" +
 			"batches on a copy of the state. With --dry-run it stops there and prints the plan, without any change.\n\n" +
 			"By default it follows the strategy l1_wins. So it adopts a batch from L1 if this cluster sealed that batch, or if L1\n" +
-			"verified it by a proof and an account of consistency.accepted_submitters submitted it. Instead an operator may choose:\n" +
+			"verified it by a proof and an account of consistency.accepted_submitters submitted it. It does not adopt\n" +
+			"an unverified batch that an operator has rolled back. Instead an operator may choose:\n" +
 			"  --accept-foreign  adopt other batches too; a batch whose execution does not give its root is still refused\n" +
 			"  --re-anchor       send the batches unchanged again that the contract's guardian reverted\n" +
 			"  --batch BATCH     keep this batch and remove all later ones; it must not be older than L1's newest\n\n" +
@@ -87,7 +88,7 @@ func newReconcile(a *app.App) *cobra.Command {
 		},
 	}
 	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "print the plan and change nothing")
-	c.Flags().BoolVar(&f.acceptForeign, "accept-foreign", false, "adopt batches from L1 that neither this cluster sealed nor an accepted submitter sent")
+	c.Flags().BoolVar(&f.acceptForeign, "accept-foreign", false, "adopt batches from L1 that no rule vouches for, even rolled-back ones")
 	c.Flags().BoolVar(&f.reanchor, "re-anchor", false, "send the batches again that the contract's guardian reverted")
 	c.Flags().StringVar(&f.to, "batch", "", "roll the state back to this batch, which is the last one kept")
 	c.Flags().BoolVar(&f.keepDisputed, "keep-disputed", false, "with --batch: roll back even if a disputed batch stays")
