@@ -63,6 +63,11 @@ func beforeALoss(t *testing.T, mayLose bool) (_ *cluster, checkRecovered func())
 	x.mayLose = mayLose
 	lost := x.state().Lineage
 	return x.cluster, func() {
+		// The last batch of a cluster that is lost under load can be newer than its last mark.
+		if out := x.runBlock([]string{"holdfast status"}); strings.Contains(out, "--cause unknown_decisions") {
+			x.operate("cluster resume --scope all --cause unknown_decisions --reason checked")
+			x.operate("cluster resume --scope all --cause held_back --reason checked")
+		}
 		if x.conclude(); x.state().Lineage == lost {
 			t.Error("the contract still has the lineage that was lost")
 		}
@@ -197,10 +202,6 @@ func TestLostClusterWithABackup(t *testing.T) {
 		c.killAndWipe(r)
 	}
 	c.runBlock(adapted(c.replicas[0], slices.Concat(page[0][2:], page[1], lost[2], lost[3]), "restored", "recovered"))
-	out := c.runBlock([]string{"holdfast status"})
-	for _, remedy := range regexp.MustCompile("`(holdfast cluster resume [^`]+)`").FindAllStringSubmatch(out, 1) {
-		c.runBlock(remedy[1:])
-	}
 	checkRecovered()
 }
 

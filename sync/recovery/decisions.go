@@ -21,17 +21,43 @@ import (
 func (p *Plan) inheritAfterReplay(ctx context.Context, s start, state *fsm.Replayer) error {
 	var loaded origin
 	if s.manifest != nil { // the saved state of an interrupted run has no decisions
-		loaded = origin{s.name, state.Remains()}
+		loaded = origin{s.name, decide.Copy, s.manifest.Term, state.Remains()}
 	}
 	if err := p.learn(ctx, loaded); err != nil {
 		return fmt.Errorf("recovery: read the decisions: %w", err)
 	}
-	return p.inherit(ctx, nil)
+	last, err := p.lastHeader(ctx, state)
+	if err != nil { // the replay may still get it, at another attempt
+		return p.inherit(ctx, nil, decide.Unreadable)
+	}
+	return p.inherit(ctx, nil, p.learned.coverage.Doubt(last))
+}
+
+// lastHeader returns the header of the batch that the replay of a state ends with; zero for batch 0.
+func (p *Plan) lastHeader(ctx context.Context, state *fsm.Replayer) (batch.Header, error) {
+	n := p.chain.last()
+	if n == 0 {
+		return batch.Header{}, nil
+	}
+	if b, err := state.Sealed(n); err == nil {
+		return b.Header, nil
+	}
+	return p.fetcher().anyHeader(ctx, p.chain.after(n - 1)[0])
+}
+
+// inheritWhole is inherit for a state that continues whole.
+func (p *Plan) inheritWhole(ctx context.Context, whole *fsm.Remains) error {
+	var last batch.Header
+	if n := len(whole.Batches); n > 0 {
+		last = whole.Batches[n-1]
+	}
+	return p.inherit(ctx, whole, p.learned.coverage.Doubt(last))
 }
 
 // inherit plans what the new lineage inherits, after learn. whole is the state that continues, or nil for a replay.
-func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains) (err error) {
+func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains, doubt decide.Doubt) (err error) {
 	facts := p.recovered(whole)
+	facts.Unknown = doubt != ""
 	if facts.Newest > facts.Committed {
 		after, failed := p.config.Contract.Aftermath(ctx, p.history)
 		if failed != nil {
@@ -59,7 +85,7 @@ func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains) (err error) {
 	}
 	p.inherits = in
 	p.Report.Decisions = outcome{
-		origin: p.learned.newest, in: in, begins: begins,
+		origin: p.learned.newest, in: in, begins: begins, doubt: doubt,
 		whole: whole != nil, sessions: whole != nil && p.backup == nil,
 	}.report()
 	return nil
@@ -67,18 +93,19 @@ func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains) (err error) {
 
 // recovered returns the facts that need no further reads.
 func (p *Plan) recovered(whole *fsm.Remains) decide.Recovered {
-	l, d := p.learned, p.learned.newest.Decisions
-	r := decide.Recovered{Newest: p.chain.last(), Found: d != nil && !l.unread, Confirm: p.config.ConfirmDecisions}
-	if d != nil {
-		r.Halts, r.Rollbacks = d.Cursor.Halts(), d.Cursor.Rollbacks()
+	r := decide.Recovered{Newest: p.chain.last(), Confirm: p.config.ConfirmDecisions}
+	if d := p.learned.newest.Decisions; d != nil {
+		r.Decided = decidedBy(d, whole)
+	}
+	if d := p.learned.alleged; d != nil {
+		r.Alleged = new(decidedBy(d, whole))
 	}
 	later := p.unanchored
 	if whole != nil {
-		later, r.Newest, r.Own, r.Missed = whole.Batches, 0, d == whole.Decisions, l.rollbacksAfter(whole.Decisions)
-		r.Found = r.Found || p.backup == nil && !l.unreadRecord // a survivor needs no archive
+		later, r.Newest = whole.Batches, 0
 	}
 	if n := len(later); n > 0 {
-		r.Newest, r.Outdated = later[n-1].Number, whole == nil && later[n-1].LastSequence > l.covered
+		r.Newest = later[n-1].Number
 	}
 	if r.Committed = r.Newest; p.config.Contract == nil {
 		return r
@@ -100,12 +127,22 @@ func (p *Plan) recovered(whole *fsm.Remains) decide.Recovered {
 	return r
 }
 
-// rollbacksAfter returns the rollbacks that came after earlier decisions.
-func (l *learned) rollbacksAfter(earlier *fsm.Decisions) []cursor.RollbackRecord {
-	if l.newest.Decisions == nil {
+// decidedBy returns what decisions say against the batches of a state. whole is nil for a replay.
+func decidedBy(d *fsm.Decisions, whole *fsm.Remains) decide.Decided {
+	revert, _ := d.Cursor.GuardianRevert()
+	out := decide.Decided{Halts: d.Cursor.Halts(), Rollbacks: d.Cursor.Rollbacks(), Revert: revert.Batch}
+	if whole != nil {
+		out.Own, out.Missed = d == whole.Decisions, rollbacksBetween(whole.Decisions, d)
+	}
+	return out
+}
+
+// rollbacksBetween returns the rollbacks that later decisions have, and earlier ones lack. later may be nil.
+func rollbacksBetween(earlier, later *fsm.Decisions) []cursor.RollbackRecord {
+	if later == nil {
 		return nil
 	}
-	all := l.newest.Decisions.Cursor.Rollbacks()
+	all := later.Cursor.Rollbacks()
 	return all[min(len(all), len(earlier.Cursor.Rollbacks())):]
 }
 

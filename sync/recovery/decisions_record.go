@@ -11,6 +11,8 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"path"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -25,6 +27,15 @@ func decisionsDirectory(lineage [16]byte) string { return fmt.Sprintf("decisions
 
 func decisionsName(lineage [16]byte, term uint64) string {
 	return fmt.Sprintf("%s%016x", decisionsDirectory(lineage), term)
+}
+
+// termOf returns the term in the name of a record or a mark; 0 if the name has none.
+func termOf(name string) uint64 {
+	term, err := strconv.ParseUint(path.Base(name), 16, 64)
+	if err != nil {
+		return 0
+	}
+	return term
 }
 
 func decisionsStatement(encoded []byte) []byte {
@@ -69,7 +80,8 @@ func decisionsNames(ctx context.Context, archive *da.Archive, lineage [16]byte) 
 	return names, err
 }
 
-// readDecisions reads a record. If the plan has read L1, the contract's submitter must have signed it.
+// readDecisions reads a record. If the plan has read L1, the contract's submitter must have signed it. An intact
+// record of another signer is returned together with the error.
 func (p *Plan) readDecisions(ctx context.Context, name string, l *learned) (*fsm.Decisions, error) {
 	raw, err := reread(ctx, p, l, func() ([]byte, error) { return p.config.Set.Archive().Get(ctx, name, maxDecisions) })
 	if err != nil {
@@ -87,8 +99,9 @@ func (p *Plan) readDecisions(ctx context.Context, name string, l *learned) (*fsm
 	if !bytes.Equal(statement, decisionsStatement(encoded)) {
 		return nil, fmt.Errorf("%w: its content does not have the stated hash", ErrDamaged)
 	}
+	d, err := fsm.DecodeDecisions(encoded)
 	if p.config.Contract != nil && who != p.history.State.Submitter {
-		return nil, fmt.Errorf("%x signed it, which is not the contract's submitter", who)
+		return d, fmt.Errorf("%x signed it, which is not the contract's submitter", who)
 	}
-	return fsm.DecodeDecisions(encoded)
+	return d, err
 }

@@ -4,6 +4,7 @@ package recovery
 // the checkpoints. Idempotency keys come from the newest one that is a whole state.
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -19,18 +20,26 @@ import (
 // origin is a source of decisions. A leader's record has no other remains.
 type origin struct {
 	name string
+	kind decide.SourceKind
+	term uint64
 	fsm.Remains
+}
+
+func (o origin) source() decide.Source {
+	d := o.Decisions
+	return decide.Source{
+		Kind: o.kind, Lineage: d.Genesis.Lineage, ClockMs: d.ClockMs, Term: o.term, Index: d.Index, Sequence: d.Sequence,
+		Rollbacks: d.Cursor.Rollbacks(), OlderCopy: d.Cursor.HaltedFor(cursor.HaltOlderCopy) != 0,
+	}
 }
 
 // learned is what the sources say.
 type learned struct {
-	newest origin // zero if no source has decisions
-	keys   origin // zero if none is a whole state
-	// covered is the newest accepted sequence at which the newest decisions are known to have been in effect.
-	covered      uint64
-	unread       bool // a source that may be newer could not be used
-	unreadRecord bool // that source is a record which the archive lists
-	down         bool // the archive stayed unreachable, so reads are no longer repeated
+	newest   origin         // zero if no source has decisions
+	keys     origin         // zero if none is a whole state
+	alleged  *fsm.Decisions // of the last record, if another account than the submitter has signed it
+	coverage decide.Coverage
+	down     bool // the archive stayed unreachable, so reads are no longer repeated
 }
 
 // mayPass reports whether an error may be the store's, and not one of what it holds.
@@ -59,11 +68,7 @@ func reread[T any](ctx context.Context, p *Plan, l *learned, read func() (T, err
 func newestOrigin(origins []origin, lineages [][16]byte) origin {
 	sources := make([]decide.Source, len(origins))
 	for i, o := range origins {
-		d := o.Decisions
-		sources[i] = decide.Source{
-			Lineage: d.Genesis.Lineage, ClockMs: d.ClockMs, Index: d.Index,
-			OlderCopy: d.Cursor.HaltedFor(cursor.HaltOlderCopy) != 0,
-		}
+		sources[i] = o.source()
 	}
 	if i := decide.Newest(sources, lineages); i >= 0 {
 		return origins[i]
@@ -85,23 +90,25 @@ func (p *Plan) learn(ctx context.Context, loaded origin) error {
 		states = append(states, loaded)
 	}
 	if dir := p.config.Evidence; dir != "" {
-		if machine, _, failed := loadNode(ctx, dir, p.config.Machine); failed == nil { // estimateLoss reports a failure
-			states = append(states, origin{"the evidence", machine.Remains()})
+		machine, held, failed := loadNode(ctx, dir, p.config.Machine)
+		if failed == nil { // estimateLoss reports a failure
+			states = append(states, origin{"the evidence", decide.Directory, held.entryTerm, machine.Remains()})
 			machine.Close()
 		}
 	}
 	l := &learned{}
-	states, lostCheckpoint := p.withNewestCheckpoint(ctx, states, lineages, l)
+	states = p.withNewestCheckpoint(ctx, states, lineages, l)
 	l.keys = newestOrigin(states, lineages)
 	for _, lineage := range lineages {
-		records, lastUnread, failed := p.readRecords(ctx, lineage, l)
+		records, failed := p.readRecords(ctx, lineage, l)
 		if failed != nil {
 			return failed
 		}
-		l.unread = l.unread || lastUnread
-		if l.newest = newestOrigin(slices.Concat(states, records), [][16]byte{lineage}); l.newest.Decisions != nil {
-			l.covered = max(l.covered, l.newest.Decisions.Sequence)
-			l.unread = l.unread || lostCheckpoint && len(records) == 0
+		origins := slices.DeleteFunc(slices.Concat(states, records), func(o origin) bool {
+			return o.Decisions.Genesis.Lineage != lineage
+		})
+		if p.cover(ctx, lineage, origins, l); len(origins) > 0 {
+			l.newest = newestOrigin(origins, lineages)
 			break
 		}
 	}
@@ -109,6 +116,29 @@ func (p *Plan) learn(ctx context.Context, loaded origin) error {
 		p.learned = l
 	}
 	return context.Cause(ctx)
+}
+
+// cover adds a lineage's sources and marks to the coverage. A lineage without a source counts as a successor.
+func (p *Plan) cover(ctx context.Context, lineage [16]byte, origins []origin, l *learned) {
+	marks, err := reread(ctx, p, l, func() (Marks, error) { return p.readMarks(ctx, lineage) })
+	c, m := &l.coverage, marks.Latest
+	if err != nil {
+		c.Unread = true
+		p.Report.refuse("the marks that confirm the decisions", err)
+	}
+	if len(origins) == 0 {
+		committed := lineage == p.history.State.Lineage && p.history.State.Epoch > 0
+		c.Successors = append(c.Successors, lineage)
+		c.SuccessorRan = c.SuccessorRan || committed || m.Sequence > 0 || len(marks.Refused) > 0
+		return
+	}
+	for _, o := range origins {
+		c.Sources = append(c.Sources, o.source())
+	}
+	c.Mark, c.MarkTerm = decide.Point{Sequence: m.Sequence, TimeMs: m.TimeMs}, m.Term
+	for name := range marks.Refused {
+		c.InvalidTerm = max(c.InvalidTerm, termOf(name))
+	}
 }
 
 // lineagesOf returns the lineages whose decisions count, the last one first. One that took the contract over may never
@@ -138,12 +168,13 @@ func (p *Plan) lineagesOf(ctx context.Context, loaded origin) (lineages [][16]by
 }
 
 // withNewestCheckpoint adds the newest intact checkpoint to the states, unless one of them is as new. It need not be
-// one that the book can start from. unread says that a newer one could not be read.
+// one that the book can start from.
 func (p *Plan) withNewestCheckpoint(
 	ctx context.Context, states []origin, lineages [][16]byte, known *learned,
-) (_ []origin, unread bool) {
+) []origin {
 	checkpoints := NewCheckpoints(p.config.Set.Archive())
-	list, err := reread(ctx, p, known, func() ([]Listed, error) {
+	// A checkpoint that is missed hides nothing: without a record the decisions are unknown anyway.
+	list, _ := reread(ctx, p, known, func() ([]Listed, error) {
 		all, failed := checkpoints.List(ctx)
 		for _, l := range all {
 			if mayPass(l.Err) {
@@ -152,7 +183,6 @@ func (p *Plan) withNewestCheckpoint(
 		}
 		return all, failed
 	})
-	unread = err != nil
 	sources := make([]decide.Source, len(list))
 	for i, l := range list {
 		if m := l.Manifest; m != nil && (!m.isBook() || m.Index > 1) {
@@ -167,7 +197,7 @@ func (p *Plan) withNewestCheckpoint(
 			d := o.Decisions
 			return d.Genesis.Lineage == sources[i].Lineage && d.Index >= sources[i].Index
 		}) {
-			return states, unread
+			return states
 		}
 		name := "checkpoint " + list[i].Name
 		machine, err := reread(ctx, p, known, func() (*fsm.Machine, error) {
@@ -176,12 +206,12 @@ func (p *Plan) withNewestCheckpoint(
 		if err == nil {
 			remains := machine.Remains()
 			machine.Close()
-			return append(states, origin{name, remains}), unread
+			return append(states, origin{name, decide.Copy, list[i].Manifest.Term, remains})
 		}
 		if !slices.ContainsFunc(p.Report.Refused, func(r Refusal) bool { return r.What == name }) {
 			p.Report.refuse(name, err)
 		}
-		sources[i], unread = decide.Source{}, true
+		sources[i] = decide.Source{}
 	}
 }
 
@@ -199,33 +229,28 @@ func (c *Checkpoints) machine(ctx context.Context, m *Manifest, config fsm.Confi
 	return machine, nil
 }
 
-// readRecords returns the usable records of a lineage, and notes in l how far they can be relied on. It fails only if
-// the cluster ran a later release.
-func (p *Plan) readRecords(
-	ctx context.Context, lineage [16]byte, l *learned,
-) (records []origin, lastUnread bool, _ error) {
+// readRecords returns the usable records of a lineage, and notes in l if the last one is not among them. It fails only
+// if the cluster ran a later release.
+func (p *Plan) readRecords(ctx context.Context, lineage [16]byte, l *learned) (records []origin, _ error) {
 	names, err := reread(ctx, p, l, func() ([]string, error) {
 		return decisionsNames(ctx, p.config.Set.Archive(), lineage)
 	})
 	if err != nil {
 		p.Report.refuse("the records of decisions", err)
-		return nil, true, nil
+		l.coverage.Unread, names = true, nil
 	}
-	marks, _ := p.readMarks(ctx, lineage) // estimateLoss reports a failure
-	for _, name := range names {
-		d, err := p.readDecisions(ctx, name, l)
-		if errors.Is(err, fsm.ErrMinVersion) {
-			return nil, true, err
-		}
-		if lastUnread = err != nil; lastUnread {
-			p.Report.refuse(name, err)
-			continue
-		}
-		records = append(records, origin{"the leader's record " + name, fsm.Remains{Decisions: d}})
-		if name == decisionsName(lineage, marks.Latest.Term) { // that leader would have recorded a change
-			l.covered = marks.Latest.Sequence
+	for i, name := range names {
+		switch d, err := p.readDecisions(ctx, name, l); {
+		case errors.Is(err, fsm.ErrMinVersion):
+			return nil, err
+		case err == nil:
+			records = append(records,
+				origin{"the leader's record " + name, decide.Record, termOf(name), fsm.Remains{Decisions: d}})
+		default:
+			if p.Report.refuse(name, err); i == len(names)-1 {
+				l.coverage.Unread, l.alleged = true, cmp.Or(l.alleged, d)
+			}
 		}
 	}
-	l.unreadRecord = l.unreadRecord || lastUnread
-	return records, lastUnread, nil
+	return records, nil
 }

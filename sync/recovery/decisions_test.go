@@ -158,8 +158,15 @@ func TestNoRecoveryAnchorsWhatWasHeldBack(t *testing.T) {
 		keepFromL1 func(w *world)
 		held       []string
 	}{
-		"nothing":    {func(*world) {}, nil},
-		"a revert":   {func(w *world) { w.anchor(2); w.revert(1) }, []string{"restore", "quorum"}},
+		"nothing":  {func(*world) {}, nil},
+		"a revert": {func(w *world) { w.anchor(2); w.revert(1) }, []string{"restore", "quorum"}},
+		"an undone revert": {func(w *world) {
+			w.anchor(2)
+			w.decide(cursor.Verdict{
+				Pair: cursor.LocalL1, Batch: 2, Finding: cursor.Reverted, Cause: cursor.CauseWithdrawn,
+				Detail: "batch 2 had landed, L1 now holds 1",
+			})
+		}, []string{"l1", "restore"}},
 		"a halt":     {func(w *world) { w.halt(cursor.ScopeAnchoring) }, []string{"restore", "quorum"}},
 		"a rollback": {func(w *world) { w.rollBack(1) }, []string{"quorum"}},
 		"a dispute": {func(w *world) {
@@ -178,6 +185,9 @@ func TestNoRecoveryAnchorsWhatWasHeldBack(t *testing.T) {
 			c.keepFromL1(w)
 			w.record(submitter)
 			for _, way := range []string{"l1", "restore", "quorum"} {
+				if way == "quorum" && name == "an undone revert" {
+					continue // the survivor is behind L1
+				}
 				got, report := w.recoverBy(way, old)
 				want, cur := slices.Contains(c.held, way), got.m.Cursor()
 				if cur.HaltedFor(cursor.HaltHeldBack)&cursor.ScopeAnchoring != 0 != want ||
@@ -186,6 +196,83 @@ func TestNoRecoveryAnchorsWhatWasHeldBack(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// Invariant 17. L1 has committed a theft in batch 2, and no source has the halt that the operator answered with.
+func TestAMissingHaltIsNeverTakenForNone(t *testing.T) {
+	t.Parallel()
+	markAs := func(w *world, account int, lineage [16]byte) {
+		by := recovery.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
+		w.check(recovery.WriteMark(w.t.Context(), w.set.Archive(), w.signer(account), by, recovery.Mark{
+			Lineage: lineage, Term: 2, Index: w.index, Sequence: w.m.Status().Heads.Applied, TimeMs: w.now(),
+		}))
+	}
+	remove := func(w *world, directory string) { w.check(os.RemoveAll(filepath.Join(w.archive, directory))) }
+	all := []string{"l1", "restore", "quorum"}
+	for name, c := range map[string]struct {
+		hide    func(w *world)
+		unknown []string
+	}{
+		"there was none":          {func(*world) {}, nil},
+		"records and marks lost":  {func(w *world) { remove(w, "decisions"); remove(w, "marks") }, all},
+		"the records are lost":    {func(w *world) { remove(w, "decisions") }, all},
+		"L1 is ahead of a record": {func(w *world) { remove(w, "marks") }, all[:2]},
+		"a leader without record": {func(w *world) { markAs(w, submitter, w.m.Position().Lineage) }, all},
+		"one with a former key":   {func(w *world) { markAs(w, prover, w.m.Position().Lineage) }, all},
+		"a later cluster": {func(w *world) {
+			last, _ := w.m.Cursor().Batch(2)
+			_, err := w.contract.Send(w.t.Context(), w.signer(guardian),
+				w.contract.TakeOverOrder([16]byte{99}, 2, last.HeaderHash))
+			w.check(err)
+			markAs(w, submitter, [16]byte{99})
+		}, all},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newDecidingWorld(t, fsm.Version)
+			w.verify(1, 1)
+			w.record(submitter)
+			before := w.copies()
+			w.batch(5)
+			w.anchor(2)
+			w.mark()
+			after := w.copies()
+			c.hide(w)
+			for i, way := range slices.Concat(all, []string{"restore"}) {
+				got, report := w.recoverBy(way, []copies{{}, before, after, after}[i])
+				want, cur := slices.Contains(c.unknown, way), got.m.Cursor()
+				held := slices.ContainsFunc(cur.Halts(), func(h cursor.HaltRecord) bool {
+					return h.Kind == cursor.HaltHeldBack && strings.Contains(h.Exit, "contract revert --from 2")
+				})
+				if cur.HaltedFor(cursor.HaltUnknownDecisions) != 0 != want || held != want ||
+					report.Decisions.Unknown != want || report.Decisions.HeldBack == 2 != want {
+					t.Errorf("%s: halts %+v, report %+v", way, cur.Halts(), report.Decisions)
+				}
+			}
+		})
+	}
+}
+
+// The archive keeps a batch that was rolled back, and only the record of a replaced key says so.
+func TestAFormerKeysRollbackHoldsItsBatchBack(t *testing.T) {
+	t.Parallel()
+	w := newDecidingWorld(t, fsm.Version)
+	old := w.copies()
+	w.batch(5)
+	w.rollBack(1)
+	w.record(prover)
+	for confirm, want := range map[bool]uint64{false: 2, true: 1} {
+		c := w.config(filepath.Join(t.TempDir(), "data"))
+		c.ConfirmDecisions = confirm
+		plan, err := recovery.PlanRestore(t.Context(), c, old.backup)
+		w.check(err)
+		w.check(plan.Check(t.Context()))
+		if d := plan.DryRun().Decisions; d.HeldBack != want || !d.Unknown ||
+			!slices.Contains(d.Warnings, "batch 2 is part of the state, although a rollback removed it") {
+			t.Errorf("confirm_decisions %t: %+v", confirm, d)
+		}
+		plan.Close()
 	}
 }
 
@@ -234,8 +321,10 @@ func TestKeysAndOutflowFollowTheRecoveredHistory(t *testing.T) {
 	w.decide(cursor.WithdrawalLimited{Asset: 1, Daily: 1000})
 	w.withdraw("open")
 	w.checkpoint()
+	w.record(submitter)
 	w.withdraw("later")
 	w.batch(0)
+	w.mark()
 	w.anchor(2)
 	got, _ := w.recoverBy("l1", copies{})
 	if o := got.m.Cursor().Outflows(got.ms); len(o) != 1 || o[0].Withdrawn != 20 {
@@ -251,6 +340,7 @@ func TestKeysAndOutflowFollowTheRecoveredHistory(t *testing.T) {
 	got, _ = w.recoverBy("l1", old)
 	expect(got, "later", session.Duplicate)
 	expect(got, "lost", session.Executed)
+	w.mark()
 	got, _ = w.recoverBy("restore", old)
 	expect(got, "lost", session.Duplicate)
 }
@@ -259,6 +349,7 @@ func TestASurvivorDoesNotMakeUpForAnUnusableRecord(t *testing.T) {
 	t.Parallel()
 	w := newDecidingWorld(t, fsm.Version)
 	old := w.copies()
+	w.record(submitter)
 	for _, want := range []bool{false, true} {
 		if _, report := w.recoverBy("quorum", old); report.Decisions.Unknown != want {
 			t.Errorf("with such a record: %t, report %+v", want, report.Decisions)
@@ -303,7 +394,7 @@ func TestAFailedReadOfDecisionsIsRepeated(t *testing.T) {
 		w.check(err)
 		report, err := plan.Run(t.Context())
 		w.check(err)
-		if d := report.Decisions; d.Unknown == c.heals || !strings.Contains(d.Source, c.source) {
+		if d := report.Decisions; d.Unknown == (c.source == "record") || !strings.Contains(d.Source, c.source) {
 			t.Fatalf("%+v: %+v", c, d)
 		}
 		if c.heals {

@@ -24,6 +24,8 @@ type Held struct {
 	Batch    uint64 // newest sealed batch, once the whole log is applied
 	Sequence uint64 // newest accepted transition
 	ClockMs  int64  // of the log
+
+	entryTerm uint64 // of the newest record; Term is higher after an election that brought it no entry
 }
 
 // ReadEvidence returns the last state of the node with this data directory. It applies the whole log, including entries that may
@@ -47,10 +49,11 @@ func loadNode(ctx context.Context, dir string, config fsm.Config) (_ *fsm.Machin
 	if err != nil {
 		return nil, Held{}, err
 	}
-	machine, at, err := restoreNewest(o, config, first)
+	machine, snapshot, err := restoreNewest(o, config, first)
 	if err != nil {
 		return nil, Held{}, err
 	}
+	at, term := snapshot.Index, snapshot.Term
 	for index := at + 1; index <= last; index++ {
 		if ctx.Err() != nil {
 			machine.Close()
@@ -61,7 +64,7 @@ func loadNode(ctx context.Context, dir string, config fsm.Config) (_ *fsm.Machin
 			machine.Close()
 			return nil, Held{}, err
 		}
-		if record.Type != raft.LogCommand {
+		if term = record.Term; record.Type != raft.LogCommand {
 			continue
 		}
 		if machine.Apply(record); machine.Fatal() != nil {
@@ -72,15 +75,15 @@ func loadNode(ctx context.Context, dir string, config fsm.Config) (_ *fsm.Machin
 	vote, s := o.Vote(), machine.Status()
 	return machine, Held{
 		Node: o.NodeID, Lineage: s.Lineage, Index: max(at, last), Term: vote.Term, Known: vote.Committed,
-		Batch: s.Batch, Sequence: s.Heads.Applied, ClockMs: s.ClockMs,
+		Batch: s.Batch, Sequence: s.Heads.Applied, ClockMs: s.ClockMs, entryTerm: term,
 	}, nil
 }
 
-// restoreNewest restores the newest intact snapshot that the log continues, and returns its index.
-func restoreNewest(o *storage.Offline, config fsm.Config, first uint64) (*fsm.Machine, uint64, error) {
+// restoreNewest restores the newest intact snapshot that the log continues, and returns its position.
+func restoreNewest(o *storage.Offline, config fsm.Config, first uint64) (*fsm.Machine, *raft.SnapshotMeta, error) {
 	list, err := o.Snapshots()
 	if err != nil {
-		return nil, 0, err
+		return nil, nil, err
 	}
 	var failed error
 	for i, meta := range list {
@@ -92,15 +95,15 @@ func restoreNewest(o *storage.Offline, config fsm.Config, first uint64) (*fsm.Ma
 			failed = errors.Join(failed, fmt.Errorf("%w: snapshot %s: %w", ErrDamaged, meta.ID, err))
 			continue
 		}
-		return machine, meta.Index, nil
+		return machine, meta, nil
 	}
 	if failed != nil {
-		return nil, 0, failed
+		return nil, nil, failed
 	}
 	if first > 1 {
-		return nil, 0, fmt.Errorf("%w: the log begins at %d and there is no snapshot", ErrDamaged, first)
+		return nil, nil, fmt.Errorf("%w: the log begins at %d and there is no snapshot", ErrDamaged, first)
 	}
-	return fsm.New(config), 0, nil
+	return fsm.New(config), &raft.SnapshotMeta{}, nil
 }
 
 func restoreOne(o *storage.Offline, id string, machine *fsm.Machine) error {

@@ -82,13 +82,14 @@ type outcome struct {
 	origin
 	in       fsm.Inheritance
 	begins   decide.Beginning
+	doubt    decide.Doubt
 	whole    bool // a whole state continues
 	sessions bool // with its sessions
 }
 
 func (o outcome) report() *DecisionsReport {
 	r := &DecisionsReport{
-		Source: o.name, Unknown: o.begins.Unknown, HeldBack: o.begins.HeldBack, Halted: len(o.begins.Halts) > 0,
+		Source: o.name, Unknown: o.doubt != "", HeldBack: o.begins.HeldBack, Halted: len(o.begins.Halts) > 0,
 	}
 	if d := o.Decisions; d != nil {
 		r.AsOfMs = d.ClockMs
@@ -112,12 +113,15 @@ func (o outcome) report() *DecisionsReport {
 			"configuration's settings, and this release's minimum version; "+
 			"`holdfast config apply FILE` sets saved values")
 	} else if r.Unknown {
-		r.Warnings = append(r.Warnings, "later halts, rollbacks and settings may be missing: "+
-			"check `holdfast config list`, and the batches that L1 lacks")
+		r.Warnings = append(r.Warnings, "later halts, rollbacks and settings may be missing, because "+string(o.doubt)+
+			": check `holdfast config list`, and the batches that L1 has not verified")
 	}
-	if r.HeldBack > 0 {
-		r.Warnings = append(r.Warnings,
-			fmt.Sprintf("batch %d is part of the state, although %s", r.HeldBack, o.begins.Hold))
+	if n := o.begins.Doubtful; n > 0 {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("batch %d is part of the state, although %s", n, o.begins.Hold))
+	}
+	if r.HeldBack != o.begins.Doubtful {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("batch %d and all later ones are held back: L1 has not verified "+
+			"them, and a missing decision may be about any of them", r.HeldBack))
 	}
 	if r.Halted {
 		r.Warnings = append(r.Warnings, "the cluster begins halted; `holdfast status` then prints the remedies")

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
 
 // The survivor's directory is read and never changed. Its state goes into a new directory under a new lineage, and the old
@@ -34,10 +35,10 @@ func PlanQuorum(ctx context.Context, c Config, survivor string) (*QuorumPlan, er
 	q := &QuorumPlan{Held: held, machine: machine, plan: newPlan(c, "quorum", "what "+held.Node+" holds")}
 	remains := machine.Remains()
 	if err = q.describe(ctx); err == nil {
-		err = q.plan.learn(ctx, origin{q.plan.Report.From, remains})
+		err = q.plan.learn(ctx, origin{q.plan.Report.From, decide.Directory, held.entryTerm, remains})
 	}
 	if err == nil {
-		err = q.plan.inherit(ctx, &remains)
+		err = q.plan.inheritWhole(ctx, &remains)
 	}
 	if err != nil {
 		machine.Close()

@@ -47,7 +47,7 @@ func PlanRestore(ctx context.Context, c Config, b *Backup) (_ *RestorePlan, err 
 		return nil, err
 	}
 	remains := r.machine.Remains()
-	if err = r.plan.learn(ctx, origin{"the backup", remains}); err != nil {
+	if err = r.plan.learn(ctx, origin{"the backup", decide.Copy, b.Manifest.Term, remains}); err != nil {
 		return nil, fmt.Errorf("recovery: read the decisions: %w", err)
 	}
 	facts, err := r.gather(ctx, remains.Decisions)
@@ -128,7 +128,7 @@ func (r *RestorePlan) gather(ctx context.Context, own *fsm.Decisions) (decide.Re
 	f := decide.RestoreFacts{
 		Backup:        decide.Point{Sequence: r.held.Heads.Applied, Batch: r.held.Batch, TimeMs: r.held.ClockMs},
 		BackupLineage: r.held.Lineage, BackupHash: r.backup.Manifest.HeaderHash, Lineage: p.lineage,
-		Rollbacks: p.learned.rollbacksAfter(own), HadContract: r.used,
+		Rollbacks: rollbacksBetween(own, p.learned.newest.Decisions), HadContract: r.used,
 		OtherBook: r.held.Batch == 0 && r.held.Root != p.chain.genesis,
 	}
 	for _, hash := range slices.SortedFunc(maps.Keys(later), compareHashes) {
@@ -209,7 +209,7 @@ func (r *RestorePlan) planWhole(ctx context.Context, remains *fsm.Remains) error
 	p.Report.Batch, p.Report.HeaderHash, p.Report.Root = m.Batch, hexOf(m.HeaderHash[:]), hexOf(m.Root[:])
 	p.Report.From, p.Report.FromBatch, r.sequence = "the backup", m.Batch, r.held.Heads.Applied
 	p.estimateLoss(ctx)
-	return p.inherit(ctx, remains)
+	return p.inheritWhole(ctx, remains)
 }
 
 // planReplay plans to rebuild the state from the nearest start.

@@ -2,38 +2,12 @@ package decide
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
-
-// Source says when a source of decisions was written.
-type Source struct {
-	Lineage   [16]byte
-	ClockMs   int64
-	Index     uint64
-	OlderCopy bool // it was halted as an older copy, so its clock is later than its decisions
-}
-
-// Newest returns the index of the source whose decisions count, or -1. lineages are those that have had the contract,
-// the last one first. Any other is a trial or a failed recovery. Within a lineage the clock counts before the index,
-// because a cluster that was resumed on older copies uses indices again.
-func Newest(sources []Source, lineages [][16]byte) int {
-	for _, lineage := range lineages {
-		for _, olderCopy := range []bool{false, true} {
-			of := slices.DeleteFunc(slices.Clone(sources), func(s Source) bool {
-				return s.Lineage != lineage || s.OlderCopy != olderCopy
-			})
-			if len(of) > 0 {
-				return slices.Index(sources, slices.MaxFunc(of, func(a, b Source) int {
-					return cmp.Or(cmp.Compare(a.ClockMs, b.ClockMs), cmp.Compare(a.Index, b.Index))
-				}))
-			}
-		}
-	}
-	return -1
-}
 
 // Shared returns the last accepted sequence that two histories have in common, by their batches of one number; 0 if
 // these show none. source may be a batch that was still open. A rollback removes such a batch whole, so its
@@ -61,14 +35,22 @@ type Recovered struct {
 	Unverified []Batch // its batches that L1 has not verified, in order
 	Reverted   []Batch // commits above Committed, which the guardian has reverted
 
+	Decided // by the newest source
+	// Alleged is what a later record says that is not signed by today's submitter, as after the change of a stolen key;
+	// nil if there is none. Anybody may have written it, so it can hold batches back, and do nothing else.
+	Alleged *Decided
+
+	Unknown bool // decisions may be missing; see [Coverage.Doubt]
+	Confirm bool // the configuration asks for a halt in that case
+}
+
+// Decided is what one source says against batches.
+type Decided struct {
 	Halts     []cursor.HaltRecord
 	Rollbacks []cursor.RollbackRecord
 	Missed    []cursor.RollbackRecord // those of Rollbacks that a whole state has not applied
-
-	Own      bool // the decisions are those of the state itself, which continues whole
-	Found    bool // a source has decisions, and no newer one failed to be read
-	Outdated bool // the state has transitions that are newer than the decisions are known to be
-	Confirm  bool // the configuration asks for a halt if the decisions are unknown
+	Revert    uint64                  // the first batch of a guardian's revert that awaits an operator; 0 for none
+	Own       bool                    // the source is the state itself, which continues whole
 }
 
 // Hold is the reason for which a recovered batch waits for an operator.
@@ -87,8 +69,8 @@ type Beginning struct {
 	Ended    []cursor.HaltKind // the inherited halts that no longer apply
 	Halts    []cursor.Halting  // the recovery's own
 	HeldBack uint64            // the first batch that waits for an operator; 0 for none
-	Hold     Hold
-	Unknown  bool // decisions may be missing
+	Doubtful uint64            // the first batch that a known decision speaks against; 0 for none
+	Hold     Hold              // that decision
 }
 
 // haltFate says what a recovery does with a kind of halt. A kind without a row stays, and holds batches back.
@@ -117,20 +99,36 @@ var haltFates = map[cursor.HaltKind]haltFate{
 func Begin(r Recovered) (b Beginning) {
 	for _, h := range r.Halts {
 		fate := haltFates[h.Kind]
-		if ends := fate.ends || fate.ofBatch && h.Batch > r.Newest; ends && !r.Own && !h.NamesOthers() {
+		// A kind ends in both scopes at once, and their halts can name different batches.
+		kept := slices.ContainsFunc(r.Halts, func(o cursor.HaltRecord) bool {
+			return o.Kind == h.Kind && o.Batch <= r.Newest
+		})
+		if ends := fate.ends || fate.ofBatch && !kept; ends && !r.Own && !h.NamesOthers() {
 			b.Ended = append(b.Ended, h.Kind)
 		}
 	}
 	for _, x := range r.Unverified {
-		if b.Hold = r.hold(x); b.Hold != "" {
-			b.HeldBack, b.Halts = x.Number, []cursor.Halting{cursor.HeldBack(x.Number)}
+		if b.Hold = r.hold(x, r.Decided); b.Hold == "" && r.Alleged != nil {
+			// Its halts are not inherited, so nothing else keeps a committed batch from being verified.
+			b.Hold = cmp.Or(r.hold(x, *r.Alleged), r.Alleged.halted())
+		}
+		if b.Hold != "" {
+			b.Doubtful, b.HeldBack, b.Halts = x.Number, x.Number, []cursor.Halting{cursor.HeldBack(x.Number)}
 			break
 		}
 	}
-	b.Unknown = !r.Found || r.Outdated && r.Newest > r.Committed
-	if b.Unknown && r.Confirm {
-		b.Halts = append(b.Halts, cursor.UnknownDecisions())
+	if !r.Unknown || !r.Confirm {
+		return b
 	}
+	if len(r.Unverified) > 0 { // a missing halt or rollback may be about any of them
+		all := cursor.HeldBack(r.Unverified[0].Number)
+		all.Reason += ", or may have been: the lost cluster's last decisions are unknown"
+		if b.Doubtful != 0 {
+			all.Reason += fmt.Sprintf(" (batch %d: %s)", b.Doubtful, b.Hold)
+		}
+		b.HeldBack, b.Halts = all.Batch, []cursor.Halting{all}
+	}
+	b.Halts = append(b.Halts, cursor.UnknownDecisions())
 	return b
 }
 
@@ -141,28 +139,35 @@ func (x Batch) rejectedBy(h cursor.HaltRecord) bool {
 	}, h.Obstacle)
 }
 
-func (r Recovered) hold(x Batch) Hold {
-	if x.Hash != ([32]byte{}) && removed(r.Rollbacks, x.Hash) {
+func (r Recovered) hold(x Batch, d Decided) Hold {
+	if x.Hash != ([32]byte{}) && removed(d.Rollbacks, x.Hash) {
 		return HoldRolledBack
 	}
 	if x.Number <= r.Committed {
-		if !r.Own && slices.ContainsFunc(r.Halts, x.rejectedBy) {
+		if d.Revert != 0 && d.Revert <= x.Number { // the revert has been undone
+			return HoldReverted
+		}
+		if !d.Own && slices.ContainsFunc(d.Halts, x.rejectedBy) {
 			return HoldForeign
 		}
 		return ""
 	}
-	if slices.ContainsFunc(r.Missed, func(m cursor.RollbackRecord) bool { return m.To < x.Number }) {
+	if slices.ContainsFunc(d.Missed, func(m cursor.RollbackRecord) bool { return m.To < x.Number }) {
 		return HoldRolledBack
 	}
 	for _, gone := range r.Reverted {
 		// Roots are compared, because an earlier recovery gives a batch another header. A batch without a root may be
 		// the beginning of the reverted one. After a rollback of that one, the batch of its number is a replacement.
 		same := gone.Number == x.Number && (x.Root == gone.Root || x.Root == [32]byte{})
-		if same && !removed(r.Rollbacks, gone.Hash) {
+		if same && !removed(d.Rollbacks, gone.Hash) {
 			return HoldReverted
 		}
 	}
-	for _, h := range r.Halts {
+	return d.halted()
+}
+
+func (d Decided) halted() Hold {
+	for _, h := range d.Halts {
 		if h.Scope == cursor.ScopeAnchoring && !haltFates[h.Kind].harmless {
 			return HoldHalted
 		}

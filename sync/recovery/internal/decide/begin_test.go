@@ -8,27 +8,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-func TestNewest(t *testing.T) {
-	first := Source{Lineage: ours, ClockMs: 5, Index: 5}
-	for name, c := range map[string]struct {
-		sources []Source
-		want    int
-	}{
-		"a trial alone":       {[]Source{{Lineage: [16]byte{3}}}, -1},
-		"a later trial":       {[]Source{first, {Lineage: [16]byte{3}, ClockMs: 9}}, 0},
-		"a later lineage":     {[]Source{first, {Lineage: theirs}}, 1},
-		"a later clock":       {[]Source{first, {Lineage: ours, ClockMs: 6}}, 1},
-		"a later index":       {[]Source{first, {Lineage: ours, ClockMs: 5, Index: 6}}, 1},
-		"a tie":               {[]Source{first, first}, 0},
-		"an older copy":       {[]Source{first, {Lineage: ours, ClockMs: 9, OlderCopy: true}}, 0},
-		"an older copy alone": {[]Source{{Lineage: ours, OlderCopy: true}}, 0},
-	} {
-		if got := Newest(c.sources, [][16]byte{theirs, ours}); got != c.want {
-			t.Errorf("%s: %d", name, got)
-		}
-	}
-}
-
 func TestShared(t *testing.T) {
 	of := func(first, last uint64, ms int64, root byte) batch.Header {
 		return batch.Header{FirstSequence: first, LastSequence: last, FirstTimeMs: ms, PostRoot: [32]byte{root}}
@@ -65,14 +44,24 @@ func TestBegin(t *testing.T) {
 	missed := func(r *Recovered) { r.Missed = []cursor.RollbackRecord{{To: 2}} }
 	intake := func(r *Recovered) { r.Halts[0].Scope = cursor.ScopeIntake }
 	merged := func(r *Recovered) { r.Halts[0].Reason = "one; also another" }
-	own, none := func(r *Recovered) { r.Own = true }, func(r *Recovered) { r.Found = false }
-	outdated, confirm := func(r *Recovered) { r.Outdated = true }, func(r *Recovered) { r.Confirm = true }
+	own, none := func(r *Recovered) { r.Own = true }, func(r *Recovered) { r.Unknown = true }
+	verified, confirm := func(r *Recovered) { r.Unverified = nil }, func(r *Recovered) { r.Confirm = true }
+	undone := func(r *Recovered) { r.Committed, r.Revert = 3, 2 }
+	alleged := func(r *Recovered) { r.Alleged, r.Decided = new(r.Decided), Decided{} }
 	held := func(n uint64, why Hold, ended ...cursor.HaltKind) Beginning {
-		return Beginning{HeldBack: n, Hold: why, Halts: []cursor.Halting{cursor.HeldBack(n)}, Ended: ended}
+		return Beginning{HeldBack: n, Doubtful: n, Hold: why, Halts: []cursor.Halting{cursor.HeldBack(n)}, Ended: ended}
 	}
 	ends := func(kind cursor.HaltKind) Beginning { return Beginning{Ended: []cursor.HaltKind{kind}} }
 	suspect := held(2, HoldForeign, cursor.HaltL1Differs)
-	waits := Beginning{Unknown: true, Halts: []cursor.Halting{cursor.UnknownDecisions()}}
+	waits := Beginning{Halts: []cursor.Halting{cursor.UnknownDecisions()}}
+	holdsAll := func(doubtful uint64, why Hold) Beginning {
+		all := cursor.HeldBack(1)
+		all.Reason += ", or may have been: the lost cluster's last decisions are unknown"
+		if doubtful == 2 {
+			all.Reason += " (batch 2: a rollback removed it)"
+		}
+		return Beginning{HeldBack: 1, Doubtful: doubtful, Hold: why, Halts: append([]cursor.Halting{all}, waits.Halts...)}
+	}
 	for name, c := range map[string]struct {
 		edits edits
 		want  Beginning
@@ -100,12 +89,17 @@ func TestBegin(t *testing.T) {
 		"unvouched, own halt":   {edits{foreign(2, cursor.ObstacleUnvouched), own}, Beginning{}},
 		"superseded":            {edits{halt(cursor.HaltSuperseded, 0)}, ends(cursor.HaltSuperseded)},
 		"a survivor's own halt": {edits{halt(cursor.HaltOlderCopy, 0), own}, Beginning{}},
-		"no source":             {edits{none}, Beginning{Unknown: true}},
-		"no source, to confirm": {edits{none, anchored, confirm}, waits},
-		"outdated":              {edits{outdated, confirm}, waits},
-		"outdated, all on L1":   {edits{outdated, anchored, confirm}, Beginning{}},
+		"a revert was undone":   {edits{undone, own}, held(2, HoldReverted)},
+		"an alleged rollback":   {edits{remove(2), alleged}, held(2, HoldRolledBack)},
+		"an alleged halt":       {edits{halt(cursor.HaltOperator, 0), alleged}, held(1, HoldHalted)},
+		"alleged replacement":   {edits{revert(named(3, 9, 9)), remove(9), alleged}, held(3, HoldReverted)},
+		"unknown":               {edits{none}, Beginning{}},
+		"unknown, to confirm":   {edits{none, confirm}, holdsAll(0, "")},
+		"unknown, all on L1":    {edits{none, anchored, confirm}, holdsAll(0, "")},
+		"unknown, one removed":  {edits{none, remove(2), confirm}, holdsAll(2, HoldRolledBack)},
+		"unknown, all verified": {edits{none, verified, confirm}, waits},
 	} {
-		r := Recovered{Newest: 3, Committed: 1, Found: true}
+		r := Recovered{Newest: 3, Committed: 1}
 		r.Unverified = []Batch{named(1, 1, 1), named(2, 2, 2), {Number: 3}}
 		for _, e := range c.edits {
 			e(&r)

@@ -4,6 +4,7 @@
 //	lineage := decide.Continued(holders, own)  // the cluster that ran last
 //	restored := decide.Restore(facts)          // the history that a backup continues with
 //	source := decide.Newest(sources, lineages) // whose decisions count
+//	doubt := coverage.Doubt(last)              // whether later ones may be missing
 //	begins := decide.Begin(recovered)          // the halts that end, and those that begin
 //
 // Every condition has a row in a table test that fails without it.
