@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
@@ -173,7 +174,7 @@ func TestAnUnwrittenTermIsNoLostPromise(t *testing.T) {
 	}
 	stables[r.id].left.Store(plentyOfWrites)
 	g.open(r)
-	r.node.gate.Verify(leader.id, remembered)
+	r.node.gate.VerifyCall(&peerv1.ExchangeRequest{Status: &peerv1.NodeStatus{Node: leader.id}, Remembered: remembered})
 	g.requireNoAmnesia(t)
 }
 

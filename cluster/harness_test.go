@@ -564,5 +564,6 @@ func identityOf(id string, members []Peer) *transport.Identity {
 	return &transport.Identity{
 		Node: id, Cluster: "holdfast", Members: peers.NewBook(id, members),
 		Lineage: func() [16]byte { return [16]byte{} }, Excluded: func() bool { return false },
+		Compare: func(string, time.Time) error { return nil },
 	}
 }

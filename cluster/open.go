@@ -71,6 +71,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 		Policy: admission.Policy{
 			Founders: cfg.Peers, Join: cfg.Join, BeginWithoutSilent: cfg.BeginWithoutSilent,
 			AwaitVoters: cfg.AwaitVoters, Simulated: cfg.Seams.Transport != nil,
+			NoPeerService: cfg.Seams.Transport != nil && cfg.Seams.DialPeer == nil,
 		},
 	}
 	if n.gate, err = admission.New(admit); err != nil {
@@ -79,7 +80,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	n.lineage = admission.NewLineage(admit)
 	n.id = &transport.Identity{
 		Node: cfg.NodeID, Cluster: cfg.Cluster, TLS: cfg.TLS, Members: n.peers, DialTCP: cfg.Seams.Dial,
-		Lineage: n.lineage.Current, OnForeign: n.lineage.RefusedBy, Excluded: n.gate.Excluded,
+		Lineage: n.lineage.Current, OnForeign: n.lineage.RefusedBy, Excluded: n.gate.Excluded, Compare: n.gate.Compare,
 	}
 	raftLog := newRaftLogger(n.logger)
 	if err = n.openNetwork(ctx, raftLog); err != nil {

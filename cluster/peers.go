@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"context"
+	"errors"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -33,8 +35,8 @@ func (n *Node) dialPeer(id, addr string) (peers.Conn, error) {
 }
 
 // ConfirmTerm serves the peer service. A replica that may have lost a vote does not report its term.
-func (s *peerServer) ConfirmTerm(context.Context, *peerv1.ConfirmTermRequest) (*peerv1.ConfirmTermResponse, error) {
-	if err := s.node.gate.MayConfirm(); err != nil {
+func (s *peerServer) ConfirmTerm(_ context.Context, q *peerv1.ConfirmTermRequest) (*peerv1.ConfirmTermResponse, error) {
+	if err := errors.Join(s.node.gate.Compare(q.GetNode(), time.Time{}), s.node.gate.MayConfirm()); err != nil {
 		return nil, status.Error(codes.FailedPrecondition, err.Error())
 	}
 	return &peerv1.ConfirmTermResponse{Term: s.node.raft.CurrentTerm()}, nil

@@ -65,7 +65,7 @@ func (n *Node) exchangeStatus(ctx context.Context, id string, client *peers.Conn
 	}
 	n.learnMembers(resp.GetStatus())
 	n.receiveStatus(resp.GetStatus())
-	n.gate.Verify(id, resp.GetRemembered())
+	n.gate.VerifyAnswer(resp)
 	return resp, nil
 }
 
@@ -78,7 +78,7 @@ func (s *peerServer) Exchange(ctx context.Context, req *peerv1.ExchangeRequest) 
 	if callee := req.GetCallee(); callee != "" && callee != n.cfg.NodeID { // its record is about another replica
 		return nil, status.Errorf(codes.FailedPrecondition, "this is %s, not %s", n.cfg.NodeID, callee)
 	}
-	n.gate.Verify(said.GetNode(), req.GetRemembered())
+	n.gate.VerifyCall(req)
 	n.learnMembers(said)
 	before, _ := n.peers.Last(said.GetNode())
 	n.receiveStatus(said)

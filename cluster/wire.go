@@ -51,7 +51,7 @@ func (n *Node) wireLeader() {
 		handedOver: make(chan *pendingEntry, maxPendingEntries),
 	}
 	n.noteMemory()
-	n.reads = readindex.New(cfg.NodeID, n.raft, n.writes, n.peers, n.tasks)
+	n.reads = readindex.New(cfg.NodeID, n.raft, n.writes, n.gate, n.peers, n.tasks)
 	n.members = &membership.Manager{
 		Self: cfg.NodeID, Version: cfg.Seams.Version, Interval: cfg.ExchangeInterval,
 		CleanUpAfter: cfg.CleanUpAfter, CleanUpVoters: cfg.CleanUpVoters,

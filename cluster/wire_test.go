@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
+	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
@@ -30,6 +31,16 @@ type fakePeer struct {
 
 var errFakePeer = errors.New("a fake peer answers nothing")
 
+// recordless is the peer service of a release that keeps no records.
+type recordless struct {
+	peerv1.UnimplementedPeerServiceServer
+	id string
+}
+
+func (s recordless) Exchange(context.Context, *peerv1.ExchangeRequest) (*peerv1.ExchangeResponse, error) {
+	return &peerv1.ExchangeResponse{Status: &peerv1.NodeStatus{Node: s.id}}, nil
+}
+
 func newFakePeer(t *testing.T, r, to *replica) *fakePeer {
 	t.Helper()
 	l, err := net.Listen("tcp", r.cfg.Bind)
@@ -42,6 +53,8 @@ func newFakePeer(t *testing.T, r, to *replica) *fakePeer {
 		Advertise: r.cfg.Bind, Timeout: time.Minute, IdleTimeout: time.Minute, Logger: hclog.NewNullLogger(),
 	})
 	var wg sync.WaitGroup
+	server := transport.NewPeerServer(recordless{id: r.id})
+	wg.Go(func() { _ = server.Serve(m.PeerService()) })
 	wg.Go(func() {
 		for {
 			select {
@@ -54,6 +67,7 @@ func newFakePeer(t *testing.T, r, to *replica) *fakePeer {
 	})
 	t.Cleanup(func() {
 		end()
+		server.Stop()
 		wg.Wait()
 		if err := errors.Join(tr.Close(), m.Close()); err != nil {
 			t.Error(err)

@@ -66,6 +66,11 @@ func quarries() (all []quarry) {
 			"Term: leader.GetTerm()": "",
 		}}, "cluster/internal/admission", "TestAnInvitedReplicaRefusesFormerLeaders",
 	}, nil)
+	add("fault", 26, coreMutant{
+		mutant{"messages pass before records are compared", "internal/admission/compare.go", map[string]string{
+			"if next == nil {": "if true {",
+		}}, "cluster", "TestNoMessageComesBeforeTheComparison",
+	}, nil)
 	for group, list := range [][]coreMutant{coreMutants, writerMutants(), keyMutants()} {
 		for i, m := range list {
 			add([]string{"core", "writer", "key"}[group], i, m, func(seed uint64) bool { return planOf(seed).leased })

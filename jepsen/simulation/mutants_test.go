@@ -40,7 +40,7 @@ var mutants = []mutant{
 		"NoRoom(err) && l.transactional && !l.cut.Load() &&": "!l.endsBefore(entries[0].Index) || NoRoom(err) && l.transactional && !l.cut.Load() &&",
 	}},
 	{"a silent connection is not replaced", "internal/peers/set.go", map[string]string{
-		"if silent {": "if silent && false {",
+		"if !dead || ": "if true || !dead || ",
 	}},
 	{"no entries are kept for a member that restores", "storage/disklog.go", map[string]string{
 		"last = l.keep.compactionLimit(last)": "",

@@ -4,9 +4,11 @@
 //	err = gate.Guard(stores, bootstrap)   // before Raft starts on the stores
 //	gate.Start(raft, exchange, refresh)   // asks the other replicas, and opens when that is safe
 //	if gate.Excluded() { ... }            // the transport asks before each message
+//	err = gate.Compare(peer, connected)   // and this too, also for each new connection
 //
-// The caller passes every status exchange through [Gate.Describe], [Gate.Observe], [Gate.Remembered] and [Gate.Verify],
-// and calls [Gate.FinishResync] periodically. The package's example runs a replica that has lost a vote.
+// The caller passes every status exchange through [Gate.Describe], [Gate.Observe], [Gate.Remembered], and
+// [Gate.VerifyCall] or [Gate.VerifyAnswer]. It calls [Gate.FinishResync] periodically. The package's example runs a
+// replica that has lost a vote.
 //
 // Raft assumes that an acknowledged entry stays in a replica's log, and that a replica votes once per term. This
 // package calls those acks and votes a replica's promises. An empty disk, damaged stores, and a disk restored from an
@@ -59,8 +61,16 @@
 //  5. A leader demotes and invites it, as if it were empty. Its old promises are void, and it starts a new run list.
 //     After a crash before that is written, it is invited again.
 //
-// The comparison is repeated with every status exchange. So a replica that starts late tells the others what they lost,
-// before it takes a Raft message from them.
+// # No message before the comparison
+//
+// A replica that was unreachable in step 2 may be the only witness of a loss. The comparison is repeated with every
+// status exchange, but an election could be faster. So two replicas exchange no Raft message, and confirm no term to
+// each other, until an exchange between them has found neither in doubt (compare.go). A message that lacks one starts
+// it and waits for it. An exchange in either direction counts, because only one of the two may be able to dial.
+//
+// Each new connection needs a new comparison, since it may lead to another process. So one end is enough to enforce the
+// rule, and a witness also keeps out a copy that runs an older release. Release 0.1.0 keeps no records, so any status
+// of it counts. A connection that has passed stays usable while status exchanges fail.
 //
 // # Why there are no false alarms
 //
@@ -71,7 +81,8 @@
 //
 // # Why it costs no availability
 //
-// A restart needs no answer, only an attempt: with one of three replicas dead, the other two start as usual. If a
+// A restart needs no answer, only an attempt: with one of three replicas dead, the other two start as usual. A
+// comparison needs only the two replicas that want to talk, and adds one round trip to a new connection. If a
 // majority has lost state, nobody leads. That is right, because nobody knows which entries they acknowledged.
 // deploy/manual/runbooks/HoldfastReplicaForgot.md has the remedies.
 //
@@ -106,12 +117,12 @@
 //
 // # Limits, and the last line of defence
 //
-// A loss goes unnoticed while every replica that recorded the promise is down. So a replica whose files are visibly
-// copies, or were overwritten with copies, waits for all voters (copied.go). With three replicas, losing an entry then
-// takes three faults at once: a whole volume is restored and the operator does not say so; the replica that shared its
-// acks is lost; and the third one has been down since the copy was made, or since at most a second later. When the
-// replica with the entry returns, it refuses to delete committed entries or to follow a leader that lacks them, and
-// reports the fork (history.go).
+// A loss goes unnoticed while every replica that recorded the promise is unreachable. So a replica whose files are
+// visibly copies, or were overwritten with copies, waits for all voters (copied.go). With three replicas, losing an
+// entry then takes three faults at once: a whole volume is restored and the operator does not say so; the replica that
+// shared its acks is unreachable; and the third one has not heard from it since the copy was made, or since at most a
+// second later. When the replica with the entry returns, it refuses to delete committed entries or to follow a leader
+// that lacks them, and reports the fork (history.go).
 //
 // A leader sends entries before they are on its own disk, so followers record only its commit index, which they learn
 // within 100 ms. They cannot notice that it lost later entries, unless it lost a write of its record too.

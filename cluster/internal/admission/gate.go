@@ -58,6 +58,7 @@ type Policy struct {
 	BeginWithoutSilent bool
 	AwaitVoters        string
 	Simulated          bool // the network is not TCP
+	NoPeerService      bool // that network carries only Raft's messages, so there are no records to compare
 }
 
 // Config is what a gate is made of.
@@ -72,8 +73,8 @@ type Config struct {
 	Fatal   func(error) // exits the process
 }
 
-// Gate keeps a replica out of Raft until it may take part. Excluded and MayVote may be called at any time, and
-// the other exported methods concurrently after Start.
+// Gate keeps a replica out of Raft until it may take part. Excluded, Compare and MayVote may be called at any time,
+// and the other exported methods concurrently after Start.
 type Gate struct {
 	cfg    Config
 	clones *cloneWatch
@@ -98,11 +99,14 @@ type Gate struct {
 	unproven sync.Map                       // peers.Heard by id: the last status of a replica that had not verified its state
 	conflict atomic.Pointer[CommittedError] // committed entries that a leader tried to delete
 	forks    sync.Map                       // *CommittedError by id of a replica with another history
+
+	comparing sync.Mutex             // guards compared; nothing blocks under it
+	compared  map[string]*comparison // by id
 }
 
 // New returns a closed gate. It completes an interrupted move of damaged stores, so call it before they are opened.
 func New(cfg Config) (*Gate, error) {
-	g := &Gate{cfg: cfg, wake: make(chan struct{}, 1)}
+	g := &Gate{cfg: cfg, wake: make(chan struct{}, 1), compared: map[string]*comparison{}}
 	g.clones = &cloneWatch{
 		self: cfg.Self, process: randomID(), peers: cfg.Peers, simulated: cfg.Simulated, logger: cfg.Logger,
 	}
@@ -332,7 +336,8 @@ func (g *Gate) askAll(timeout time.Duration) map[string]*peerv1.ExchangeResponse
 }
 
 // AskAgain withholds this replica's vote until it has tried to ask all known replicas for their records of it. Call it
-// when the replica learns of members that it could not ask at its start. It does not block.
+// when the replica learns of members that it could not ask at its start. Compare does not cover them: it asks only the
+// candidate, and another member may be the one that knows of a loss. AskAgain does not block.
 func (g *Gate) AskAgain() {
 	g.asking.Add(1)
 	g.cfg.Tasks.Go(func() {

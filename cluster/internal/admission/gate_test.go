@@ -72,7 +72,7 @@ func (r *replica) exchange(_ context.Context, id string, _ *peers.Conn) (*peerv1
 	if answer == nil || id == r.down {
 		return nil, errDown
 	}
-	r.Verify(id, answer.GetRemembered())
+	r.VerifyAnswer(answer)
 	return answer, nil
 }
 
@@ -135,7 +135,7 @@ func Example() {
 	r := newReplica(AwaitIfCopied) // its disk has a vote of term 5
 	r.start()
 	defer r.stop()
-	r.Verify("b", &peerv1.Promise{Voted: 6})
+	r.VerifyCall(&peerv1.ExchangeRequest{Status: &peerv1.NodeStatus{Node: "b"}, Remembered: &peerv1.Promise{Voted: 6}})
 	fmt.Println(r.Excluded())
 	fmt.Println(r.Problem())
 	// Output:
@@ -221,7 +221,7 @@ func TestTheStepsOfAResync(t *testing.T) {
 		invitation := &peerv1.ExchangeResponse{Invited: true, Status: &peerv1.NodeStatus{CommitIndex: 20}}
 		r.set(func() { r.answer = invitation })
 		expect("invited, and a voter in its old configuration", "waits false, votes false, asks true")
-		r.Verify("c", lost)
+		r.verify("c", lost)
 		expect("told of a void promise", "waits false, votes false, asks true")
 		r.set(func() { r.suffrage = raft.Nonvoter })
 		r.commitUpTo(20)

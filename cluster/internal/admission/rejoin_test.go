@@ -157,6 +157,7 @@ func TestAnElectionClimbsAboveTheFloor(t *testing.T) {
 				r := newReplica(AwaitNever)
 				must(r.record.resetRuns(1, &peerv1.Floor{Term: floor, Log: &peerv1.LogPoint{Term: term, Index: 2}}))
 				r.unverified.Store(false)
+				r.cfg.NoPeerService = true
 				store, cfg := raft.NewInmemStore(), raft.DefaultConfig()
 				cfg.LocalID, cfg.LogOutput = raft.ServerID(wire.LocalAddr()), io.Discard
 				voters := storage.Voters([]peers.Peer{{ID: "a", Addr: "a"}, {ID: "b", Addr: "b"}})

@@ -31,9 +31,9 @@ func (g *Gate) verifyAtStart() {
 // Remembered returns the promises that this replica has recorded of another one; nil if there are none.
 func (g *Gate) Remembered(id string) *peerv1.Promise { return g.record.promise(id) }
 
-// Verify takes the promises that another replica has recorded of this one. If this replica has lost one of them, it is
+// verify takes the promises that another replica has recorded of this one. If this replica has lost one of them, it is
 // excluded from now on.
-func (g *Gate) Verify(by string, p *peerv1.Promise) {
+func (g *Gate) verify(by string, p *peerv1.Promise) {
 	if p == nil || g.uninvited.Load() {
 		return
 	}

@@ -115,17 +115,12 @@ func (s *Set) Probe(ctx context.Context, id, addr string) (*peerv1.NodeStatus, e
 func (s *Set) Poll(ctx context.Context, id string, call func(context.Context, *Conn) error) {
 	tick := time.NewTicker(s.interval)
 	defer tick.Stop()
-	bounded := func(c *Conn) error {
-		limited, cancel := context.WithTimeout(ctx, ExchangeTimeout)
-		defer cancel()
-		return call(limited, c)
-	}
 	silent := false
 	for {
 		if silent {
-			silent = !s.renew(id, bounded)
+			silent = !s.Reach(ctx, id, call)
 		} else if c, err := s.Client(id); err == nil {
-			silent = status.Code(bounded(c)) == codes.DeadlineExceeded
+			silent = status.Code(bounded(ctx, c, call)) == codes.DeadlineExceeded
 		}
 		select {
 		case <-tick.C:
@@ -135,10 +130,17 @@ func (s *Set) Poll(ctx context.Context, id string, call func(context.Context, *C
 	}
 }
 
-// renew calls a peer over its current connection and over a new one, and reports whether it answered at all. If only
+// bounded makes one call with ExchangeTimeout.
+func bounded(ctx context.Context, c *Conn, call func(context.Context, *Conn) error) error {
+	ctx, cancel := context.WithTimeout(ctx, ExchangeTimeout)
+	defer cancel()
+	return call(ctx, c)
+}
+
+// Reach calls a peer over its current connection and over a new one, and reports whether it answered at all. If only
 // the new one answers, that replaces the old one. A peer that was merely busy answers on both; the old connection then
 // stays, because long calls may be in flight on it.
-func (s *Set) renew(id string, call func(*Conn) error) bool {
+func (s *Set) Reach(ctx context.Context, id string, call func(context.Context, *Conn) error) bool {
 	old, err := s.Client(id)
 	if err != nil {
 		return false
@@ -150,8 +152,8 @@ func (s *Set) renew(id string, call func(*Conn) error) bool {
 	answered := make(chan bool, 1)
 	var asking sync.WaitGroup
 	defer asking.Wait() // a call on a replaced connection fails at once
-	asking.Go(func() { answered <- call(old) == nil })
-	if call(fresh) != nil {
+	asking.Go(func() { answered <- bounded(ctx, old, call) == nil })
+	if bounded(ctx, fresh, call) != nil {
 		_ = fresh.close()
 		return <-answered
 	}

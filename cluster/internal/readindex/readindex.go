@@ -1,6 +1,6 @@
 // Package readindex finds the log index that a linearizable read must wait for, and confirms leadership.
 //
-//	reader := readindex.New("node1", r, leader, set, tasks)
+//	reader := readindex.New("node1", r, leader, gate, set, tasks)
 //	index, err := reader.Index(ctx)   // on any replica; read once index.Commit is applied
 //	index, err = reader.Confirm(ctx)  // on the leader, before an effect outside the cluster
 //
@@ -14,7 +14,8 @@
 // and then asks the voters for their current term. A voter raises its term before it votes. If a majority, the leader
 // included, is still at a term of at most T after the question was sent, no later leader had been elected at that time.
 // So the index covers every write that was acknowledged, and every state that was read, before the call. A voter that
-// may have lost its vote does not answer (package admission). No clock is involved.
+// may have lost its vote does not answer, and an answer counts only after the two replicas have compared their records
+// (package admission). Nothing rests on the speed of a clock.
 //
 // Concurrent reads share a round, but only one that begins after they arrived. An index is never reused for a retry.
 package readindex
@@ -23,7 +24,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/peer"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
@@ -54,20 +59,38 @@ type Leader interface {
 	NotLeader() error
 }
 
+// Gate tells whose answers count.
+type Gate interface {
+	// Compare returns an error unless this replica has compared records with a peer since a time. It may call the peer.
+	Compare(id string, since time.Time) error
+}
+
+// connection is the one over which a voter last answered.
+type connection struct {
+	local string    // this replica's end
+	since time.Time // of the first answer
+}
+
 // Reader obtains read indexes. It is safe for concurrent use.
 type Reader struct {
 	self    string
 	raft    Raft
 	leader  Leader
+	gate    Gate
 	peers   *peers.Set
 	tasks   *task.Group
 	confirm *rounds[Index] // of this replica as the leader
 	remote  *rounds[Index] // asked of the leader
+
+	mu    sync.Mutex            // guards conns; nothing blocks under it
+	conns map[string]connection // by voter
 }
 
 // New returns the reader of replica self.
-func New(self string, r Raft, leader Leader, set *peers.Set, tasks *task.Group) *Reader {
-	rd := &Reader{self: self, raft: r, leader: leader, peers: set, tasks: tasks}
+func New(self string, r Raft, leader Leader, gate Gate, set *peers.Set, tasks *task.Group) *Reader {
+	rd := &Reader{
+		self: self, raft: r, leader: leader, gate: gate, peers: set, tasks: tasks, conns: map[string]connection{},
+	}
 	rd.confirm = &rounds[Index]{run: rd.runConfirm, timeout: roundTimeout, spawn: tasks.Go}
 	rd.remote = &rounds[Index]{run: rd.runRemote, timeout: roundTimeout, spawn: tasks.Go}
 	return rd
@@ -149,7 +172,11 @@ func (rd *Reader) askTerm(ctx context.Context, id string, term uint64) error {
 	if err != nil {
 		return err
 	}
-	resp, err := client.ConfirmTerm(ctx, &peerv1.ConfirmTermRequest{Node: rd.self, Term: term})
+	var via peer.Peer
+	resp, err := client.ConfirmTerm(ctx, &peerv1.ConfirmTermRequest{Node: rd.self, Term: term}, grpc.Peer(&via))
+	if err == nil {
+		err = rd.gate.Compare(id, rd.connectedSince(id, fmt.Sprint(via.LocalAddr)))
+	}
 	if err != nil {
 		return fmt.Errorf("cluster: confirm term with %s: %w", id, err)
 	}
@@ -157,6 +184,17 @@ func (rd *Reader) askTerm(ctx context.Context, id string, term uint64) error {
 		return fmt.Errorf("cluster: %s is at term %d, beyond %d", id, resp.GetTerm(), term)
 	}
 	return nil
+}
+
+// connectedSince returns when a voter first answered over the connection with this local address. gRPC reconnects
+// silently, and a new connection may lead to a process that has started on an older copy of the voter's disk.
+func (rd *Reader) connectedSince(id, local string) time.Time {
+	rd.mu.Lock()
+	defer rd.mu.Unlock()
+	if rd.conns[id].local != local {
+		rd.conns[id] = connection{local: local, since: time.Now()}
+	}
+	return rd.conns[id].since
 }
 
 func notConfirmed(causes []error) error {

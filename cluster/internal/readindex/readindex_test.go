@@ -3,6 +3,7 @@ package readindex
 import (
 	"context"
 	"errors"
+	"net"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -22,6 +23,7 @@ type leader struct {
 	Raft
 	ready  uint64
 	commit atomic.Uint64
+	port   atomic.Int32 // of its end of the connections to the voters
 }
 
 func (*leader) LeadsIn(term uint64) bool { return term == 5 }
@@ -39,8 +41,13 @@ type voter struct {
 }
 
 func (v voter) ConfirmTerm(
-	ctx context.Context, _ *peerv1.ConfirmTermRequest, _ ...grpc.CallOption,
+	ctx context.Context, _ *peerv1.ConfirmTermRequest, options ...grpc.CallOption,
 ) (*peerv1.ConfirmTermResponse, error) {
+	for _, option := range options {
+		if via, ok := option.(grpc.PeerCallOption); ok {
+			via.PeerAddr.LocalAddr = &net.TCPAddr{Port: int(v.leader.port.Load())}
+		}
+	}
 	if v.leader.commit.Add(1); v.term == '-' {
 		<-ctx.Done()
 		return nil, ctx.Err()
@@ -71,7 +78,7 @@ func TestConfirmationNeedsAMajority(t *testing.T) {
 			set := peers.NewSet(book, time.Second, func(id, _ string) (peers.Conn, error) {
 				return peers.Conn{PeerServiceClient: voter{term: c.terms[id[0]-'b'], leader: l}}, nil
 			})
-			got, err := New("a", l, l, set, tasks).Confirm(t.Context())
+			got, err := New("a", l, l, comparedAt(time.Now()), set, tasks).Confirm(t.Context())
 			if (err == nil) != c.confirmed || err == nil && got != (Index{Commit: 70, Term: 5}) {
 				t.Errorf("%+v: %+v, %v", c, got, err)
 			}
@@ -112,6 +119,35 @@ func TestRoundsBeginAfterTheCall(t *testing.T) {
 		}
 		if counts[1] != 1 || counts[2] != 100 || began.Load() != 2 {
 			t.Fatalf("rounds %v, %d begun", counts, began.Load())
+		}
+	})
+}
+
+// comparedAt is a gate that last compared records with the voters at this time.
+type comparedAt time.Time
+
+func (at comparedAt) Compare(_ string, since time.Time) error {
+	if since.After(time.Time(at)) {
+		return errors.New("not compared")
+	}
+	return nil
+}
+
+// Invariant 11: a new connection may lead to an older copy of a voter, which has forgotten a later term.
+func TestAnAnswerOverANewConnectionNeedsAComparison(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := &leader{ready: 5}
+		book := peers.NewBook("a", []peers.Peer{{ID: "b"}, {ID: "c"}, {ID: "d"}, {ID: "e"}})
+		set := peers.NewSet(book, time.Second, func(_, _ string) (peers.Conn, error) {
+			return peers.Conn{PeerServiceClient: voter{term: '5', leader: l}}, nil
+		})
+		reader := New("a", l, l, comparedAt(time.Now()), set, task.NewGroup(t.Context()))
+		for _, port := range []int32{1, 1, 2, 2} {
+			l.port.Store(port)
+			if _, err := reader.Confirm(t.Context()); (err == nil) != (port == 1) {
+				t.Errorf("over connection %d: %v", port, err)
+			}
+			time.Sleep(time.Second)
 		}
 	})
 }

@@ -19,6 +19,8 @@
 //     the start, so there is no window without it. It is told of every vote for this replica, and of every ack that can
 //     commit an entry. It does not judge the term of a pre-vote, which binds nobody; the vote that follows is judged in
 //     full.
+//   - No message goes to a peer, or is taken from it, before the two have compared their records of each other. Both
+//     ends of a new connection wait for another comparison, because the peer may have restarted on an older disk.
 //   - A member that is no voter in its own configuration refuses TimeoutNow, and asks for no votes. Raft's timers
 //     never make it a candidate, but that message would, and it could win.
 //   - A follower commits only up to the last entry that the leader's message matched with its log. Raft would commit up

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -24,6 +25,8 @@ type Wire interface {
 type Guard interface {
 	// Excluded reports whether the replica must neither send nor receive a message.
 	Excluded() bool
+	// Compare returns an error unless the replica has compared records with a peer since a time. It may call the peer.
+	Compare(id string, since time.Time) error
 	// MayVote returns an error if the replica must not vote, not even for itself.
 	MayVote() error
 	// MayFollow returns an error if the replica must take no entries, or no snapshot, from a leader.
@@ -100,7 +103,7 @@ func (t *Guarded) Consumer() <-chan raft.RPC { return t.incoming }
 
 // deliver hands a message to Raft's main goroutine.
 func (t *Guarded) deliver(rpc raft.RPC) {
-	if err := t.admit(rpc.Command); err != nil {
+	if err := t.admit(senderOf(rpc.Command), rpc.Command); err != nil {
 		rpc.Respond(nil, err)
 		return
 	}
@@ -123,17 +126,25 @@ func (t *Guarded) deliver(rpc raft.RPC) {
 	}
 }
 
-// excluded returns an error if this replica exchanges no message.
-func (t *Guarded) excluded() error {
+// mayTalk returns an error if this replica exchanges no message with a peer.
+func (t *Guarded) mayTalk(peer raft.ServerID) error {
 	if t.guard.Excluded() {
 		return ErrExcluded
 	}
-	return nil
+	return t.guard.Compare(string(peer), time.Time{})
 }
 
-// admit returns an error if this replica does not take a message.
-func (t *Guarded) admit(message any) error {
-	if err := t.excluded(); err != nil {
+// senderOf returns the replica that a request comes from.
+func senderOf(request any) raft.ServerID {
+	if q, ok := request.(raft.WithRPCHeader); ok {
+		return raft.ServerID(q.GetRPCHeader().ID)
+	}
+	return ""
+}
+
+// admit returns an error if this replica does not exchange a message with a peer.
+func (t *Guarded) admit(peer raft.ServerID, message any) error {
+	if err := t.mayTalk(peer); err != nil {
 		return err
 	}
 	switch q := message.(type) {
@@ -161,8 +172,8 @@ func (t *Guarded) mustBeVoter() error {
 
 // mayAskForVotes returns an error if this replica must not send its request for a vote or a pre-vote. A candidate votes
 // for itself. It can have lost its vote although it took TimeoutNow, if Raft was storing the demotion at that moment.
-func (t *Guarded) mayAskForVotes(request any) error {
-	return errors.Join(t.admit(request), t.guard.MayVote(), t.mustBeVoter())
+func (t *Guarded) mayAskForVotes(peer raft.ServerID, request any) error {
+	return errors.Join(t.admit(peer, request), t.guard.MayVote(), t.mustBeVoter())
 }
 
 // candidateID returns the id under which Raft sees a candidate: always a voter's.
@@ -239,7 +250,7 @@ func (t *Guarded) SetHeartbeatHandler(handle func(raft.RPC)) {
 // replica would depose and elect a leader with another history again and again, until the operator stops that leader.
 func (t *Guarded) tryFastPath(rpc raft.RPC, handle func(raft.RPC)) bool {
 	beat, ok := rpc.Command.(*raft.AppendEntriesRequest)
-	if !ok || t.excluded() != nil || t.guard.MayTake(beat.Term, nil) != nil || !t.Terms.Enter(beat.Term) {
+	if !ok || t.mayTalk(senderOf(beat)) != nil || t.guard.MayTake(beat.Term, nil) != nil || !t.Terms.Enter(beat.Term) {
 		return false
 	}
 	defer t.Terms.Leave()
@@ -263,7 +274,7 @@ func (t *Guarded) Close() error {
 func (t *Guarded) AppendEntries(
 	id raft.ServerID, target raft.ServerAddress, q *raft.AppendEntriesRequest, p *raft.AppendEntriesResponse,
 ) error {
-	if err := t.excluded(); err != nil {
+	if err := t.mayTalk(id); err != nil {
 		return err
 	}
 	limitCommit(q)
@@ -293,7 +304,7 @@ func (t *Guarded) InstallSnapshot(
 	id raft.ServerID, target raft.ServerAddress,
 	q *raft.InstallSnapshotRequest, p *raft.InstallSnapshotResponse, data io.Reader,
 ) error {
-	if err := t.excluded(); err != nil {
+	if err := t.mayTalk(id); err != nil {
 		return err
 	}
 	t.Retention.Begin(id, q.LastLogIndex)
@@ -312,7 +323,7 @@ func limitCommit(q *raft.AppendEntriesRequest) {
 func (t *Guarded) RequestPreVote(
 	id raft.ServerID, target raft.ServerAddress, q *raft.RequestPreVoteRequest, p *raft.RequestPreVoteResponse,
 ) error {
-	if err := t.mayAskForVotes(q); err != nil {
+	if err := t.mayAskForVotes(id, q); err != nil {
 		return err
 	}
 	return t.Wire.RequestPreVote(id, target, q, p)
@@ -322,7 +333,7 @@ func (t *Guarded) RequestPreVote(
 func (t *Guarded) RequestVote(
 	id raft.ServerID, target raft.ServerAddress, q *raft.RequestVoteRequest, p *raft.RequestVoteResponse,
 ) error {
-	if err := t.mayAskForVotes(q); err != nil {
+	if err := t.mayAskForVotes(id, q); err != nil {
 		return err
 	}
 	err := t.Wire.RequestVote(id, target, q, p)
@@ -330,6 +341,16 @@ func (t *Guarded) RequestVote(
 		t.guard.NoteVote(string(id), q.Term)
 	}
 	return err
+}
+
+// TimeoutNow implements raft.Transport.
+func (t *Guarded) TimeoutNow(
+	id raft.ServerID, target raft.ServerAddress, q *raft.TimeoutNowRequest, p *raft.TimeoutNowResponse,
+) error {
+	if err := t.mayTalk(id); err != nil {
+		return err
+	}
+	return t.Wire.TimeoutNow(id, target, q, p)
 }
 
 // TimeoutNow tells a member to start an election at once.

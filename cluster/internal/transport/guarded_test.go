@@ -80,13 +80,14 @@ func TestWhichHeartbeatsTakeTheFastPath(t *testing.T) {
 	for name, guard := range map[string]*fakeGuard{
 		"admitted":        {},
 		"excluded":        {excluded: true},
+		"not compared":    {uncompared: "a"},
 		"below the floor": {take: refusal},
 		"another history": {follow: refusal},
 	} {
 		server := &Guarded{guard: guard}
 		server.node.Store(&localRaft{followsIn: func(uint64) bool { return true }})
 		server.Terms.Raise(1)
-		beat := raft.RPC{Command: &raft.AppendEntriesRequest{Term: 1}}
+		beat := raft.RPC{Command: &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ID: []byte("a")}, Term: 1}}
 		want := name == "admitted" || name == "another history"
 		if taken := server.tryFastPath(beat, func(raft.RPC) {}); taken != want {
 			t.Errorf("%s: taken: %t", name, taken)
@@ -132,6 +133,7 @@ func TestALeaderNamesNoCommitIndexBeyondItsMessage(t *testing.T) {
 type fakeGuard struct {
 	take         error
 	excluded     bool
+	uncompared   string // a peer
 	vote, follow error
 
 	mu    sync.Mutex
@@ -144,6 +146,13 @@ func (g *fakeGuard) MayFollow(string, bool) error             { return g.follow 
 func (g *fakeGuard) MayTake(uint64, *storage.LogPoint) error  { return g.take }
 func (g *fakeGuard) NoteLogEnd(id string, term, index uint64) { g.note([]any{"log", id, term, index}) }
 func (g *fakeGuard) NoteVote(id string, term uint64)          { g.note([]any{"vote", id, term}) }
+
+func (g *fakeGuard) Compare(id string, _ time.Time) error {
+	if id != "" && id == g.uncompared {
+		return errors.New("not compared")
+	}
+	return nil
+}
 
 func (g *fakeGuard) note(what []any) {
 	g.mu.Lock()
@@ -228,6 +237,34 @@ func TestGuardsSeeEveryMessage(t *testing.T) {
 			maps.DeleteFunc(results, func(_ string, err error) bool { return err != nil })
 			if got := fmt.Sprint(slices.Sorted(maps.Keys(results)), c.a.noted, c.b.noted); got != c.want {
 				t.Errorf("%s: %s, want %s", name, got, c.want)
+			}
+		})
+	}
+}
+
+// Invariant 11: either end keeps every kind of message back, if it is excluded or has not compared its records.
+func TestEveryMessageNeedsAComparison(t *testing.T) {
+	from := raft.RPCHeader{ID: []byte("a")}
+	for name, guards := range map[string][2]*fakeGuard{
+		"a third replica":    {{uncompared: "c"}, {uncompared: "c"}},
+		"the sender":         {{uncompared: "b"}, {}},
+		"the receiver":       {{}, {uncompared: "a"}},
+		"an excluded sender": {{excluded: true}, {}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			a, b := pair(guards[0], guards[1])
+			defer func() { _ = errors.Join(a.Close(), b.Close()) }()
+			snapshot, preVote := &raft.InstallSnapshotRequest{RPCHeader: from}, &raft.RequestPreVoteRequest{RPCHeader: from}
+			for i, err := range []error{
+				a.AppendEntries("b", "b", &raft.AppendEntriesRequest{RPCHeader: from}, &raft.AppendEntriesResponse{}),
+				a.RequestPreVote("b", "b", preVote, &raft.RequestPreVoteResponse{}),
+				a.RequestVote("b", "b", &raft.RequestVoteRequest{RPCHeader: from}, &raft.RequestVoteResponse{}),
+				a.InstallSnapshot("b", "b", snapshot, &raft.InstallSnapshotResponse{}, nil),
+				TimeoutNow(a, storage.Peer{ID: "a"}, raft.Server{ID: "b", Address: "b"}),
+			} {
+				if (err == nil) != (name == "a third replica") {
+					t.Errorf("%s, message %d: %v", name, i, err)
+				}
 			}
 		})
 	}

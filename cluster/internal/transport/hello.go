@@ -121,6 +121,8 @@ type Identity struct {
 	Lineage       func() [16]byte // zero while it is unknown
 	// Excluded reports whether this replica refuses Raft connections now.
 	Excluded func() bool
+	// Compare is Guard.Compare. A Raft connection carries no message until it has returned nil.
+	Compare func(id string, since time.Time) error
 	// OnForeign is called when the peer at an address refuses this replica's lineage.
 	OnForeign func(addr string, err *storage.ForeignError)
 	// DialTCP, if set, opens the connections to peers.

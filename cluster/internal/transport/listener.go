@@ -64,8 +64,12 @@ func (m *Listener) run() {
 func (m *Listener) admit(raw net.Conn, leave func()) {
 	stop := context.AfterFunc(m.life, func() { _ = raw.Close() })
 	defer stop()
+	connected := time.Now()
 	conn, h, err := m.answerHello(raw)
 	leave()
+	if err == nil && h.kind == KindRaft {
+		err = m.id.Compare(h.node, connected)
+	}
 	if err != nil {
 		m.refuse(raw.RemoteAddr().String(), err)
 		_ = conn.Close()
@@ -229,6 +233,13 @@ func (s *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (n
 	conn, err := s.port.id.Dial(ctx, KindRaft, string(address))
 	if err != nil {
 		return nil, err
+	}
+	node, known := s.port.id.Members.IDAt(string(address))
+	if !known {
+		return nil, errors.Join(fmt.Errorf("cluster: no member has the address %s", address), conn.Close())
+	}
+	if err = s.port.id.Compare(node, time.Now()); err != nil {
+		return nil, errors.Join(err, conn.Close())
 	}
 	return &outgoingConn{Conn: endWith(s.leaving, conn), limit: s.idleLimit}, nil
 }

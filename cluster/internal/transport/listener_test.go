@@ -63,6 +63,7 @@ func identity(node string, own *mtls.Store) *Identity {
 	return &Identity{
 		Node: node, Cluster: "holdfast", TLS: own, Members: members{ids: []string{"a", "b", "c"}, at: "a"},
 		Lineage: func() [16]byte { return [16]byte{1} }, Excluded: func() bool { return false },
+		Compare: func(string, time.Time) error { return nil },
 	}
 }
 
