@@ -61,7 +61,7 @@ func due() map[string]int {
 		set(gateSeeds, "event", eventNames[rare])
 	}
 	set(fewSeeds, "duty", "anchor", "backup", "census", "checkpoint", "credit", "decisions", "execute", "follow",
-		"mark", "publish", "range", "reconcile", "records", "refill", "report", "seal", "trail", "verdict")
+		"mark", "notice", "publish", "range", "reconcile", "records", "refill", "report", "seal", "trail", "verdict")
 	set(gateSeeds, "path", "damaged snapshot", "demotion during a transfer", "member replaced", "quarantine",
 		"snapshot from a peer", "endpoints behind a recovery")
 	set(gateSeeds, "recovery", "l1", "quorum", "restore")

@@ -57,19 +57,28 @@ type continuity struct {
 // newContinuity returns a check that has passed if this replica writes no marks.
 func newContinuity(r *replica) *continuity {
 	c := &continuity{replica: r, patience: firstMarkTimeout}
-	if r.config.L1 == nil || r.parts.Snapshots == nil || r.config.SealOnly {
+	if !r.writesMarks() {
 		c.enter(oldercopy.Confirmed)
 	}
 	return c
+}
+
+func (r *replica) writesMarks() bool {
+	return r.config.L1 != nil && r.parts.Snapshots != nil && !r.config.SealOnly
 }
 
 func (c *continuity) enter(stage oldercopy.Stage) { c.stage.Store(uint32(stage)) }
 
 func (c *continuity) confirmed() bool { return oldercopy.Stage(c.stage.Load()) == oldercopy.Confirmed }
 
-// IntakeRefusal says why this leader must not take orders yet; empty if it may. It has the form that
-// cluster.Node.GuardIntake wants. In the first seconds of a process it may wait for the archive.
+// IntakeRefusal says why this leader must not take orders; empty if it may. It has the form that
+// cluster.Node.GuardIntake wants. In the first seconds of a process it may wait for the archive and for L1.
 func (m *Manager) IntakeRefusal() string {
+	if m.successor != nil {
+		if why := m.successor.refusal(); why != "" {
+			return why
+		}
+	}
 	c := m.continuity
 	if c.confirmed() {
 		return ""
@@ -101,7 +110,7 @@ func (c *continuity) look(ctx context.Context, timeout time.Duration) *traces {
 		limited, cancel := context.WithTimeout(ctx, firstL1Timeout)
 		defer cancel()
 		seen, err := c.l1.contract.Inspect(limited, 0, layer1.Latest)
-		if err == nil && seen.State.Lineage == lineage { // otherwise the checker reports it
+		if err == nil && seen.State.Lineage == lineage { // otherwise successorFence refuses orders
 			found.l1Batch = seen.State.LastCommitted
 		}
 	})

@@ -35,6 +35,7 @@
 //	anchor      claims the epoch, settles the intents in flight, then Intent -> send, for commits and verifications
 //	census      asks every DA provider for the newest committed batches in turn, and archives lost batches again
 //	mark        every second: how far this history has come -> the archive, signed by the submitter
+//	notice      when the archive does not say so yet: this lineage has the contract, signed -> the archive
 //	refill      walks the finalized batches, and archives the missing ones again from the provider that L1 names
 //	decisions   when they change: halts, settings, lease and versions, signed -> the archive
 //	backup      reads the time of the last backup from the archive

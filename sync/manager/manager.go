@@ -127,7 +127,8 @@ type Manager struct {
 	verdicts   *verdicts
 	reconciler *reconciler
 	continuity *continuity
-	late       sync.Map // see dispatcher
+	successor  *successorFence // nil if this replica writes no marks
+	late       sync.Map        // see dispatcher
 
 	probeInterval time.Duration // see watchAbility
 }
@@ -152,6 +153,9 @@ func New(config Config, parts Parts) (*Manager, error) {
 	}
 	r.l1 = &l1Reader{config: *config.L1, contract: layer1.NewContract(config.L1.Client, config.L1.Contract).Hinted(r.sealTime)}
 	r.l1.config.BatchesPerAnchor = cmp.Or(config.L1.BatchesPerAnchor, defaultBatchesPerAnchor)
+	if r.writesMarks() {
+		m.successor = newSuccessorFence(r)
+	}
 	var err error
 	if m.Anchorer, err = newAnchorer(r, m.publisher, m.Prover); err != nil {
 		return nil, fmt.Errorf("manager: %w", err)
@@ -234,6 +238,9 @@ func (m *Manager) duties() []duty.Loop {
 			ds = append(ds, duty.Loop{Name: "refill", Idle: m.config.CensusInterval, Step: refill})
 		}
 	}
+	if m.successor != nil {
+		ds = append(ds, duty.Loop{Name: "notice", Idle: minLookInterval, Step: m.successor.noticeStep})
+	}
 	return append(ds, m.Keeper.duties()...)
 }
 
@@ -264,6 +271,9 @@ func (m *Manager) Watch(ctx context.Context) {
 	}
 	if m.Anchorer != nil {
 		beside.Go(func() { m.Anchorer.watchFunds(ctx) })
+	}
+	if m.successor != nil {
+		beside.Go(func() { m.successor.watch(ctx) })
 	}
 	beside.Go(func() { m.continuity.prepare(ctx) })
 	m.Checker.watch(ctx)

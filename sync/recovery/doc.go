@@ -74,6 +74,7 @@
 //	backups/<lineage>
 //	claims/<batch, 20 digits>-<SHA-256>
 //	decisions/<lineage>/<term, 16 hex digits>
+//	lineages/<chain id>-<contract>/<lineage>
 //	marks/<lineage>/<term, 16 hex digits>
 //	pins/<name of a checkpoint>
 //	pruned/<batch, 20 digits>-<header hash>

@@ -7,8 +7,30 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/internal/notice"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
+
+const noticeTimeout = 30 * time.Second // of reading L1, the signature and the write
+
+// NoteTakeOver writes to the archive that a lineage has the contract, if L1 shows that. The cluster that it replaces
+// then refuses orders even if it cannot read L1. A recovery that takes the contract over calls this itself.
+func NoteTakeOver(
+	ctx context.Context, archive *da.Archive, signer layer1.Signer, by Authority, c *layer1.Contract, lineage [16]byte,
+) error {
+	ctx, cancel := context.WithTimeout(ctx, noticeTimeout)
+	defer cancel()
+	now, err := c.Inspect(ctx, 0, layer1.Latest)
+	if err != nil {
+		return err
+	}
+	if now.State.Lineage != lineage {
+		return fmt.Errorf("L1 shows lineage %x at block %d", now.State.Lineage, now.Block.Number)
+	}
+	board := notice.Board{Archive: archive, ChainID: by.ChainID, Contract: by.Contract}
+	return board.Write(ctx, signer, lineage, now.Block)
+}
 
 // takeOver is the guardian's transaction that hands the contract to the new lineage.
 type takeOver struct {
@@ -43,13 +65,30 @@ func (t *takeOver) run(ctx context.Context) error {
 			t.report.TakeOver, block = hexOf(receipt.TxHash[:]), receipt.Block
 			t.config.Logger.Info("the contract is taken over", "lineage", hexOf(t.lineage[:]), "block", block)
 		}
+		noted := t.note(ctx) // before the long wait, which may be interrupted
 		if t.config.Unfinal {
 			return nil
 		}
-		if final, err := t.awaitFinal(ctx, block); final || err != nil {
+		final, err := t.awaitFinal(ctx, block)
+		if final && !noted {
+			t.note(ctx)
+		}
+		if final || err != nil {
 			return err
 		}
 	}
+}
+
+// note leaves the new lineage's notice, and reports whether it could. A failure does not stop the recovery, whose
+// archive may be lost or read-only. The new cluster's leader writes a notice that is missing.
+func (t *takeOver) note(ctx context.Context) bool {
+	c := t.config
+	by := Authority{ChainID: c.Client.ChainID(), Contract: c.Contract.Address()}
+	err := NoteTakeOver(ctx, c.Set.Archive(), c.TakeOver, by, c.Contract, t.lineage)
+	if err != nil {
+		c.Logger.Warn("the take-over is not noted in the archive: keep the old cluster stopped", "error", err)
+	}
+	return err == nil
 }
 
 // inspect reads the contract. It returns an error if the last batch is not t.batch, or if another recovery took the contract

@@ -1,6 +1,9 @@
 package root
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -66,6 +69,7 @@ func TestContractByCommand(t *testing.T) {
 	if doc := inspect(); doc["lineage"] != lineage {
 		t.Errorf("lineage %v", doc["lineage"])
 	}
+	wantNoticeOfTakeOver(t, chain.URL(), deployed["contract"].(string), other)
 	mustRefuse(t, exitcode.Failed, "NotCommitted", on(other, "revert", "--from", "1")...)
 	mustRefuse(t, exitcode.NotFound, "no batch 4", on(other, "revert", "--from", "5")...)
 	mustRefuse(t, exitcode.NotFound, "check --contract", "contract", "inspect", "--l1", chain.URL(),
@@ -140,4 +144,23 @@ func TestSentAndNeverSeen(t *testing.T) {
 		chain.URL(), "--key-file", writeKey(t, embedded.DevKey(0)),
 		"--submitter", output.AddressText(embedded.DevAddress(1)), "--prover", output.AddressText(embedded.DevAddress(2)), "--wait", "10s")
 	died()
+}
+
+// wantNoticeOfTakeOver checks that a take-over leaves a notice in the configured archive, unless it is a dry run.
+func wantNoticeOfTakeOver(t *testing.T, url, address, guardianKey string) {
+	t.Helper()
+	archive, file, lineage := t.TempDir(), filepath.Join(t.TempDir(), "holdfast.yaml"), strings.Repeat("cd", 16)
+	text := fmt.Sprintf("da: {archive: %q}\nl1: {endpoints: [%q], contract: %q, submitter_key: {file: %q}, "+
+		"prover_key: {file: %q}}\n",
+		"file://"+archive, url, address, writeKey(t, embedded.DevKey(1)), writeKey(t, embedded.DevKey(2)))
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for want, dry := range []string{"--dry-run=true", "--dry-run=false"} {
+		mustRun(t, "contract", "take-over", "--config", file, "--key-file", guardianKey, dry,
+			"--lineage", lineage, "--last", "0", "--header-hash", strings.Repeat("00", 32))
+		if found, _ := filepath.Glob(filepath.Join(archive, "lineages", "*", lineage)); len(found) != want {
+			t.Errorf("with %s, the notices are %q", dry, found)
+		}
+	}
 }

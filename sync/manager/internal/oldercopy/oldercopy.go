@@ -1,9 +1,10 @@
-// Package oldercopy decides whether a replica's state is the end of its history, or an older copy of it.
+// Package oldercopy decides whether a replica's state is the end of its history, or an older copy of it, and whether
+// another lineage has taken its place.
 //
 //	d := oldercopy.Decide(facts)
 //	if d.Halt != oldercopy.None { ... } // first halt, then enter d.Stage
 //
-// Its functions are pure. The manager gathers the facts, and acts (sync/manager/continuity.go).
+// Its functions are pure. The manager gathers the facts, and acts (sync/manager/continuity.go and successor.go).
 package oldercopy
 
 const (

@@ -131,9 +131,7 @@ If L1 has moved on since, the contract refuses.`,
 				return exitcode.Usagef(
 					"--last must name the last batch that L1 holds, as `holdfast contract inspect` shows it")
 			}
-			return f.Run(cmd.Context(), a, func(_ context.Context, x *onchain.Wallet) (layer1.Order, error) {
-				return x.Contract.TakeOverOrder([16]byte(to), last, [32]byte(h)), nil
-			})
+			return takeOver(cmd.Context(), a, &f, [16]byte(to), last, [32]byte(h))
 		},
 	}
 	f.Add(c.Flags())
