@@ -23,6 +23,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/compat"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -182,7 +183,7 @@ func (c *Client) conn(addr string) (*grpc.ClientConn, error) {
 
 // dial makes a new connection, which the caller must close.
 func (c *Client) dial(addr string) (*grpc.ClientConn, error) {
-	opts := append([]grpc.DialOption{
+	opts := slices.Concat(compat.Guard{Timeout: c.cfg.TryTimeout}.DialOptions(), []grpc.DialOption{
 		grpc.WithTransportCredentials(c.tls),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 20 * time.Second, Timeout: 5 * time.Second}),
 		grpc.WithDefaultCallOptions(
@@ -193,7 +194,7 @@ func (c *Client) dial(addr string) (*grpc.ClientConn, error) {
 			MinConnectTimeout: min(c.cfg.TryTimeout, maxConnect),
 		}),
 		grpc.WithInitialWindowSize(wire.StreamWindow), grpc.WithInitialConnWindowSize(wire.ConnWindow),
-	}, c.cfg.DialOptions...)
+	}, c.cfg.DialOptions)
 	opts = append(opts, grpc.WithDefaultServiceConfig(serviceConfig(c.cfg.TryTimeout)))
 	shared := &sharer{try: c.cfg.TryTimeout, codec: c.codec, never: c.cfg.SeparateCalls}
 	opts = append(opts, grpc.WithChainUnaryInterceptor(shared.intercept))

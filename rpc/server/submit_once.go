@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/compat"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -47,6 +48,9 @@ func (q *sequencerService) SubmitOnce(
 	} else {
 		led, cancel := q.forwarder.whileLeads(ctx)
 		defer cancel()
+		if err = q.checkLineageForLeader(led, req.GetLineage()); err != nil {
+			return nil, err
+		}
 		if head := req.GetWaitFor(); head != pb.Head_HEAD_UNSPECIFIED && head != pb.Head_HEAD_APPLIED {
 			led = ctx // a former leader finishes that wait, and a caller over HTTP may not repeat it
 		}
@@ -105,6 +109,23 @@ func (q *sequencerService) onceOnLeader(
 	}
 	resp.Advice = q.advise(ctx, t, resp.GetReceipt())
 	return resp, nil
+}
+
+// checkLineageForLeader is checkFirstLineage at a follower, if the leader is too old to check the lineage itself.
+func (q *sequencerService) checkLineageForLeader(ctx context.Context, named []byte) error {
+	refusal := q.checkFirstLineage(named, q.cfg.Machine.Status().Lineage)
+	if refusal == nil {
+		return nil
+	}
+	ctx, conn, err := q.forwarder.toLeader(ctx)
+	if err != nil {
+		return err
+	}
+	drops, err := q.forwarder.guard.Drops(ctx, conn, compat.OnceLineage)
+	if drops {
+		return refusal
+	}
+	return err
 }
 
 // checkFirstLineage refuses a request that was first sent to another lineage. Its transition may be part of the
