@@ -33,6 +33,7 @@ func (s *Session) checkSettled(r *pb.Receipt) error {
 			r.GetSession(), r.GetSequence()))
 		return s.ahead
 	default:
+		s.ahead, s.failures = nil, 0
 		return nil
 	}
 }

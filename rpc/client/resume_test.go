@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -102,6 +103,62 @@ func TestASessionThatIsAheadOfTheClusterStopsRetrying(t *testing.T) {
 		if !errors.Is(err, client.ErrStaleState) || errors.Is(err, client.ErrSessionLost) {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+// The backoff outlasts each call's context here, so a call that returns earlier has not waited.
+func TestAFailureThatProgramsRepeatWaitsForTheBackoff(t *testing.T) {
+	t.Parallel()
+	order := bid(100, 1, 0)
+	for name, submit := range map[string]func(context.Context, *client.Session) error{
+		"Submit": func(ctx context.Context, s *client.Session) error {
+			_, err := s.Submit(ctx, order)
+			return err
+		},
+		"Stream": func(ctx context.Context, s *client.Session) error {
+			stream := s.Stream(ctx, client.StreamConfig{}, func(client.Result) {})
+			return errors.Join(stream.Send(ctx, []command.Transition{order}), stream.Close(ctx))
+		},
+	} {
+		cfg := client.Config{MinBackoff: time.Hour, MaxBackoff: time.Hour, TryTimeout: time.Hour}
+		c, _ := clientOfFake(t, cfg, &pb.SequencerService_ServiceDesc, recoveredCluster{})
+		s := openWith(t, c, order)
+		ctx := within(t, 100*time.Millisecond)
+		if err := submit(ctx, s); err == nil || ctx.Err() == nil {
+			t.Errorf("%s returned at once: %v", name, err)
+		}
+	}
+}
+
+// refilledCluster answers GAP once. Then another program has submitted the lost transitions under the session's id.
+type refilledCluster struct {
+	recoveredCluster
+	refilled atomic.Bool
+}
+
+func (f *refilledCluster) SubmitOne(ctx context.Context, q *pb.SubmitOneRequest) (*pb.SubmitOneResponse, error) {
+	resp, err := f.recoveredCluster.SubmitOne(ctx, q)
+	if q.GetSubmission().GetSequence() > 1 && f.refilled.Swap(true) {
+		resp.Receipt.Status = pb.ReceiptStatus_RECEIPT_STATUS_EXECUTED
+	}
+	return resp, err
+}
+
+func (*refilledCluster) CloseSession(context.Context, *pb.CloseSessionRequest) (*pb.CloseSessionResponse, error) {
+	return &pb.CloseSessionResponse{}, nil
+}
+
+func TestASessionWhoseGapWasFilledCloses(t *testing.T) {
+	t.Parallel()
+	c, _ := clientOfFake(t, client.Config{}, &pb.SequencerService_ServiceDesc, &refilledCluster{})
+	ctx, order := within(t, time.Minute), bid(100, 1, 0)
+	s := openWith(t, c, order)
+	if _, err := s.Submit(ctx, order); !errors.Is(err, client.ErrStaleState) {
+		t.Fatalf("at the gap: %v", err)
+	}
+	mustAccept(t, s, order)
+	if err := s.Close(ctx); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -33,6 +33,7 @@ type Session struct {
 	resumedAt uint64 // state.Next when the session was resumed
 	stale     error  // why the cluster's session cannot continue there
 	ahead     error  // a receipt has shown that the cluster's session has not reached state.Next
+	failures  int    // calls of backOff since the last settled receipt
 
 	unsettled []byte // encoded submissions of unknown fate, beginning with number state.Next
 	leader    string // the replica that answered last
@@ -199,10 +200,23 @@ func (s *Session) SubmitClaimed(ctx context.Context, t command.Transition, claim
 		case !before:
 			s.unsettled = one
 		}
+		if errors.Is(err, ErrUnknownOutcome) || errors.Is(err, ErrStaleState) {
+			s.backOff(ctx, err)
+		}
 		return nil, fmt.Errorf("submit sequence %d: %w", sub.Sequence, err)
 	}
 	s.advance(one, 1)
 	return r, nil
+}
+
+// backOff delays an error that the client does not retry, but that a program may: its rule is to repeat a transition
+// after ErrUnknownOutcome until it gets ErrSessionLost. Without the delay such a program would spin, and after a gap
+// each of its calls would add an entry to the Raft log.
+func (s *Session) backOff(ctx context.Context, err error) {
+	if !errors.Is(err, ErrSessionLost) {
+		_ = s.client.wait(ctx, s.failures, err) // err says more than the end of ctx
+		s.failures++
+	}
 }
 
 // submitOne sends a submission to one replica.

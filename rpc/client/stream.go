@@ -237,6 +237,7 @@ func (st *Stream) run() {
 			st.look.began = time.Now()
 		}
 		if !retryable(err) && st.ctx.Err() == nil {
+			st.session.backOff(st.ctx, err)
 			st.end(err)
 			return
 		}
