@@ -32,10 +32,31 @@ export function checkCancels(schema: DescMessage, init: unknown) {
   }
 }
 
+/** Other words for a market, and its misspellings. */
+const marketWord = /^(m[arke]{3,5}t|marke|markte|mkt|symbol|sym|pair|instrument|inst|ticker|product|(order)?book)s?$/
+
+/** Whether a key such as `marketId` or `trading_pair` names a market. `marketValue` and `repair` do not. */
+function namesMarket(key: string): boolean {
+  const words = key.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase().match(/[a-z]+/g)?.join(' ') ?? ''
+  const subject = words.replace(/ ?(id|idx|index|no|num|number|name|code|key)s?$/, '').split(' ').pop() ?? ''
+  return marketWord.test(subject)
+}
+
+const isZero = (value: unknown) =>
+  value === 0 || value === 0n || (typeof value === 'string' && value.trim() !== '' && Number(value) === 0)
+
+/** Whether a value can stand for one market, and not for all or none. */
+const selects = (value: unknown) => Boolean(value) && value !== true && !isZero(value)
+
 function checkCancelAll(transition: Fields, kind: Fields, cancel: Fields) {
-  const market = cancel.market ?? 0
-  if (Number(market)) return
-  if (![0, 0n, '0'].includes(market as 0)) throw new TypeError('the market of a cancelAll must be a whole number')
-  checkKeys('a cancelAll for all markets', cancel, CancelAllSchema.fields.map(({ localName }) => localName))
-  if ('market' in kind || 'market' in transition) throw new TypeError('the market of a cancelAll belongs in its value')
+  const { market } = cancel
+  // A program that writes 0 means all markets. In a created message, 0 may be just the default.
+  if (Number(market) || (isZero(market) && !('$typeName' in cancel))) return
+  if (!isZero(market ?? 0)) throw new TypeError('the market of a cancelAll must be a whole number')
+  const suspect = Object.entries(cancel).filter(([key, value]) => namesMarket(key) && selects(value))
+  const known = CancelAllSchema.fields.map(({ localName }) => localName)
+  checkKeys('a cancelAll for all markets', Object.fromEntries(suspect), known)
+  if ([kind.market, transition.market].some(selects)) {
+    throw new TypeError('the market of a cancelAll belongs in its value')
+  }
 }

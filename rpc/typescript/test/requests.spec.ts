@@ -33,6 +33,8 @@ test('a mistyped field never widens a cancel', async () => {
   for (const [transition, message] of [
     [cancelAll({ account: 1n, marketId: 2 }), 'has no field "marketId"; its fields are: account, market'],
     [cancelAll({ $typeName: 'holdfast.v1.CancelAll', account: 1n, market: 0, Market: 2 }), 'no field "Market"'],
+    ...['market_id', 'marketID', 'MARKETID', 'markets', 'markt', 'marekt', 'symbol', 'tradingPair', 'instrument_name']
+      .map(key => [cancelAll({ account: 1n, reason: 'margin', [key]: 2 }), `no field "${key}"`]),
     ...['', ' ', false, [], NaN].map(market => [cancelAll({ account: 1n, market }), 'must be a whole number']),
     [{ kind: { case: 'cancelAll', value: { account: 1n }, market: 2 } }, 'belongs in its value'],
     [{ kind: { case: 'cancelAll', value: { account: 1n } }, market: 2 }, 'belongs in its value'],
@@ -51,6 +53,17 @@ test('fields of a program that widen nothing are dropped', async () => {
   await session.submit(cancelAll({ account: 1n, market: null }))
   await session.submit({ kind: { case: 'cancel', value: { account: 1n, orderId: 3n, note: 'mine' } } } as never)
   expect(received).toMatchObject([{ market: 2 }, { market: 0 }, { market: 0 }, { orderId: 3n }])
+})
+
+test('a cancel for all markets takes a record that names no market', async () => {
+  const { client, received } = untyped(), session = await client.openSession('test')
+  const transitions = [
+    { reason: 'margin', id: 4, at: new Date(0) }, { marketValue: 5, marketMaker: 'a', repair: 1, marker: 2 },
+    { allMarkets: true }, { marketId: 0, symbol: null }, { market: 0, symbol: 'A-B' }, { market: '00' },
+  ].map(own => cancelAll({ account: 1n, ...own }))
+  transitions.push({ kind: { case: 'cancelAll', value: { account: 1n }, market: undefined }, market: 0 } as never)
+  for (const transition of transitions) await session.submit(transition)
+  expect(received).toMatchObject(transitions.map(() => ({ account: 1n, market: 0 })))
 })
 
 test('a transition is malformed exactly if a replica finds it so', () => {
