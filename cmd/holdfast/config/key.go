@@ -109,12 +109,5 @@ func isKey(name string) bool {
 	return err != nil
 }
 
-// masked returns a copy without access keys.
-func (k *Key) masked() Key {
-	out := *k
-	out.Web3Signer, out.Clef = k.Web3Signer.masked(), k.Clef.masked()
-	return out
-}
-
 // ParseAddress is [book.ParseAddress].
 func ParseAddress(text string) (a [20]byte, err error) { return book.ParseAddress(text) }

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"reflect"
 	"strings"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/mask"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 )
 
@@ -63,22 +65,6 @@ func (e Endpoint) isReference() bool {
 	return strings.HasPrefix(string(e), "env:") || strings.HasPrefix(string(e), "file:")
 }
 
-// masked hides the parts of a URL that may hold an access key: user, path, query and fragment.
-func (e Endpoint) masked() Endpoint {
-	if e == "" || e.isReference() {
-		return e
-	}
-	u, err := url.Parse(string(e))
-	if err != nil {
-		return "****"
-	}
-	plain := u.User == nil && strings.Trim(u.Path, "/") == "" && u.RawQuery == "" && u.Fragment == ""
-	if plain {
-		return e
-	}
-	return Endpoint(u.Scheme + "://" + u.Host + "/****")
-}
-
 // checkURL checks a URL. Its errors do not repeat the URL, which may hold an access key.
 func checkURL(raw string) error {
 	u, err := url.Parse(raw)
@@ -107,21 +93,12 @@ func checkHTTP(raw string) error {
 	return nil
 }
 
-// Masked returns a copy without access keys, which may be shown to people.
+// Masked returns a copy without access keys, which may be shown to people. It masks every value that is a URL.
 func (c *Config) Masked() Config {
-	out := *c
-	out.L1.Endpoints = make([]Endpoint, len(c.L1.Endpoints))
-	for i, e := range c.L1.Endpoints {
-		out.L1.Endpoints[i] = e.masked()
-	}
-	out.L1.SubmitterKey, out.L1.ProverKey = c.L1.SubmitterKey.masked(), c.L1.ProverKey.masked()
-	out.DA.Beacon = make([]Endpoint, len(c.DA.Beacon))
-	for i, e := range c.DA.Beacon {
-		out.DA.Beacon[i] = e.masked()
-	}
-	out.DA.AltDA = c.DA.AltDA.masked()
-	if u, err := url.Parse(c.DA.Archive); err == nil && u.User != nil {
-		out.DA.Archive = u.Scheme + "://****@" + u.Host + u.Path
-	}
-	return out
+	return mask.Strings(*c, func(value string, of reflect.Type) string {
+		if of == reflect.TypeFor[Endpoint]() && value != "" && !Endpoint(value).isReference() && checkURL(value) != nil {
+			return mask.Hidden // any part of a malformed endpoint may be its key
+		}
+		return mask.URL(value)
+	})
 }

@@ -19,6 +19,8 @@ func TestSupportBundleHasNoSecrets(t *testing.T) {
 	})
 	path := filepath.Join(t.TempDir(), "support.json")
 	line := []string{"doctor", "--config", x.config, "--bundle", path, "--endpoints", x.endpoint, "--timeout", "3s"}
+	line = append(line, "--set", "traces.endpoint=http://127.0.0.1:1/hunter2",
+		"--set", "da.archive=s3://book?misspelt=hunter2&endpoint="+dead) // the driver's refusal quotes the URL
 	mustRefuse(t, exitcode.Failed, "checks found a fault", line...)
 	text, err := os.ReadFile(path)
 	if err != nil {

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"reflect"
+	"regexp"
 	"runtime"
 	"sync"
 	"time"
@@ -14,12 +16,13 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/mask"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// bundle is what a supporter needs. It has only what other commands print too, so it has no secret, and no order.
+// bundle is what a supporter needs. It has no order, and every URL in it is masked.
 type bundle struct {
 	Version       string           `json:"version"`
 	Platform      string           `json:"platform"`
@@ -61,8 +64,36 @@ func writeBundle(ctx context.Context, a *app.App, path string, cfg *config.Confi
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(append(text, '\n'))
+	_, err = f.Write(append(maskValues(text, configuredURLs(cfg)), '\n'))
 	return errors.Join(err, f.Close())
+}
+
+// configuredURLs returns the URLs of a configuration that have something to hide, also those in files and variables.
+func configuredURLs(cfg *config.Config) (urls []string) {
+	mask.Strings(*cfg, func(value string, of reflect.Type) string {
+		if of == reflect.TypeFor[config.Endpoint]() {
+			value, _ = config.Endpoint(value).Resolve() // a finding reports the error
+		}
+		if mask.URL(value) != value {
+			urls = append(urls, value)
+		}
+		return value
+	})
+	return urls
+}
+
+// jsonString matches a string of a JSON document, with the colon if it is a key.
+var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*":?`)
+
+// maskValues masks each string value of a JSON document, because any error of a replica or a library may quote a URL.
+func maskValues(document []byte, known []string) []byte {
+	return jsonString.ReplaceAllFunc(document, func(quoted []byte) []byte {
+		var value string
+		if json.Unmarshal(quoted, &value) == nil { // it fails for a key
+			quoted, _ = json.Marshal(mask.Text(value, known...))
+		}
+		return quoted
+	})
 }
 
 func describeReplica(ctx context.Context, c *client.Client, at string, into map[string]any) {

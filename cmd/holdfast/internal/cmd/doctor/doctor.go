@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/mask"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 )
 
@@ -51,8 +52,9 @@ or with --credentials.`,
 			}
 			o := doctor.Options{Config: cfg, Credentials: dial, Limit: a.Timeout, Production: production}
 			r := doctorReport{Findings: doctor.Run(cmd.Context(), o)}
-			faults := 0
-			for _, f := range r.Findings {
+			faults, urls := 0, configuredURLs(cfg)
+			for i, f := range r.Findings {
+				r.Findings[i].Found = mask.Text(f.Found, urls...)
 				if f.State == doctor.Wrong {
 					faults++
 				}
