@@ -24,7 +24,7 @@ func TestDisputedRoots(t *testing.T) {
 	var c *cluster
 	var touch, checkRecovered func() // touch changes the account's first balance
 	account := uint64(probeAccount)
-	if release == "" {
+	if !before040() {
 		x, size := openExchange(rehearse(t, options{})), uint64(0)
 		c, account, touch, checkRecovered = x.cluster, saver, func() { size++; x.lock(size) }, x.conclude
 		touch() // the balance is now a number that nothing else has
@@ -58,7 +58,7 @@ func TestDisputedRoots(t *testing.T) {
 	}
 	c.runBlock(page[1])
 	c.runBlock(page[2])
-	if release == "" { // the zkVM may have found the wrong root too; without that halt, the command changes nothing
+	if !before040() { // the zkVM may have found the wrong root too; without that halt, the command changes nothing
 		c.operate("cluster resume --scope anchoring --cause execution --reason recovered")
 	}
 	c.runBlock(page[3])

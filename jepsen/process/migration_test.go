@@ -64,8 +64,8 @@ func (c *cluster) depositAndWithdraw(l *load) (payee func() (int64, error)) {
 // a forced exit. A withdrawal limit interrupts it.
 func TestContractMigrationByOneCommand(t *testing.T) {
 	skipWithoutRunbooks(t)
-	if release != "" {
-		t.Skip("no release has this form yet")
+	if before040() {
+		t.Skip("no release before 0.4.0 had this form")
 	}
 	page := runbook(t, "contract-migration.md", 6)
 	c, l := finalizedCluster(t)
@@ -110,7 +110,7 @@ func TestContractMigration(t *testing.T) {
 		t.Skip("TestContractMigrationWithoutASweep runs this release's page")
 	}
 	page := commandBlocks(t, "contract-migration.md")
-	if release == "" {
+	if !before040() {
 		page = slices.Concat(page[3:], page[1:3])
 	}
 	halt, export, sweep, begin, after := page[0], page[1], page[2], page[3], page[4]
@@ -174,8 +174,8 @@ func (c *cluster) succeed(begin, after []string) *cluster {
 // are empty, and every user has its money.
 func TestContractMigrationOfAnExchange(t *testing.T) {
 	skipWithoutRunbooks(t)
-	if release != "" {
-		t.Skip("no release had this layout")
+	if before040() {
+		t.Skip("no release before 0.4.0 had this layout")
 	}
 	page := runbook(t, "contract-migration.md", 6)
 	old := openExchange(rehearse(t, options{}))

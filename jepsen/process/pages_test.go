@@ -20,6 +20,8 @@ var release = os.Getenv("HOLDFAST_RELEASE")
 
 func before030() bool { return release == release010 || release == release020 }
 
+func before040() bool { return before030() || release == release030 }
+
 // formerPaths gives the paths of pages in the releases up to 0.3.0.
 var formerPaths = strings.NewReplacer(
 	"deploy/manual/runbooks/", "deploy/runbooks/",

@@ -67,8 +67,8 @@ func TestGoingToProduction(t *testing.T) {
 // and gets a delayed owner and a published checkpoint by their pages. In the end it is lost, with its blobs.
 func TestRehearsal(t *testing.T) {
 	skipWithoutRunbooks(t)
-	if release != "" {
-		t.Skip("no release has these pages yet")
+	if before040() {
+		t.Skip("no release before 0.4.0 had these pages")
 	}
 	c := rehearse(t, options{})
 	c.runBlock(c.page[withdrawalBlock])

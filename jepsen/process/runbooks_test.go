@@ -51,7 +51,7 @@ func finalizedCluster(t *testing.T) (*cluster, *load) {
 // production's layout the traffic goes on all the time. mayLose says that the recovery loses what L1 lacks.
 func beforeALoss(t *testing.T, mayLose bool) (_ *cluster, checkRecovered func()) {
 	t.Helper()
-	if release != "" {
+	if before040() {
 		c, l := finalizedCluster(t)
 		if !mayLose {
 			newWriter(c, l).write(t) // acknowledged, and not on L1 yet
@@ -186,8 +186,8 @@ func TestLostCluster(t *testing.T) {
 // By operate/backups.md a lost cluster comes back from a backup, and from the batches that were sealed since.
 func TestLostClusterWithABackup(t *testing.T) {
 	skipWithoutRunbooks(t)
-	if release != "" {
-		t.Skip("no release tested this page")
+	if before040() {
+		t.Skip("no release before 0.4.0 tested this page")
 	}
 	page, lost := runbook(t, "../operate/backups.md", 2), runbook(t, "lost-cluster.md", 4)
 	c, checkRecovered := beforeALoss(t, true)
@@ -258,7 +258,7 @@ func TestL1Migration(t *testing.T) {
 	var c *cluster
 	var l traffic
 	var old *httptest.Server
-	if release == "" {
+	if !before040() {
 		x := openExchange(rehearse(t, options{}))
 		c, l, old = x.cluster, x, x.providers[0]
 		x.providers[1].Close() // so that the quorum needs the new endpoint

@@ -16,8 +16,8 @@ import (
 // The thefts of TestStolenKeys, in production's layout and while users trade, deposit and exit.
 func TestStolenKeysOfAnExchange(t *testing.T) {
 	skipWithoutRunbooks(t)
-	if release != "" {
-		t.Skip("no release had this layout")
+	if before040() {
+		t.Skip("no release before 0.4.0 had this layout")
 	}
 	for name, steal := range map[string]func(*theft, *exchange){
 		"sequencer":    (*theft).ofLease,
