@@ -96,7 +96,8 @@ func checkHTTP(raw string) error {
 // Masked returns a copy without access keys, which may be shown to people. It masks every value that is a URL.
 func (c *Config) Masked() Config {
 	return mask.Strings(*c, func(value string, of reflect.Type) string {
-		if of == reflect.TypeFor[Endpoint]() && value != "" && !Endpoint(value).isReference() && checkURL(value) != nil {
+		literal := of == reflect.TypeFor[Endpoint]() && value != "" && !Endpoint(value).isReference()
+		if literal && checkURL(value) != nil {
 			return mask.Hidden // any part of a malformed endpoint may be its key
 		}
 		return mask.URL(value)

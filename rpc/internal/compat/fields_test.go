@@ -67,7 +67,8 @@ func BenchmarkScanOfAGroup(b *testing.B) {
 	for i := range uint64(256) {
 		order := command.Transition{Kind: command.Place, Market: 1, Account: 1, Price: 100, Size: 1}
 		var err error
-		if group, err = wire.AppendSubmission(group, &command.Submission{Sequence: i + 1, Transition: order}); err != nil {
+		group, err = wire.AppendSubmission(group, &command.Submission{Sequence: i + 1, Transition: order})
+		if err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -35,7 +35,8 @@ func TestEachBalanceIsSelectedByItself(t *testing.T) {
 		for _, b := range all {
 			selected := (f.Account == 0 || f.Account == b.Account) && (f.Asset == 0 || f.Asset == b.Asset)
 			pays, at := slices.Contains(listed, b.Asset), slices.Index(once, b)
-			if slices.Contains(payable, b) != (selected && pays) || slices.Contains(unlisted, b) != (selected && !pays) {
+			if slices.Contains(payable, b) != (selected && pays) ||
+				slices.Contains(unlisted, b) != (selected && !pays) {
 				t.Fatalf("%v: payable %v, unlisted %v", b, payable, unlisted)
 			}
 			if slices.Contains(funded, b) != (b.Amount > 0) {
@@ -112,7 +113,8 @@ func TestSweepChecksAndMovesEachAsset(t *testing.T) {
 		moved := map[holding]uint64{}
 		for _, move := range s.Plan(balances) {
 			moved[holding{move.Account, move.Asset}] += move.Amount
-			if move.Recipient() != collector || (move.Status == command.FromFees) != (move.Account == state.FeeAccount) {
+			if move.Recipient() != collector ||
+				(move.Status == command.FromFees) != (move.Account == state.FeeAccount) {
 				t.Fatalf("%+v", move)
 			}
 		}
