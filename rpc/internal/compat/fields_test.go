@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
+	"pgregory.net/rapid"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -60,6 +61,17 @@ func TestEveryAddedFieldHasItsRow(t *testing.T) {
 			t.Errorf("%s cannot be guarded: a replica must refuse the enum values that it does not know", name)
 		}
 	}
+}
+
+// A follower scans the requests of a stream before anybody has decoded them.
+func TestScanSurvivesMalformedBytes(t *testing.T) {
+	keepFees := []byte{2<<3 | 2, 6, 2<<3 | 2, 4, 9<<3 | 2, 2, 5 << 3, 1}
+	rapid.Check(t, func(t *rapid.T) {
+		rest := rapid.SliceOf(rapid.SampledFrom(append(keepFees, 0xff, 1<<3|3))).Draw(t, "rest")
+		if requestPaths()[pb.SequencerService_Submit_FullMethodName].newest(append(keepFees, rest...), "") == "" {
+			t.Fatal("the field before them is missed")
+		}
+	})
 }
 
 func BenchmarkScanOfAGroup(b *testing.B) {

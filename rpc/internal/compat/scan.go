@@ -3,6 +3,7 @@ package compat
 // Submissions are sent and forwarded in their encoded form, so guarded fields are searched in that form.
 
 import (
+	"encoding/binary"
 	"sync"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -62,28 +63,31 @@ func pathsOf(d protoreflect.MessageDescriptor) (all paths) {
 // malformed bytes, for which every leader refuses the request.
 func (ps paths) newest(b []byte, found protoreflect.FullName) protoreflect.FullName {
 	for len(b) > 0 {
-		number, kind, tag := protowire.ConsumeTag(b)
-		if tag < 0 {
+		tag, n := binary.Uvarint(b) // unlike protowire's functions it is inlined, and every submission passes here
+		if n <= 0 {
 			break
 		}
-		size := protowire.ConsumeFieldValue(number, kind, b[tag:])
-		if size < 0 {
+		number, kind := protowire.DecodeTag(tag)
+		b = b[n:]
+		var size uint64 // of the content that follows the next n bytes
+		if kind == protowire.BytesType {
+			size, n = binary.Uvarint(b)
+		} else {
+			n = protowire.ConsumeFieldValue(number, kind, b)
+		}
+		if n <= 0 || size > uint64(len(b)-n) {
 			break
 		}
 		for i := range ps {
-			p := &ps[i]
-			if p.number != number {
-				continue
-			}
-			if p.guarded != "" && additions[p.guarded].version > additions[found].version {
-				found = p.guarded
-			}
-			if p.below != nil && kind == protowire.BytesType {
-				content, _ := protowire.ConsumeBytes(b[tag:])
-				found = p.below.newest(content, found)
+			switch p := &ps[i]; {
+			case p.number != number:
+			case p.guarded != "" && additions[p.guarded].version > additions[found].version:
+				found = p.below.newest(b[n:][:size], p.guarded)
+			default:
+				found = p.below.newest(b[n:][:size], found)
 			}
 		}
-		b = b[tag+size:]
+		b = b[n:][size:]
 	}
 	return found
 }
