@@ -71,11 +71,11 @@ type Doubt string
 
 // The reasons.
 const (
-	NoSource        Doubt = "no source has them"
-	Unreadable      Doubt = "something that may be newer cannot be used"
-	LaterLineage    Doubt = "a later cluster ran, and left no source"
-	Unconfirmed     Doubt = "the archive has no record of the last leader"
-	LaterTransition Doubt = "the recovered history continues after the source"
+	NoSource     Doubt = "no source has them"
+	Unreadable   Doubt = "something that may be newer cannot be used"
+	LaterLineage Doubt = "a later cluster ran, and left no source"
+	Unconfirmed  Doubt = "the archive has no record of the last leader"
+	RanOn        Doubt = "the lost cluster ran on after its last record and mark"
 )
 
 // Doubt says why the newest decisions may not be the lost cluster's last ones. It is empty only if a source covers the
@@ -90,8 +90,9 @@ func (c Coverage) Doubt(last batch.Header) Doubt {
 		return LaterLineage
 	}
 	// A halt makes no transition and no mark. So a copy, or a replica that was cut off, can reach the last of both and
-	// still lack one. Only the leader's record would show it.
-	if !slices.ContainsFunc(c.Sources, func(s Source) bool { return s.Kind == Record && c.ofNewestTerm(s) }) {
+	// still lack one. Only the leader's record would show it. A leader of a later term than the marks may have had no
+	// time for either, as when replicas are stopped one by one. Then a directory of its term has to cover the rest.
+	if !slices.ContainsFunc(c.Sources, func(s Source) bool { return s.Kind == Record && c.ofMarkedTerm(s) }) {
 		return Unconfirmed
 	}
 	for _, s := range c.Sources {
@@ -99,15 +100,17 @@ func (c Coverage) Doubt(last batch.Header) Doubt {
 			return ""
 		}
 	}
-	return LaterTransition
+	return RanOn
+}
+
+// ofMarkedTerm reports whether no mark shows a later leader than that of a source.
+func (c Coverage) ofMarkedTerm(s Source) bool {
+	return !s.OlderCopy && s.Term >= max(c.MarkTerm, c.InvalidTerm)
 }
 
 // ofNewestTerm reports whether no mark and no other source shows a later leader than that of a source.
 func (c Coverage) ofNewestTerm(s Source) bool {
-	if s.OlderCopy || s.Term < max(c.MarkTerm, c.InvalidTerm) {
-		return false
-	}
-	return !slices.ContainsFunc(c.Sources, func(o Source) bool {
+	return c.ofMarkedTerm(s) && !slices.ContainsFunc(c.Sources, func(o Source) bool {
 		return !o.OlderCopy && o.Term > s.Term && o.ClockMs >= s.ClockMs // older copies use terms again
 	})
 }
