@@ -78,8 +78,8 @@ func (s *peerServer) Exchange(ctx context.Context, req *peerv1.ExchangeRequest) 
 	if callee := req.GetCallee(); callee != "" && callee != n.cfg.NodeID { // its record is about another replica
 		return nil, status.Errorf(codes.FailedPrecondition, "this is %s, not %s", n.cfg.NodeID, callee)
 	}
+	n.learnMembers(said) // first, because the comparison releases votes that must wait for the new members
 	n.gate.VerifyCall(req)
-	n.learnMembers(said)
 	before, _ := n.peers.Last(said.GetNode())
 	n.receiveStatus(said)
 	n.gate.Wake(before.Status, said)

@@ -75,19 +75,25 @@ func (f *successorFence) l1Interval() time.Duration {
 // watch keeps both looks recent until ctx ends.
 func (f *successorFence) watch(ctx context.Context) {
 	f.awaitLook(context.WithoutCancel(ctx)) // a cancelled look would count as one without an answer
-	repeat := func(read func(context.Context, time.Duration), interval time.Duration) {
-		for duty.Pause(ctx, interval, nil); ctx.Err() == nil; duty.Pause(ctx, interval, nil) {
-			read(ctx, lookTimeout)
+	// After a power cut a source may come up a moment after this process, so it is asked often until its first answer.
+	repeat := func(read func(context.Context, time.Duration), interval time.Duration, answered func() bool) {
+		for pause := minLookInterval; ; read(ctx, lookTimeout) {
+			if answered() {
+				pause = interval
+			}
+			if duty.Pause(ctx, pause, nil); ctx.Err() != nil {
+				return
+			}
 		}
 	}
 	var l1 sync.WaitGroup
 	defer l1.Wait()
-	l1.Go(func() { repeat(f.readL1, f.l1Interval()) })
+	l1.Go(func() { repeat(f.readL1, f.l1Interval(), func() bool { return f.fromL1.Load().seen.Block.Number != 0 }) })
 	interval := maxLookInterval
 	if f.parts.DA.Archive().IsDirectory() {
 		interval = minLookInterval
 	}
-	repeat(f.readArchive, interval)
+	repeat(f.readArchive, interval, func() bool { return f.fromArchive.Load().err == nil })
 }
 
 // awaitLook reads both sources, unless they were asked recently.
@@ -160,22 +166,24 @@ func (f *successorFence) refusal() string {
 }
 
 // evidence describes what shows that another lineage has the contract. It is empty if nothing does, and during a halt
-// of intake, whose receipt tells more.
+// of intake once L1 has shown the other lineage, because the halt's receipt tells more. A notice alone causes no halt,
+// so its refusal stays: an order that is admitted during another halt can follow that halt's resume in the log.
 func (f *successorFence) evidence() string {
 	cur := f.parts.Machine.Cursor()
 	other, found := succession(cur.Epoch(), f.fromL1.Load(), f.fromArchive.Load()).Successor()
-	if !found || cur.Halted(cursor.ScopeIntake) {
+	fromL1 := other.Signer == [20]byte{}
+	if !found || cur.Halted(cursor.ScopeIntake) && (fromL1 || cur.HaltedFor(cursor.HaltSuperseded) != 0) {
 		return ""
 	}
 	source := "L1"
-	if other.Signer != ([20]byte{}) {
+	if !fromL1 {
 		source = fmt.Sprintf("the archive's notice %s, signed by %#x", f.board().Name(other.Lineage), other.Signer)
 	}
 	return fmt.Sprintf("%v: %x had it at block %d, according to %s", ErrSuperseded, other.Lineage, other.Block, source)
 }
 
 // noticeStep writes this lineage's notice when one is due. It fails while orders are refused, so that the status and
-// the alerts show why.
+// the alerts show why. It also fails for a notice that only a live L1 overrules.
 func (f *successorFence) noticeStep(ctx context.Context) (bool, error) {
 	if why := f.evidence(); why != "" {
 		return false, errors.New("orders are refused: " + why)
@@ -184,7 +192,12 @@ func (f *successorFence) noticeStep(ctx context.Context) (bool, error) {
 	if archive.err != nil {
 		return false, fmt.Errorf("read the lineage notices: %w", archive.err)
 	}
-	if archive.asked.IsZero() || !succession(epoch, l1, archive).NoticeDue() {
+	if s := succession(epoch, l1, archive); archive.asked.IsZero() || !s.NoticeDue() {
+		s.Live = false
+		if other, found := s.Successor(); found && s.L1.Lineage == s.Own {
+			return false, fmt.Errorf("L1 has not reached block %d of the notice %s, which stops orders if L1 fails",
+				other.Block, f.board().Name(other.Lineage))
+		}
 		return false, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, markTimeout)

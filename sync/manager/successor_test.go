@@ -70,6 +70,15 @@ func (r fencedRig) refuses(want bool) bool {
 	})
 }
 
+func (r fencedRig) awaitDutyError(text string) {
+	r.t.Helper()
+	r.eventually("the reason in the status", func() bool {
+		return slices.ContainsFunc(r.leader().manager.Status(), func(s manager.DutyStatus) bool {
+			return s.Err != nil && strings.Contains(s.Err.Error(), text)
+		})
+	})
+}
+
 // wantAtStart restarts all replicas, and checks the first answer of the first leader and of the next.
 func (r fencedRig) wantAtStart(refusal bool, when string) {
 	r.t.Helper()
@@ -90,11 +99,8 @@ func TestAReplacedClusterRefusesOrdersWithoutL1(t *testing.T) {
 	by := recovery.Authority{ChainID: r.chain.ChainID(), Contract: r.contract}
 	r.check(recovery.NoteTakeOver(t.Context(), r.da.Archive(), r.signer(strangerKey), by, r.l1Contract(), r.handOn()))
 	r.eventually("a refusal without a restart", func() bool { return r.refuses(true) })
-	r.eventually("the reason in the status", func() bool {
-		return slices.ContainsFunc(r.leader().manager.Status(), func(s manager.DutyStatus) bool {
-			return s.Err != nil && strings.Contains(s.Err.Error(), "lineages/")
-		})
-	})
+	r.awaitDutyError("lineages/")
+	r.propose(command.TypeHalt, command.Halt{Scope: command.ScopeIntake, Reason: "operator: x", TimeMs: now()}.Append(nil))
 	r.wantAtStart(true, "after the take-over")
 	r.l1.Mend()
 	r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
@@ -136,6 +142,7 @@ func TestL1EndsTheRefusalForAFalseNotice(t *testing.T) {
 	r.eventually("a refusal", func() bool { return r.refuses(true) })
 	repair()
 	r.eventually("no refusal for a block that never comes", func() bool { return r.refuses(false) })
+	r.awaitDutyError("stops orders if L1 fails")
 }
 
 // A cluster writes its notice only once it has the contract, so a trial restore stops nobody.
