@@ -69,7 +69,8 @@ func peerService(r route) bool { return r.kind == transport.KindGRPC }
 func askPreVote(via raft.WithPreVote, from, to *replica) (err error) {
 	q := &raft.RequestPreVoteRequest{RPCHeader: (&fakePeer{r: from}).header()}
 	for range 4 {
-		err = via.RequestPreVote(raft.ServerID(to.id), raft.ServerAddress(to.cfg.Bind), q, &raft.RequestPreVoteResponse{})
+		var p raft.RequestPreVoteResponse
+		err = via.RequestPreVote(raft.ServerID(to.id), raft.ServerAddress(to.cfg.Bind), q, &p)
 		if err == nil {
 			break
 		}
@@ -103,7 +104,8 @@ func TestNoMessageComesBeforeTheComparison(t *testing.T) {
 			if g.open(restored); restarts {
 				g.restart(witness)
 			}
-			eventually(t, "both to start", func() bool { return restored.node.gate.Whole() && witness.node.gate.Whole() })
+			eventually(t, "the copy to start", restored.node.gate.Whole)
+			eventually(t, "the witness to start", witness.node.gate.Whole)
 			for from, to := range map[*replica]*replica{witness: restored, restored: witness} {
 				if askPreVote(from.node.network, from, to) == nil {
 					t.Errorf("%s answers a candidate", to.id)
@@ -132,7 +134,7 @@ func TestANewProcessIsComparedAgain(t *testing.T) {
 	eventually(t, "a comparison", func() bool { return witness.node.gate.Compare(other.id, time.Time{}) == nil })
 	f.block(peerService)
 	g.crash(other)
-	eventually(t, "its last status to expire", func() bool { _, ok := witness.node.peers.Present(other.id); return !ok })
+	eventually(t, "its status to expire", func() bool { _, ok := witness.node.peers.Present(other.id); return !ok })
 	older := newFakePeer(t, other, witness)
 	reached := func() bool { return askPreVote(witness.node.network, witness, other).Error() == errFakePeer.Error() }
 	if askPreVote(older, other, witness) == nil {
@@ -142,7 +144,7 @@ func TestANewProcessIsComparedAgain(t *testing.T) {
 		t.Error("the witness asks for its vote")
 	}
 	f.block(nil)
-	eventually(t, "messages in both directions", func() bool { return askPreVote(older, other, witness) == nil && reached() })
+	eventually(t, "messages both ways", func() bool { return askPreVote(older, other, witness) == nil && reached() })
 }
 
 // A comparison waits for no periodic status exchange, and needs connections in one direction only.

@@ -254,7 +254,8 @@ func TestEveryMessageNeedsAComparison(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			a, b := pair(guards[0], guards[1])
 			defer func() { _ = errors.Join(a.Close(), b.Close()) }()
-			snapshot, preVote := &raft.InstallSnapshotRequest{RPCHeader: from}, &raft.RequestPreVoteRequest{RPCHeader: from}
+			snapshot := &raft.InstallSnapshotRequest{RPCHeader: from}
+			preVote := &raft.RequestPreVoteRequest{RPCHeader: from}
 			for i, err := range []error{
 				a.AppendEntries("b", "b", &raft.AppendEntriesRequest{RPCHeader: from}, &raft.AppendEntriesResponse{}),
 				a.RequestPreVote("b", "b", preVote, &raft.RequestPreVoteResponse{}),
