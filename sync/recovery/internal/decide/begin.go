@@ -1,7 +1,6 @@
 package decide
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -109,18 +108,16 @@ func Begin(r Recovered) (b Beginning) {
 	}
 	for _, x := range r.Unverified {
 		if b.Hold = r.hold(x, r.Decided); b.Hold == "" && r.Alleged != nil {
-			// Its halts are not inherited, so nothing else keeps a committed batch from being verified.
-			b.Hold = cmp.Or(r.hold(x, *r.Alleged), r.Alleged.halted())
+			b.Hold = r.hold(x, *r.Alleged)
 		}
 		if b.Hold != "" {
 			b.Doubtful, b.HeldBack, b.Halts = x.Number, x.Number, []cursor.Halting{cursor.HeldBack(x.Number)}
 			break
 		}
 	}
-	if !r.Unknown || !r.Confirm {
-		return b
-	}
-	if len(r.Unverified) > 0 { // a missing halt or rollback may be about any of them
+	// A missing halt or rollback may be about any batch. So may an alleged halt, which is not inherited.
+	confirm := r.Unknown && r.Confirm
+	if len(r.Unverified) > 0 && (confirm || r.Alleged != nil && r.Alleged.halted() != "") {
 		all := cursor.HeldBack(r.Unverified[0].Number)
 		all.Reason += ", or may have been: the lost cluster's last decisions are unknown"
 		if b.Doubtful != 0 {
@@ -128,7 +125,9 @@ func Begin(r Recovered) (b Beginning) {
 		}
 		b.HeldBack, b.Halts = all.Batch, []cursor.Halting{all}
 	}
-	b.Halts = append(b.Halts, cursor.UnknownDecisions())
+	if confirm {
+		b.Halts = append(b.Halts, cursor.UnknownDecisions())
+	}
 	return b
 }
 

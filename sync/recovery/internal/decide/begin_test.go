@@ -62,6 +62,8 @@ func TestBegin(t *testing.T) {
 		}
 		return Beginning{HeldBack: 1, Doubtful: doubtful, Hold: why, Halts: append([]cursor.Halting{all}, waits.Halts...)}
 	}
+	unconfirmed := holdsAll(2, HoldRolledBack)
+	unconfirmed.Halts = unconfirmed.Halts[:1]
 	for name, c := range map[string]struct {
 		edits edits
 		want  Beginning
@@ -91,7 +93,7 @@ func TestBegin(t *testing.T) {
 		"a survivor's own halt": {edits{halt(cursor.HaltOlderCopy, 0), own}, Beginning{}},
 		"a revert was undone":   {edits{undone, own}, held(2, HoldReverted)},
 		"an alleged rollback":   {edits{remove(2), alleged}, held(2, HoldRolledBack)},
-		"an alleged halt":       {edits{halt(cursor.HaltOperator, 0), alleged}, held(1, HoldHalted)},
+		"an alleged halt":       {edits{halt(cursor.HaltOperator, 0), remove(2), alleged}, unconfirmed},
 		"alleged replacement":   {edits{revert(named(3, 9, 9)), remove(9), alleged}, held(3, HoldReverted)},
 		"unknown":               {edits{none}, Beginning{}},
 		"unknown, to confirm":   {edits{none, confirm}, holdsAll(0, "")},
