@@ -88,7 +88,9 @@ func (f *successorFence) watch(ctx context.Context) {
 	}
 	var l1 sync.WaitGroup
 	defer l1.Wait()
-	l1.Go(func() { repeat(f.readL1, f.l1Interval(), func() bool { return f.fromL1.Load().seen.Block.Number != 0 }) })
+	l1.Go(func() {
+		repeat(f.readL1, f.l1Interval(), func() bool { return f.fromL1.Load().seen.Block.Number != 0 })
+	})
 	interval := maxLookInterval
 	if f.parts.DA.Archive().IsDirectory() {
 		interval = minLookInterval

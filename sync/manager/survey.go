@@ -140,9 +140,9 @@ func (s *survey) readL1(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, 
 	last := min(view.Last, first+reconcile.MaxAdopted-1)
 	for n := first; n <= last; n++ {
 		s.progress.tell("read", n-first, last-first+1, "batch %d of L1 and DA", n)
-		held, err := s.readBatch(ctx, n, at)
-		if err != nil {
-			return view, fmt.Errorf("batch %d: %w", n, err)
+		held, failed := s.readBatch(ctx, n, at)
+		if failed != nil {
+			return view, fmt.Errorf("batch %d: %w", n, failed)
 		}
 		view.Above = append(view.Above, held)
 	}

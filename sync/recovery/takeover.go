@@ -69,12 +69,12 @@ func (t *takeOver) run(ctx context.Context) error {
 		if t.config.Unfinal {
 			return nil
 		}
-		final, err := t.awaitFinal(ctx, block)
+		final, failed := t.awaitFinal(ctx, block)
 		if final && !noted {
 			t.note(ctx)
 		}
-		if final || err != nil {
-			return err
+		if final || failed != nil {
+			return failed
 		}
 	}
 }
