@@ -149,7 +149,8 @@ func (x *theft) ofSequencerWithStuckCommit() {
 		if q.Method != "eth_sendRawTransaction" || tx.UnmarshalBinary(common.FromHex(q.Param(0))) != nil {
 			return nil
 		}
-		if from, _ := types.Sender(types.LatestSignerForChainID(tx.ChainId()), tx); from != embedded.DevAddress(submitterKey) {
+		from, _ := types.Sender(types.LatestSignerForChainID(tx.ChainId()), tx)
+		if from != embedded.DevAddress(submitterKey) {
 			return nil
 		}
 		stuck.CompareAndSwap(nil, tx)

@@ -129,7 +129,8 @@ func TestAnUndoneRevertWaitsForAnOperator(t *testing.T) {
 			survey := func(in reconcile.Input) {
 				d := reconcile.Decide(in)
 				c.HaltFor(cursor.Halting{
-					Scope: d.Halts, Kind: cursor.HaltL1Differs, HaltDetails: d.Details, Reason: cursor.L1Differs.Mark(d.Reason),
+					Scope: d.Halts, Kind: cursor.HaltL1Differs, HaltDetails: d.Details,
+					Reason: cursor.L1Differs.Mark(d.Reason),
 				}, d.Exit, at)
 			}
 			if surveyed >= 1 {
@@ -148,7 +149,8 @@ func TestAnUndoneRevertWaitsForAnOperator(t *testing.T) {
 			if d := reconcile.Decide(deeper); !strings.Contains(d.Reason, "revert from batch 2 on") {
 				t.Errorf("a revert of inherited batches: %+v", d)
 			}
-			record(t, c, at, seen, cursor.Verdict{Pair: cursor.LocalL1, Batch: 4, Finding: cursor.Consistent, Cause: cursor.CauseNone})
+			record(t, c, at, seen,
+				cursor.Verdict{Pair: cursor.LocalL1, Batch: 4, Finding: cursor.Consistent, Cause: cursor.CauseNone})
 			for name, in := range map[string]reconcile.Input{
 				"both":                unattended(c, 4, nil),
 				"only the first":      unattended(c, 3, nil),
