@@ -57,7 +57,7 @@ func (p *Plan) inheritWhole(ctx context.Context, whole *fsm.Remains) error {
 // inherit plans what the new lineage inherits, after learn. whole is the state that continues, or nil for a replay.
 func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains, doubt decide.Doubt) (err error) {
 	facts := p.recovered(whole)
-	facts.Unknown = doubt != ""
+	facts.Unknown = doubt.Unknown(facts.Confirm)
 	if facts.Newest > facts.Committed {
 		after, failed := p.config.Contract.Aftermath(ctx, p.history)
 		if failed != nil {
@@ -85,7 +85,7 @@ func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains, doubt decide.Dou
 	}
 	p.inherits = in
 	p.Report.Decisions = outcome{
-		origin: p.learned.newest, in: in, begins: begins, doubt: doubt,
+		origin: p.learned.newest, in: in, begins: begins, doubt: doubt, unknown: facts.Unknown,
 		whole: whole != nil, sessions: whole != nil && p.backup == nil,
 	}.report()
 	return nil

@@ -394,7 +394,7 @@ func TestAFailedReadOfDecisionsIsRepeated(t *testing.T) {
 		w.check(err)
 		report, err := plan.Run(t.Context())
 		w.check(err)
-		if d := report.Decisions; d.Unknown == (c.source == "record") || !strings.Contains(d.Source, c.source) {
+		if d := report.Decisions; d.Unknown == c.heals || !strings.Contains(d.Source, c.source) {
 			t.Fatalf("%+v: %+v", c, d)
 		}
 		if c.heals {

@@ -83,13 +83,14 @@ type outcome struct {
 	in       fsm.Inheritance
 	begins   decide.Beginning
 	doubt    decide.Doubt
+	unknown  bool
 	whole    bool // a whole state continues
 	sessions bool // with its sessions
 }
 
 func (o outcome) report() *DecisionsReport {
 	r := &DecisionsReport{
-		Source: o.name, Unknown: o.doubt != "", HeldBack: o.begins.HeldBack, Halted: len(o.begins.Halts) > 0,
+		Source: o.name, Unknown: o.unknown, HeldBack: o.begins.HeldBack, Halted: len(o.begins.Halts) > 0,
 	}
 	if d := o.Decisions; d != nil {
 		r.AsOfMs = d.ClockMs
@@ -112,7 +113,7 @@ func (o outcome) report() *DecisionsReport {
 		r.Warnings = append(r.Warnings, "no source has the decisions: the cluster has no limits and a free lease, the "+
 			"configuration's settings, and this release's minimum version; "+
 			"`holdfast config apply FILE` sets saved values")
-	} else if r.Unknown {
+	} else if o.doubt != "" {
 		r.Warnings = append(r.Warnings, "later halts, rollbacks and settings may be missing, because "+string(o.doubt)+
 			": check `holdfast config list`, and the batches that L1 has not verified")
 	}

@@ -74,8 +74,8 @@ const (
 	NoSource     Doubt = "no source has them"
 	Unreadable   Doubt = "something that may be newer cannot be used"
 	LaterLineage Doubt = "a later cluster ran, and left no source"
-	Unconfirmed  Doubt = "the archive has no record of the last leader"
-	RanOn        Doubt = "the lost cluster ran on after its last record and mark"
+	Unconfirmed  Doubt = "no record in the archive confirms that the source has the last ones"
+	RanOn        Doubt = "the lost cluster ran on after the source"
 )
 
 // Doubt says why the newest decisions may not be the lost cluster's last ones. It is empty only if a source covers the
@@ -92,16 +92,23 @@ func (c Coverage) Doubt(last batch.Header) Doubt {
 	// A halt makes no transition and no mark. So a copy, or a replica that was cut off, can reach the last of both and
 	// still lack one. Only the leader's record would show it. A leader of a later term than the marks may have had no
 	// time for either, as when replicas are stopped one by one. Then a directory of its term has to cover the rest.
-	if !slices.ContainsFunc(c.Sources, func(s Source) bool { return s.Kind == Record && c.ofMarkedTerm(s) }) {
-		return Unconfirmed
-	}
+	recorded := slices.ContainsFunc(c.Sources, func(s Source) bool { return s.Kind == Record && c.ofMarkedTerm(s) })
+	doubt := RanOn
 	for _, s := range c.Sources {
-		if s.Kind != Copy && c.ofNewestTerm(s) && c.reaches(s, last) {
+		if !c.ofNewestTerm(s) || !c.reaches(s, last) {
+			continue
+		}
+		if recorded && s.Kind != Copy {
 			return ""
 		}
+		doubt = Unconfirmed
 	}
-	return RanOn
+	return doubt
 }
+
+// Unknown reports whether the decisions count as unknown. A source that nothing contradicts is only worth a warning,
+// unless the configuration asks to confirm the decisions.
+func (d Doubt) Unknown(confirm bool) bool { return d != "" && (confirm || d != Unconfirmed) }
 
 // ofMarkedTerm reports whether no mark shows a later leader than that of a source.
 func (c Coverage) ofMarkedTerm(s Source) bool {

@@ -53,7 +53,7 @@ func TestDoubt(t *testing.T) {
 		"nothing":                  {nil, NoSource},
 		"the record":               {edits{record}, ""},
 		"an unusable one":          {edits{record, func(c *Coverage) { c.Unread = true }}, Unreadable},
-		"an earlier leader's":      {edits{source(Record, 2, 20)}, Unconfirmed},
+		"an earlier leader's":      {edits{source(Record, 2, 20)}, RanOn},
 		"a later leader's":         {edits{source(Record, 4, 20)}, ""},
 		"another term's mark":      {edits{source(Record, 4, 10)}, RanOn},
 		"an early mark":            {edits{record, early}, RanOn},
@@ -61,9 +61,10 @@ func TestDoubt(t *testing.T) {
 		"a removed batch":          {edits{record, early, rolledBack(200)}, ""},
 		"its replacement":          {edits{record, early, rolledBack(199)}, RanOn},
 		"a former key's mark":      {edits{record, invalid(2)}, ""},
-		"a later invalid mark":     {edits{record, invalid(4)}, Unconfirmed},
+		"a later invalid mark":     {edits{record, invalid(4)}, RanOn},
+		"an old backup":            {edits{source(Copy, 3, 19), unmarked}, RanOn},
 		"a recent backup":          {edits{source(Copy, 3, 20)}, Unconfirmed},
-		"one after the mark":       {edits{record, early, source(Copy, 3, 20)}, RanOn},
+		"one after the mark":       {edits{record, early, source(Copy, 3, 20)}, Unconfirmed},
 		"one of a later term":      {edits{record, source(Copy, 4, 10)}, RanOn},
 		"terms used again":         {edits{record, source(Record, 9, 9)}, ""},
 		"a replica alone":          {edits{replica}, Unconfirmed},
@@ -85,6 +86,14 @@ func TestDoubt(t *testing.T) {
 		}
 		if got := coverage.Doubt(last); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestUnknown(t *testing.T) {
+	for doubt, want := range map[Doubt][2]bool{"": {false, false}, Unconfirmed: {false, true}, RanOn: {true, true}} {
+		if got := [2]bool{doubt.Unknown(false), doubt.Unknown(true)}; got != want {
+			t.Errorf("%q, without and with confirmation: %v", doubt, got)
 		}
 	}
 }
