@@ -97,7 +97,7 @@ func (p *Plan) learn(ctx context.Context, loaded origin) error {
 		}
 	}
 	l := &learned{}
-	states = p.withNewestCheckpoint(ctx, states, lineages, l)
+	states, lostCheckpoint := p.withNewestCheckpoint(ctx, states, lineages, l)
 	l.keys = newestOrigin(states, lineages)
 	for _, lineage := range lineages {
 		records, failed := p.readRecords(ctx, lineage, l)
@@ -109,6 +109,7 @@ func (p *Plan) learn(ctx context.Context, loaded origin) error {
 		})
 		if p.cover(ctx, lineage, origins, l); len(origins) > 0 {
 			l.newest = newestOrigin(origins, lineages)
+			l.coverage.Unread = l.coverage.Unread || lostCheckpoint && len(records) == 0
 			break
 		}
 	}
@@ -168,13 +169,12 @@ func (p *Plan) lineagesOf(ctx context.Context, loaded origin) (lineages [][16]by
 }
 
 // withNewestCheckpoint adds the newest intact checkpoint to the states, unless one of them is as new. It need not be
-// one that the book can start from.
+// one that the book can start from. unread says that a newer one could not be read.
 func (p *Plan) withNewestCheckpoint(
 	ctx context.Context, states []origin, lineages [][16]byte, known *learned,
-) []origin {
+) (_ []origin, unread bool) {
 	checkpoints := NewCheckpoints(p.config.Set.Archive())
-	// A checkpoint that is missed hides nothing: without a record the decisions are unknown anyway.
-	list, _ := reread(ctx, p, known, func() ([]Listed, error) {
+	list, err := reread(ctx, p, known, func() ([]Listed, error) {
 		all, failed := checkpoints.List(ctx)
 		for _, l := range all {
 			if mayPass(l.Err) {
@@ -183,6 +183,7 @@ func (p *Plan) withNewestCheckpoint(
 		}
 		return all, failed
 	})
+	unread = err != nil
 	sources := make([]decide.Source, len(list))
 	for i, l := range list {
 		if m := l.Manifest; m != nil && (!m.isBook() || m.Index > 1) {
@@ -197,7 +198,7 @@ func (p *Plan) withNewestCheckpoint(
 			d := o.Decisions
 			return d.Genesis.Lineage == sources[i].Lineage && d.Index >= sources[i].Index
 		}) {
-			return states
+			return states, unread
 		}
 		name := "checkpoint " + list[i].Name
 		machine, err := reread(ctx, p, known, func() (*fsm.Machine, error) {
@@ -206,12 +207,12 @@ func (p *Plan) withNewestCheckpoint(
 		if err == nil {
 			remains := machine.Remains()
 			machine.Close()
-			return append(states, origin{name, decide.Copy, list[i].Manifest.Term, remains})
+			return append(states, origin{name, decide.Copy, list[i].Manifest.Term, remains}), unread
 		}
 		if !slices.ContainsFunc(p.Report.Refused, func(r Refusal) bool { return r.What == name }) {
 			p.Report.refuse(name, err)
 		}
-		sources[i] = decide.Source{}
+		sources[i], unread = decide.Source{}, true
 	}
 }
 
