@@ -358,6 +358,27 @@ func TestASurvivorDoesNotMakeUpForAnUnusableRecord(t *testing.T) {
 	}
 }
 
+// Without a record, only a checkpoint can contradict a backup. That holds without confirm_decisions too.
+func TestABackupDoesNotMakeUpForAnUnreadableCheckpoint(t *testing.T) {
+	t.Parallel()
+	w := newDecidingWorld(t, fsm.Version)
+	old := w.copies()
+	w.halt(cursor.ScopeIntake)
+	w.checkpoint()
+	for _, lost := range []bool{false, true} {
+		if lost {
+			w.check(os.RemoveAll(filepath.Join(w.archive, "chunks")))
+		}
+		plan, err := recovery.PlanRestore(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), old.backup)
+		w.check(err)
+		w.check(plan.Check(t.Context()))
+		if d := plan.DryRun().Decisions; d.Unknown != lost || strings.Contains(d.Source, "checkpoint") == lost {
+			t.Errorf("with the checkpoint's content lost: %t, report %+v", lost, d)
+		}
+		plan.Close()
+	}
+}
+
 // onRepeat is a log that calls itself when a read is about to be repeated.
 type onRepeat func()
 
