@@ -29,11 +29,12 @@ func (e *RevertedError) Error() string { return e.Subject + " was reverted by a 
 // A cluster forgets a finalized submission some time after its session or key has ended; then use OfAccepted.
 func OfReceipt(r *pb.Receipt) *pb.FinalityRequest {
 	q := OfSubmission(r.GetSession(), r.GetSequence())
-	q.MinIndex = r.GetIndex()
+	q.MinIndex, q.Rejected = r.GetIndex(), r.GetCode() != 0
 	return q
 }
 
-// OfSubmission names a submission.
+// OfSubmission names a submission. Prefer OfReceipt: once a session has acknowledged a receipt, the cluster no longer
+// knows that the submission was rejected, and reports the heads of the batch in whose time it arrived.
 func OfSubmission(session, sequence uint64) *pb.FinalityRequest {
 	return &pb.FinalityRequest{Subject: &pb.FinalityRequest_Submission{Submission: &pb.SubmissionKey{Session: session, Sequence: sequence}}}
 }
@@ -51,6 +52,10 @@ func OfBatch(n uint64) *pb.FinalityRequest {
 // Finality asks some replica how far a submission, transition or batch has come. With wait_ms 0 it answers at once.
 func (c *Client) Finality(ctx context.Context, req *pb.FinalityRequest) (*pb.FinalityResponse, error) {
 	resp, err := Ask(ctx, c, pb.NewFinalityServiceClient, pb.FinalityServiceClient.Finality, req)
+	reverted := resp.GetFinality().GetOutcome() == pb.FinalityOutcome_FINALITY_OUTCOME_REVERTED
+	if err == nil && req.GetRejected() && req.GetSubmission() != nil && !reverted { // an older replica ignores the field
+		resp.Finality = &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_REJECTED}
+	}
 	return resp, withAction("ask for finality", err)
 }
 
@@ -59,7 +64,8 @@ func (c *Client) Finality(ctx context.Context, req *pb.FinalityRequest) (*pb.Fin
 // Without a leader nobody can tell that a submission is unknown, so WaitFor waits for one.
 func (c *Client) WaitFor(ctx context.Context, of *pb.FinalityRequest, head pb.Head) (*pb.FinalityResponse, error) {
 	req := &pb.FinalityRequest{
-		Subject: of.GetSubject(), MinIndex: of.GetMinIndex(), WaitFor: head, WaitMs: (c.cfg.TryTimeout / 2).Milliseconds(),
+		Subject: of.GetSubject(), MinIndex: of.GetMinIndex(), Rejected: of.GetRejected(),
+		WaitFor: head, WaitMs: (c.cfg.TryTimeout / 2).Milliseconds(),
 	}
 	var last *pb.FinalityResponse
 	for {

@@ -91,6 +91,46 @@ func TestWaitsForHeadsOnAnyReplica(t *testing.T) {
 	}
 }
 
+// The cluster forgets a rejection when the session's next submission acknowledges it, or when the session ends.
+func TestARejectedSubmissionReachesNoHead(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, options{replicas: 1})
+	c, ctx := g.client(nil), within(t, time.Minute)
+	s := openWith(t, c, setup()...)
+	r, err := s.Submit(ctx, bid(5, 0, 1))
+	if err != nil || r.GetCode() == 0 {
+		t.Fatalf("an order without a size got %v, %v", r, err)
+	}
+	mustAccept(t, s, bid(5, 1, 2))
+	g.seal()
+	for _, head := range []pb.Head{pb.Head_HEAD_APPLIED, pb.Head_HEAD_SEALED, pb.Head_HEAD_FINALIZED} {
+		if _, err = c.WaitFor(ctx, client.OfReceipt(r), head); !errors.Is(err, client.ErrRejected) {
+			t.Errorf("the wait for %v: %v", head, err)
+		}
+	}
+	resp, err := client.Ask(ctx, c, pb.NewFinalityServiceClient, pb.FinalityServiceClient.Finality, client.OfReceipt(r))
+	if resp.GetFinality().GetOutcome() != pb.FinalityOutcome_FINALITY_OUTCOME_REJECTED {
+		t.Errorf("the replica itself answers %v, %v", resp, err)
+	}
+}
+
+func TestAReceiptOverrulesAnOlderReplica(t *testing.T) {
+	for number := range pb.FinalityOutcome_name {
+		said, want := pb.FinalityOutcome(number), pb.FinalityOutcome_FINALITY_OUTCOME_REJECTED
+		if said == pb.FinalityOutcome_FINALITY_OUTCOME_REVERTED {
+			want = said
+		}
+		fake := forgetful{pending: make(chan *pb.Finality, 1)}
+		fake.pending <- &pb.Finality{Outcome: said}
+		c, _ := clientOfFake(t, client.Config{}, &pb.FinalityService_ServiceDesc, fake)
+		of := client.OfReceipt(&pb.Receipt{Session: 1, Sequence: 2, Index: 9, Code: 1})
+		resp, err := c.WaitFor(t.Context(), of, pb.Head_HEAD_FINALIZED)
+		if err == nil || resp.GetFinality().GetOutcome() != want {
+			t.Errorf("the replica said %v: %v, %v", said, resp, err)
+		}
+	}
+}
+
 // Invariant 6: a rollback that removes the transition ends every wait for it with
 // REVERTED, on every replica, and so does each later question, also when its numbers are in use again.
 func TestWaitsEndWithRevertedWhenARollbackRemovesIt(t *testing.T) {

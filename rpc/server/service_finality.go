@@ -30,6 +30,7 @@ type finalityService struct {
 // subject is the thing that a caller asks about: a submission (session is not 0), an accepted transition, or a batch.
 type subject struct {
 	session, sequence uint64
+	rejected          bool // according to the caller's receipt of the submission
 	accepted          uint64
 	batch             uint64           // for a submission, once found: the replica may drop the batch during the wait
 	removals          uint32           // when the wait began, for a subject that is known by its number alone
@@ -99,7 +100,9 @@ func finalitySubject(req *pb.FinalityRequest) (*subject, error) {
 		if x.Submission.GetSession() == 0 || x.Submission.GetSequence() == 0 {
 			return nil, &wire.FieldError{Field: "submission", Problem: "session and sequence must not be 0"}
 		}
-		return &subject{session: x.Submission.GetSession(), sequence: x.Submission.GetSequence()}, nil
+		return &subject{
+			session: x.Submission.GetSession(), sequence: x.Submission.GetSequence(), rejected: req.GetRejected(),
+		}, nil
 	case *pb.FinalityRequest_AcceptedSequence:
 		if x.AcceptedSequence == 0 {
 			return nil, &wire.FieldError{Field: "accepted_sequence", Problem: "must not be 0"}
@@ -199,6 +202,9 @@ func submissionFinality(r *fsm.Reader, what *subject) *pb.Finality {
 	receipt := r.Receipt(what.session, what.sequence)
 	if receipt.Status == session.Expired && what.receipt != nil {
 		receipt = *what.receipt
+	}
+	if what.rejected && receipt.Status != session.Reverted {
+		return &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_REJECTED}
 	}
 	switch receipt.Status {
 	case session.Reverted:

@@ -53,6 +53,9 @@ var additions = map[protoreflect.FullName]addition{
 	// The first receipt reports a stale sequence too.
 	"holdfast.v1.ResumeSessionRequest.next_sequence": {version: 3},
 
+	// A read changes nothing, and the clients' waits correct an older replica's answer by the receipt.
+	"holdfast.v1.FinalityRequest.rejected": {version: 5},
+
 	// A read changes nothing, and its answer shows what it covers.
 	"holdfast.v1.Proof.version":                      {version: 2},
 	"holdfast.v1.ProveRequest.first_only":            {version: 2},

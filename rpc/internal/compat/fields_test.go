@@ -55,7 +55,8 @@ func TestEveryAddedFieldHasItsRow(t *testing.T) {
 		switch _, isField := all[name].(protoreflect.FieldDescriptor); {
 		case all[name] == nil:
 			t.Errorf("%s is in no request", name)
-		case row.version < 2 || row.version > fsm.Version:
+		case row.version < 2 || row.version > fsm.Version+1,
+			row.version > fsm.Version && row.harm != "": // its guard would refuse every leader
 			t.Errorf("%s has version %d", name, row.version)
 		case row.harm != "" && !isField:
 			t.Errorf("%s cannot be guarded: a replica must refuse the enum values that it does not know", name)

@@ -89,6 +89,7 @@ func (FinalityOutcome) EnumDescriptor() ([]byte, []int) {
 
 // Finality is the progress of a transition, a group of transitions, or a batch. After a client acknowledges a receipt, the
 // cluster forgets whether it accepted that submission. The head then applies to the submission's effect, if it had one.
+// So check the receipt before you ask, or pass its result in FinalityRequest.rejected.
 type Finality struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Result of the wait. If the request names no head, the outcome refers to APPLIED.
@@ -252,7 +253,10 @@ type FinalityRequest struct {
 	// Longest wait; 0: no wait.
 	WaitMs int64 `protobuf:"varint,5,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
 	// Waits first until the replica has applied this Raft index (read your own writes); 0 for none.
-	MinIndex      uint64 `protobuf:"varint,6,opt,name=min_index,json=minIndex,proto3" json:"min_index,omitempty"`
+	MinIndex uint64 `protobuf:"varint,6,opt,name=min_index,json=minIndex,proto3" json:"min_index,omitempty"`
+	// The caller's receipt says that the submission was rejected, which the cluster may have forgotten. The outcome is then
+	// REJECTED or REVERTED, without a wait. Replicas up to release 0.4.0 ignore this field.
+	Rejected      bool `protobuf:"varint,7,opt,name=rejected,proto3" json:"rejected,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -340,6 +344,13 @@ func (x *FinalityRequest) GetMinIndex() uint64 {
 		return x.MinIndex
 	}
 	return 0
+}
+
+func (x *FinalityRequest) GetRejected() bool {
+	if x != nil {
+		return x.Rejected
+	}
+	return false
 }
 
 type isFinalityRequest_Subject interface {
@@ -446,7 +457,7 @@ const file_holdfast_v1_finality_proto_rawDesc = "" +
 	"\bremovals\x18\x06 \x01(\rR\bremovals\"E\n" +
 	"\rSubmissionKey\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x1a\n" +
-	"\bsequence\x18\x02 \x01(\x04R\bsequence\"\x85\x02\n" +
+	"\bsequence\x18\x02 \x01(\x04R\bsequence\"\xa1\x02\n" +
 	"\x0fFinalityRequest\x12<\n" +
 	"\n" +
 	"submission\x18\x01 \x01(\v2\x1a.holdfast.v1.SubmissionKeyH\x00R\n" +
@@ -455,7 +466,8 @@ const file_holdfast_v1_finality_proto_rawDesc = "" +
 	"\x05batch\x18\x03 \x01(\x04H\x00R\x05batch\x12,\n" +
 	"\bwait_for\x18\x04 \x01(\x0e2\x11.holdfast.v1.HeadR\awaitFor\x12\x17\n" +
 	"\await_ms\x18\x05 \x01(\x03R\x06waitMs\x12\x1b\n" +
-	"\tmin_index\x18\x06 \x01(\x04R\bminIndexB\t\n" +
+	"\tmin_index\x18\x06 \x01(\x04R\bminIndex\x12\x1a\n" +
+	"\brejected\x18\a \x01(\bR\brejectedB\t\n" +
 	"\asubject\"\xa2\x01\n" +
 	"\x10FinalityResponse\x121\n" +
 	"\bfinality\x18\x01 \x01(\v2\x15.holdfast.v1.FinalityR\bfinality\x12(\n" +

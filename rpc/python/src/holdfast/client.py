@@ -189,9 +189,12 @@ class Client:
             min_index=receipt.index, wait_for=head, wait_ms=milliseconds(self._cluster.try_timeout / 2)
         )
         request.submission.session, request.submission.sequence = receipt.session, receipt.sequence
+        request.rejected = receipt.code != 0
         last = pb.FinalityResponse()
         while True:
             answer = await self.call(lambda c: pb.FinalityServiceStub(c).Finality(request), timeout=math.inf)
+            if request.rejected and answer.finality.outcome != pb.FINALITY_OUTCOME_REVERTED:
+                return pb.Finality(outcome=pb.FINALITY_OUTCOME_REJECTED)  # an older replica ignores the field
             if answer.finality.outcome == pb.FINALITY_OUTCOME_PENDING:
                 last = answer
                 continue

@@ -31,7 +31,8 @@ func newFinality(a *app.App) *cobra.Command {
 		Annotations: cli.Traits(cli.OnlyReads),
 		Long: subjectHelp + `
 With --until the command returns when that head is reached. It exits with status 1 if a
-rollback has removed the subject, or after --timeout.`,
+rollback has removed the subject, or after --timeout. Check a submission's receipt first:
+the cluster forgets a rejection once the client has acknowledged it.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			of, err := subjectNamed(args[0])
 			if err != nil {
