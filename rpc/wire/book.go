@@ -26,8 +26,21 @@ type BookOrder struct{ ID, Price, Size uint64 }
 // Book is a copy of one market's order book. Keep it by level with Set or with Resize, or by order with SetOrder. It has
 // one user at a time.
 type Book struct {
-	levels [2]*btreemap.BTreeMap[uint64, levelSum] // by side, then by rank
-	orders [2]*btreemap.BTreeMap[priority, uint64] // sizes
+	// A tree for each side. Go compiles a generic type's methods again in every package that can reach the type through
+	// fields or methods, which for these trees is most of the module. So only levelsOf and ordersOf name their types.
+	levels, orders [2]any
+}
+
+// levelsOf returns the levels of a side, by rank.
+func levelsOf(b *Book, s command.Side) *btreemap.BTreeMap[uint64, levelSum] {
+	tree, _ := b.levels[s].(*btreemap.BTreeMap[uint64, levelSum])
+	return tree
+}
+
+// ordersOf returns the sizes of a side's orders.
+func ordersOf(b *Book, s command.Side) *btreemap.BTreeMap[priority, uint64] {
+	tree, _ := b.orders[s].(*btreemap.BTreeMap[priority, uint64])
+	return tree
 }
 
 // levelSum has 128 bits, because the sizes of bids at a low price can exceed 64 together.
@@ -79,16 +92,16 @@ func (b *Book) Set(s command.Side, l state.Level) {
 
 func (b *Book) put(s command.Side, price uint64, sum levelSum) {
 	if sum.high == 0 && sum.low == 0 {
-		b.levels[s].Delete(rank(s, price))
+		levelsOf(b, s).Delete(rank(s, price))
 	} else {
-		b.levels[s].ReplaceOrInsert(rank(s, price), sum)
+		levelsOf(b, s).ReplaceOrInsert(rank(s, price), sum)
 	}
 }
 
 // Resize changes the size of one order within its level, and returns the level before and after. An order that does not
 // rest has size 0.
 func (b *Book) Resize(s command.Side, price, from, to uint64) (before, after state.Level) {
-	_, old, _ := b.levels[s].Get(rank(s, price))
+	_, old, _ := levelsOf(b, s).Get(rank(s, price))
 	low, borrow := bits.Sub64(old.low, from, 0)
 	low, carry := bits.Add64(low, to, 0)
 	sum := levelSum{high: old.high + carry - borrow, low: low, orders: old.orders + int(min(to, 1)) - int(min(from, 1))}
@@ -100,9 +113,9 @@ func (b *Book) Resize(s command.Side, price, from, to uint64) (before, after sta
 func (b *Book) SetOrder(s command.Side, o BookOrder) (before, after state.Level) {
 	var from uint64
 	if key := (priority{rank(s, o.Price), o.ID}); o.Size == 0 {
-		_, from, _ = b.orders[s].Delete(key)
+		_, from, _ = ordersOf(b, s).Delete(key)
 	} else {
-		_, from, _ = b.orders[s].ReplaceOrInsert(key, o.Size)
+		_, from, _ = ordersOf(b, s).ReplaceOrInsert(key, o.Size)
 	}
 	return b.Resize(s, o.Price, from, o.Size)
 }
@@ -110,7 +123,7 @@ func (b *Book) SetOrder(s command.Side, o BookOrder) (before, after state.Level)
 // Levels gives the levels of one side, best first.
 func (b *Book) Levels(s command.Side) iter.Seq[state.Level] {
 	return func(yield func(state.Level) bool) {
-		b.levels[s].AscendFunc(btreemap.Min[uint64](), btreemap.Max[uint64](), func(r uint64, sum levelSum) bool {
+		levelsOf(b, s).AscendFunc(btreemap.Min[uint64](), btreemap.Max[uint64](), func(r uint64, sum levelSum) bool {
 			return yield(sum.level(rank(s, r)))
 		})
 	}
@@ -119,7 +132,7 @@ func (b *Book) Levels(s command.Side) iter.Seq[state.Level] {
 // Orders gives the orders of one side in the order in which they trade. A book by level has none.
 func (b *Book) Orders(s command.Side) iter.Seq[BookOrder] {
 	return func(yield func(BookOrder) bool) {
-		b.orders[s].AscendFunc(btreemap.Min[priority](), btreemap.Max[priority](), func(p priority, size uint64) bool {
+		ordersOf(b, s).AscendFunc(btreemap.Min[priority](), btreemap.Max[priority](), func(p priority, size uint64) bool {
 			return yield(BookOrder{ID: p.id, Price: rank(s, p.rank), Size: size})
 		})
 	}
@@ -127,15 +140,15 @@ func (b *Book) Orders(s command.Side) iter.Seq[BookOrder] {
 
 // Len returns how many levels and orders the book has together.
 func (b *Book) Len() (n int) {
-	for s := range b.levels {
-		n += b.levels[s].Len() + b.orders[s].Len()
+	for s := range command.Side(len(b.levels)) {
+		n += levelsOf(b, s).Len() + ordersOf(b, s).Len()
 	}
 	return n
 }
 
 // Best returns the best levels of one side, at most limit.
 func (b *Book) Best(s command.Side, limit int) []state.Level {
-	out := make([]state.Level, 0, max(0, min(limit, b.levels[s].Len())))
+	out := make([]state.Level, 0, max(0, min(limit, levelsOf(b, s).Len())))
 	for l := range b.Levels(s) {
 		if len(out) >= limit {
 			break
@@ -148,8 +161,8 @@ func (b *Book) Best(s command.Side, limit int) []state.Level {
 // Clone returns a copy. It costs little: both books share the nodes that neither changes.
 func (b *Book) Clone() *Book {
 	c := &Book{}
-	for s := range b.levels {
-		c.levels[s], c.orders[s] = b.levels[s].Clone(), b.orders[s].Clone()
+	for s := range command.Side(len(b.levels)) {
+		c.levels[s], c.orders[s] = levelsOf(b, s).Clone(), ordersOf(b, s).Clone()
 	}
 	return c
 }

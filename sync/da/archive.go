@@ -49,7 +49,11 @@ type Archive struct {
 	dir     string      // directory of a bucket on a file system that OpenArchive opened, else empty
 	sharded atomic.Bool // see Shard
 
-	unpacked *lru.SizeConstrainedCache[[sha256.Size]byte, string] // see decode
+	// unpacked is the cache of decode. As a generic type, every package that uses an Archive would compile it again.
+	unpacked interface {
+		Get(sum [sha256.Size]byte) (payload string, ok bool)
+		Add(sum [sha256.Size]byte, payload string) (evicted bool)
+	}
 }
 
 // OpenArchive opens the bucket at rawURL, for example file:///var/lib/holdfast/archive. A directory is created if it

@@ -71,12 +71,21 @@ type Client struct {
 	router  *router
 	close   context.CancelFunc
 	heads   heads
-	blocks  *lru.Cache[[32]byte, Block] // by hash
-	states  *lru.Cache[stateKey, stateAnswer]
-	commits *lru.Cache[commitKey, CommitEvent] // of finalized batches
-	final   atomic.Pointer[cursor.BlockRef]    // the finalized block that was last read
+	blocks  cache[[32]byte, Block] // by hash
+	states  cache[stateKey, stateAnswer]
+	commits cache[commitKey, CommitEvent]   // of finalized batches
+	final   atomic.Pointer[cursor.BlockRef] // the finalized block that was last read
 	// rewinds has, by the hash of a former head, the number of the first older head that was seen after it.
-	rewinds *lru.Cache[[32]byte, uint64]
+	rewinds cache[[32]byte, uint64]
+}
+
+// cache is an lru.Cache. With that type in a field, every package that uses a Client would compile its methods again.
+type cache[K comparable, V any] interface {
+	Add(key K, value V) (evicted bool)
+	Get(key K) (value V, ok bool)
+	Peek(key K) (value V, ok bool)
+	Remove(key K) (present bool)
+	Purge()
 }
 
 // NewClient makes a client without sending a request. If the L1 is down, the

@@ -286,7 +286,7 @@ func (f *Follower) checkFinalized(ctx context.Context, cur *cursor.Cursor, head 
 	if !gone {
 		return err
 	}
-	if _, err = insist(ctx, f.client.router, f.client.router.blockAt(ViewOf(final))); !errors.Is(err, ErrReorged) {
+	if _, err = insist(ctx, f.client.router, blockAt(f.client.router, ViewOf(final))); !errors.Is(err, ErrReorged) {
 		return cmp.Or(err, ErrBehind) // other endpoints still have the block, and are preferred from now on
 	}
 	// A branch that has finalized nothing in that place may be an abandoned one. Without tags, all blocks count as final.

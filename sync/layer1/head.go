@@ -210,7 +210,7 @@ func (c *Client) prevails(ctx context.Context, number uint64, orNone bool, claim
 // Blocks older than floor count only if too few endpoints have a newer one.
 func (c *Client) tagged(ctx context.Context, at Tag, floor cursor.BlockRef) (block Block, err error) {
 	r := c.router
-	q := r.blockAt(at)
+	q := blockAt(r, at)
 	if at != Latest && r.quorum == 1 { // finality is the word of the endpoint that is trusted about the head
 		return agreed(ctx, r, q)
 	}
@@ -277,7 +277,7 @@ func (r *router) choose(ctx context.Context, at Tag, votes []vote[Block]) (block
 		r.demote(trails)
 	}
 	for _, reached := range votes[r.quorum-1:] { // a liar's height may leave the others without a quorum at theirs
-		q := r.blockAt(AtNumber(reached.value.Number))
+		q := blockAt(r, AtNumber(reached.value.Number))
 		ask := q.ask
 		q.ask = func(ctx context.Context, e *endpoint) (Block, error) {
 			var own vote[Block]
@@ -287,7 +287,7 @@ func (r *router) choose(ctx context.Context, at Tag, votes []vote[Block]) (block
 			case at == Latest:
 				return ask(ctx, e)
 			default: // it may only have been late
-				own.value, own.err = r.blockAt(at).ask(ctx, e)
+				own.value, own.err = blockAt(r, at).ask(ctx, e)
 			}
 			switch {
 			case own.err != nil || own.value.Number == reached.value.Number:

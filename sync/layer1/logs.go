@@ -75,7 +75,7 @@ func (s *span) refuse(width uint64) {
 
 // logsAt asks for the first blocks of a query, as many as an endpoint answers for at once. Under a quorum all endpoints
 // must answer for the same blocks, whatever their own limits.
-func (r *router) logsAt(address common.Address, q query) *question[page] {
+func logsAt(r *router, address common.Address, q query) *question[page] {
 	if r.quorum > 1 {
 		q, _ = q.cut(r.logSpan())
 	}

@@ -127,7 +127,8 @@ func (b *ballot[T]) askAll(ctx context.Context, enough func() bool) {
 	}
 }
 
-// question is a request whose answer some endpoints must agree on.
+// question is a request whose answer some endpoints must agree on. No method of the router returns one, or every
+// package that uses a Client would compile these methods again.
 type question[T any] struct {
 	method string
 	at     Tag

@@ -81,7 +81,7 @@ func (c *Contract) scan(ctx context.Context, q query, visit visitor) error {
 func (c *Contract) round(ctx context.Context, q query, lanes uint64) []page {
 	r := c.client.router
 	if lanes == 1 {
-		p, err := agreed(ctx, r, *r.logsAt(c.address, q))
+		p, err := agreed(ctx, r, *logsAt(r, c.address, q))
 		p.err = err
 		return []page{p}
 	}
@@ -93,7 +93,7 @@ func (c *Contract) round(ctx context.Context, q query, lanes uint64) []page {
 		own, q = q.cut(width)
 		all.Go(func() {
 			for !own.empty() {
-				p, _, err := r.logsAt(c.address, own).put(ctx, r)
+				p, _, err := logsAt(r, c.address, own).put(ctx, r)
 				p.err = err
 				if read[i] = append(read[i], p); p.err != nil {
 					return

@@ -79,7 +79,7 @@ func (c *Client) Block(ctx context.Context, at Tag) (b Block, err error) {
 	} else if at.moves() {
 		b, err = c.tagged(ctx, at, cursor.BlockRef{})
 	} else {
-		b, err = insist(ctx, c.router, c.router.blockAt(at))
+		b, err = insist(ctx, c.router, blockAt(c.router, at))
 	}
 	if err != nil {
 		return Block{}, err
@@ -91,7 +91,7 @@ func (c *Client) Block(ctx context.Context, at Tag) (b Block, err error) {
 	return b, nil
 }
 
-func (r *router) blockAt(at Tag) question[Block] {
+func blockAt(r *router, at Tag) question[Block] {
 	return question[Block]{
 		method: "eth_getBlockByNumber", at: at, key: Block.key,
 		ask: func(ctx context.Context, e *endpoint) (Block, error) { return readBlock(at, r.oneEndpoint(ctx, e)) },
