@@ -2,8 +2,7 @@
 # The gate (.ci/run) and `make test-full` need more, and install it. .github/CONTRIBUTING.md describes both.
 
 GO      ?= go
-# The gate and the checks of the releases compile with these flags too, so all of them, in any clone, share one build cache.
-override GOFLAGS := -buildvcs=false -trimpath $(GOFLAGS)
+override GOFLAGS := $(shell .ci/goflags) $(GOFLAGS)
 # The flag for tests in simulated time (jepsen/simtime). It is empty where the overlay does not apply.
 OVERLAY ?= $$($(GO) run ./jepsen/simtime/overlay bin/overlay)
 TOOL     = $(GO) tool -modfile=.tools/go.mod
@@ -26,18 +25,24 @@ export RAPID_SEED ?= 1
 
 .PHONY: build devnet test test-full test-web wheel npm-package test-ethrex prover test-prover prove-range prove-groth16 test-profiles release image test-deploy test-alerts soak-deploy runbooks properties simulate soak mutants jepsen jepsen-mutants bench bench-compare peers gas lint generate fuzz clean
 
+# The compiler and the tests are short-lived, and would spend a tenth of their time collecting garbage.
+build test: export GOGC ?= 400
+
 build: ## bin/holdfast, a static binary
-	$(GO) build -ldflags "-s -w -X main.version=$(VERSION)" -o bin/holdfast ./cmd/holdfast
+	@.ci/compile bin/holdfast $(GO) build -v -ldflags "-s -w -X main.version=$(VERSION)" -o bin/holdfast ./cmd/holdfast
 
 devnet: build ## three replicas, an in-process L1 and an order flow, with a live view; end with ^C
 	./bin/holdfast devnet $(DEVNET_FLAGS)
 
 # No vet, which lint has.
-GO_TEST = $(GO) test -timeout 40m -vet=off $(if $(filter-out 0,$(SLOW)),,$(QUICK)) $(TEST_FLAGS)
+GO_TEST  = $(GO) test -timeout 40m -vet=off $(if $(filter-out 0,$(SLOW)),,$(QUICK)) $(TEST_FLAGS)
+PACKAGES = GO=$(GO) .ci/packages $(if $(filter-out 0,$(SLOW)),,--quick)
+# $(call tests,WHAT,ARGUMENTS). `go test` is silent while it compiles, so a run of all packages compiles them first.
+tests = { $(if $(PKGS),,.ci/compile '$(1)' $(GO) list -v -e -test -export $(2);) $(GO_TEST) $(2); }
 test: ## unit, property and cluster tests, or those of PKGS=; those of .ci/slow only with SLOW=1 or CI=true
-	@simulated=$$(GO=$(GO) .ci/packages simulated $(PKGS)) && real=$$(GO=$(GO) .ci/packages real $(PKGS)) || exit; failed=0; \
-	[ -z "$$real" ] || $(GO_TEST) $$real || failed=1; \
-	[ -z "$$simulated" ] || $(GO_TEST) $(OVERLAY) $$simulated || failed=1; \
+	@simulated=$$($(PACKAGES) simulated $(PKGS)) && real=$$($(PACKAGES) real $(PKGS)) || exit; failed=0; \
+	[ -z "$$real" ] || $(call tests,the tests on the real clock,$$real) || failed=1; \
+	[ -z "$$simulated" ] || { overlay=$(OVERLAY); $(call tests,the tests in simulated time,$$overlay $$simulated); } || failed=1; \
 	exit $$failed
 
 test-full: ## the long and the randomized checks, which the gate leaves out, or those of STEPS=; installs what it needs
