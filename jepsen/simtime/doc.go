@@ -16,8 +16,9 @@
 //
 // Go has no seed for its scheduler, for select or for maps, so a bubble alone does not repeat, even on one thread. The
 // command in ./overlay makes a few dozen one-line edits to a copy of the standard library, for the flag -overlay of
-// `go test`. No other build gets that flag, so the product needs no seam and ships with Go's own runtime. The overlay
-// needs Linux and an installed Go; elsewhere `make test` says so and uses the real clock.
+// `go test`. No other build gets that flag, so the product needs no seam and ships with Go's own runtime. The price is
+// that Go compiles all that these tests import a second time. The overlay needs Linux and an installed Go; elsewhere
+// `make test` says so and uses the real clock.
 //
 // # Limits
 //
