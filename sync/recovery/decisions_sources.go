@@ -6,7 +6,6 @@ package recovery
 import (
 	"cmp"
 	"context"
-	"encoding/hex"
 	"errors"
 	"slices"
 	"time"
@@ -97,7 +96,9 @@ func (p *Plan) learn(ctx context.Context, loaded origin) error {
 		}
 	}
 	l := &learned{}
-	states, lostCheckpoint := p.withNewestCheckpoint(ctx, states, lineages, l)
+	list := p.listCheckpoints(ctx, l)
+	states = p.withNewestCheckpoint(ctx, list, states, lineages, l)
+	p.noteUnreadManifests(list, states, lineages, l)
 	l.keys = newestOrigin(states, lineages)
 	for _, lineage := range lineages {
 		records, failed := p.readRecords(ctx, lineage, l)
@@ -109,7 +110,6 @@ func (p *Plan) learn(ctx context.Context, loaded origin) error {
 		})
 		if p.cover(ctx, lineage, origins, l); len(origins) > 0 {
 			l.newest = newestOrigin(origins, lineages)
-			l.coverage.Unread = l.coverage.Unread || lostCheckpoint && len(records) == 0
 			break
 		}
 	}
@@ -166,68 +166,6 @@ func (p *Plan) lineagesOf(ctx context.Context, loaded origin) (lineages [][16]by
 		add(h.Lineage)
 	}
 	return lineages, nil
-}
-
-// withNewestCheckpoint adds the newest intact checkpoint to the states, unless one of them is as new. It need not be
-// one that the book can start from. unread says that a newer one could not be read.
-func (p *Plan) withNewestCheckpoint(
-	ctx context.Context, states []origin, lineages [][16]byte, known *learned,
-) (_ []origin, unread bool) {
-	checkpoints := NewCheckpoints(p.config.Set.Archive())
-	list, err := reread(ctx, p, known, func() ([]Listed, error) {
-		all, failed := checkpoints.List(ctx)
-		for _, l := range all {
-			if mayPass(l.Err) {
-				failed = l.Err
-			}
-		}
-		return all, failed
-	})
-	unread = err != nil
-	sources := make([]decide.Source, len(list))
-	for i, l := range list {
-		if m := l.Manifest; m != nil && (!m.isBook() || m.Index > 1) {
-			lineage, _ := hex.DecodeString(m.Lineage) // a malformed one matches none
-			sources[i] = decide.Source{ClockMs: m.MadeMs, Index: m.Index}
-			copy(sources[i].Lineage[:], lineage)
-		}
-	}
-	for {
-		i := decide.Newest(sources, lineages)
-		if i < 0 || slices.ContainsFunc(states, func(o origin) bool {
-			d := o.Decisions
-			return d.Genesis.Lineage == sources[i].Lineage && d.Index >= sources[i].Index
-		}) {
-			return states, unread
-		}
-		name := "checkpoint " + list[i].Name
-		machine, err := reread(ctx, p, known, func() (*fsm.Machine, error) {
-			return checkpoints.machine(ctx, list[i].Manifest, p.config.Machine)
-		})
-		if err == nil {
-			remains := machine.Remains()
-			machine.Close()
-			return append(states, origin{name, decide.Copy, list[i].Manifest.Term, remains}), unread
-		}
-		if !slices.ContainsFunc(p.Report.Refused, func(r Refusal) bool { return r.What == name }) {
-			p.Report.refuse(name, err)
-		}
-		sources[i], unread = decide.Source{}, true
-	}
-}
-
-// machine builds a checkpoint's state. The caller closes it.
-func (c *Checkpoints) machine(ctx context.Context, m *Manifest, config fsm.Config) (*fsm.Machine, error) {
-	content, err := c.Open(ctx, m)
-	if err != nil {
-		return nil, err
-	}
-	machine := fsm.New(config)
-	if err = machine.Restore(content); err != nil {
-		machine.Close()
-		return nil, err
-	}
-	return machine, nil
 }
 
 // readRecords returns the usable records of a lineage, and notes in l if the last one is not among them. It fails only

@@ -362,20 +362,24 @@ func TestASurvivorDoesNotMakeUpForAnUnusableRecord(t *testing.T) {
 func TestABackupDoesNotMakeUpForAnUnreadableCheckpoint(t *testing.T) {
 	t.Parallel()
 	w := newDecidingWorld(t, fsm.Version)
-	old := w.copies()
+	before := w.copies()
 	w.halt(cursor.ScopeIntake)
 	w.checkpoint()
-	for _, lost := range []bool{false, true} {
-		if lost {
-			w.check(os.RemoveAll(filepath.Join(w.archive, "chunks")))
+	after := w.copies()
+	for _, damaged := range []string{"nothing", "chunks/*/*", "checkpoints/*"} {
+		files, _ := filepath.Glob(filepath.Join(w.archive, damaged))
+		for _, file := range files {
+			w.check(os.Truncate(file, 9))
 		}
-		plan, err := recovery.PlanRestore(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), old.backup)
-		w.check(err)
-		w.check(plan.Check(t.Context()))
-		if d := plan.DryRun().Decisions; d.Unknown != lost || strings.Contains(d.Source, "checkpoint") == lost {
-			t.Errorf("with the checkpoint's content lost: %t, report %+v", lost, d)
+		for backup, want := range map[*recovery.Backup]bool{before.backup: damaged != "nothing", after.backup: false} {
+			plan, err := recovery.PlanRestore(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), backup)
+			w.check(err)
+			w.check(plan.Check(t.Context()))
+			if d := plan.DryRun().Decisions; d.Unknown != want {
+				t.Errorf("with %s damaged: %+v", damaged, d)
+			}
+			plan.Close()
 		}
-		plan.Close()
 	}
 }
 

@@ -56,7 +56,9 @@ func (s Source) after(other Source) bool {
 // Coverage is what is known of how long the lineage of the newest decisions ran.
 type Coverage struct {
 	Sources []Source // of that lineage
-	Unread  bool     // a source or a mark that may be newer could not be used
+	Unread  bool     // a record or a mark that may be newer could not be used
+	// UnreadCopy says the same of a checkpoint. That does not matter if a record confirms the decisions.
+	UnreadCopy bool
 
 	Mark        Point  // the last valid one; zero if there is none
 	MarkTerm    uint64 // of that mark
@@ -102,6 +104,9 @@ func (c Coverage) Doubt(last batch.Header) Doubt {
 			return ""
 		}
 		doubt = Unconfirmed
+	}
+	if doubt == Unconfirmed && c.UnreadCopy {
+		return Unreadable
 	}
 	return doubt
 }

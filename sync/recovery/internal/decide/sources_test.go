@@ -39,6 +39,7 @@ func TestDoubt(t *testing.T) {
 	}
 	record, replica := source(Record, 3, 10), source(Directory, 3, 20)
 	unmarked := func(c *Coverage) { *c = Coverage{Sources: c.Sources} }
+	unreadCopy := func(c *Coverage) { c.UnreadCopy = true }
 	early := func(c *Coverage) { c.Mark.Sequence-- }
 	olderCopy := func(c *Coverage) { c.Sources[len(c.Sources)-1].OlderCopy = true }
 	invalid := func(term uint64) edit { return func(c *Coverage) { c.InvalidTerm = term } }
@@ -64,6 +65,9 @@ func TestDoubt(t *testing.T) {
 		"a later invalid mark":     {edits{record, invalid(4)}, RanOn},
 		"an old backup":            {edits{source(Copy, 3, 19), unmarked}, RanOn},
 		"a recent backup":          {edits{source(Copy, 3, 20)}, Unconfirmed},
+		"a lost checkpoint":        {edits{source(Copy, 3, 20), unreadCopy}, Unreadable},
+		"it and an old record":     {edits{source(Record, 2, 5), source(Copy, 3, 20), unreadCopy}, Unreadable},
+		"it and the record":        {edits{record, unreadCopy}, ""},
 		"one after the mark":       {edits{record, early, source(Copy, 3, 20)}, Unconfirmed},
 		"one of a later term":      {edits{record, source(Copy, 4, 10)}, RanOn},
 		"terms used again":         {edits{record, source(Record, 9, 9)}, ""},

@@ -1,0 +1,108 @@
+package recovery
+
+// Checkpoints as sources of decisions. One that cannot be read may have had the only trace of a halt.
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
+)
+
+// listCheckpoints returns the checkpoints, including those whose manifests cannot be read.
+func (p *Plan) listCheckpoints(ctx context.Context, known *learned) []Listed {
+	list, err := reread(ctx, p, known, func() ([]Listed, error) {
+		all, failed := NewCheckpoints(p.config.Set.Archive()).List(ctx)
+		for _, l := range all {
+			if mayPass(l.Err) {
+				failed = l.Err
+			}
+		}
+		return all, failed
+	})
+	known.coverage.UnreadCopy = err != nil
+	return list
+}
+
+// noteUnreadManifests notes each checkpoint without a readable manifest that, by its name, is newer than all states.
+func (p *Plan) noteUnreadManifests(list []Listed, states []origin, lineages [][16]byte, known *learned) {
+	if newest := newestOrigin(states, lineages).Decisions; newest != nil {
+		lineages = lineages[:slices.Index(lineages, newest.Genesis.Lineage)+1] // without its predecessors
+	}
+	for _, l := range list {
+		var lineage []byte
+		var batch, index uint64
+		if _, err := fmt.Sscanf(l.Name, "%x-%x-%x", &lineage, &batch, &index); l.Err == nil || err != nil {
+			continue
+		}
+		s := decide.Source{Index: index}
+		copy(s.Lineage[:], lineage)
+		if slices.Contains(lineages, s.Lineage) && !anyAsNew(states, s) {
+			p.noteUnreadCheckpoint("checkpoint "+l.Name, l.Err, known)
+		}
+	}
+}
+
+func (p *Plan) noteUnreadCheckpoint(name string, err error, known *learned) {
+	known.coverage.UnreadCopy = true
+	if !slices.ContainsFunc(p.Report.Refused, func(r Refusal) bool { return r.What == name }) {
+		p.Report.refuse(name, err)
+	}
+}
+
+// anyAsNew reports whether one of the states has reached a source's place in the log of its lineage.
+func anyAsNew(states []origin, s decide.Source) bool {
+	return slices.ContainsFunc(states, func(o origin) bool {
+		return o.Decisions.Genesis.Lineage == s.Lineage && o.Decisions.Index >= s.Index
+	})
+}
+
+// withNewestCheckpoint adds the newest intact checkpoint to the states, unless one of them is as new. It need not be
+// one that the book can start from.
+func (p *Plan) withNewestCheckpoint(
+	ctx context.Context, list []Listed, states []origin, lineages [][16]byte, known *learned,
+) []origin {
+	checkpoints := NewCheckpoints(p.config.Set.Archive())
+	sources := make([]decide.Source, len(list))
+	for i, l := range list {
+		if m := l.Manifest; m != nil && (!m.isBook() || m.Index > 1) {
+			lineage, _ := hex.DecodeString(m.Lineage) // a malformed one matches none
+			sources[i] = decide.Source{ClockMs: m.MadeMs, Index: m.Index}
+			copy(sources[i].Lineage[:], lineage)
+		}
+	}
+	for {
+		i := decide.Newest(sources, lineages)
+		if i < 0 || anyAsNew(states, sources[i]) {
+			return states
+		}
+		name := "checkpoint " + list[i].Name
+		machine, err := reread(ctx, p, known, func() (*fsm.Machine, error) {
+			return checkpoints.machine(ctx, list[i].Manifest, p.config.Machine)
+		})
+		if err == nil {
+			remains := machine.Remains()
+			machine.Close()
+			return append(states, origin{name, decide.Copy, list[i].Manifest.Term, remains})
+		}
+		p.noteUnreadCheckpoint(name, err, known)
+		sources[i] = decide.Source{}
+	}
+}
+
+// machine builds a checkpoint's state. The caller closes it.
+func (c *Checkpoints) machine(ctx context.Context, m *Manifest, config fsm.Config) (*fsm.Machine, error) {
+	content, err := c.Open(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	machine := fsm.New(config)
+	if err = machine.Restore(content); err != nil {
+		machine.Close()
+		return nil, err
+	}
+	return machine, nil
+}
