@@ -167,14 +167,19 @@ func (f *successorFence) refusal() string {
 	return f.evidence()
 }
 
-// evidence describes what shows that another lineage has the contract. It is empty if nothing does, and during a halt
-// of intake once L1 has shown the other lineage, because the halt's receipt tells more. A notice alone causes no halt,
-// so its refusal stays: an order that is admitted during another halt can follow that halt's resume in the log.
+// evidence describes what shows that another lineage has the contract. It is empty if nothing does, and once intake
+// is halted for that cause, because the halt's receipt tells more. During another halt the refusal stays: an order that
+// is admitted then can follow that halt's resume in the log. Below TypedHalts one halt hides all others, so there any
+// halt counts once L1 has shown the other lineage.
 func (f *successorFence) evidence() string {
 	cur := f.parts.Machine.Cursor()
 	other, found := succession(cur.Epoch(), f.fromL1.Load(), f.fromArchive.Load()).Successor()
+	if !found {
+		return ""
+	}
 	fromL1 := other.Signer == [20]byte{}
-	if !found || cur.Halted(cursor.ScopeIntake) && (fromL1 || cur.HaltedFor(cursor.HaltSuperseded) != 0) {
+	hidden := fromL1 && f.parts.Machine.Status().MinVersion < cursor.TypedHalts
+	if cur.Halted(cursor.ScopeIntake) && (hidden || cur.HaltedFor(cursor.HaltSuperseded) != 0) {
 		return ""
 	}
 	source := "L1"

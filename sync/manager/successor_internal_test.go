@@ -2,10 +2,15 @@ package manager
 
 import (
 	"context"
+	"net"
+	"net/http"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
@@ -49,5 +54,42 @@ func TestTheFenceWithAnL1ThatHangs(t *testing.T) {
 	check(f.board().Archive.Remove(t.Context(), f.board().Name([16]byte{2})))
 	if f.readArchive(t.Context(), time.Hour); f.refusal() != "" {
 		t.Error("a notice counts after an operator has removed it")
+	}
+}
+
+// After a power cut L1 may come up a moment after the replica, which takes orders until it has an answer.
+func TestTheFenceAsksOftenUntilL1Answers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		refuse := func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }
+		client, err := layer1.NewClient(layer1.ClientConfig{
+			Endpoints: []string{"http://127.0.0.1"}, ChainID: 1337, Transport: &http.Transport{DialContext: refuse},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer client.Close()
+		_, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"}, fsm.Version)
+		m.l1 = &l1Reader{
+			config: L1Config{Client: client, PollInterval: time.Minute}, contract: layer1.NewContract(client, [20]byte{}),
+		}
+		f, began := newSuccessorFence(m.replica), time.Now()
+		ctx, cancel := context.WithTimeout(t.Context(), maxLookInterval/2)
+		defer cancel()
+		if f.watch(ctx); !f.fromL1.Load().asked.After(began) {
+			t.Error("L1 was asked only once")
+		}
+	})
+}
+
+func TestAnotherHaltDoesNotEndTheRefusal(t *testing.T) {
+	l, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"}, fsm.Version)
+	f, look := newSuccessorFence(m.replica), &l1Look{}
+	look.seen.State.Lineage, look.seen.Block.Number = [16]byte{2}, 10
+	f.fromL1.Store(look)
+	for _, kind := range []cursor.HaltKind{cursor.HaltOperator, cursor.HaltSuperseded} {
+		l.apply(command.TypeCursor, cursor.Append(nil, halting(bothScopes, kind, "why")))
+		if why := f.evidence(); why == "" != (kind == cursor.HaltSuperseded) {
+			t.Errorf("with the halts %+v, the refusal is %q", l.m.Cursor().Halts(), why)
+		}
 	}
 }

@@ -151,6 +151,28 @@ func TestReportFromBeforeAResumeDoesNotHaltAgain(t *testing.T) {
 	step("another cause", true)
 }
 
+// A whole reconciliation, with the start and the end of its halts, can lie between two steps.
+func TestReportFromBeforeAReconciliationDoesNotHalt(t *testing.T) {
+	a, m := newFakeReplica(t)
+	plan := cursor.Plan{Action: cursor.ActionReanchor, Who: "operator"}
+	for i, e := range []cursor.Event{
+		cursor.Planned{Plan: plan}, cursor.Stepped{Digest: plan.Digest(), Step: "end", Outcome: cursor.Done},
+	} {
+		if err := a.cursor.Apply(e, cursor.Context{Index: uint64(7 + i)}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	setReport(m,
+		cursor.Verdict{Pair: cursor.LocalL1, Batch: 1, Finding: cursor.Foreign, Cause: cursor.CauseContradiction})
+	for checks, halted := range []bool{false, false, true} {
+		runVerdictStep(t, m)
+		if a.cursor.Halted(command.ScopeAnchoring) != halted {
+			t.Errorf("after %d checks: halts %+v", checks, a.cursor.Halts())
+		}
+		m.Checker.checks.Add(1)
+	}
+}
+
 // A report from before the leadership halts nothing: the replica may have been behind, and compared batches that a rollback
 // removed.
 func TestReportFromBeforeALeadershipDoesNotHalt(t *testing.T) {
