@@ -40,14 +40,14 @@ const (
 	orphanedDeposit = "event: recorded deposit orphaned"
 	reorgRollback   = "event: rollback after a reorg"
 
-	// Numbers of seeds: outside CI, in CI, and the least that a soak needs to reach everything.
-	fewSeeds, gateSeeds, soakSeeds = 10, 76, 200
+	// Numbers of seeds that reach what is common, what is rare, and everything.
+	fewSeeds, manySeeds, soakSeeds = 10, 76, 200
 	never                          = math.MaxInt
 )
 
 // due returns the number of seeds within which each thing must be reached.
 func due() map[string]int {
-	within := map[string]int{orphanedDeposit: fewSeeds, reorgRollback: gateSeeds}
+	within := map[string]int{orphanedDeposit: fewSeeds, reorgRollback: manySeeds}
 	set := func(seeds int, kind string, names ...string) {
 		for _, name := range names {
 			within[kind+": "+name] = seeds
@@ -58,18 +58,18 @@ func due() map[string]int {
 		anchorCancelled, anchorFailed, anchorReplaced, l1Refused, l1FalseState, failpointCrash, deposedAnchoring,
 		proverGone, proverLate, proverWrongProof, proverCrash, exitCancel, rangeProved, rangeHalved, limitDeclined,
 	} {
-		set(gateSeeds, "event", eventNames[rare])
+		set(manySeeds, "event", eventNames[rare])
 	}
 	set(fewSeeds, "duty", "anchor", "backup", "census", "checkpoint", "credit", "decisions", "execute", "follow",
 		"mark", "notice", "publish", "range", "reconcile", "records", "refill", "report", "seal", "trail", "verdict")
-	set(gateSeeds, "path", "damaged snapshot", "demotion during a transfer", "member replaced", "quarantine",
+	set(manySeeds, "path", "damaged snapshot", "demotion during a transfer", "member replaced", "quarantine",
 		"snapshot from a peer", "endpoints behind a recovery")
-	set(gateSeeds, "recovery", "l1", "quorum", "restore")
+	set(manySeeds, "recovery", "l1", "quorum", "restore")
 	set(soakSeeds, "recovery", "automatic", "checkpoint", "da")
 	for _, kind := range cursor.HaltKinds() {
 		set(soakSeeds, "halt", kind.String())
 	}
-	set(gateSeeds, "duty", "upload")
+	set(manySeeds, "duty", "upload")
 	set(soakSeeds, "path", "archive refilled", "abandoned change of members")
 	return within
 }

@@ -3,12 +3,12 @@ package simulation
 import (
 	"cmp"
 	"flag"
+	"iter"
 	"log/slog"
 	"math/rand/v2"
-	"os"
 	"runtime"
+	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -27,54 +27,57 @@ var (
 	soakFlag = flag.Duration("soak", 0, "run seeds for this long")
 )
 
-// chosen returns the first seed and how many: one with -seed, otherwise as package seeds says, usually 76 in CI, 10
-// elsewhere, 3 with -short. Seven seeds play every scene.
-func chosen(t *testing.T) (first, count uint64) {
+// chosen returns the seed of -seed, or those that package seeds names, or the usual ones; three of these with -short.
+func chosen(t *testing.T) (list []uint64) {
 	t.Helper()
-	if *seedFlag != 0 {
-		return *seedFlag, 1
-	}
-	usual := uint64(fewSeeds)
-	if os.Getenv("CI") == "true" {
-		usual = gateSeeds
-	} else if testing.Short() {
-		usual = 3
-	}
-	first, count, err := seeds.Chosen(usual)
-	if err != nil {
+	first, count, err := seeds.Chosen(0)
+	switch {
+	case err != nil:
 		t.Fatal(err)
+	case *seedFlag != 0:
+		return []uint64{*seedFlag}
+	case count == 0 && testing.Short():
+		return selectSeeds(3)
+	case count == 0:
+		return selectSeeds(usualSeeds)
 	}
-	return first, count
+	for i := range count {
+		list = append(list, first+i)
+	}
+	return list
 }
 
 // Invariants 1, 2 and 4 to 8, under seeded faults. A deposit that a reorganization orphans is taken back, one that L1 keeps
 // is credited once, and each withdrawal is paid once.
 func TestSeeds(t *testing.T) {
-	first, count := chosen(t)
+	list := chosen(t)
 	if !simtime.Replays() {
 		t.Log("without the overlay of jepsen/simtime, one seed runs on the real clock, with few faults")
-		simulate(t, first)
+		simulate(t, list[0])
 		return
 	}
-	simulateFrom(t, first, func(seed uint64) bool { return seed < first+count })
+	simulateAll(t, slices.Values(list))
 }
 
-// simulateFrom runs seeds on all CPUs for as long as wanted, and reports what they have reached.
-func simulateFrom(t *testing.T, first uint64, wanted func(seed uint64) bool) {
+// simulateAll runs seeds on all CPUs, and reports what they have reached.
+func simulateAll(t *testing.T, list iter.Seq[uint64]) {
 	t.Helper()
-	var next atomic.Uint64
 	var workers sync.WaitGroup
 	var all coverage
-	next.Store(first - 1)
+	next := make(chan uint64)
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
-			for seed := next.Add(1); wanted(seed); seed = next.Add(1) {
+			for seed := range next {
 				if o := simulate(t, seed); o.Trace != "" { // otherwise -run has left it out
 					all.add(o)
 				}
 			}
 		})
 	}
+	for seed := range list {
+		next <- seed
+	}
+	close(next)
 	workers.Wait()
 	all.report(t)
 }
@@ -96,7 +99,12 @@ func TestSoak(t *testing.T) {
 		t.Skip("`make soak` runs it")
 	}
 	began := time.Now()
-	simulateFrom(t, cmp.Or(*seedFlag, 1+rand.Uint64N(1<<31)), func(uint64) bool { return time.Since(began) < *soakFlag })
+	simulateAll(t, func(yield func(uint64) bool) {
+		seed := cmp.Or(*seedFlag, 1+rand.Uint64N(1<<31))
+		for time.Since(began) < *soakFlag && yield(seed) {
+			seed++
+		}
+	})
 }
 
 // A seed takes the same steps whenever the collector runs, and however many CPUs there are. Two of these seeds have
