@@ -97,9 +97,10 @@ func TestARejectedSubmissionReachesNoHead(t *testing.T) {
 	g := startGroup(t, options{replicas: 1})
 	c, ctx := g.client(nil), within(t, time.Minute)
 	s := openWith(t, c, setup()...)
-	r, err := s.Submit(ctx, bid(5, 0, 1))
+	r, err := s.Submit(ctx,
+		command.Transition{Kind: command.Withdraw, Account: 1, Asset: 1, Amount: 1 << 62, Address: command.Address{9}})
 	if err != nil || r.GetCode() == 0 {
-		t.Fatalf("an order without a size got %v, %v", r, err)
+		t.Fatalf("an overdraft got %v, %v", r, err)
 	}
 	mustAccept(t, s, bid(5, 1, 2))
 	g.seal()
