@@ -2,7 +2,8 @@
 # The gate (.ci/run) and `make test-full` need more, and install it. .github/CONTRIBUTING.md describes both.
 
 GO      ?= go
-override GOFLAGS := $(shell .ci/goflags) $(GOFLAGS)
+# The comparison with peers gives every library Go's usual optimizations, as a release has them.
+override GOFLAGS := $(if $(filter peers,$(MAKECMDGOALS)),-buildvcs=false -trimpath,$(shell .ci/goflags)) $(GOFLAGS)
 # The flag for tests in simulated time (jepsen/simtime). It is empty where the overlay does not apply.
 OVERLAY ?= $$($(GO) run ./jepsen/simtime/overlay bin/overlay)
 TOOL     = $(GO) tool -modfile=.tools/go.mod
@@ -24,9 +25,6 @@ export CGO_ENABLED ?= 0
 export RAPID_SEED ?= 1
 
 .PHONY: build devnet test test-full test-web wheel npm-package test-ethrex prover test-prover prove-range prove-groth16 test-profiles release image test-deploy test-alerts soak-deploy runbooks properties simulate soak mutants jepsen jepsen-mutants bench bench-compare peers gas lint generate fuzz clean
-
-# The compiler and the tests are short-lived, and would spend a tenth of their time collecting garbage.
-build test: export GOGC ?= 400
 
 build: ## bin/holdfast, a static binary
 	@.ci/compile bin/holdfast $(GO) build -v -ldflags "-s -w -X main.version=$(VERSION)" -o bin/holdfast ./cmd/holdfast
