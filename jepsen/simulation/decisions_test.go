@@ -27,16 +27,18 @@ func decisionMutants() []quarry {
 	}
 	logs := m("quorum-skips-logs", "L1 contract holds|is consumed as", production, "one endpoint's logs are believed",
 		"sync/layer1/queue.go", "!linked || hash != after.Hash", "false && linked && hash != after.Hash")
-	logs.also = mutant{file: "../sync/layer1/quorum.go", edits: map[string]string{
+	logs.also = []mutant{{file: "../sync/layer1/quorum.go", edits: map[string]string{
 		"\tif q.key == nil {": `if q.key == nil || q.method == "eth_getLogs" {`,
-	}}
+	}}}
 	stopped := m("stopped-rollback-resumes", "without a decision", plays(lateRevert),
 		"a rollback that fails forgets the revert, and holds no batch back", "sync/manager/reconcile_plan.go",
 		"r.checkRestorable(plan.To)", "error(nil)")
 	stopped.edits["r.halt(ctx, cursor.NotRolledBack(plan.To+1))"] = "error(nil)"
-	stopped.also = mutant{file: "../sync/manager/held.go", edits: map[string]string{ // L1's logs would show the revert again
-		"err != nil || seen.Committed() {": "true {",
-	}}
+	stopped.also = []mutant{{file: "../sync/manager/held.go", edits: map[string]string{
+		"err != nil || seen.Committed() {": "true {", // L1's logs would show the revert again
+	}}, {file: "../fsm/cursor/disputes.go", edits: map[string]string{
+		"h.Batch != 0 && !c.recoveredSince(h) {": "false {", // and its halt would wait for an operator
+	}}}
 	return []quarry{
 		logs, stopped,
 		m("restore-undoes-revert", "without a decision", all(plays(guardianReverts), plays(restoreBackup)),

@@ -24,7 +24,7 @@ const mutantSeeds = 200
 // quarry is a mutant with the way to find it.
 type quarry struct {
 	coreMutant
-	also    mutant // the edits of a second file, if any
+	also    []mutant // the edits of further files
 	name    string
 	suits   func(seed uint64) bool // reports whether a seed can reach the defect
 	finding string                 // a pattern that the finding must match
@@ -96,7 +96,7 @@ func overlayOfMutants(t *testing.T) string {
 	t.Helper()
 	var all []mutation.Mutant
 	for _, q := range quarries() {
-		for _, m := range []mutant{q.mutant, q.also} {
+		for _, m := range append([]mutant{q.mutant}, q.also...) {
 			if m.file != "" {
 				all = append(all, mutation.Mutant{Name: q.name, Path: filepath.Join("../../cluster", m.file), Edits: m.edits})
 			}
