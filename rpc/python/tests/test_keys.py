@@ -121,7 +121,7 @@ async def test_a_forgotten_submission_is_found_by_its_number_only_within_a_linea
 
 @pytest.mark.parametrize("said", [REACHED, PENDING, UNKNOWN, pb.FINALITY_OUTCOME_REVERTED])
 async def test_a_rejected_submission_reaches_no_head(client: Client, replica: Replica, said: Outcome) -> None:
-    replica.answers = [answer(said, b"a", batch=3)]
+    replica.answers = [answer(said, b"a")]
     rejected = pb.Receipt(session=1, sequence=2, status=pb.RECEIPT_STATUS_EXECUTED, code=1)
     want = said if said == pb.FINALITY_OUTCOME_REVERTED else pb.FINALITY_OUTCOME_REJECTED
     assert await client.wait_for(rejected, pb.HEAD_FINALIZED) == pb.Finality(outcome=want)
