@@ -53,7 +53,8 @@ func OfBatch(n uint64) *pb.FinalityRequest {
 func (c *Client) Finality(ctx context.Context, req *pb.FinalityRequest) (*pb.FinalityResponse, error) {
 	resp, err := Ask(ctx, c, pb.NewFinalityServiceClient, pb.FinalityServiceClient.Finality, req)
 	reverted := resp.GetFinality().GetOutcome() == pb.FinalityOutcome_FINALITY_OUTCOME_REVERTED
-	if err == nil && req.GetRejected() && req.GetSubmission() != nil && !reverted { // an older replica ignores the field
+	// An older replica ignores the field.
+	if err == nil && req.GetRejected() && req.GetSubmission() != nil && !reverted {
 		resp.Finality = &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_REJECTED}
 	}
 	return resp, withAction("ask for finality", err)

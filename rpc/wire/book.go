@@ -132,7 +132,8 @@ func (b *Book) Levels(s command.Side) iter.Seq[state.Level] {
 // Orders gives the orders of one side in the order in which they trade. A book by level has none.
 func (b *Book) Orders(s command.Side) iter.Seq[BookOrder] {
 	return func(yield func(BookOrder) bool) {
-		ordersOf(b, s).AscendFunc(btreemap.Min[priority](), btreemap.Max[priority](), func(p priority, size uint64) bool {
+		first, last := btreemap.Min[priority](), btreemap.Max[priority]()
+		ordersOf(b, s).AscendFunc(first, last, func(p priority, size uint64) bool {
 			return yield(BookOrder{ID: p.id, Price: rank(s, p.rank), Size: size})
 		})
 	}

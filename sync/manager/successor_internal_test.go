@@ -70,7 +70,8 @@ func TestTheFenceAsksOftenUntilL1Answers(t *testing.T) {
 		defer client.Close()
 		_, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"}, fsm.Version)
 		m.l1 = &l1Reader{
-			config: L1Config{Client: client, PollInterval: time.Minute}, contract: layer1.NewContract(client, [20]byte{}),
+			config:   L1Config{Client: client, PollInterval: time.Minute},
+			contract: layer1.NewContract(client, [20]byte{}),
 		}
 		f, began := newSuccessorFence(m.replica), time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), maxLookInterval/2)

@@ -288,13 +288,24 @@ type Listed struct {
 	Err      error     // why it cannot be read
 }
 
+// checkpointName is what a checkpoint's name tells without its manifest.
+type checkpointName struct {
+	lineage      [16]byte
+	batch, index uint64
+}
+
+func parseCheckpointName(name string) (n checkpointName, ok bool) {
+	var lineage []byte
+	_, err := fmt.Sscanf(name, "%x-%x-%x", &lineage, &n.batch, &n.index)
+	copy(n.lineage[:], lineage)
+	return n, err == nil
+}
+
 // Unread returns the store's error for a manifest that may be intact, if its name has a batch from first to last.
 // The caller must then not conclude that those batches have no checkpoint.
 func Unread(list []Listed, first, last uint64) error {
 	for _, l := range list {
-		var n uint64
-		_, numbers, _ := strings.Cut(l.Name, "-")
-		if _, err := fmt.Sscanf(numbers, "%x-", &n); err == nil && first <= n && n <= last && mayPass(l.Err) {
+		if n, ok := parseCheckpointName(l.Name); ok && first <= n.batch && n.batch <= last && mayPass(l.Err) {
 			return fmt.Errorf("%w: %w", errUnread, l.Err)
 		}
 	}

@@ -5,7 +5,6 @@ package recovery
 import (
 	"context"
 	"encoding/hex"
-	"fmt"
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -33,14 +32,9 @@ func (p *Plan) noteUnreadManifests(list []Listed, states []origin, lineages [][1
 		lineages = lineages[:slices.Index(lineages, newest.Genesis.Lineage)+1] // without its predecessors
 	}
 	for _, l := range list {
-		var lineage []byte
-		var batch, index uint64
-		if _, err := fmt.Sscanf(l.Name, "%x-%x-%x", &lineage, &batch, &index); l.Err == nil || err != nil {
-			continue
-		}
-		s := decide.Source{Index: index}
-		copy(s.Lineage[:], lineage)
-		if slices.Contains(lineages, s.Lineage) && !anyAsNew(states, s) {
+		n, ok := parseCheckpointName(l.Name)
+		if ok && l.Err != nil && slices.Contains(lineages, n.lineage) &&
+			!anyAsNew(states, decide.Source{Lineage: n.lineage, Index: n.index}) {
 			p.noteUnreadCheckpoint("checkpoint "+l.Name, l.Err, known)
 		}
 	}
