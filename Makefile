@@ -3,7 +3,8 @@
 
 GO      ?= go
 # The comparison with peers gives every library Go's usual optimizations, as a release has them.
-override GOFLAGS := $(if $(filter peers,$(MAKECMDGOALS)),-buildvcs=false -trimpath,$(shell .ci/goflags)) $(GOFLAGS)
+OWN_FLAGS := $(if $(filter peers,$(MAKECMDGOALS)),-buildvcs=false -trimpath,$(shell .ci/goflags))
+override GOFLAGS := $(OWN_FLAGS) $(subst $(OWN_FLAGS),,$(GOFLAGS))
 # The flag for tests in simulated time (jepsen/simtime). It is empty where the overlay does not apply.
 OVERLAY ?= $$($(GO) run ./jepsen/simtime/overlay bin/overlay)
 TOOL     = $(GO) tool -modfile=.tools/go.mod
