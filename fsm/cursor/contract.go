@@ -1,6 +1,9 @@
 package cursor
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Contract is what the follower has read of a contract from version 2 on. It is zero for contract 1, which has no such
 // terms. As an event it replaces the record.
@@ -56,8 +59,9 @@ func (e Contract) apply(c *Cursor, at Context) error {
 	return nil
 }
 
-// ValidHeads returns the heads without the batches that L1 is known not to hold, or can never verify. Every answer to a
-// client uses these. [Cursor.Heads] keeps such batches until a reconciliation has decided what becomes of them.
+// ValidHeads returns the heads without the batches that L1 is known not to hold, can never verify, or was not asked
+// about. Every answer to a client uses these. [Cursor.Heads] keeps such batches until a reconciliation has decided what
+// becomes of them.
 func (c *Cursor) ValidHeads() Heads {
 	h := c.heads
 	last := h.Committed
@@ -66,6 +70,9 @@ func (c *Cursor) ValidHeads() Heads {
 	}
 	if c.contract.Frozen {
 		last = min(last, c.contract.Verified)
+	}
+	if slices.ContainsFunc(c.halts, HaltRecord.recoveredWithoutL1) { // the archive also has batches that L1 never got
+		last = 0
 	}
 	h.Committed, h.Proven, h.Finalized = last, min(h.Proven, last), min(h.Finalized, last)
 	return h

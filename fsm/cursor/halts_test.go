@@ -287,6 +287,22 @@ func TestRecoveryLosesNoHalt(t *testing.T) {
 	})
 }
 
+func TestNoBatchIsOnL1AfterARecoveryWithoutIt(t *testing.T) {
+	underBothForms(t, func(t *testing.T, w *world) {
+		t.Helper()
+		w.ready(1)
+		w.anchor(cursor.Commit, 1, 1, 1, 100)
+		if w.c.ValidHeads().Committed == 0 {
+			t.Fatal("no batch is committed")
+		}
+		w.c.Halt(cursor.ScopeIntake|cursor.ScopeAnchoring, "recovered without L1", "", w.at)
+		w.c.BeginHalted(cursor.HeldBack(3), w.at) // below TypedHalts, the shared record gets this kind
+		if h := w.c.ValidHeads(); h.Committed != 0 {
+			t.Errorf("with the halts %+v, the heads are %+v", w.c.Halts(), h)
+		}
+	})
+}
+
 func TestRecoveryEndsNoSharedRecord(t *testing.T) {
 	underBothForms(t, func(t *testing.T, w *world) {
 		t.Helper()

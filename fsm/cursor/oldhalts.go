@@ -41,7 +41,7 @@ var oldReasons = []struct {
 	{"the replicas run on older copies of their data", "", HaltOlderCopy, ""},
 	{"the contract is frozen", "", HaltFrozen, ""},
 	{"L1 no longer shows the contract as frozen", "", HaltThawed, ""},
-	{"recovered without L1", "", HaltRecoveredWithoutL1, ""},
+	{withoutL1Reason, "", HaltRecoveredWithoutL1, ""},
 	{heldBackReason, "", HaltHeldBack, "from batch "},
 	{notRolledBackReason, "", HaltHeldBack, "from batch "},
 	{unknownDecisionsReason, "", HaltUnknownDecisions, ""},

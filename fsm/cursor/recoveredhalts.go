@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // Below TypedHalts these reasons stand for their kinds, so they never change.
@@ -11,7 +12,13 @@ const (
 	heldBackReason         = "a recovery brought back batches that were reverted, disputed or behind a halt"
 	notRolledBackReason    = "a rollback could not remove the batches"
 	unknownDecisionsReason = "a recovery could not learn the decisions"
+	withoutL1Reason        = "recovered without L1"
 )
+
+// recoveredWithoutL1 reports whether h is that halt, or shares its record with it.
+func (h HaltRecord) recoveredWithoutL1() bool {
+	return h.Kind == HaltRecoveredWithoutL1 || strings.Contains(h.Reason, alsoMark+withoutL1Reason)
+}
 
 // HeldBack returns the halt of a recovered cluster that has batches, from first on, which were kept from L1.
 func HeldBack(first uint64) Halting { return holdBack(heldBackReason, first) }

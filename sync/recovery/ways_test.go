@@ -67,6 +67,9 @@ func TestRecoverFromTheArchiveAlone(t *testing.T) {
 	if p := m.Position(); p.Root != b.Header.PostRoot || p.Batch != 3 || !m.Status().IntakeHalted || !m.Cursor().Halted(command.ScopeAnchoring) {
 		t.Errorf("recovered %+v, halts %+v", p, m.Cursor().Halts())
 	}
+	if h := m.Status().Heads; h.Sealed != 3 || h.Committed != 0 || h.Proven != 0 || h.Finalized != 0 {
+		t.Errorf("nobody has asked L1, and clients are told the heads %+v", h)
+	}
 	if !strings.Contains(m.Cursor().Halts()[0].Exit, "recover l1") || len(r.Next) == 0 {
 		t.Errorf("halt %+v, next %q", m.Cursor().Halts()[0], r.Next)
 	}

@@ -303,7 +303,7 @@ func (w writer) layers(c *cursor.Cursor, h cursor.Heads, now time.Time) {
 	w.verdicts(c)
 	w.cores(c, now)
 	w.anchors(c, now)
-	w.published(c, h)
+	w.published(c, c.Heads())
 	w.l1Blocks(c.Follow(), now)
 }
 

@@ -82,6 +82,8 @@ func (p *Payer) awaitVerified(ctx context.Context, req *pb.ListWithdrawalsReques
 		newest = max(newest, 1) - 1 // a watcher has no open batch
 	}
 	announce := sync.OnceFunc(func() { p.app.Progress("waiting until L1 has verified any new withdrawal") })
+	// A cluster that was recovered without L1 calls no batch proven, so the contract counts too.
+	verified := func(w *pb.Withdrawal) bool { return w.GetHead() >= pb.Head_HEAD_PROVEN || p.Claimable(w) }
 	for req.GetFirst() <= last {
 		resp, err := remote.Ask(ctx, p.app.Cluster, pb.NewVerifyServiceClient,
 			pb.VerifyServiceClient.ListWithdrawals, req)
@@ -89,7 +91,7 @@ func (p *Payer) awaitVerified(ctx context.Context, req *pb.ListWithdrawalsReques
 		switch {
 		case err != nil, len(listed) == 0 && resp.GetPosition().GetBatch() >= newest:
 			return
-		case len(listed) > 0 && listed[len(listed)-1].GetHead() >= pb.Head_HEAD_PROVEN:
+		case len(listed) > 0 && verified(listed[len(listed)-1]):
 			req.First = listed[len(listed)-1].GetIndex() + 1
 		default:
 			announce()
