@@ -17,7 +17,7 @@ const sendMethod = "eth_sendRawTransaction"
 
 // broadcast sends a transaction to every endpoint, so that an endpoint that
 // accepts it and does not pass it on cannot stop anchoring. The outcome
-// is the best answer: accepted, then known or nonce used, then refused, then unknown.
+// is the best answer: accepted, then known or nonce used, then underpriced, then refused, then unknown.
 func (r *router) broadcast(ctx context.Context, raw []byte) error {
 	var refused *AnswerError
 	unsure := false
@@ -28,7 +28,8 @@ func (r *router) broadcast(ctx context.Context, raw []byte) error {
 		case err == nil:
 			return nil
 		case errors.As(err, &answer) && !unsent(err) && !answer.rateLimited():
-			if refused == nil || knownOrNonceUsed(answer.Message) {
+			if refused == nil || knownOrNonceUsed(answer.Message) ||
+				replacementUnderpriced(answer.Message) && !knownOrNonceUsed(refused.Message) {
 				refused = answer
 			}
 			unsure = unsure || !answer.rejects()

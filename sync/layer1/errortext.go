@@ -112,6 +112,11 @@ func alreadyKnown(message string) bool {
 		"alreadyknown", "alreadyimported", "knowntransaction", "alreadyexists", "alreadyinmempool", "samehash")
 }
 
+// replacementUnderpriced says whether a node refused a transaction because it does not outbid another at its nonce.
+func replacementUnderpriced(message string) bool {
+	return containsAny(message, "replacement", "couldnotreplace", "replaceapooled")
+}
+
 // nonceUsed says whether a node refused a transaction because the chain has used its nonce, perhaps by this transaction.
 func nonceUsed(message string) bool {
 	return containsAny(message, "noncetoolow", "nonceistoolow", "nonceforaccounttoolow", "oldnonce", "noncealreadyused")

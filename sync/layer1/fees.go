@@ -136,8 +136,24 @@ func (m *TxManager) fees(ctx context.Context, outbid []cursor.Attempt, c content
 	}
 	tip = maxBig(minBig(tip, mostTip), least.tip)
 	out.fee = minBig(limit, maxBig(feeCap(baseFee, tip), least.fee))
+	if m.hasRival(outbid) {
+		// The rival's fees are unknown. A high fee cap costs nothing, but half of the limit is left for later attempts.
+		tip = maxBig(tip, minBig(usualTip, mostTip))
+		out.fee = maxBig(out.fee, minBig(feeCap(least.fee, tip), new(big.Int).Rsh(limit, 1)))
+	}
 	out.tip = minBig(tip, out.fee)
 	return out, nil
+}
+
+// hasRival says whether a pool has refused the newest attempt, because it has another transaction at that nonce, such
+// as a lost cluster's. The market's price is not enough then.
+func (m *TxManager) hasRival(attempts []cursor.Attempt) bool {
+	for _, hash := range m.underpriced {
+		if len(attempts) > 0 && hash == attempts[len(attempts)-1].TxHash {
+			return true
+		}
+	}
+	return false
 }
 
 // Cap returns, in wei, the value that an operator gave a setting in gwei, or else the configured one.

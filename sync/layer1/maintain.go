@@ -43,9 +43,11 @@ func (m *TxManager) Maintain(ctx context.Context) error {
 	if err = m.closeGap(ctx, open, head.Number); err != nil {
 		return err
 	}
-	maps.DeleteFunc(m.accepted, func(nonce uint64, _ [32]byte) bool {
+	closed := func(nonce uint64, _ [32]byte) bool {
 		return !slices.ContainsFunc(open, func(a cursor.Anchor) bool { return a.Nonce == nonce })
-	})
+	}
+	maps.DeleteFunc(m.accepted, closed)
+	maps.DeleteFunc(m.underpriced, closed)
 	late := m.oldestIsLate(open, head.Number)
 	var blobFee *big.Int // the market's; read when the first late blob transaction needs it
 	for i, a := range open {
@@ -83,6 +85,9 @@ func belowMarket(tx *types.Transaction, baseFee, blobFee *big.Int) bool {
 // and the fee would rise for as long as no node can be reached. A private relay differs: it accepts transactions and shows
 // none. If it does not get an accepted one into a block, the fee is too low for it, whatever the market's price.
 func (m *TxManager) neverAccepted(ctx context.Context, a cursor.Anchor, last *types.Transaction) (bool, error) {
+	if m.hasRival(a.Attempts) {
+		return false, nil
+	}
 	if gone, err := m.forgotten(ctx, a); err != nil || !gone {
 		return false, err
 	}

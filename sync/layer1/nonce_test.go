@@ -211,3 +211,23 @@ func TestForeignNonce(t *testing.T) {
 	r.settle("committed", committed(2))
 	r.checkContract(2)
 }
+
+// A lost cluster may have left a transaction in the pool that no block takes. The pool keeps it unless both fees rise.
+func TestAStuckTransactionAtTheNonceIsOutbid(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	r.rep.seal(t, 1)
+	r.setFence(func() error { return errCrash })
+	if err := r.commit(1, 1); !errors.Is(err, layer1.ErrFenced) {
+		t.Fatal(err)
+	}
+	r.setFence(nil)
+	r.foreignTxAt(submitterKey, 0)
+	for range 16 {
+		r.maintain()
+		r.mineEmpty(3)
+	}
+	if r.mine(1); r.inspect(0).State.LastCommitted != 1 {
+		t.Errorf("after %d attempts, the pool still has the other transaction", len(r.anchorAt(0).Attempts))
+	}
+}

@@ -102,6 +102,9 @@ func (m *TxManager) send(ctx context.Context, a cursor.Anchor, attempt cursor.At
 		}
 		m.log.Debug("L1 anchor is known to the node", "nonce", a.Nonce, "answer", answer.Message)
 	case errors.As(err, &answer):
+		if replacementUnderpriced(answer.Message) {
+			m.underpriced[a.Nonce] = attempt.TxHash
+		}
 		m.alarm(fmt.Errorf("nonce %d is not taken: %w", a.Nonce, err))
 	default:
 		m.log.Warn("L1 send has an unknown outcome, will be repeated", "nonce", a.Nonce, "error", err)

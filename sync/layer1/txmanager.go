@@ -131,6 +131,8 @@ type TxManager struct {
 	// accepted has, by nonce, the hash of the newest transaction that an endpoint accepted. A new leader begins without it,
 	// and learns it when Maintain sends again the transactions that the node does not show.
 	accepted map[uint64][32]byte
+	// underpriced is the same for the transactions that a pool has refused as replacements.
+	underpriced map[uint64][32]byte
 	// stretch is the gas limit in thousandths of the allowance, once an estimate has raised it; 0 before.
 	stretch uint64
 }
@@ -151,6 +153,7 @@ func NewTxManager(cfg TxConfig, client *Client, signer Signer, cursors Cursors, 
 	return &TxManager{
 		cfg: cfg, client: client, contract: NewContract(client, cfg.Contract), signer: signer,
 		cursors: cursors, record: record, fence: fence, log: orDiscard(cfg.Logger), accepted: map[uint64][32]byte{},
+		underpriced: map[uint64][32]byte{},
 	}, nil
 }
 
