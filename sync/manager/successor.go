@@ -179,7 +179,7 @@ func (f *successorFence) evidence() string {
 	}
 	fromL1 := other.Signer == [20]byte{}
 	hidden := fromL1 && f.parts.Machine.Status().MinVersion < cursor.TypedHalts
-	if cur.Halted(cursor.ScopeIntake) && (hidden || cur.HaltedFor(cursor.HaltSuperseded) != 0) {
+	if cur.Halted(cursor.ScopeIntake) && (hidden || cur.HaltedFor(cursor.HaltSuperseded)&cursor.ScopeIntake != 0) {
 		return ""
 	}
 	source := "L1"

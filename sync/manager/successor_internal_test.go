@@ -87,6 +87,7 @@ func TestAnotherHaltDoesNotEndTheRefusal(t *testing.T) {
 	f, look := newSuccessorFence(m.replica), &l1Look{}
 	look.seen.State.Lineage, look.seen.Block.Number = [16]byte{2}, 10
 	f.fromL1.Store(look)
+	l.apply(command.TypeCursor, cursor.Append(nil, halting(cursor.ScopeAnchoring, cursor.HaltSuperseded, "why")))
 	for _, kind := range []cursor.HaltKind{cursor.HaltOperator, cursor.HaltSuperseded} {
 		l.apply(command.TypeCursor, cursor.Append(nil, halting(bothScopes, kind, "why")))
 		if why := f.evidence(); why == "" != (kind == cursor.HaltSuperseded) {
