@@ -253,10 +253,10 @@ func (v *verifyService) Consistency(ctx context.Context, _ *pb.ConsistencyReques
 
 func (v *verifyService) Layers(ctx context.Context, _ *pb.LayersRequest) (*pb.LayersResponse, error) {
 	v.readiness.awaitReplay(ctx)
-	c := v.cfg.Machine.Cursor()
-	heads, follow := v.cfg.Machine.Status().Heads, c.Follow()
+	c, at := v.cfg.Machine.Cursor(), v.cfg.Machine.Status()
+	heads, follow := at.Heads, c.Follow()
 	resp := &pb.LayersResponse{
-		Heads: headsProto(heads), ProofPolicy: v.cfg.ProofPolicy, Position: positionProto(v.cfg.Machine.Position()),
+		Heads: headsProto(heads), ProofPolicy: v.cfg.ProofPolicy, Position: positionProto(at.Position),
 		L1Latest: blockProto(follow.Latest), L1Safe: blockProto(follow.Safe), L1Finalized: blockProto(follow.Finalized),
 		L1Configured: v.cfg.L1 != nil, Cores: coreProto(c),
 	}
