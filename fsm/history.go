@@ -42,6 +42,14 @@ func (r *Reader) History() History {
 	}
 }
 
+// Unsealed returns a copy of the transitions after the newest seal: those of the cut batches and of the open one.
+func (r *Reader) Unsealed() (all []command.Transition) {
+	for _, s := range r.r.cuts {
+		all = append(all, s.open.transitions...)
+	}
+	return append(all, r.r.open.transitions...)
+}
+
 // Creditable is [Machine.Creditable] for the state that is read.
 func (r *Reader) Creditable() Creditable { return r.r.creditable() }
 

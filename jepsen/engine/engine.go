@@ -55,19 +55,49 @@ func (e *Engine) Checksums() *pb.Checksums {
 // Apply executes a transition that Holdfast has accepted. If the engine rejects it, the checksums will show that.
 func (e *Engine) Apply(sequence uint64, t command.Transition) error {
 	e.book.SetSequence(sequence - 1)
-	if e.prepare(&t) && e.book.Replay(t).Reason == "" {
-		e.importEnded = e.importEnded || endsImport(t.Kind)
-	}
+	e.Replay(t)
 	return nil
 }
 
 // Match executes a transition if the rules allow it, and reports whether they did.
 func (e *Engine) Match(t command.Transition) bool {
-	if !e.prepare(&t) || e.book.Apply(&t).Reason != "" {
-		return false
+	o, _ := e.Execute(t)
+	return o.Accepted()
+}
+
+// Execute is Match with the whole result. The trades are the money of the fills, and are valid until the next call.
+func (e *Engine) Execute(t command.Transition) (models.Outcome, []models.Trade) {
+	return e.execute(t, func(t command.Transition) models.Outcome { return e.book.Apply(&t) })
+}
+
+// Replay is Execute for the next transition of a payload.
+func (e *Engine) Replay(t command.Transition) (models.Outcome, []models.Trade) {
+	return e.execute(t, e.book.Replay)
+}
+
+func (e *Engine) execute(
+	t command.Transition, inBook func(command.Transition) models.Outcome,
+) (models.Outcome, []models.Trade) {
+	if e.ledger.trades = e.ledger.trades[:0]; !e.prepare(&t) {
+		return models.Outcome{Reason: "the accounts, assets or balances do not allow it"}, nil
 	}
-	e.importEnded = e.importEnded || endsImport(t.Kind)
-	return true
+	o := inBook(t)
+	e.importEnded = e.importEnded || o.Accepted() && endsImport(t.Kind)
+	return o, e.ledger.trades
+}
+
+// Book copies the resting orders of a market, bids first, each side best first.
+func (e *Engine) Book(market uint32) []models.Order { return e.book.Book(market) }
+
+// Balances copies the balances that are not zero: all that each account owns, and the part that its orders lock.
+func (e *Engine) Balances() (owned, locked map[models.Holding]uint64) {
+	owned, locked = map[models.Holding]uint64{}, map[models.Holding]uint64{}
+	for key, b := range e.ledger.balances {
+		if h := (models.Holding{Account: key.account, Asset: uint32(key.asset)}); b.total != 0 {
+			owned[h], locked[h] = b.total, b.locked
+		}
+	}
+	return owned, locked
 }
 
 func endsImport(k command.Kind) bool {

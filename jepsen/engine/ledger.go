@@ -13,7 +13,8 @@ import (
 type ledger struct {
 	markets       map[uint32]*market
 	balances      map[holding]*balance
-	orders, funds uint64 // checksums
+	orders, funds uint64         // checksums
+	trades        []models.Trade // of the newest transition
 }
 
 // holding names a balance. It has no padding, so that a map hashes it in one step.
@@ -95,6 +96,10 @@ func (l *ledger) Traded(id uint32, maker, taker models.Order, size uint64) {
 	m := l.markets[id]
 	quote, _ := mulDiv(maker.Price, size, m.unit)
 	makerFee, takerFee := fee(quote, min(m.makerFee, maker.FeeCap)), fee(quote, m.takerFee)
+	l.trades = append(l.trades, models.Trade{
+		Market: id, Maker: maker.Account, Taker: taker.Account, TakerSide: taker.Side,
+		Size: size, Quote: quote, MakerFee: makerFee, TakerFee: takerFee,
+	})
 	if taker.Side == command.Ask {
 		size, quote = -size, -quote
 	}

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 
@@ -76,6 +77,7 @@ type Replica struct {
 	Machine *fsm.Machine
 	Cluster *cluster.Node
 	Manager *manager.Manager
+	Calls   prometheus.Collector // the histogram of API calls, by method and code
 }
 
 // Run runs one replica until ctx ends (nil) or a part of it fails.
@@ -202,7 +204,7 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 	g.Go(func() error { return httpAPI.serve(work, sockets.http) })
 	log.Info("replica serves", "rpc", sockets.rpc.Addr().String(), "raft", cfg.Raft.Bind, "tls", cfg.TLS.Given(), "anchoring", cfg.Anchoring(), "executor", cfg.ZKVM.Executor)
 	if o.Ready != nil {
-		o.Ready(&Replica{Machine: machine, Cluster: p.cluster, Manager: p.manager})
+		o.Ready(&Replica{Machine: machine, Cluster: p.cluster, Manager: p.manager, Calls: p.metrics.calls})
 	}
 
 	select {
