@@ -167,6 +167,18 @@ linters:
           files: ["**/jepsen/**/*.go", "!**/jepsen/simulation/*.go", "!**/jepsen/groups/*.go", "!**/jepsen/engine/*_test.go"]
           deny:
             - {pkg: github.com/holdfast-rollup/holdfast/fsm/state, desc: models and checkers are independent of the state-transition function}
+        ledger:
+          # The simulation's ledger takes no judgement from the product, so it imports neither fsm/cursor nor sync.
+          list-mode: strict
+          files: ["**/jepsen/simulation/internal/ledger/*.go"]
+          allow:
+            - $gostd
+            - github.com/holdfast-rollup/holdfast/fsm/batch
+            - github.com/holdfast-rollup/holdfast/fsm/command
+            - github.com/holdfast-rollup/holdfast/jepsen/engine
+            - github.com/holdfast-rollup/holdfast/jepsen/models
+            - github.com/holdfast-rollup/holdfast/rpc/proto
+            - google.golang.org/protobuf/proto
         command-groups:
           # The groups of commands meet only in package root.
           files: ["**/cmd/holdfast/**", "!**/cmd/holdfast/internal/root/*.go"]

@@ -19,40 +19,27 @@ type anchorHistory struct {
 	misstated sync.Map // header hashes for which an executor stated a wrong root
 	proofs    sync.Map // a provedRange by each valid proof, as a string
 	recorded  sync.Map // hashes of the transactions that the cursor has held
-
-	mu sync.Mutex // held during a check
 }
 
-// checkApplied checks the step from a cursor to the one that a process has now, after it applied so many entries.
-func (p *process) checkApplied(before *cursor.Cursor, entries int) error {
+// checkApplied checks the step from a cursor to the one that a process has now, after it applied an entry.
+func (p *process) checkApplied(before *cursor.Cursor) error {
 	s, after, index := p.sim, p.machine.Cursor(), p.machine.AppliedIndex()
-	s.anchors.mu.Lock()
-	defer s.anchors.mu.Unlock()
-	if p.lineage.stale { // nothing of its history is checked, but what it sends must be recorded all the same
-		for _, a := range slices.Concat(after.Anchors(cursor.Commit), after.Anchors(cursor.Verify)) {
-			for _, attempt := range a.Attempts {
-				s.anchors.recorded.Store(attempt.TxHash, nil)
-			}
-		}
-		p.lineage.staleRollbacks = append(p.lineage.staleRollbacks, after.Rollbacks()[len(before.Rollbacks()):]...)
+	if index <= p.lineage.Index() {
 		return nil
 	}
-	if index <= p.lineage.checked {
-		return nil
+	s.trace.noteDecisions(before, after)
+	if err := p.record(); err != nil {
+		return err
+	}
+	if after.AuditCount() != before.AuditCount() && p.lineage.Index() == index {
+		s.decisions.note(p.machine)
 	}
 	for _, back := range after.Rollbacks()[len(before.Rollbacks()):] {
-		if back.Index <= p.lineage.checked { // a replica that has restarted applies it again
-			continue
+		p.lineage.RolledBack(back.Number, index, back.AppliedFrom, back.AppliedTo)
+		p.lineage.rollbacks = append(p.lineage.rollbacks, index)
+		if after.Inbox().To < before.Inbox().To {
+			s.summary.Rollbacks++
 		}
-		if back.Reason != operatorRollback && !s.earlyCredit && !s.day.halting.Load() {
-			return fmt.Errorf("the cluster rolls back, although it has credited only final deposits: %s", back.Reason)
-		}
-		p.lineage.rollbacks = append(p.lineage.rollbacks, back)
-	}
-	p.lineage.checked = index
-	s.trace.noteDecisions(before, after)
-	if halts := after.Halts(); len(halts) > 0 && !s.day.halting.Load() {
-		return fmt.Errorf("%s halts: %+v", p.replica.id, halts)
 	}
 	s.orphaned.Add(max(0, int64(before.Inbox().To)-int64(after.Inbox().To)))
 	if due := p.machine.Creditable(); due.Blocked != nil && !due.Orphaned {
@@ -64,7 +51,7 @@ func (p *process) checkApplied(before *cursor.Cursor, entries int) error {
 		was, _ := before.Batch(n)
 		now, _ := after.Batch(n)
 		err = cmp.Or(s.checkEvidence(heads, now), s.checkProof(was, now, before.RangeOf(n), after.RangeOf(n)))
-		if v, _ := after.LastVerdict(cursor.LocalZKVM); entries == 1 && now.Execution == nil &&
+		if v, _ := after.LastVerdict(cursor.LocalZKVM); now.Execution == nil &&
 			len(now.Mismatches) > len(was.Mismatches) && v.Finding != cursor.Divergent {
 			return fmt.Errorf("invariant 4: batch %d has another root in the zkVM, and the verdict is %+v", n, v)
 		}

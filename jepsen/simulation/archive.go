@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ethereum/go-ethereum/common"
 	"gocloud.dev/blob"
 	"gocloud.dev/blob/driver"
 	"gocloud.dev/gcerrors"
@@ -57,11 +58,11 @@ func archiveLosesBatch(s *simulation) {
 	if s.primary == inArchive || !await(reportLimit, func() bool { return s.newest().Cursor().Heads().Finalized > 0 }) {
 		return
 	}
-	hash := s.l1.state().committed[s.schedule.below(int(s.newest().Cursor().Heads().Finalized))].Hash()
+	hash := s.l1.state().Committed[s.schedule.below(int(s.newest().Cursor().Heads().Finalized))].Hash()
 	if s.schedule.chance(50) {
 		s.archive.Delete(da.ObjectName(hash))
 	} else {
-		s.archive.Store(da.ObjectName(hash), object{[]byte("another program's file"), time.Now()})
+		s.archive.Store(da.ObjectName(hash), object{content: []byte("another program's file"), written: time.Now()})
 	}
 	defer s.unreliable.Store(s.unreliable.Swap(false)) // after an error, the leader's walk through the archive begins again
 	archive := da.NewArchive(blob.NewBucket(bucket{process: s.outside, objects: &s.archive}), da.ArchiveOptions{})
@@ -71,6 +72,25 @@ func archiveLosesBatch(s *simulation) {
 	})
 	s.trace.reach("path", "archive refilled")
 	s.must(archive.Close())
+}
+
+// lastWritten returns when the write of a lineage's newest object in a folder began; zero if it has none. An
+// object of a former submitter does not count.
+func (s *simulation) lastWritten(folder string, lineage [16]byte) (last time.Time) {
+	prefix := fmt.Sprintf("%s/%x/", folder, lineage)
+	for name, stored := range s.archive.Range {
+		x := stored.(object)
+		if strings.HasPrefix(name.(string), prefix) && x.signer == s.submitter().Address() && x.written.After(last) {
+			last = x.written
+		}
+	}
+	return last
+}
+
+// archiveFailed reports whether a fault has hit an operation in a folder since a time.
+func (s *simulation) archiveFailed(folder string, since time.Time) bool {
+	at, ever := s.archiveFaults.Load(folder)
+	return ever && !at.(time.Time).Before(since)
 }
 
 // deleteObjects deletes all objects whose names begin with one of the prefixes.
@@ -132,7 +152,8 @@ func (bucketOpener) OpenBucketURL(_ context.Context, u *url.URL) (*blob.Bucket, 
 // object is one of the archive.
 type object struct {
 	content []byte
-	written time.Time
+	written time.Time      // when the write began
+	signer  common.Address // the submitter of the process that wrote it
 }
 
 // bucket is the archive as one process reaches it. It has the methods of driver.Bucket that sync/da calls.
@@ -142,8 +163,8 @@ type bucket struct {
 	objects *sync.Map // an object by name
 }
 
-// request performs one operation, unless it fails first.
-func (b bucket) request(ctx context.Context, operation func() error) error {
+// request performs one operation on a name or a prefix, unless it fails first.
+func (b bucket) request(ctx context.Context, name string, operation func() error) error {
 	p, d := b.process, b.process.sim.random
 	if ended := p.sim.archiveHung.Load(); ended != nil {
 		<-*ended // like a system call on a lost network file system, it ignores ctx
@@ -151,7 +172,11 @@ func (b bucket) request(ctx context.Context, operation func() error) error {
 	if err := p.wait(ctx, d.upTo(10*time.Millisecond)); err != nil {
 		return err
 	}
-	switch p.sim.drawFault(4, archiveError, archiveHang, archiveLostAnswer) {
+	fault := p.sim.drawFault(4, archiveError, archiveHang, archiveLostAnswer)
+	if folder, _, _ := strings.Cut(name, "/"); fault != noFault {
+		p.sim.archiveFaults.Store(folder, time.Now())
+	}
+	switch fault {
 	case archiveError:
 		return errArchive
 	case archiveLostAnswer:
@@ -174,7 +199,7 @@ func (b bucket) NewRangeReader(
 	ctx context.Context, name string, offset, length int64, _ *driver.ReaderOptions,
 ) (driver.Reader, error) {
 	r := &objectReader{}
-	err := b.request(ctx, func() error {
+	err := b.request(ctx, name, func() error {
 		stored, ok := b.objects.Load(name)
 		if !ok {
 			return fs.ErrNotExist
@@ -191,10 +216,11 @@ func (b bucket) NewRangeReader(
 
 func (b bucket) NewTypedWriter(ctx context.Context, name, _ string, o *driver.WriterOptions) (driver.Writer, error) {
 	return &objectWriter{store: func(content []byte) error {
-		return b.request(ctx, func() error {
+		x := object{content, time.Now(), b.process.submitter}
+		return b.request(ctx, name, func() error {
 			if !o.IfNotExist {
-				b.objects.Store(name, object{content, time.Now()})
-			} else if _, exists := b.objects.LoadOrStore(name, object{content, time.Now()}); exists {
+				b.objects.Store(name, x)
+			} else if _, exists := b.objects.LoadOrStore(name, x); exists {
 				return fs.ErrExist
 			}
 			return nil
@@ -204,7 +230,7 @@ func (b bucket) NewTypedWriter(ctx context.Context, name, _ string, o *driver.Wr
 
 func (b bucket) ListPaged(ctx context.Context, o *driver.ListOptions) (*driver.ListPage, error) {
 	page := &driver.ListPage{}
-	return page, b.request(ctx, func() error {
+	return page, b.request(ctx, o.Prefix, func() error {
 		for name, stored := range b.objects.Range {
 			if x := stored.(object); strings.HasPrefix(name.(string), o.Prefix) {
 				page.Objects = append(page.Objects, &driver.ListObject{
@@ -218,7 +244,7 @@ func (b bucket) ListPaged(ctx context.Context, o *driver.ListOptions) (*driver.L
 }
 
 func (b bucket) Delete(ctx context.Context, name string, _ *driver.DeleteOptions) error {
-	return b.request(ctx, func() error {
+	return b.request(ctx, name, func() error {
 		if _, existed := b.objects.LoadAndDelete(name); !existed {
 			return fs.ErrNotExist
 		}

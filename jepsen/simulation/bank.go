@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"context"
+	"fmt"
 	"math/big"
 	"slices"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/chain"
+	rpcclient "github.com/holdfast-rollup/holdfast/rpc/client"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
 
@@ -38,19 +40,15 @@ func (l *l1) queueing() bool {
 	})
 }
 
-// claimOf returns the call data that claims one of a batch's withdrawals.
-func claimOf(h batch.Header, withdrawals []batch.Withdrawal, i int) []byte {
-	p, err := batch.ProveWithdrawal(withdrawals, i)
-	if err != nil {
-		panic(err) // i is one of them
-	}
-	proof := contract.WithdrawalProof{Position: p.Position, Count: p.Count}
-	for _, sibling := range p.Siblings {
+// claimOf returns the call data of a claim.
+func claimOf(c rpcclient.Claim) []byte {
+	proof := contract.WithdrawalProof{Position: c.Proof.Position, Count: c.Proof.Count}
+	for _, sibling := range c.Proof.Siblings {
 		proof.Siblings = append(proof.Siblings, sibling)
 	}
-	w := withdrawals[i]
+	w := c.Withdrawal
 	claimed := contract.Withdrawal{Index: w.Index, Asset: w.Asset, Account: common.Address(w.Address), Amount: w.Amount}
-	return holdfast.PackClaim(h.Append(nil), claimed, proof, claimed.Account)
+	return holdfast.PackClaim(c.Header.Append(nil), claimed, proof, claimed.Account)
 }
 
 // traders has the assets, the markets and the accounts.
@@ -98,7 +96,7 @@ func (s *simulation) withdrawal(t *command.Transition) {
 		return
 	}
 	account := uint64(s.random.below(1 + len(s.traders.accounts)))
-	if some := s.checks.credited(); len(some) > 0 && s.random.chance(40) {
+	if some := s.ledger.Credited(); len(some) > 0 && s.random.chance(40) {
 		account = some[s.random.below(len(some))]
 	}
 	*t = command.Transition{
@@ -110,13 +108,41 @@ func (s *simulation) withdrawal(t *command.Transition) {
 	}
 }
 
-// claimWithdrawals claims withdrawals until ctx ends, some of them twice, and repeats the claims that are not paid.
-func (s *simulation) claimWithdrawals(ctx context.Context) {
+// claimWithdrawals claims withdrawals with the cluster's proofs until ctx ends, some of them twice, and repeats the
+// claims that are not paid. Every fourth withdrawal waits until the faults have ended, so its batch is old by then.
+func (s *simulation) claimWithdrawals(ctx, faulty context.Context) {
 	for harness.Sleep(ctx, 2*blockTime+s.random.upTo(blockTime)) {
-		for _, claim := range s.checks.owed(s.l1.state()) {
+		round, cancel := context.WithTimeout(ctx, reportLimit)
+		for _, w := range s.unpaid() {
+			if w.Index%4 == 0 && faulty.Err() == nil {
+				continue
+			}
+			claim, err := s.api.ProveWithdrawal(round, w.Index, 0)
+			if err != nil {
+				s.log.Info("claim", "withdrawal", w.Index, "error", err)
+				continue
+			}
 			for range 1 + s.random.below(2) {
-				s.l1.with(func() { s.l1.chain.Impersonate(user, &s.l1.address, claim) })
+				s.l1.with(func() { s.l1.chain.Impersonate(user, &s.l1.address, claimOf(claim)) })
 			}
 		}
+		cancel()
 	}
+}
+
+// unpaid returns the withdrawals that the contract has verified, and not paid.
+func (s *simulation) unpaid() []batch.Withdrawal {
+	at := s.l1.state()
+	if at.Verified == 0 {
+		return nil
+	}
+	_, all := s.ledger.History(at.Committed[at.Verified-1].Hash())
+	return slices.DeleteFunc(all, func(w batch.Withdrawal) bool { return at.Paid[w.Index] == w })
+}
+
+func (s *simulation) allClaimed() error {
+	if unpaid := s.unpaid(); len(unpaid) > 0 {
+		return fmt.Errorf("%+v is not paid", unpaid[0])
+	}
+	return nil
 }

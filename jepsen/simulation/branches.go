@@ -41,14 +41,17 @@ func forgedFreeze(s *simulation) {
 	s.l1.with(func() {
 		l, all := s.l1, func(*chain.Tx) bool { return true }
 		other = l.chain.Fork(1) // so that it finalizes no block that a reorg can still remove
-		index := uint64(len(l.states[other.Head()].queue))
+		index := uint64(len(l.states[other.Head()].Queue))
 		other.Impersonate(stranger, &l.address, holdfast2.PackRequestExit(1, 1))
-		other.Mine(all)
+		l.record(other.Mine(all))
 		other.Ahead = pastDeadline
 		other.Impersonate(stranger, &l.address, holdfast2.PackFreeze(index))
-		other.Mine(all)
-		l.finalOnFork = other.Head().Number - chain.FinalityDepth
+		l.finalOnFork = other.Head().Number + 1 - chain.FinalityDepth
+		l.record(other.Mine(all))
+		l.switches(l.chain.Head(), l.chain.Head().Ancestor(1))
+		l.switches(other.Head(), l.chain.Head().Ancestor(1))
 	})
+	s.permitHalts(cursor.HaltThawed)
 	if s.mislead(other, cursor.HaltFrozen) {
 		s.expectHalt(cursor.HaltThawed)
 	}
@@ -61,13 +64,15 @@ func outgrow(branch, canonical *chain.Chain) {
 	}
 }
 
-// mislead has all endpoints serve another chain until the cluster shows a halt of a kind. It reports whether that came
-// in time: an outage or another halt can delay it.
+// mislead has all endpoints serve another chain until the cluster shows a halt of a kind. It reports whether that halt
+// came. If it does not, another one must have stopped anchoring.
 func (s *simulation) mislead(other *chain.Chain, kind cursor.HaltKind) bool {
+	s.permitHalts(kind)
 	s.day.meddled.Store(true)
 	s.day.otherChain.Store(other)
 	defer s.day.otherChain.Store(nil)
-	return await(2*reportLimit, func() bool { return s.newest().Cursor().HaltedFor(kind) != 0 })
+	shown := func() bool { return s.newest().Cursor().HaltedFor(kind) != 0 }
+	return await(2*reportLimit, shown) || !s.newest().Cursor().Halted(cursor.ScopeAnchoring) && s.expectHalt(kind)
 }
 
 // versionsKept is how many batches it takes until a replica releases every second version of the state.
@@ -100,6 +105,7 @@ func (s *simulation) reorgLate() bool {
 		time.Sleep(3 * blockTime)
 		if depth, before := s.irreversibleCredit(); depth > 0 {
 			s.awaitReleased(before)
+			s.permitHalts(cursor.HaltOrphanedDeposits)
 			l.with(func() { l.reorganize(depth) })
 			return true
 		}
@@ -114,7 +120,7 @@ func (s *simulation) irreversibleCredit() (depth, batch uint64) {
 	s.l1.mu.Lock()
 	defer s.l1.mu.Unlock()
 	for depth = 1; depth < chain.FinalityDepth; depth++ {
-		batch = cur.ConsumedWithin(uint64(len(s.l1.states[s.l1.chain.Head().Ancestor(depth)].queue)))
+		batch = cur.ConsumedWithin(uint64(len(s.l1.states[s.l1.chain.Head().Ancestor(depth)].Queue)))
 		if h := cur.Heads(); batch%2 == 1 && h.Finalized < batch && batch <= h.Committed && batch < h.Sealed {
 			return depth, batch
 		}

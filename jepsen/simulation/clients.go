@@ -16,7 +16,9 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
+	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/ledger"
 	rpcclient "github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -41,6 +43,8 @@ type submission struct {
 	key               string
 	transition        command.Transition
 	claim             command.Claim
+	leased            bool // its session is that of a lease
+	request           *ledger.Request
 }
 
 // record is one acknowledged transition.
@@ -52,32 +56,40 @@ type record struct {
 
 // acknowledged collects the receipts of all clients.
 type acknowledged struct {
-	mu        sync.Mutex
-	records   []record
-	abandoned []submission // that had no answer when the cluster was lost
-	unknown   atomic.Int64 // tries that ended without an outcome
+	mu      sync.Mutex
+	records []record
+	unknown atomic.Int64 // tries that ended without an outcome
 }
 
-// add keeps a record, unless its transition was never executed, or removed before the client had its receipt.
-func (a *acknowledged) add(r record) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if s := r.receipt.GetStatus(); s == executed || s == duplicate {
-		a.records = append(a.records, r)
-		raise(&r.lineage.acked, r.receipt.GetIndex())
+// newSubmissions tells the ledger that transitions are about to be sent.
+func (s *simulation) newSubmissions(ts []command.Transition) (subs []submission) {
+	for _, t := range ts {
+		subs = append(subs, submission{transition: t, request: s.ledger.Sent(t)})
+	}
+	return subs
+}
+
+// answered has a receipt checked. It keeps a record, unless the transition was never executed, or removed before the
+// client had its receipt.
+func (s *simulation) answered(sub submission, receipt *pb.Receipt) {
+	l := s.current()
+	l.Answered(sub.request, receipt)
+	code := state.Code(receipt.GetCode())
+	if code == state.LeaseRequired && (!s.leased || sub.leased) || code == state.ClaimDiffers && !sub.claim.Stated() {
+		s.checks.fail("invariant 14: a %v is rejected with %v", sub.transition.Kind, code)
+	}
+	s.acked.mu.Lock()
+	defer s.acked.mu.Unlock()
+	if receipt.GetStatus() == executed || receipt.GetStatus() == duplicate {
+		s.acked.records = append(s.acked.records, record{sub, receipt, l})
 	}
 }
 
-func (a *acknowledged) all() []record {
+// recent draws one of the newest records.
+func (a *acknowledged) recent(d *random) record {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return slices.Clone(a.records)
-}
-
-func (a *acknowledged) abandon(subs ...submission) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.abandoned = append(a.abandoned, subs...)
+	return pick(d, a.records[max(0, len(a.records)-20):]...)
 }
 
 func (s *simulation) rpcAddresses() (all []string) {
@@ -161,8 +173,9 @@ func (c *client) open(ctx context.Context) error {
 
 // number gives transitions the session's next sequences.
 func (c *client) number(ts []command.Transition) (subs []submission) {
-	for _, t := range ts {
-		subs = append(subs, submission{session: c.session, sequence: c.next, transition: t})
+	for _, sub := range c.sim.newSubmissions(ts) {
+		sub.session, sub.sequence, sub.leased = c.session, c.next, c.leased
+		subs = append(subs, sub)
 		c.next++
 	}
 	return subs
@@ -170,24 +183,21 @@ func (c *client) number(ts []command.Transition) (subs []submission) {
 
 // withKeys gives transitions new idempotency keys instead.
 func (c *client) withKeys(ts []command.Transition) (subs []submission) {
-	for _, t := range ts {
-		subs = append(subs, submission{key: c.sim.random.name(), transition: t})
+	for _, sub := range c.sim.newSubmissions(ts) {
+		sub.key = c.sim.random.name()
+		subs = append(subs, sub)
 	}
 	return subs
 }
 
-// send has a group of submissions answered, and records those that were executed.
+// send has a group of submissions answered.
 func (c *client) send(ctx context.Context, subs []submission) ([]*pb.Receipt, error) {
 	receipts, err := c.receipts(ctx, subs)
 	if err != nil {
-		c.sim.acked.abandon(subs...)
 		return nil, err
 	}
 	for i, r := range receipts {
-		if c.lineage.stale && r.GetStatus() == executed && r.GetCode() == 0 {
-			return nil, fmt.Errorf("replicas on older copies accept transition %d", r.GetAcceptedSequence())
-		}
-		c.sim.acked.add(record{subs[i], r, c.lineage})
+		c.sim.answered(subs[i], r)
 	}
 	return receipts, nil
 }

@@ -43,7 +43,11 @@ func (s *simulation) command(format string, args ...any) ([]byte, error) {
 	defer cancel()
 	var stdout, stderr bytes.Buffer
 	env := []string{"HOLDFAST_CONTEXT=" + s.path("context.yaml")}
-	exit := commandline.Run(ctx, strings.Fields(line), env, &stdout, &stderr)
+	var exit int
+	if kept, rollsBack := keptBatch(line); rollsBack {
+		s.current().PermitRollback(kept)
+	}
+	s.underFaults(cancel, func() { exit = commandline.Run(ctx, strings.Fields(line), env, &stdout, &stderr) })
 	s.log.Info("command", "line", line, "status", exit, "stdout", stdout.String(), "stderr", stderr.String())
 	if exit != 0 {
 		text := strings.TrimSpace(stderr.String())
@@ -51,6 +55,13 @@ func (s *simulation) command(format string, args ...any) ([]byte, error) {
 			line, exitStatus(exit), text[max(0, strings.Index(text, "holdfast: ")):])
 	}
 	return stdout.Bytes(), nil
+}
+
+// keptBatch returns the batch to which a command in a text rolls back.
+func keptBatch(text string) (number uint64, rollsBack bool) {
+	_, rest, _ := strings.Cut(text, "recover reconcile --batch ")
+	_, err := fmt.Sscan(rest, &number)
+	return number, err == nil
 }
 
 // insist repeats a command until it succeeds, and otherwise ends the run.

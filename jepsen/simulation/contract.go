@@ -16,7 +16,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/chain"
+	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/ledger"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
 
@@ -24,22 +26,30 @@ import (
 
 // contractState is the contract's state after one block. It never changes.
 type contractState struct {
+	ledger.Contract
 	epoch     uint64
-	takers    [][16]byte     // the lineages that have taken the contract over
-	committed []batch.Header // from batch 1 on
-	verified  uint64
+	submitter common.Address // zero for the first
 	paused    bool
-	reverted  []cursor.Hash               // header hashes
-	queue     []command.Transition        // that must consume its entries, less what the cluster decides
-	paid      map[uint64]batch.Withdrawal // by index
+	reverted  []cursor.Hash // header hashes
 }
 
-func newContractState() *contractState { return &contractState{paid: map[uint64]batch.Withdrawal{}} }
+func newContractState() *contractState {
+	return &contractState{Contract: ledger.Contract{Paid: map[uint64]batch.Withdrawal{}}}
+}
+
+// record notes a new block of any branch. mu is held.
+func (l *l1) record(b *chain.Block) {
+	after, err := l.stateAfter(l.states[b.Ancestor(1)], b)
+	l.states[b] = after
+	l.sim.must(err)
+	l.sim.ledger.Mined(&after.Contract)
+	l.sim.ledger.Finalized(&l.final().Contract)
+}
 
 // stateAfter returns the state after a block, and the invariants that the block breaks.
 func (l *l1) stateAfter(before *contractState, b *chain.Block) (_ *contractState, err error) {
 	c := *before
-	c.committed, c.queue, c.paid = slices.Clip(c.committed), slices.Clip(c.queue), maps.Clone(c.paid)
+	c.Committed, c.Queue, c.Paid = slices.Clip(c.Committed), slices.Clip(c.Queue), maps.Clone(c.Paid)
 	for _, r := range b.Receipts {
 		if r.Failed() {
 			err = errors.Join(err, l.judgeFailure(r))
@@ -48,11 +58,15 @@ func (l *l1) stateAfter(before *contractState, b *chain.Block) (_ *contractState
 		irrevocable := slices.Contains(l.irrevocable, r.Tx)
 		for _, h := range committedBy(r.Data) {
 			l.irrevocable = append(l.irrevocable, r.Tx)
-			if h.Number != uint64(len(c.committed))+1 {
-				err = fmt.Errorf("invariant 5: L1 takes a commit of batch %d after batch %d", h.Number, len(c.committed))
+			if h.Number != uint64(len(c.Committed))+1 {
+				err = fmt.Errorf("invariant 5: L1 takes a commit of batch %d after batch %d",
+					h.Number, len(c.Committed))
 			}
 			err = cmp.Or(err, l.sim.day.checkDecided(h, irrevocable))
-			c.committed = append(c.committed, h)
+			c.Committed = append(c.Committed, h)
+		}
+		if commits(r.Tx) { // a later transaction of the block may revert its batches
+			l.sim.ledger.Mined(&c.Contract)
 		}
 		for _, log := range r.Logs {
 			err = errors.Join(err, l.applyLog(&c, log))
@@ -66,11 +80,16 @@ func (l *l1) applyLog(c *contractState, log *types.Log) error {
 		c.epoch = e.Epoch
 	}
 	if e, err := holdfast.UnpackBatchRevertedEvent(log); err == nil {
-		c.committed = slices.Clip(c.committed[:min(len(c.committed), int(e.Number-1))])
+		c.Committed = slices.Clip(c.Committed[:min(len(c.Committed), int(e.Number-1))])
 		c.reverted = append(slices.Clip(c.reverted), e.HeaderHash)
 	}
 	if e, err := holdfast.UnpackTakenOverEvent(log); err == nil {
-		c.epoch, c.takers = 0, append(slices.Clip(c.takers), e.To)
+		c.epoch, c.Takers = 0, append(slices.Clip(c.Takers), e.To)
+	}
+	if e, err := holdfast.UnpackRolesChangedEvent(log); err == nil && e.Submitter != c.submitter {
+		if c.submitter = e.Submitter; l.sim.program >= state.Version2 {
+			c.epoch = 0
+		}
 	}
 	if _, err := holdfast.UnpackPausedEvent(log); err == nil {
 		c.paused = true
@@ -79,27 +98,27 @@ func (l *l1) applyLog(c *contractState, log *types.Log) error {
 		c.paused = false
 	}
 	if e, err := holdfast.UnpackBatchVerifiedEvent(log); err == nil {
-		c.verified = e.Number
+		c.Verified = e.Number
 	}
 	if e, err := holdfast2.UnpackRangeVerifiedEvent(log); err == nil {
-		c.verified = e.Last
+		c.Verified = e.Last
 	}
 	if e, err := holdfast.UnpackDepositedEvent(log); err == nil {
-		c.queue = append(c.queue, command.Transition{
+		c.Queue = append(c.Queue, command.Transition{
 			Kind: command.Deposit, Inbox: e.Index, Asset: l.assets[e.Token], Address: command.Address(e.Account),
 			Amount: e.Amount,
 		})
 	}
 	if e, err := holdfast2.UnpackExitRequestedEvent(log); err == nil {
-		c.queue = append(c.queue, command.Transition{
+		c.Queue = append(c.Queue, command.Transition{
 			Kind: command.InboxExit, Inbox: e.Index, Asset: e.Asset, Address: command.Address(e.Sender), Account: e.Account,
 		})
 	}
 	if e, err := holdfast.UnpackClaimedEvent(log); err == nil {
-		if _, again := c.paid[e.Index]; again {
+		if _, again := c.Paid[e.Index]; again {
 			return fmt.Errorf("invariant 7: L1 pays withdrawal %d twice", e.Index)
 		}
-		c.paid[e.Index] = batch.Withdrawal{
+		c.Paid[e.Index] = batch.Withdrawal{
 			Index: e.Index, Asset: e.Asset, Address: command.Address(e.Recipient), Amount: e.Amount,
 		}
 	}
@@ -124,7 +143,7 @@ func (l *l1) judgeFailure(r *chain.Receipt) error {
 		return nil
 	case reason == nil && !l.sim.carriesValidRange(r.Data):
 		return fmt.Errorf("the verifier on L1 refuses the proofs at nonce %d: %x", r.Nonce, r.Revert())
-	case !errors.Is(r.Err, chain.ErrReverted), r.From == submitter.Address() && !l.sim.earlyCredit &&
+	case !errors.Is(r.Err, chain.ErrReverted), commits(r.Tx) && !l.sim.earlyCredit &&
 		!l.sim.day.meddled.Load():
 		return fmt.Errorf("invariant 5: the anchor at nonce %d was sent for nothing or twice: %T%+[2]v", r.Nonce, reason)
 	}
@@ -181,19 +200,13 @@ func (l *l1) held(by common.Address) map[uint32]uint64 {
 	return held
 }
 
-// finalQueue returns the entries that no reorganization can take back. It returns nil with earlyCredit, where deposits
-// are credited before that.
-func (l *l1) finalQueue() []command.Transition {
-	if l.sim.earlyCredit {
-		return nil
-	}
-	return append([]command.Transition{}, l.finalState().queue...)
+// final returns the contract's state at the newest block that an endpoint may call final. mu is held.
+func (l *l1) final() *contractState {
+	head := l.chain.Head()
+	return cmp.Or(l.states[head.Ancestor(min(chain.FinalityDepth, head.Number-l.finalOnFork))], newContractState())
 }
 
-// finalState returns the contract's state at the newest block that an endpoint may call final.
-func (l *l1) finalState() *contractState {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	head := l.chain.Head()
-	return l.states[head.Ancestor(min(chain.FinalityDepth, head.Number-l.finalOnFork))]
+func (l *l1) finalState() (c *contractState) {
+	l.with(func() { c = l.final() })
+	return c
 }

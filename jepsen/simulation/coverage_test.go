@@ -5,8 +5,12 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
@@ -57,6 +61,7 @@ func due() map[string]int {
 	for _, rare := range []event{
 		anchorCancelled, anchorFailed, anchorReplaced, l1Refused, l1FalseState, failpointCrash, deposedAnchoring,
 		proverGone, proverLate, proverWrongProof, proverCrash, exitCancel, rangeProved, rangeHalved, limitDeclined,
+		engineLeads, longFeeSpike,
 	} {
 		set(manySeeds, "event", eventNames[rare])
 	}
@@ -71,7 +76,44 @@ func due() map[string]int {
 	}
 	set(manySeeds, "duty", "upload")
 	set(soakSeeds, "path", "archive refilled", "abandoned change of members")
+	set(fewSeeds, "path", "fault on the bad day")
+	set(manySeeds, "path", "recovery interrupted", "foreign commit", "payloads pruned", "submitter replaced")
+	set(soakSeeds, "path", "accepted submitter", "checkpoint published", "removed batch lands", "revert undone")
+	protoregistry.GlobalFiles.RangeFilesByPackage("holdfast.v1", func(f protoreflect.FileDescriptor) bool {
+		for i := range f.Services().Len() {
+			methods := f.Services().Get(i).Methods()
+			for k := range methods.Len() {
+				set(soakSeeds, "rpc", string(methods.Get(k).Name()))
+			}
+		}
+		return true
+	})
+	for _, methods := range uncalled {
+		set(never, "rpc", methods...)
+	}
 	return within
+}
+
+// uncalled has the RPCs that no run needs to call, by the reason.
+var uncalled = map[string][]string{
+	"scenes call the node, to time a fault":   {"AddMember", "DemoteMember", "PromoteMember", "RemoveMember"},
+	"lists and retries read the same records": {"GetAsset", "GetOrder", "GetReceipt"},
+	"readers check proofs themselves":         {"VerifyProof"},
+	"recoveries read the archive itself":      {"CheckpointStatus", "ListCheckpoints"},
+	"it only serves monitoring":               {"GetJournal", "ListAlerts", "SetLogLevel", "SubmitLatency"},
+	"the cluster must do without this help":   {"CancelAnchor", "RetryAnchor", "RevokeLeases"},
+	"it discards what the checks read":        {"AcknowledgeReverted", "EndSessions"},
+	"no run uses the feature":                 {"CheckAsset", "Release", "ListUsedIds"},
+}
+
+// whyUncalled returns the remark on a row of the table.
+func whyUncalled(row string) string {
+	for reason, methods := range uncalled {
+		if slices.Contains(methods, strings.TrimPrefix(row, "rpc: ")) {
+			return " (" + reason + ")"
+		}
+	}
+	return ""
 }
 
 // report prints the table, and fails the test for each thing that these seeds should have reached.
@@ -85,7 +127,7 @@ func (c *coverage) report(t *testing.T) {
 		if c.reached[name] == 0 && c.seeds >= within[name] {
 			t.Errorf("none of %d seeds reached the %s", c.seeds, name)
 		} else if c.seeds > 1 {
-			t.Logf("%8d  %s", c.reached[name], name)
+			t.Logf("%8d  %s%s", c.reached[name], name, whyUncalled(name))
 		}
 	}
 	t.Logf("%d seeds, %.0f simulated seconds, %.1f CPU seconds for a simulated minute",

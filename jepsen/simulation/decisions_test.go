@@ -1,19 +1,12 @@
 package simulation
 
 import (
-	"slices"
-
 	"github.com/holdfast-rollup/holdfast/fsm"
 )
 
 // decisionMutants each have a fault that shows only where features meet. No scene stages one: the seeds draw the
 // incidents that together reveal it.
 func decisionMutants() []quarry {
-	all := func(tests ...func(uint64) bool) func(uint64) bool {
-		return func(seed uint64) bool {
-			return !slices.ContainsFunc(tests, func(test func(uint64) bool) bool { return !test(seed) })
-		}
-	}
 	production := func(seed uint64) bool { p := planOf(seed); return p.leased && p.limited && p.quorum > 1 }
 	newest := func(seed uint64) bool { return planOf(seed).minVersion == fsm.Version }
 	older := func(seed uint64) bool { return !newest(seed) }
@@ -21,16 +14,13 @@ func decisionMutants() []quarry {
 		return planOf(seed).lag != nil &&
 			(plays(loseCluster)(seed) || plays(loseQuorum)(seed) || plays(restoreBackup)(seed))
 	}
-	m := func(name, finding string, suits func(uint64) bool, what, file, old, replacement string) quarry {
-		edit := mutant{what, "../" + file, map[string]string{old: replacement}}
-		return quarry{coreMutant: coreMutant{mutant: edit}, name: name, suits: suits, finding: finding}
-	}
-	logs := m("quorum-skips-logs", "L1 contract holds|is consumed as", production, "one endpoint's logs are believed",
+	logs := named("quorum-skips-logs", "L1 contract holds|is consumed as", production,
+		"one endpoint's logs are believed",
 		"sync/layer1/queue.go", "!linked || hash != after.Hash", "false && linked && hash != after.Hash")
 	logs.also = []mutant{{file: "../sync/layer1/quorum.go", edits: map[string]string{
 		"\tif q.key == nil {": `if q.key == nil || q.method == "eth_getLogs" {`,
 	}}}
-	stopped := m("stopped-rollback-resumes", "without a decision", plays(lateRevert),
+	stopped := named("stopped-rollback-resumes", "without a decision", plays(lateRevert),
 		"a rollback that fails forgets the revert, and holds no batch back", "sync/manager/reconcile_plan.go",
 		"r.checkRestorable(plan.To)", "error(nil)")
 	stopped.edits["r.halt(ctx, cursor.NotRolledBack(plan.To+1))"] = "error(nil)"
@@ -41,38 +31,38 @@ func decisionMutants() []quarry {
 	}}}
 	return []quarry{
 		logs, stopped,
-		m("restore-undoes-revert", "without a decision", all(plays(guardianReverts), plays(restoreBackup)),
+		named("restore-undoes-revert", "without a decision", allOf(plays(guardianReverts), plays(restoreBackup)),
 			"a restore holds no batch back", "sync/recovery/internal/decide/begin.go", `b.Hold != "" {`, "false {"),
-		m("recovery-drops-limit", "the daily limit", all(production, plays(loseCluster)),
+		named("recovery-drops-limit", "the daily limit", allOf(production, plays(loseCluster)),
 			"a recovery drops the limits", "fsm/cursor/decisions.go", "range d.outflows {", "range d.outflows[:0] {"),
-		m("recovery-drops-guards", "only a lease trades", all(production, plays(loseCluster)),
+		named("recovery-drops-guards", "only a lease trades", allOf(production, plays(loseCluster)),
 			"a recovery frees the lease", "fsm/inherit.go", "r.lease = d.Lease", "r.lease = Lease{}"),
-		m("recovery-activates-version", "the minimum version", all(older, plays(loseCluster)),
+		named("recovery-activates-version", "the minimum version", allOf(older, plays(loseCluster)),
 			"a recovery raises the minimum version", "fsm/inherit.go", "= d.MinVersion, d.Genesis",
 			"= Version, d.Genesis"),
-		m("lag-as-reorg", "behind a recovery", lagging, "a recovered cluster follows an endpoint that is behind",
+		named("lag-as-reorg", "behind a recovery", lagging, "a recovered cluster follows an endpoint that is behind",
 			"sync/layer1/inherited.go", "head.Number >= reached", "true"),
-		m("lag-as-revert", "cause the verdict reverted", lagging, "it compares its batches with that endpoint's",
+		named("lag-as-revert", "cause the verdict reverted", lagging, "it compares its batches with that endpoint's",
 			"sync/consistency/l1.go", "cur.ReachedBlock()", "cur.Follow().Latest.Number"),
-		m("lag-as-superseded", "cause the halt superseded", lagging, "it concludes that L1 has moved on",
+		named("lag-as-superseded", "cause the halt superseded", lagging, "it concludes that L1 has moved on",
 			"sync/manager/lineage.go", "seen.Block.Number < cur.ReachedBlock()", "false"),
-		m("loss-omits-lineage", "counts only for an earlier one", plays(loseClusterTwice),
+		named("loss-omits-lineage", "counts only for an earlier one", plays(loseClusterTwice),
 			"a report passes over a cluster that L1 lacks", "sync/recovery/loss.go", "m.TimeMs > afterMs", "false"),
-		m("loss-of-idle-lineage", "a repeated recovery", plays(loseRecovery),
+		named("loss-of-idle-lineage", "a repeated recovery", plays(loseRecovery),
 			"a lineage that has the contract is taken to have run", "sync/recovery/holders.go",
 			"slices.Compact(holders)", "holders[:1]"),
-		m("key-twice-after-recovery", "a used key", all(newest, plays(loseCluster)),
+		named("key-twice-after-recovery", "a used key", allOf(newest, plays(loseCluster)),
 			"a request's lineage is ignored", "rpc/server/submit_once.go", "case len(named) == 0:", "case true:"),
-		m("halt-hidden", "no halt says", all(newest, plays(rootsDiffer)), "a scope has one halt",
+		named("halt-hidden", "no halt says", allOf(newest, plays(rootsDiffer)), "a scope has one halt",
 			"fsm/cursor/halts.go", "h.Kind == e.Kind && !c.outdates", "h.Kind != e.Kind || !c.outdates"),
-		m("leader-without-l1", "still leads", plays(leaderLosesL1), "a leader without L1 keeps leading",
+		named("leader-without-l1", "still leads", plays(leaderLosesL1), "a leader without L1 keeps leading",
 			"sync/manager/manager.go", "m.parts.HandOver != nil &&", "false &&"),
-		m("first-endpoint-empty", "members replace", plays(replaceMember),
+		named("first-endpoint-empty", "members replace", plays(replaceMember),
 			"only the first endpoint is asked for the members",
 			"cmd/holdfast/internal/remote/lists.go", `err != nil || first.GetLeader() != ""`, "true"),
-		m("votes-not-synced", "", plays(powerCutOfAll), "bbolt does not sync",
+		named("votes-not-synced", "", plays(powerCutOfAll), "bbolt does not sync",
 			"cluster/storage/stores.go", "BoltOptions:", "NoSync: true, BoltOptions:"),
-		m("limit-ends-lease", "claim_differs", production, "a withdrawal over the limit ends a checked lease",
+		named("limit-ends-lease", "claim_differs", production, "a withdrawal over the limit ends a checked lease",
 			"fsm/checked.go", "case r.lease.declines(s):", "case false:"),
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"os"
 	"time"
 
+	"github.com/ethereum/go-ethereum/common"
+
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
@@ -32,8 +34,10 @@ type deployment struct {
 	proved      bool        // finality needs proofs
 	ranged      bool        // one proof covers several batches, and commits wait for more batches too
 	leased      bool        // two sequencers compete, and anchors wait for a core's attestations
+	engines     bool        // they run under the Go client's RunCore, instead of misbehaving
 	checked     int         // percent of the leases that are in checked mode
 	limited     bool        // an asset has a daily limit on withdrawals
+	trusting    bool        // the submitter is among consistency.accepted_submitters
 	endpoints   int
 	quorum      int
 	earlyCredit bool // deposits are credited after one block, not at finality
@@ -56,6 +60,7 @@ func deploymentOf(seed uint64) deployment {
 		proved: true, ranged: true, leased: true, limited: true, endpoints: 3, quorum: 2, watched: true,
 	}
 	if seed%3 == 2 {
+		d.engines = r.chance(40)
 		return d
 	}
 	d.minVersion = pick(r, 1, 2, 3, fsm.Version, fsm.Version)
@@ -72,6 +77,7 @@ func deploymentOf(seed uint64) deployment {
 	if r.chance(80) {
 		d.endpoints, d.quorum = pick(r, 1, 2, 2), 1
 	}
+	d.engines, d.trusting = d.leased && r.chance(40), r.chance(70)
 	return d
 }
 
@@ -105,6 +111,9 @@ func (s *simulation) configOf(r *replica, dir string, user *process) *config.Con
 	if s.frugal {
 		c.Versions.MaxBytes = 1
 	}
+	if s.trusting {
+		c.Consistency.AcceptedSubmitters = []string{common.Address(s.submitter().Address()).Hex()}
+	}
 	c.Recovery.ConfirmDecisions = true
 	s.configureLayers(&c, user)
 	return &c
@@ -115,7 +124,7 @@ func (s *simulation) configureLayers(c *config.Config, user *process) {
 		c.L1.Endpoints = append(c.L1.Endpoints, config.Endpoint("http://"+host))
 	}
 	c.L1.Quorum, c.L1.Contract, c.L1.RequestTimeout = s.quorum, s.l1.address.Hex(), l1Timeout
-	c.L1.SubmitterKey.File, c.L1.ProverKey.File = s.keyFile(submitter), s.keyFile(verifier)
+	c.L1.SubmitterKey.File, c.L1.ProverKey.File = s.keyFile(s.submitter()), s.keyFile(verifier)
 	c.L1.PollInterval, c.L1.Confirmations, c.L1.AnchorsInFlight = blockTime*3/4, anchorDepth, 3
 	c.DA.Archive, c.DA.Codec, c.ZKVM.GenesisVersion = user.archiveURL, "raw", uint32(s.program)
 	c.DA.Primary, c.DA.AltDA = s.primary, config.Endpoint(s.altDA)
@@ -133,7 +142,7 @@ func (s *simulation) keyFile(a account) string { return s.path(fmt.Sprint(a.key,
 // writeSecrets writes the keys for L1, and the certificates of the replicas and of one client with all roles.
 func (s *simulation) writeSecrets() error {
 	authority, err := mtls.NewAuthority(config.Default().Node.Cluster, time.Now(), 2*year)
-	for _, a := range []account{submitter, verifier, guardian, owner} {
+	for _, a := range []account{firstSubmitter, newSubmitter, verifier, guardian, owner} {
 		err = errors.Join(err, os.WriteFile(s.keyFile(a), fmt.Appendf(nil, "%064x", a.key), 0o600))
 	}
 	if err != nil || !s.tls {

@@ -15,6 +15,7 @@ func rootsDiffer(s *simulation) {
 	if !await(reportLimit, func() bool { return s.newest().Status().Open.Transitions > 0 }) {
 		return
 	}
+	s.permitHalts(cursor.HaltDisputedRoots)
 	next := s.newest().Position().Batch + 1
 	if !s.day.splitSeal.CompareAndSwap(0, next) {
 		return
@@ -53,6 +54,7 @@ func (p *process) misreport(r *cluster.Root) {
 }
 
 func executorsDiffer(s *simulation) {
+	s.permitHalts(cursor.HaltExecution)
 	s.day.wrongExecutor.Store(true)
 	s.expectDispute(cursor.HaltExecution, func(c *cursor.Cursor) (uint64, bool) {
 		b, _ := c.Batch(c.Heads().Executed + 1)
@@ -62,6 +64,7 @@ func executorsDiffer(s *simulation) {
 
 func coreDiffers(s *simulation) {
 	if s.leased {
+		s.permitHalts(cursor.HaltCoreDispute)
 		s.day.wrongCore.Store(true)
 		s.expectDispute(cursor.HaltCoreDispute, func(c *cursor.Cursor) (uint64, bool) {
 			v, disputed := c.Dispute()

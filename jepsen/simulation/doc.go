@@ -14,7 +14,10 @@
 // three endpoints, and a watcher. The others draw each of these, and the minimum version, the log's store and how
 // early deposits are credited.
 //
-// Clients trade and retry, users deposit, exit and claim on L1, and the leader's duties take every batch to finality.
+// Clients trade and retry, read and wait for finality (readers.go), and watch (watches.go). Sequencers misbehave
+// (sequencers.go), or run an engine under the Go client (engines.go). Users deposit, exit and claim on L1, and the
+// leader's duties take every batch to finality.
+//
 // Random faults (faults.go) alternate with scenes (scenes.go), which stage the faults of cluster/README.md. The network
 // delays and breaks connections, and Raft's messages are lost and repeated. A power cut loses or tears the writes that
 // were not synced (internal/volume). All the while the systems around the cluster fail:
@@ -27,10 +30,12 @@
 //	executor (executor.go)     crashes, hangs, late answers, and a wrong root, once for a batch
 //	provers (provers.go)       abandoned leases, proofs after the lease has expired, invalid proofs, crashes on long ranges
 //
-// Once in a run the operator has a bad day (operator.go). Settings, members and the minimum version change, the guardian
-// pauses and reverts, layers dispute a batch (disputes.go), L1 contradicts itself (branches.go), and often the cluster
-// is lost and recovered (recoveries.go), sometimes while its endpoints are behind (lagging.go). The operator then ends
-// each halt with one of the remedies that the cluster prints (remedies.go). Some runs end with a freeze, after which
+// Once in a run the operator has a bad day (operator.go). Settings, members, keys and the minimum version change,
+// payloads are pruned (upkeep.go), the guardian pauses and reverts, L1 gets a foreign or removed batch (thieves.go),
+// layers dispute a batch (disputes.go), L1 contradicts itself (branches.go), and often the cluster is lost and
+// recovered (recoveries.go), sometimes while its endpoints are behind (lagging.go). The operator then ends each halt
+// with one of the remedies that the cluster prints (remedies.go). Crashes, partitions and lost messages strike during
+// the commands and interrupt recoveries, at a rate that the seed draws. Some runs end with a freeze, after which
 // everybody must be paid exactly (freeze.go).
 //
 // Under package simtime a seed also fixes Raft's timers and the order of goroutines, so a run replays exactly
@@ -39,12 +44,12 @@
 //
 // # What is checked
 //
-// At each seal of each replica, across restarts: the same index has the same root, header and digest (invariant 1). For
-// each asset three numbers are equal: the supply on record, the sum of the balances, and the amounts that the payloads
-// so far deposited and imported less those withdrawn. Each account has locked the amount that its resting orders
-// demand. Each deposit is the one that L1 has at its place in the queue, and is final there, unless it is credited
-// early (invariant 7). The leaves are decoded here, by the layout that deploy/manual/reference/formats.md states, not
-// by the code of fsm/state.
+// Package internal/ledger judges what anybody was told, and what may be lost (invariants 6 to 8). The other checks are
+// of mechanisms whose failure need not reach a client in a run.
+//
+// At each seal of each replica, across restarts: the same index has the same root, header and digest (invariant 1). The
+// balances, locks and books are the model's, and each supply is the sum of the balances (invariant 7). The leaves are
+// decoded here, by the layout that deploy/manual/reference/formats.md states, not by the code of fsm/state.
 //
 // When an entry is first applied (anchors.go): a batch counts as executed only if an execution gave its root, and a
 // root that differs is a divergence on record (invariant 4). A published batch is in the archive. A recorded proof is
@@ -61,20 +66,15 @@
 //
 // Every 20 ms: heads are in order (invariant 2). Within a replica's life the finalized head never moves back. The
 // sealed, executed and published heads move back only by a rollback that is on record, the committed and proven ones
-// also by a reorg. The contract holds the cluster's headers (invariant 5).
+// also by a reorg.
 //
-// Outside the bad day nothing halts, and no rollback removes a deposit that was final. On that day each dispute gets its
-// halt. No batch that was reverted, disputed or behind a halt is committed before the operator has chosen a remedy that
-// keeps it. A recovery keeps the settings, the limits, the versions and the need for a lease. Its report counts every
-// lost transition that its basis knows of, and a retried key does not execute again.
+// On the bad day each dispute gets its halt. No batch that was reverted, disputed or behind a halt is committed before
+// the operator has chosen a remedy that keeps it. A recovery keeps the settings, the limits, the versions and the
+// lease's epoch (decisions.go), and a retried key does not execute again.
 //
-// At the end: a retry of an acknowledged transition gets the first receipt again, or the answer that a rollback removed
-// the transition, if one on record did. Every transition that took effect and stands is known to a client, took effect
-// once, and traded as the model of jepsen/models does (invariants 6 and 8). On every replica each balance is that of
-// the receipts' ledger, and each book is the model's. Every entry that L1's queue kept is consumed once. An exit
-// cancels exactly the orders that lock its asset, and pays the whole balance to the account's owner alone. Every
-// withdrawal is paid once, under the index that its receipt names. The contract's token balances are then the sums of
-// all balances (invariant 7). All replicas and the watcher are equal, and every sealed batch is finalized.
+// At the end: L1 has finalized the cluster's whole history, every entry of its queue is consumed, and every withdrawal
+// is paid. The contract's token balances are the sums of all balances. All replicas and the watcher are equal. A retry
+// gets the first receipt again, or the answer that a rollback removed the transition (retries.go).
 //
 // With sequencers (grants.go): at most one epoch writes at a time, none after a rollback, and no other session trades.
 // A lease lasts for its duration after each renewal, and expires in the end (invariant 14). Exactly the wrong claims
@@ -82,7 +82,7 @@
 //
 // On the wire and on the disks: a replica votes once in a term, and never for a candidate whose log is behind its
 // own. Its term never goes back. It reports a lost vote or entry only if its disk was ever copied. All state machines
-// get the same entries. A linearizable read sees every acknowledged write. The log's time is never more than 2 s ahead.
+// get the same entries. The log's time is never more than 2 s ahead.
 //
 // Before and after each scene: within 30 s the cluster takes writes, and every member votes, is healthy and serves
 // linearizable reads. During a scene: within 5 s the members list or a replica's log says what is wrong.
@@ -90,6 +90,6 @@
 // # Not simulated
 //
 // The tests of sync/manager, sync/layer1 and sync/recovery cover these: blobs, whose commitments alone would take more
-// CPU time than a run has; the WebAssembly runtime; a new program version; and batches of a foreign submitter.
+// CPU time than a run has; the WebAssembly runtime; and a new program version.
 // Keys are plain files, and no replica serves HTTP.
 package simulation

@@ -148,6 +148,9 @@ func (l *l1) serve(host string, q chain.Request, fault event) ([]byte, error) {
 	if other := l.sim.day.otherChain.Load(); other != nil {
 		return json.Marshal(other.Serve(other.Head(), q))
 	}
+	if held := l.states[head]; held != nil && !slices.Contains(l.shown, &held.Contract) {
+		l.shown = append(l.shown, &held.Contract)
+	}
 	r := l.distort(l.chain.Serve(head, q), head, fault)
 	if r.Error != nil && r.Error.Code == chain.CodeNoMethod {
 		l.sim.checks.fail("the simulated chain lacks a method: %w", r.Error)
@@ -242,9 +245,20 @@ func (s *simulation) disturbL1(ctx context.Context) {
 			harness.Sleep(ctx, d.upTo(3*time.Second))
 			l.drop(false)
 		case 2: // the anchors in flight pay too little, for longer than the transaction manager waits
-			l.with(func() { l.chain.BaseFee = 10 * params.GWei })
-			harness.Sleep(ctx, 7*blockTime)
-			l.with(func() { l.chain.BaseFee = params.GWei })
+			l.spikeFees(ctx, d.chance(40))
 		}
 	}
+}
+
+// spikeFees raises the base fee for a few blocks. A long spike lasts until a pending commit is replaced and mined.
+func (l *l1) spikeFees(ctx context.Context, long bool) {
+	l.with(func() { l.chain.BaseFee = 10 * params.GWei })
+	harness.Sleep(ctx, 7*blockTime)
+	l.with(func() {
+		if l.pricedOut = (long || l.pricedOut) && slices.ContainsFunc(l.chain.Pending(), commits); l.pricedOut {
+			l.sim.count(longFeeSpike)
+		} else {
+			l.chain.BaseFee = params.GWei
+		}
+	})
 }

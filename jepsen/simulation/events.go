@@ -50,6 +50,8 @@ const (
 	cursorProbed
 	contractProbed
 	limitDeclined
+	engineLeads
+	longFeeSpike
 	eventCount
 )
 
@@ -68,6 +70,7 @@ var eventNames = [eventCount]string{
 	proverCrash: "prover crash", rangeProved: "range proved", rangeHalved: "range halved",
 	exitPaid: "exit paid", exitCancel: "order cancelled for an exit",
 	cursorProbed: "cursor probed", contractProbed: "contract probed", limitDeclined: "holder declined a withdrawal",
+	engineLeads: "engine takes the lease", longFeeSpike: "long fee spike",
 }
 
 // Events counts the faults of L1, archive, executors and provers in a run, and their consequences.

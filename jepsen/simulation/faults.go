@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"slices"
+	"sync"
 	"time"
 )
 
@@ -133,4 +134,40 @@ func recentCopy(s *simulation, r *replica) {
 // clockJump sets a clock anew, always that of the same replica: a majority's clocks are right.
 func clockJump(s *simulation, _ *replica) {
 	s.replicas[0].skew.Store(int64(s.schedule.upTo(50*time.Hour) - 25*time.Hour))
+}
+
+// strikes are the faults of the bad day.
+var strikes = []fault{powerCut, powerCutOfAll, isolation, succession, stumblingLeader, crashAtFailpoint, outageOfL1}
+
+// underFaults runs a command. On the bad day a fault strikes meanwhile, at the plan's rate. If the cluster is lost, the
+// fault interrupts the command.
+func (s *simulation) underFaults(interrupt, command func()) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	lost := !slices.ContainsFunc(s.replicas, func(r *replica) bool { return !r.current().isOff() })
+	struck := s.day.begun && s.unreliable.Load() && s.schedule.chance(s.turmoil) &&
+		(lost || s.atLeader(s.checkHealthy) == nil) // while a member is replaced, a second fault takes the quorum
+	running.Go(command)
+	switch {
+	case struck && lost:
+		time.Sleep(s.schedule.upTo(pick(s.schedule, time.Second, 8*time.Second)))
+		s.trace.note("fault", "the command is interrupted")
+		s.trace.reach("path", "recovery interrupted")
+		interrupt()
+	case struck:
+		s.strike()
+	}
+}
+
+// strike injects one fault, most often at the leader, while messages are lost. It returns when the cluster is whole.
+func (s *simulation) strike() {
+	s.day.strikes++
+	s.random.faulty.Store(true)
+	time.Sleep(s.schedule.upTo(100 * time.Millisecond))
+	f, r := pick(s.schedule, strikes...), s.leaderFirst()[pick(s.schedule, 0, 0, 1)]
+	s.trace.note("fault", "%s, drawn replica %s", nameOf(f), r.id)
+	s.trace.reach("path", "fault on the bad day")
+	f(s, r)
+	s.heal()
+	s.stopFaults()
 }

@@ -27,12 +27,12 @@ func (s *simulation) probeCursor(cur *cursor.Cursor) error {
 		b, ok := cur.Batch(number)
 		return ok && cur.Clone().Apply(cursor.Intent{
 			Epoch: epoch, Kind: cursor.Commit, First: number, Last: number, HeaderHashes: []cursor.Hash{b.HeaderHash},
-			Account: submitter.Address(), Nonce: nonce, TxHash: cursor.Hash{1}, RawTx: []byte{1},
+			Account: s.submitter().Address(), Nonce: nonce, TxHash: cursor.Hash{1}, RawTx: []byte{1},
 		}, cursor.Context{}) == nil
 	}
 	epoch := cur.Epoch().Counter
 	next, _ := cur.NextAnchor(cursor.Commit)
-	nonce, used := cur.NextNonce(cursor.Commit, submitter.Address())
+	nonce, used := cur.NextNonce(cursor.Commit, s.submitter().Address())
 	if !accepts(epoch, next, nonce) {
 		return nil
 	}
@@ -112,16 +112,16 @@ func (p *process) checkSend(ctx context.Context, q chain.Request) error {
 // probeContract calls the contract with the next commit, and if that succeeds, with variants of it that must revert. mu
 // is held.
 func (l *l1) probeContract(c *contractState) error {
-	if len(c.committed) == 0 {
+	if len(c.Committed) == 0 {
 		return nil // the contract has no lineage and no epoch yet
 	}
-	next, ok := l.sim.checks.header(uint64(len(c.committed)) + 1)
+	next, ok := l.sim.lineage.Load().Header(uint64(len(c.Committed)) + 1)
 	accepts := func(epoch uint64, change func(h *batch.Header)) bool {
 		h := next
 		change(&h)
 		ref := contract.DaRef{Provider: uint8(da.ProviderArchive), Commitment: h.PayloadHash}
 		data := holdfast.PackCommitBatches(epoch, [][]byte{h.Append(nil)}, []contract.DaRef{ref})
-		_, err := l.chain.Call(l.chain.Head(), submitter.Address(), l.address, data)
+		_, err := l.chain.Call(l.chain.Head(), l.sim.submitter().Address(), l.address, data)
 		return err == nil
 	}
 	unchanged := func(*batch.Header) {}

@@ -26,7 +26,7 @@ const pastDeadline = 3 * runLimit
 // lastDay ends the exchange by a freeze.
 func (s *simulation) lastDay(ctx context.Context) error {
 	s.trace.note("incident", "lastDay")
-	s.day.halting.Store(true)
+	s.permitHalts(cursor.HaltOperator, cursor.HaltFrozen)
 	s.day.meddled.Store(true)
 	s.missDeadline(ctx)
 	s.insist("exit freeze" + asGuardian) // any account may sign
@@ -37,19 +37,16 @@ func (s *simulation) lastDay(ctx context.Context) error {
 	if _, err := s.command("cluster resume --scope all --reason tried"); err == nil {
 		return errors.New("the operator resumes although the contract is frozen")
 	}
-	owed, err := s.owedAtFreeze()
-	if err != nil {
-		return err
-	}
-	source := ""
+	owed, source := s.owedAtFreeze(), ""
 	if s.schedule.chance(50) { // the operator is gone, and users rebuild the state
+		s.within(recoveryLimit, "claim", s.allClaimed)
 		s.crashAll()
 		source = " --endpoints= --dir " + s.place(nil)
 	}
 	addresses := slices.SortedFunc(maps.Keys(owed), func(a, b common.Address) int { return bytes.Compare(a[:], b[:]) })
 	for _, a := range addresses {
 		for _, line := range []string{"exit withdraw" + source, "exit refund"} {
-			if _, err = s.command("%s --address %s"+asGuardian, line, a); err != nil && !errors.Is(err, notFound) {
+			if _, err := s.command("%s --address %s"+asGuardian, line, a); err != nil && !errors.Is(err, notFound) {
 				return err
 			}
 		}
@@ -76,12 +73,9 @@ func (s *simulation) missDeadline(ctx context.Context) {
 }
 
 // owedAtFreeze returns what each address must have received in the end, by asset.
-func (s *simulation) owedAtFreeze() (map[common.Address]map[uint32]uint64, error) {
+func (s *simulation) owedAtFreeze() map[common.Address]map[uint32]uint64 {
 	at := s.l1.state()
-	frozen, err := readBooks(s.newest(), at.verified)
-	if err != nil {
-		return nil, err
-	}
+	last := at.Committed[at.Verified-1]
 	owed := map[common.Address]map[uint32]uint64{}
 	add := func(to command.Address, asset uint32, amount uint64) {
 		if owed[common.Address(to)] == nil {
@@ -89,23 +83,23 @@ func (s *simulation) owedAtFreeze() (map[common.Address]map[uint32]uint64, error
 		}
 		owed[common.Address(to)][asset] += amount
 	}
-	h := s.checks.historyUpTo(at.committed[at.verified-1].Hash())
+	transitions, withdrawals := s.ledger.History(last.Hash())
 	holders := map[uint64]command.Address{0: command.Address(owner.Address())} // the treasury gets the fees
-	for _, t := range h.transitions {
+	for _, t := range transitions {
 		if t.Kind == command.ImportAccount || t.Kind == command.Deposit {
 			holders[t.Account] = t.Address
 		}
 	}
-	for balance, total := range frozen.totals {
+	for balance, total := range s.ledger.Books(last.Hash()).Owned {
 		add(holders[balance.Account], balance.Asset, total)
 	}
-	for _, w := range h.withdrawals {
+	for _, w := range withdrawals {
 		add(w.Address, w.Asset, w.Amount)
 	}
-	for _, entry := range at.queue[len(h.entries):] {
+	for _, entry := range at.Queue[last.InboxTo:] {
 		add(entry.Address, entry.Asset, entry.Amount) // 0 for an exit request
 	}
-	return owed, nil
+	return owed
 }
 
 // hasPaid compares the token balances of some addresses with what they are owed.

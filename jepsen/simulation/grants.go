@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/jepsen/models"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -44,7 +43,7 @@ func (g *grants) add(granted *grant) {
 
 // attested checks invariant 15: the contract holds no batch that the core has not attested.
 func (s *simulation) attested(at *contractState) error {
-	if n := len(at.committed); n > 0 && at.committed[n-1].LastSequence > s.vouched.Load() {
+	if n := len(at.Committed); n > 0 && at.Committed[n-1].LastSequence > s.vouched.Load() {
 		return fmt.Errorf("invariant 15: L1 holds batch %d, which no core has attested", n)
 	}
 	return nil
@@ -58,7 +57,7 @@ func (g *grants) forgotten(reference, epoch uint64) bool {
 }
 
 // check checks invariant 14, after the sequencers have stopped.
-func (g *grants) check(records []record, rollbacks []cursor.RollbackRecord) (err error) {
+func (g *grants) check(records []record, rollbacks []uint64) (err error) {
 	if len(g.all) == 0 {
 		return nil
 	}
@@ -94,7 +93,7 @@ func (g *grants) check(records []record, rollbacks []cursor.RollbackRecord) (err
 }
 
 // lasted checks that a lease lasted for its duration after its newest renewal, unless something else could end it.
-func (g *grant) lasted(next *grant, rollbacks []cursor.RollbackRecord) error {
+func (g *grant) lasted(next *grant, rollbacks []uint64) error {
 	if next.epoch != g.epoch+1 || next.asked.GetTakeOver() || g.resigned || g.asked.GetMode() == checkedMode ||
 		next.afterLie || rolledBack(rollbacks, g.index, next.index) {
 		return nil
@@ -106,6 +105,6 @@ func (g *grant) lasted(next *grant, rollbacks []cursor.RollbackRecord) error {
 }
 
 // rolledBack reports whether there was a rollback between two Raft indices.
-func rolledBack(rollbacks []cursor.RollbackRecord, after, before uint64) bool {
-	return slices.ContainsFunc(rollbacks, func(r cursor.RollbackRecord) bool { return after < r.Index && r.Index < before })
+func rolledBack(rollbacks []uint64, after, before uint64) bool {
+	return slices.ContainsFunc(rollbacks, func(index uint64) bool { return after < index && index < before })
 }

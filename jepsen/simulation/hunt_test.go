@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/jepsen/internal/mutation"
@@ -73,7 +74,7 @@ func quarries() (all []quarry) {
 	}, nil)
 	for group, list := range [][]coreMutant{coreMutants, writerMutants(), keyMutants()} {
 		for i, m := range list {
-			add([]string{"core", "writer", "key"}[group], i, m, func(seed uint64) bool { return planOf(seed).leased })
+			add([]string{"core", "writer", "key"}[group], i, m, drawn("leased:true", "engines:false"))
 		}
 	}
 	for i, m := range anchorMutants() {
@@ -83,13 +84,30 @@ func quarries() (all []quarry) {
 				strings.HasPrefix(m.what, fmt.Sprint("contract ", p.program)) && p.primary != inCallData
 		})
 	}
-	return append(all, decisionMutants()...)
+	return slices.Concat(all, decisionMutants(), promiseMutants(), theftMutants())
+}
+
+// named returns a mutant with one edit of a file, whose path begins at the module's root.
+func named(name, finding string, suits func(uint64) bool, what, file, old, replacement string) quarry {
+	edit := mutant{what, "../" + file, map[string]string{old: replacement}}
+	return quarry{coreMutant: coreMutant{mutant: edit}, name: name, suits: suits, finding: finding}
+}
+
+func allOf(tests ...func(uint64) bool) func(uint64) bool {
+	return func(seed uint64) bool {
+		return !slices.ContainsFunc(tests, func(test func(uint64) bool) bool { return !test(seed) })
+	}
+}
+
+// drawn returns a test whether a seed has all of some draws.
+func drawn(names ...string) func(uint64) bool {
+	return func(seed uint64) bool {
+		return !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(draws(seed), name) })
+	}
 }
 
 // plays returns a test whether a seed has a scene, a fault or an incident.
-func plays(function any) func(uint64) bool {
-	return func(seed uint64) bool { return slices.Contains(planOf(seed).names(), nameOf(function)) }
-}
+func plays(function any) func(uint64) bool { return drawn(nameOf(function)) }
 
 // overlayOfMutants returns the overlay in which the environment selects a mutant.
 func overlayOfMutants(t *testing.T) string {
@@ -169,12 +187,19 @@ func TestMutants(t *testing.T) {
 	}
 	programs := buildMutants(t)
 	var checked sync.Map
+	var bySeeds, byTests atomic.Int64
+	t.Cleanup(func() { fmt.Printf("seeds flag %d mutants, and named tests %d\n", bySeeds.Load(), byTests.Load()) })
 	for _, q := range quarries() {
 		t.Run(q.name, func(t *testing.T) {
 			t.Parallel()
 			seed, finding := q.hunt(t, programs)
 			fmt.Printf("| %s | %s | %d | %.200s |\n", q.name, q.what, seed, finding)
-			if _, again := checked.LoadOrStore(seed, nil); seed == 0 || again {
+			if seed == 0 {
+				byTests.Add(1)
+				return
+			}
+			bySeeds.Add(1)
+			if _, again := checked.LoadOrStore(seed, nil); again {
 				return
 			}
 			if out, err := runMutant(t, programs, "", "jepsen/simulation", "TestSeeds", fmt.Sprint("-seed=", seed)); err != nil {

@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math/big"
@@ -12,10 +11,12 @@ import (
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/ethereum/go-ethereum/params"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/chain"
+	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/ledger"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract/testdata"
@@ -37,7 +38,8 @@ type account struct {
 }
 
 var (
-	submitter, verifier, guardian, owner = newAccount(1), newAccount(2), newAccount(3), newAccount(4)
+	firstSubmitter, newSubmitter = newAccount(1), newAccount(5)
+	verifier, guardian, owner    = newAccount(2), newAccount(3), newAccount(4)
 	// The chain impersonates these two, like the traders. stranger owns no account.
 	user, stranger = common.Address{0xa2}, common.Address{0xa3}
 )
@@ -45,9 +47,11 @@ var (
 // holdfast2 has what version 2 of the contract adds.
 var holdfast, holdfast2 = contract.NewHoldfast(), contract.NewHoldfast2()
 
-// isAnchor reports whether the cluster has sent a transaction.
-func isAnchor(tx *chain.Tx) bool {
-	return tx.From == submitter.Address() || tx.From == verifier.Address()
+// isAnchor reports whether one of the cluster's accounts has sent a transaction.
+func isAnchor(tx *chain.Tx) bool { return commits(tx) || tx.From == verifier.Address() }
+
+func commits(tx *chain.Tx) bool {
+	return tx.From == firstSubmitter.Address() || tx.From == newSubmitter.Address()
 }
 
 // governs reports whether the guardian or the owner has sent a transaction.
@@ -76,8 +80,12 @@ type l1 struct {
 	irrevocable []*chain.Tx             // commits that were mined on any branch, and what a lost cluster left in the pool
 	orphan      *chain.Block            // the head before the newest reorganization
 	syncedTo    *chain.Block            // the head of all endpoints while they catch up with the chain; otherwise nil
+	shown       []*ledger.Contract      // at the heads that endpoints have served since the newest recovery began
 	deploying   bool                    // each transaction is mined at once
 	stopped     bool                    // only an incident makes blocks
+	steady      bool                    // only an incident makes reorgs
+	withholding bool                    // no block takes a transaction of the submitter
+	pricedOut   bool                    // the base fee stays high until the submitter has paid it
 	finalOnFork uint64                  // a block of this chain that a forged branch has declared final
 	unreachable bool                    // no replica reaches an endpoint, while blocks continue
 	dropping    bool                    // endpoints accept transactions and drop them
@@ -86,7 +94,8 @@ type l1 struct {
 
 func newL1(s *simulation) *l1 {
 	return &l1{
-		sim: s, chain: chain.New(submitter.Address(), verifier.Address(), guardian.Address(), owner.Address()),
+		sim: s, chain: chain.New(firstSubmitter.Address(), newSubmitter.Address(), verifier.Address(),
+			guardian.Address(), owner.Address()),
 		assets: map[common.Address]uint32{}, states: map[*chain.Block]*contractState{},
 		deposits: map[common.Hash]transfer{}, stalled: map[string]*chain.Block{}, deploying: true,
 	}
@@ -137,7 +146,7 @@ func (l *l1) deployContract(ctx context.Context) error {
 	}
 	defer client.Close()
 	terms := layer1.DeployParams{
-		Owner: owner.Address(), Submitter: submitter.Address(), Prover: verifier.Address(),
+		Owner: owner.Address(), Submitter: firstSubmitter.Address(), Prover: verifier.Address(),
 		Guardian:       guardian.Address(),
 		ProgramVersion: uint32(s.program), ContractVersion: uint32(s.program),
 	}
@@ -184,30 +193,40 @@ func (l *l1) mine(reorganize bool) {
 	defer l.mu.Unlock()
 	switch d := l.sim.random; {
 	case l.stopped:
-	case reorganize && d.chance(18):
+	case reorganize && !l.steady && d.chance(18):
 		l.reorganize(uint64(1 + d.below(chain.FinalityDepth-1)))
 	default:
 		l.extend()
 	}
 }
 
-// reorganize replaces the newest blocks by a branch that is one block longer. mu is held.
-func (l *l1) reorganize(depth uint64) {
+// reorganize replaces the newest blocks by a branch that is one block longer, and never has the dropped
+// transactions. mu is held.
+func (l *l1) reorganize(depth uint64, dropped ...*chain.Tx) {
 	l.sim.count(reorg)
 	l.orphan = l.chain.Head()
-	l.requeue(l.chain.Unwind(depth))
+	l.requeue(slices.DeleteFunc(l.chain.Unwind(depth), func(r *chain.Receipt) bool {
+		return slices.Contains(dropped, r.Tx)
+	}))
+	l.switches(l.orphan, l.chain.Head())
 	for range depth + 1 {
 		l.extend()
 	}
 }
 
+// switches notes that the cluster may see L1 go back from one block to an earlier one. mu is held.
+func (l *l1) switches(from, to *chain.Block) {
+	l.sim.ledger.PermitOrphans(&l.states[from].Contract, &l.states[to].Contract)
+}
+
 // extend mines a block, which leaves out a fifth of the transactions.
 func (l *l1) extend() {
-	before := l.states[l.chain.Head()]
-	b := l.chain.Mine(func(*chain.Tx) bool { return !l.sim.random.chance(20) })
-	after, err := l.stateAfter(before, b)
-	l.states[b] = after
-	l.sim.must(cmp.Or(err, l.probeContract(after)))
+	b := l.chain.Mine(func(tx *chain.Tx) bool { return !l.sim.random.chance(20) && (!l.withholding || !commits(tx)) })
+	if l.pricedOut && slices.ContainsFunc(b.Receipts, func(r *chain.Receipt) bool { return commits(r.Tx) }) {
+		l.pricedOut, l.chain.BaseFee = false, params.GWei
+	}
+	l.record(b)
+	l.sim.must(l.probeContract(l.states[b]))
 }
 
 // requeue returns orphaned transactions to the pool, the users' in another order, and drops some for good. Where

@@ -1,14 +1,14 @@
 package simulation
 
-// Whatever destroyed a cluster may have hit its L1 nodes too. The operator then recovers through another endpoint, and
-// the replicas start while their own endpoints still catch up. That must not look like a reorg or a revert.
-
 import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/chain"
 )
+
+// Whatever destroyed a cluster may have hit its L1 nodes too. The operator then recovers through another endpoint, and
+// the replicas start while their own endpoints still catch up. That must not look like a reorg or a revert.
 
 // A lag reports whether a block, after which the contract is as held, is too new for the endpoints to have it.
 type lag func(b *chain.Block, held *contractState, recovered *cursor.Cursor) bool
@@ -24,7 +24,7 @@ func byBlocks(n uint64) lag {
 // beforeFinalBatch makes the contract's last batch one of which the recovered cluster has no record. Few fixed
 // distances do: they end above the finalized batch, or before the first commit.
 func beforeFinalBatch(_ *chain.Block, held *contractState, recovered *cursor.Cursor) bool {
-	return uint64(len(held.committed)) >= recovered.Heads().Finalized
+	return uint64(len(held.Committed)) >= recovered.Heads().Finalized
 }
 
 // fallBehind has all endpoints trail a recovered cluster by the plan's lag, but not to before the deployment.

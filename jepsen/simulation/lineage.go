@@ -1,73 +1,76 @@
 package simulation
 
 import (
-	"encoding/hex"
-	"slices"
-	"sync/atomic"
+	"fmt"
 
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/ledger"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
 // lineage is what the checks know of one cluster, from its founding or recovery until it is lost.
 type lineage struct {
 	promises
-	number int // from 0
-	// stale marks replicas that all run on older copies. They replay batches and rollbacks that the history has since
-	// left behind, so these must not count as new.
-	stale  bool
+	*ledger.Cluster
 	grants grants
-	acked  atomic.Uint64 // the highest Raft index of a receipt
+	next   *lineage // that has replaced this one
 
-	// The fields below are guarded by anchorHistory.mu.
-	checked   uint64 // Raft index
-	rollbacks []cursor.RollbackRecord
-	// staleRollbacks are those that stale replicas have applied. They end leases, but excuse no lost transition.
-	staleRollbacks []cursor.RollbackRecord
-
-	// These are set when the cluster is lost.
-	id       [16]byte
-	bypassed bool     // the history continues without its transitions and its rollbacks
-	next     *lineage // that has recovered this one
-	kept     uint64   // the newest accepted sequence that next began with
+	// The fields below are guarded by simulation.applying.
+	id        [16]byte
+	rollbacks []uint64 // their Raft indices
 }
 
-// continues reports whether a recovery continues the history of the lost cluster, and not that of an earlier one.
-func continues(report recovery.Report, lost [16]byte, hadContract, openedEpoch bool) bool {
-	switch report.Way {
-	case "quorum":
-		return true
-	case "l1": // a reorg may have removed the take-over
-		return hadContract && openedEpoch
-	case "restore": // a halted cluster opens no epoch, and counts if it has left a trace in the archive
-		return openedEpoch || hadContract && report.OldLineage == hex.EncodeToString(lost[:])
+// replaceLineage tells the checks and the clients that a new cluster begins.
+func (s *simulation) replaceLineage(c *ledger.Cluster) {
+	old := s.lineage.Load()
+	old.next = &lineage{Cluster: c}
+	s.lineage.Store(old.next)
+}
+
+// current returns the newest lineage, once the ledger has every entry that a client may have seen.
+func (s *simulation) current() *lineage {
+	s.applying.Lock()
+	defer s.applying.Unlock()
+	return s.lineage.Load()
+}
+
+// record gives the ledger the state of a process's machine.
+func (p *process) record() error {
+	var h fsm.History
+	var state ledger.State
+	if err := p.machine.Read(func(r *fsm.Reader) error {
+		h, state.Unsealed = r.History(), r.Unsealed()
+		return nil
+	}); err != nil || h.Lineage == [16]byte{} { // a leader is elected before its cluster is founded or recovered
+		return err
 	}
-	return openedEpoch
-}
-
-// recoveredUpTo notes how far the recovery of lost reaches, which is l or a later lineage. If it bypasses a lineage, it
-// continues the one before, and may keep more of that than the earlier recovery did, because L1 has moved on.
-func (l *lineage) recoveredUpTo(lost *lineage, sequence uint64) {
-	continued := l
-	for ; l != lost; l = l.next {
-		if !l.next.bypassed {
-			continued = l.next
+	for _, b := range h.Retained { // a recovery may have sealed them
+		if err := p.sim.recordBatch(b); err != nil {
+			return err
 		}
+		state.Sealed = b.Hash
 	}
-	for l = continued; l != lost; l = l.next {
-		l.kept = max(l.kept, sequence)
+	state.Lineage, p.lineage.id = h.Lineage, h.Lineage
+	p.lineage.Applied(h.Index, state)
+	p.lineage.Heads(h.Index, &pb.Heads{
+		Applied: h.Heads.Applied, Sealed: h.Heads.Sealed,
+		Committed: h.Heads.Committed, Proven: h.Heads.Proven, Finalized: h.Heads.Finalized,
+	})
+	for _, halt := range p.machine.Cursor().Halts() {
+		p.sim.ledger.Halted(halt.Kind.String(), halt.Reason)
 	}
-	lost.kept = max(lost.kept, sequence)
+	return nil
 }
 
-// removed reports whether a rollback or a recovery has removed an accepted transition.
-func (r record) removed() bool {
-	index, sequence := r.receipt.GetIndex(), r.receipt.GetAcceptedSequence()
-	removes := func(back cursor.RollbackRecord) bool { return index < back.Index && sequence > back.AppliedTo }
-	for l := r.lineage; l != nil; l, index = l.next, 0 {
-		if !l.bypassed && slices.ContainsFunc(l.rollbacks, removes) || l.next != nil && sequence > l.kept {
-			return true
-		}
+func (s *simulation) recordBatch(b *fsm.SealedBatch) error {
+	if _, known := s.ledger.Header(b.Hash); known {
+		return nil
 	}
-	return r.lineage.bypassed
+	transitions, err := batch.DecodePayload(b.Payload, batch.DefaultLimits())
+	if err != nil {
+		return fmt.Errorf("batch %d: %w", b.Header.Number, err)
+	}
+	s.ledger.Sealed(b.Header, transitions)
+	return nil
 }

@@ -33,6 +33,7 @@ type network struct {
 	dropsIn, dropsOut map[*replica]bool
 	filter            filter
 	firewall          func(dialler, listener *replica) bool // reports whether it blocks their connections
+	deaf              bool                                  // no answer reaches a client
 	forgot            time.Time                             // connections between replicas from before are silent
 }
 
@@ -131,7 +132,7 @@ func (l link) passes(from, to *process) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if from.isSilent() || l.dialler == from.sim.outside {
-		return !from.isSilent()
+		return !from.isSilent() && (!l.deaf || from == l.dialler)
 	}
 	return !l.dropsOut[from.replica] && !l.dropsIn[to.replica] &&
 		(l.firewall == nil || !l.firewall(l.dialler.replica, l.listener.replica)) &&

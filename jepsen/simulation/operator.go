@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/chain"
+	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/ledger"
 )
 
 // Once in a run the operator has a bad day. A few incidents are drawn, and none is resolved before the next. Often the
@@ -26,14 +27,19 @@ var incidents = []incident{
 	anotherChain, forgedFinality, forgedFreeze, lateReorg, archiveLosesBatch,
 }
 
+// openings are incidents that need a cluster without a halt, and leave it without one.
+var openings = []incident{
+	removedBatchLands, revertUndone, foreignCommit, foreignCommit, prunePayloads, publishCheckpoint, rotateSubmitter,
+}
+
 // maintenance is the reason of the operator's own halts.
 const maintenance = "maintenance"
 
 // day is the state of the bad day.
 type day struct {
-	halting  atomic.Bool // halts are expected now
 	meddled  atomic.Bool // the guardian has acted, so anchors that were in flight may fail
-	heldBack sync.Map    // a set of held
+	rotated  atomic.Bool // the submitter has been replaced
+	heldBack sync.Map    // the time of each held
 
 	otherChain    atomic.Pointer[chain.Chain] // that the endpoints serve
 	splitSeal     atomic.Uint64               // the first batch of which replicas report different roots, or 0
@@ -41,16 +47,20 @@ type day struct {
 	wrongCore     atomic.Bool                 // the core attests wrong checksums
 	coreLiedMs    atomic.Int64                // when it last did
 
-	settings string // the file to which they were exported
-	backup   string // the newest
-	backedUp int    // how many records the clients had when it began
+	settings string      // the file to which they were exported
+	backup   string      // the newest
+	backedUp ledger.Disk // what it has for certain
+	archived time.Time   // the archive must have the decisions from before
+	pruned   bool        // the archive may lack early payloads
+	begun    bool        // and not over
+	strikes  int         // faults during commands so far
 }
 
 // badDay plays the incidents and ends their halts. It begins once the commit of the imported book is final: if L1 holds
 // no batch, a recovery tells the operator to begin a new cluster.
 func (s *simulation) badDay(drawn []incident) {
-	await(settleLimit, func() bool { return uint64(len(s.l1.finalState().committed)) >= s.imported })
-	s.day.halting.Store(true)
+	await(settleLimit, func() bool { return uint64(len(s.l1.finalState().Committed)) >= s.imported })
+	s.day.begun = true
 	for _, happen := range drawn {
 		s.trace.note("incident", "%s", nameOf(happen))
 		if happen(s); !s.recovers() {
@@ -59,7 +69,15 @@ func (s *simulation) badDay(drawn []incident) {
 		time.Sleep(s.schedule.upTo(time.Second))
 	}
 	s.mend()
-	s.day.halting.Store(false)
+	s.day.begun = false
+	s.ledger.EndHalts()
+}
+
+// permitHalts tells the ledger which halts a fault or a command is about to give cause for.
+func (s *simulation) permitHalts(kinds ...cursor.HaltKind) {
+	for _, kind := range kinds {
+		s.ledger.PermitHalts(kind.String())
+	}
 }
 
 // newest returns the state machine of the leader, or else of any replica.
@@ -67,7 +85,10 @@ func (s *simulation) newest() *fsm.Machine { return s.leaderFirst()[0].current()
 
 // limitWithdrawals gives the first asset a daily limit, which a few withdrawals reach.
 func (s *simulation) limitWithdrawals() {
-	s.insist("config set risk.daily_withdrawals.1 %d", 1+s.schedule.below(1_000_000_000))
+	amount := uint64(1 + s.schedule.below(1_000_000_000))
+	done := s.ledger.Limit(1, amount)
+	s.insist("config set risk.daily_withdrawals.1 %d", amount)
+	done()
 }
 
 func changeSetting(s *simulation) {
@@ -98,17 +119,21 @@ func (s *simulation) replace(r *replica) {
 }
 
 func takeBackup(s *simulation) {
-	s.day.backup, s.day.backedUp = s.path(s.random.name()+".tar"), len(s.acked.all())
+	l := s.current()
+	s.day.backup = s.path(s.random.name() + ".tar")
+	s.day.backedUp = ledger.Disk{Cluster: l.Cluster, Index: l.Acknowledged()}
 	s.insist("backup --out %s"+withConfig, s.day.backup)
 }
 
 func haltByHand(s *simulation) {
+	s.permitHalts(cursor.HaltOperator)
 	scope := pick(s.schedule, "intake", "anchoring", "all", "all")
 	s.insist("cluster halt --scope %s --drain none --reason %s", scope, maintenance)
 }
 
 // haltByProgram has a program of the operator's own propose a halt, with a reason that no release writes.
 func haltByProgram(s *simulation) {
+	s.permitHalts(cursor.HaltOther)
 	s.retry(func() error {
 		return s.atLeader(func(p *process) error {
 			halt := command.Halt{
@@ -137,7 +162,7 @@ func (s *simulation) outlivesRollback(batch uint64) bool { return s.frugal && ba
 func (s *simulation) revertFrom(fits func(batch uint64) bool) {
 	choices := func() (batches []uint64) {
 		l1 := s.l1.state()
-		for n := max(l1.verified, s.imported) + 1; n <= uint64(len(l1.committed)); n++ {
+		for n := max(l1.Verified, s.imported) + 1; n <= uint64(len(l1.Committed)); n++ {
 			if fits(n) {
 				batches = append(batches, n)
 			}
@@ -146,21 +171,25 @@ func (s *simulation) revertFrom(fits func(batch uint64) bool) {
 	}
 	await(5*time.Second, func() bool { return len(choices()) > 0 })
 	s.day.meddled.Store(true)
+	s.permitHalts(cursor.HaltL1Differs)
 	s.setPaused(true)
+	earlier := len(s.l1.state().reverted)
 	s.retry(func() error {
 		batches := choices()
-		if len(batches) == 0 || len(s.l1.state().reverted) > 0 {
+		if len(batches) == 0 || len(s.l1.state().reverted) > earlier {
 			return nil
 		}
 		first := pick(s.schedule, batches...)
 		if s.outlivesRollback(first) {
+			s.permitHalts(cursor.HaltHeldBack)
 			defer s.awaitReleased(first - 1)
 		}
 		_, err := s.command("contract revert --from %d"+asGuardian, first)
 		return err
 	})
 	s.awaitFinal()
-	for _, hash := range s.l1.state().reverted {
+	for _, hash := range s.l1.state().reverted[earlier:] {
+		s.ledger.Reverted(hash)
 		s.holdBack(hash, cursor.HaltL1Differs)
 	}
 	if s.schedule.chance(70) {

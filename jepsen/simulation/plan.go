@@ -25,6 +25,8 @@ type plan struct {
 	freezes bool // after the run has settled, the exchange ends by a freeze (freeze.go)
 	// lag is how far all endpoints are behind when a recovered cluster starts (lagging.go); nil if they are not.
 	lag lag
+	// turmoil is the percentage of the bad day's commands during which a fault strikes.
+	turmoil int
 }
 
 type act struct {
@@ -60,6 +62,13 @@ func planOf(seed uint64) plan {
 		bad.incidents = append(bad.incidents, loseClusterTwice)
 	} else if !lost && d.chance(15) {
 		bad.incidents = append(bad.incidents, loseRecovery)
+	}
+	p.turmoil = pick(d, 10, 30, 60)
+	if d.chance(50) {
+		bad.incidents = slices.Insert(bad.incidents, 0, pick(d, openings...))
+	}
+	if !lost && d.chance(12) { // as one of the recoveries it seldom takes effect, because it needs a cluster that trades
+		bad.incidents = []incident{restoreVolumes}
 	}
 	return p
 }

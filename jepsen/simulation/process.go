@@ -11,6 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
@@ -42,6 +45,8 @@ type process struct {
 	sim             *simulation
 	replica         *replica
 	lineage         *lineage
+	submitter       common.Address
+	calls           prometheus.Collector
 	archiveURL, dir string
 	volume          *volume.Volume
 	stores          *stores
@@ -71,6 +76,7 @@ type process struct {
 
 func (s *simulation) newProcess(r *replica) *process {
 	p := &process{sim: s, replica: r, lineage: s.lineage.Load(), ended: make(chan struct{})}
+	p.submitter = s.submitter().Address()
 	p.power, p.powerOff = context.WithCancel(context.Background())
 	p.off, p.stores = p.power.Done(), &stores{process: p}
 	p.archiveURL, p.alarms.check = p.registerBucket(), p.raised
@@ -90,7 +96,7 @@ func (s *simulation) launch(r *replica, disk volume.Image, edits ...edit) (*proc
 		Config: s.configOf(r, p.dir, p), Version: "simulated", Seams: seams{p}, Failpoint: p.failpoint,
 		Logger: slog.New(slog.NewMultiHandler(&p.alarms, s.log.Handler())),
 		Ready: func(running *node.Replica) {
-			p.node, p.manager = running.Cluster, running.Manager
+			p.node, p.manager, p.calls = running.Cluster, running.Manager, running.Calls
 			close(ready)
 		},
 	}
@@ -197,6 +203,7 @@ func (p *process) end(err error) {
 	for _, d := range p.manager.Status() {
 		p.sim.trace.reach("duty", d.Name)
 	}
+	p.sim.must(p.sim.trace.reachCalls(p.calls))
 }
 
 func (p *process) isOff() bool {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -14,9 +15,10 @@ import (
 
 // promises are those of all processes of a lineage.
 type promises struct {
-	votes   sync.Map      // candidate by vote
-	applied sync.Map      // entry by index
-	term    atomic.Uint64 // the highest of an applied entry
+	votes     sync.Map      // candidate by vote
+	applied   sync.Map      // entry by index
+	term      atomic.Uint64 // the highest of an applied entry
+	termBegan atomic.Int64  // when the first entry of that term was applied, in Unix nanoseconds
 }
 
 type vote struct {
@@ -42,6 +44,9 @@ func (p *process) applies(entries []*raft.Log) {
 				p.replica.id, e.Index, e.Term, after, first.term, first.after)
 		}
 		after = e.Index
+		if e.Term > p.lineage.term.Load() {
+			p.lineage.termBegan.Store(time.Now().UnixNano())
+		}
 		raise(&p.lineage.term, e.Term)
 	}
 }

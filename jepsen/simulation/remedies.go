@@ -37,7 +37,7 @@ func (s *simulation) mend() {
 		if len(halts) == 0 {
 			return
 		}
-		if round == remedyRounds {
+		if round == remedyRounds+s.day.strikes {
 			break
 		}
 		for _, h := range halts {
@@ -63,7 +63,7 @@ func (s *simulation) awaitHalts() (halts []*pb.ActiveHalt) {
 				if cur.Epoch().Counter == 0 { // a recovered cluster halts once it has read the contract
 					return errors.New("the cluster does not have the contract")
 				}
-				if uint64(len(s.l1.state().committed)) < sealed || cur.Heads().Committed < sealed {
+				if uint64(len(s.l1.state().Committed)) < sealed || cur.Heads().Committed < sealed {
 					return fmt.Errorf("batch %d is not on L1: %s", sealed, s.describe())
 				}
 				return nil
@@ -82,14 +82,17 @@ func statusAt(ctx context.Context, c *rpcclient.Client, addr string) (*pb.Status
 	return rpcclient.AskAt(ctx, c, addr, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
 }
 
-// chooseRemedy leaves out those that give up the contract, and those whose outcome the checks cannot predict.
-// It counts its choice in tries.
+// chooseRemedy leaves out those that give up the contract or the imported book, and those whose outcome the checks
+// cannot predict. It counts its choice in tries.
 func (s *simulation) chooseRemedy(halt *pb.ActiveHalt, tries map[string]int) (commands []string) {
 	var chosen string
 	for _, r := range halt.GetRemedies() {
 		text := strings.Join(r.GetCommands(), "\n")
 		unfit := strings.Contains(text, "book export") || strings.Contains(text, "--accept-foreign") ||
 			strings.Contains(text, "backup restore") && s.day.backup == ""
+		if kept, rollsBack := keptBatch(text); rollsBack && kept < s.imported {
+			unfit = true
+		}
 		if !unfit && (commands == nil || s.schedule.chance(40) || tries[chosen] >= patience) {
 			commands, chosen = r.GetCommands(), halt.GetCause()+text
 		}
@@ -131,7 +134,7 @@ func (s *simulation) runRemedy(halt *pb.ActiveHalt, commands []string) (err erro
 	for _, line := range commands {
 		if line = strings.TrimPrefix(line, "holdfast "); recovering.MatchString(line) {
 			lost := s.loseAll()
-			s.recoverBy(lost, strings.Replace(line, "cluster/node1/data", s.place(lost.leader.current().left), 1))
+			s.recoverBy(lost, line)
 			s.release(halt, false)
 			continue
 		}
@@ -154,12 +157,14 @@ func (s *simulation) runRemedy(halt *pb.ActiveHalt, commands []string) (err erro
 // waited behind a halt, and those that this halt is about, unless the remedy removes them.
 func (s *simulation) release(halt *pb.ActiveHalt, removes bool) {
 	m, cause := s.newest(), halt.GetCause()
-	namesAll := cause == cursor.HaltHeldBack.String() || cause == cursor.HaltUnknownDecisions.String() ||
-		m.Status().MinVersion < cursor.TypedHalts
+	namesAll := cause == cursor.HaltHeldBack.String() || m.Status().MinVersion < cursor.TypedHalts
 	for key := range s.day.heldBack.Range {
 		if h := key.(held); h.why == cursor.HaltOperator || !removes && (namesAll || h.why.String() == cause) {
 			s.day.heldBack.Delete(key)
 		}
+	}
+	if !removes && (namesAll || cause == cursor.HaltL1Differs.String()) {
+		s.current().Keep()
 	}
 	if dispute, disputed := m.Cursor().Dispute(); disputed && !removes { // the operator vouches in the core's place
 		b, _ := m.Cursor().Batch(dispute.Batch)
@@ -177,8 +182,8 @@ type held struct {
 
 // holdBack notes that the batch with a header hash waits for the operator.
 func (s *simulation) holdBack(hash cursor.Hash, why cursor.HaltKind) {
-	if h, ok := s.checks.headerOf(hash); ok {
-		s.day.heldBack.Store(held{h.PostRoot, h.FirstTimeMs, why}, nil)
+	if h, ok := s.ledger.Header(hash); ok {
+		s.day.heldBack.Store(held{h.PostRoot, h.FirstTimeMs, why}, time.Now())
 	}
 }
 

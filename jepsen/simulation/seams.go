@@ -31,9 +31,8 @@ func (p seams) Machine(c *fsm.Config) {
 	report, checks := c.OnSeal, p.sim.checks
 	c.Memory = nil // it takes megabytes at a time
 	c.OnSeal = func(info fsm.SealInfo) {
-		checks.sealed(p.process, info)
-		if wrong := checks.conserved(p.machine, info.Batch); wrong != nil {
-			checks.fail("%s, batch %d: %w", p.replica.id, info.Batch, wrong)
+		if first := checks.sealed(p.process, info); first {
+			p.sim.must(p.checkSealed(info.Batch))
 		}
 		report(info)
 	}
@@ -63,23 +62,36 @@ type watchedMachine struct {
 }
 
 // ApplyBatch implements raft.BatchingFSM.
-func (m watchedMachine) ApplyBatch(entries []*raft.Log) []any {
-	m.process.step()
-	defer m.process.step()
-	m.process.applies(entries)
-	before := m.Cursor()
-	results := m.Machine.ApplyBatch(entries)
-	for _, result := range results {
+func (m watchedMachine) ApplyBatch(entries []*raft.Log) (results []any) {
+	p := m.process
+	p.step()
+	defer p.step()
+	p.applies(entries)
+	p.sim.applying.Lock()
+	defer p.sim.applying.Unlock()
+	for _, e := range entries {
+		before := m.Cursor()
+		result := m.Apply(e)
 		if r, ok := result.(*fsm.Result); ok && r.Lease != nil {
-			m.process.lineage.grants.began.LoadOrStore(r.Lease.Epoch, r.Index)
+			p.lineage.grants.began.LoadOrStore(r.Lease.Epoch, r.Index)
 		}
+		p.sim.must(p.checkApplied(before))
+		results = append(results, result)
 	}
-	m.process.sim.must(m.process.checkApplied(before, len(entries)))
 	return results
 }
 
 // Restore implements raft.FSM.
 func (m watchedMachine) Restore(snapshot io.ReadCloser) error {
 	m.process.pause(time.Duration(m.process.restore.Load()))
-	return m.Machine.Restore(snapshot)
+	if m.process.lineage.Index() > 0 {
+		return m.Machine.Restore(snapshot)
+	}
+	m.process.sim.applying.Lock() // a recovered cluster begins
+	defer m.process.sim.applying.Unlock()
+	if err := m.Machine.Restore(snapshot); err != nil {
+		return err
+	}
+	m.process.sim.must(m.process.record())
+	return nil
 }

@@ -14,7 +14,7 @@ const usualSeeds = 20
 func draws(seed uint64) []string {
 	p := planOf(seed)
 	all := strings.Fields(strings.Trim(fmt.Sprintf("%+v", p.deployment), "{}"))
-	all = append(all, fmt.Sprint("freezes:", p.freezes))
+	all = append(all, fmt.Sprint("freezes:", p.freezes), fmt.Sprint("turmoil:", p.turmoil))
 	if p.lag != nil {
 		all = append(all, "lag:"+nameOf(p.lag))
 	}
@@ -59,16 +59,16 @@ func selectSeeds(count int) (selected []uint64) {
 }
 
 func TestTheUsualSeedsDrawEverything(t *testing.T) {
-	selected, drawn := selectSeeds(usualSeeds), map[string]bool{}
+	selected, usual := selectSeeds(usualSeeds), map[string]bool{}
 	for _, seed := range selected {
 		for _, name := range draws(seed) {
-			drawn[name] = true
+			usual[name] = true
 		}
 	}
-	t.Logf("seeds %v have %d different draws", selected, len(drawn))
+	t.Logf("seeds %v have %d different draws", selected, len(usual))
 	for seed := uint64(1); seed <= 2000; seed++ {
 		for _, name := range draws(seed) {
-			if !drawn[name] {
+			if !usual[name] {
 				t.Fatalf("seed %d draws %s, and none of the usual seeds does", seed, name)
 			}
 		}

@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	rpcclient "github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
-	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 // Two sequencers compete for the lease, and both misbehave in every way that the lease must survive. They act on stale
@@ -37,6 +36,10 @@ type sequencer struct {
 
 // compete is one sequencer's life, which lasts as long as the faults.
 func (s *simulation) compete(ctx, faulty context.Context, name string) error {
+	if s.engines {
+		s.runEngine(faulty, name)
+		return nil
+	}
 	q := &sequencer{client: client{sim: s, leased: true}, name: name}
 	for faulty.Err() == nil {
 		seen := s.replicas[s.random.below(len(s.replicas))].current().machine.Status()
@@ -63,8 +66,7 @@ func (q *sequencer) lead(ctx context.Context, epoch uint64, minVersion uint32) (
 		DurationMs: leaseDuration.Milliseconds(),
 		Nonce:      fmt.Appendf(nil, "%.1s%015d", q.name, q.leads), Mode: pb.CoreMode_CORE_MODE_ATTESTED,
 	}}
-	// Only protocol 2 lets a core in checked mode keep to a withdrawal limit.
-	if q.sim.random.chance(q.sim.checked) && (!q.sim.limited || minVersion >= fsm.SecondProtocol) {
+	if q.sim.drawChecked(minVersion) {
 		g.asked.Mode = checkedMode
 	}
 	if q.sim.limited {
@@ -214,6 +216,7 @@ func (s *simulation) dropOpenBatch(ctx context.Context) {
 		attempt, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		c := command.Rollback{ToBatch: p.machine.Position().Batch, Reason: operatorRollback, TimeMs: p.node.TimeMs()}
+		p.lineage.PermitRollback(c.ToBatch)
 		_, _ = p.node.Propose(attempt, command.TypeRollback, c.Append(nil))
 	}
 }
@@ -235,8 +238,8 @@ func (s *simulation) creditLate(ctx context.Context) {
 	}
 }
 
-// attest states the checksums of the newest batch, in the name of whichever core counts, until ctx ends. It is slow enough
-// that anchors wait for it.
+// attest states the model's checksums of the newest batch, in the name of whichever core counts, until ctx ends. It is
+// slow enough that anchors wait for it.
 func (s *simulation) attest(ctx context.Context) {
 	for harness.Sleep(ctx, s.random.upTo(3*time.Second)) {
 		p := s.leader()
@@ -247,7 +250,8 @@ func (s *simulation) attest(ctx context.Context) {
 		if err != nil || b.Checksums == nil {
 			continue // there is none yet, or a rollback has just removed it
 		}
-		sums := *b.Checksums
+		s.current() // the ledger has the batch
+		sums := s.ledger.Books(b.Hash).Checksums
 		if s.day.wrongCore.Load() {
 			sums.Orders++
 			s.day.coreLiedMs.Store(time.Now().UnixMilli())
@@ -255,7 +259,7 @@ func (s *simulation) attest(ctx context.Context) {
 			raise(&s.vouched, b.Header.LastSequence)
 		}
 		statement := &pb.AttestRequest{
-			Core: p.machine.Cursor().CountingCore(), HeaderHash: b.Hash[:], Checksums: wire.Checksums(sums),
+			Core: p.machine.Cursor().CountingCore(), HeaderHash: b.Hash[:], Checksums: sums,
 		}
 		attempt, cancel := context.WithTimeout(ctx, time.Second)
 		// If it fails, the next one covers it.

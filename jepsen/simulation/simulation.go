@@ -13,11 +13,13 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
+	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/ledger"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	rpcclient "github.com/holdfast-rollup/holdfast/rpc/client"
 )
@@ -40,38 +42,42 @@ const (
 
 type simulation struct {
 	plan
-	day         day
-	watcherAddr string
-	altDA       string // the server's URL, if the deployment has one
-	seed        uint64
-	root        string // holds the data directories, keys and backups
-	disks       disks
-	outside     *process // clients, provers, the watcher and the operator
-	api         *rpcclient.Client
-	first       *lineage
-	lineage     atomic.Pointer[lineage] // the newest
-	vouched     atomic.Uint64           // the highest accepted sequence whose checksums a core has ever stated correctly
-	random      *random
-	schedule    *random // draws the faults, so that the order of goroutines does not change them
-	net         *network
-	l1          *l1
-	archive     sync.Map                      // an object by name
-	archiveHung atomic.Pointer[chan struct{}] // closed at the end of the latest hang of the whole archive
-	anchors     anchorHistory
-	events      eventCounters
-	unreliable  atomic.Bool // L1, archive, executors and provers fail now and then
-	replicas    []*replica
-	acked       acknowledged
-	checks      *checks
-	summary     Summary
-	log         *slog.Logger
-	trace       *trace
-	flowMu      sync.Mutex // guards flow
-	flow        workload.Flow
-	setup       []command.Transition
-	imported    uint64 // the last batch of the import, which no incident removes
-	traders     traders
-	orphaned    atomic.Int64 // deposits that a reorganization took out of the record
+	day           day
+	watcherAddr   string
+	altDA         string // the server's URL, if the deployment has one
+	seed          uint64
+	root          string // holds the data directories, keys and backups
+	disks         disks
+	outside       *process // clients, provers, the watcher and the operator
+	api           *rpcclient.Client
+	first         *lineage
+	lineage       atomic.Pointer[lineage] // the newest
+	vouched       atomic.Uint64           // the highest sequence whose checksums a core has ever stated correctly
+	random        *random
+	schedule      *random // draws the faults, so that the order of goroutines does not change them
+	net           *network
+	l1            *l1
+	archive       sync.Map                      // an object by name
+	archiveHung   atomic.Pointer[chan struct{}] // closed at the end of the latest hang of the whole archive
+	archiveFaults sync.Map                      // the time of the last one, by folder
+	ledger        *ledger.Ledger
+	applying      sync.Mutex // held from the application of an entry until it is checked
+	decisions     decisions
+	anchors       anchorHistory
+	events        eventCounters
+	unreliable    atomic.Bool // L1, archive, executors and provers fail now and then
+	replicas      []*replica
+	acked         acknowledged
+	checks        *checks
+	summary       Summary
+	log           *slog.Logger
+	trace         *trace
+	flowMu        sync.Mutex // guards flow
+	flow          workload.Flow
+	setup         []command.Transition
+	imported      uint64 // the last batch of the import, which no incident removes
+	traders       traders
+	orphaned      atomic.Int64 // deposits that a reorganization took out of the record
 }
 
 // outsideBubbles runs functions outside any testing/synctest bubble.
@@ -120,14 +126,16 @@ func run(ctx context.Context, seed uint64, dir string, log *slog.Logger, tr *tra
 	d := newRandom(seed)
 	s := &simulation{
 		plan: planOf(seed), seed: seed, root: dir, random: d, schedule: newRandom(^seed), net: newNetwork(d),
-		log: log, trace: tr, first: &lineage{},
+		log: log, trace: tr,
 	}
 	tr.note("setup", "%+v", s.deployment)
 	tr.note("plan", "%s", strings.Join(s.names(), ", "))
+	s.ledger = ledger.New(s.earlyCredit, s.must)
+	s.first = &lineage{Cluster: s.ledger.NewCluster()}
 	s.lineage.Store(s.first)
 	s.l1, s.outside = newL1(s), s.newProcess(&replica{id: "outside"})
 	defer s.outside.powerOff()
-	s.checks = newChecks(s.l1.finalQueue, func() {
+	s.checks = newChecks(func() {
 		tr.note("FLAGGED", "a check fails, and the run ends")
 		cancel()
 	})
@@ -197,7 +205,7 @@ func (s *simulation) play(ctx context.Context, cancel context.CancelFunc) error 
 	if err := errors.Join(s.importBook(ctx), s.awaitImportSealed(ctx)); err != nil {
 		return err
 	}
-	background.Go(func() { s.claimWithdrawals(ctx) })
+	background.Go(func() { s.claimWithdrawals(ctx, faulty) })
 	if s.limited {
 		s.limitWithdrawals()
 	}
@@ -214,6 +222,10 @@ func (s *simulation) play(ctx context.Context, cancel context.CancelFunc) error 
 	clients.Go(func() { s.disturbL1(faulty) })
 	clients.Go(func() { s.makeDeposits(faulty) })
 	clients.Go(func() { s.read(faulty) })
+	clients.Go(func() { s.awaitHeads(faulty) })
+	for _, w := range watches {
+		clients.Go(func() { s.keepWatching(faulty, w) })
+	}
 	if s.leased {
 		background.Go(func() { s.attest(ctx) })
 		clients.Go(func() { s.must(s.trade(ctx, faulty, 3*time.Second)) }) // without the lease
@@ -270,7 +282,6 @@ func (s *simulation) watch(ctx context.Context) {
 			s.checks.heads(r.id, r.current().machine)
 			s.checks.notAhead(r.id, r.current().machine)
 		}
-		s.checks.chain(s.l1.state())
 		if s.leased {
 			s.must(s.attested(s.l1.state()))
 		}
@@ -278,43 +289,45 @@ func (s *simulation) watch(ctx context.Context) {
 }
 
 // finish waits until everything is final and compares.
-func (s *simulation) finish(ctx context.Context) error {
+func (s *simulation) finish(ctx context.Context) (err error) {
 	for !s.settled() {
 		if !harness.Sleep(ctx, 100*time.Millisecond) {
-			return errors.Join(fmt.Errorf("not settled: %s", s.describe()), s.balanced())
+			return fmt.Errorf("not settled: %w", errors.Join(s.balanced(), errors.New(s.describe())))
 		}
 	}
-	s.summary.Acknowledged, s.summary.Unknown = len(s.acked.records), int(s.acked.unknown.Load())
-	s.summary.Batches = int(s.replicas[0].current().machine.Position().Batch)
-	s.summary.Seals = s.checks.count()
-	h := s.history()
-	s.summary.Withdrawals = len(h.withdrawals)
-	for _, e := range h.entries {
-		if e.Kind == command.Deposit {
-			s.summary.Deposits++
-		}
-	}
-	s.summary.Orphaned = int(s.orphaned.Load())
-	for _, r := range s.acked.records {
-		if r.removed() {
-			s.summary.Reverted++
-		}
-	}
-	var err error
+	final := s.l1.finalState()
+	truth := final.Committed[final.Verified-1]
+	s.summarize(truth)
+	s.events[exitCancel].Add(int64(s.ledger.Account()))
 	if s.watched {
 		err = s.compareWatcher(ctx)
 	}
+	s.inspect()
+	s.summary.Epochs = int(s.events[engineLeads].Load())
 	for l := s.first; l != nil; l = l.next {
 		s.summary.Epochs += len(l.grants.all)
-		for _, r := range l.rollbacks {
-			if strings.Contains(r.Reason, "reorganization") {
-				s.summary.Rollbacks++
-			}
-		}
-		err = errors.Join(err, l.grants.check(s.acked.records, slices.Concat(l.rollbacks, l.staleRollbacks)))
+		err = errors.Join(err, l.grants.check(s.acked.records, l.rollbacks))
 	}
-	return errors.Join(err, s.retryAll(ctx), s.retryOldKeys(ctx), s.againstModel(), s.onTime(),
-		s.checks.final(s.l1.state()))
+	return errors.Join(err, s.retryAll(ctx), s.retryOldKeys(ctx), s.checkFunds(truth), s.onTime(), s.balanced())
+}
+
+func (s *simulation) summarize(truth batch.Header) {
+	transitions, withdrawals := s.ledger.History(truth.Hash())
+	s.summary.Acknowledged, s.summary.Unknown = len(s.acked.records), int(s.acked.unknown.Load())
+	s.summary.Batches, s.summary.Seals = int(truth.Number), s.checks.count()
+	s.summary.Withdrawals, s.summary.Orphaned = len(withdrawals), int(s.orphaned.Load())
+	for _, t := range transitions {
+		if t.Kind == command.Deposit {
+			s.summary.Deposits++
+		} else if t.Kind == command.InboxExit && t.Amount > 0 {
+			s.count(exitPaid)
+		}
+	}
+	for _, r := range s.acked.records {
+		if r.receipt.GetCode() == 0 && !s.current().Stands(r.request) {
+			s.summary.Reverted++
+		}
+	}
 }
 
 // onTime checks the log's time, however wrong one replica's clock is. It writes first, because that time advances only
@@ -329,11 +342,8 @@ func (s *simulation) onTime() error {
 	return nil
 }
 
-// balanced returns an error while money is on its way between L1 and the state.
-func (s *simulation) balanced() error {
-	h := s.history()
-	return h.compareWith(s.l1.state())
-}
+// balanced returns an error until the cluster's history is final, and no money is on its way between L1 and the state.
+func (s *simulation) balanced() error { return s.current().Unsettled(&s.l1.state().Contract) }
 
 func (s *simulation) settled() bool {
 	first := s.replicas[0].current().machine.Position()

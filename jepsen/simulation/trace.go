@@ -4,8 +4,11 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"fmt"
+	"path/filepath"
 	"sync"
 	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
@@ -25,6 +28,22 @@ func (t *trace) reach(kind, name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.reached[kind+": "+name]++
+}
+
+// reachCalls counts the calls of each RPC by a replica's metric.
+func (t *trace) reachCalls(calls prometheus.Collector) error {
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(calls)
+	families, err := registry.Gather()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, family := range families {
+		for _, m := range family.GetMetric() {
+			method := m.GetLabel()[1].GetValue() // after the code
+			t.reached["rpc: "+filepath.Base(method)] += int(m.GetHistogram().GetSampleCount())
+		}
+	}
+	return err
 }
 
 // step records something that is too frequent for the timeline.

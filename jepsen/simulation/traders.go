@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	rpcclient "github.com/holdfast-rollup/holdfast/rpc/client"
-	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
 // importBook creates the assets, markets and accounts.
@@ -47,19 +46,24 @@ func (s *simulation) trade(ctx, faulty context.Context, longestPause time.Durati
 	return nil
 }
 
-// tradeInSessions leaves failover and retries to the Go client's sessions. Only a recovery may end one.
+// tradeInSessions leaves failover and retries to the Go client's sessions. Only a recovery may end one. Now and then
+// the program restarts, and takes its session over.
 func (s *simulation) tradeInSessions(ctx, faulty context.Context) error {
 	for faulty.Err() == nil {
-		session, err := s.api.OpenSession(ctx, "trader")
 		opened := s.lineage.Load()
+		session, err := s.api.OpenSession(ctx, "trader")
 		for err == nil && harness.Sleep(faulty, s.random.upTo(400*time.Millisecond)) {
-			sub := submission{transition: s.nextTransitions()[0]}
-			var receipt *pb.Receipt
-			if receipt, err = session.Submit(ctx, sub.transition); err == nil {
-				s.acked.add(record{sub, receipt, s.lineage.Load()})
-			} else {
-				s.acked.abandon(sub)
+			switch lot := s.random.below(100); {
+			case lot < 2:
+				session, err = s.api.TakeOverSession(ctx, session.State())
+			case lot < 10:
+				err = s.submitInStream(ctx, session)
+			default:
+				err = s.submitOne(ctx, session)
 			}
+		}
+		if err == nil {
+			err = session.Close(ctx)
 		}
 		ended := errors.Is(err, rpcclient.ErrSessionLost) || errors.Is(err, rpcclient.ErrStaleState)
 		if opened == s.lineage.Load() || !ended {
@@ -67,6 +71,34 @@ func (s *simulation) tradeInSessions(ctx, faulty context.Context) error {
 		}
 	}
 	return nil
+}
+
+func (s *simulation) submitOne(ctx context.Context, session *rpcclient.Session) error {
+	sub := s.newSubmissions(s.nextTransitions()[:1])[0]
+	receipt, err := session.Submit(ctx, sub.transition)
+	if err == nil {
+		s.answered(sub, receipt)
+	} else if !errors.Is(err, rpcclient.ErrUnknownOutcome) {
+		s.ledger.Refused(sub.request, err)
+	}
+	return err
+}
+
+// submitInStream has a few groups in flight at once.
+func (s *simulation) submitInStream(ctx context.Context, session *rpcclient.Session) (err error) {
+	const groups = 3
+	sent := make(chan []submission, groups)
+	stream := session.Stream(ctx, rpcclient.StreamConfig{}, func(r rpcclient.Result) {
+		for i, sub := range <-sent {
+			s.answered(sub, r.Receipts[i])
+		}
+	})
+	for i := 0; i < groups && err == nil; i++ {
+		ts := s.nextTransitions()
+		sent <- s.newSubmissions(ts)
+		err = stream.Send(ctx, ts)
+	}
+	return errors.Join(err, stream.Close(ctx))
 }
 
 // nextTransitions returns the next few transitions of the flow.
@@ -79,15 +111,4 @@ func (s *simulation) nextTransitions() []command.Transition {
 		s.withdrawal(&ts[i])
 	}
 	return ts
-}
-
-// read makes linearizable reads at any replica until ctx ends. Each must see all that was acknowledged before it began.
-func (s *simulation) read(ctx context.Context) {
-	for harness.Sleep(ctx, s.random.upTo(400*time.Millisecond)) {
-		p := pick(s.random, s.replicas...).current()
-		if acked := p.lineage.acked.Load(); p.probeRead() == nil && p.machine.AppliedIndex() < acked {
-			s.checks.fail("a linearizable read at %s lacks entry %d, which was acknowledged before",
-				p.replica.id, acked)
-		}
-	}
 }

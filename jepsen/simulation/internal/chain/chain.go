@@ -90,6 +90,7 @@ func New(accounts ...common.Address) *Chain {
 	for _, a := range accounts {
 		db.AddBalance(a, funds, tracing.BalanceIncreaseGenesisBalance)
 	}
+	db.SetCode(params.DeterministicFactoryAddress, params.DeterministicFactoryCode, tracing.CodeChangeGenesis)
 	c := &Chain{BaseFee: params.GWei, config: &config, jumps: jumpDests{}, blocks: map[common.Hash]*Block{}}
 	c.hashes = uint64(time.Now().UnixNano()) // so that another chain has other blocks
 	c.extend(nil, db)

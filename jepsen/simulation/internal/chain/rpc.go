@@ -74,6 +74,9 @@ func (n node) serve(q Request) (any, error) {
 		return hexutil.Uint64(ID), nil
 	case "eth_maxPriorityFeePerGas":
 		return hexutil.Uint64(params.GWei), nil
+	case "eth_feeHistory": // of one block, and the next
+		base, blob := (*hexutil.Big)(n.block("latest").baseFee), (*hexutil.Big)(common.Big1)
+		return map[string][]*hexutil.Big{"baseFeePerGas": {base, base}, "baseFeePerBlobGas": {blob, blob}}, nil
 	case "eth_getBlockByNumber":
 		return n.block(Param[string](q, 0)).header(), nil
 	case "web3_clientVersion":

@@ -1,0 +1,145 @@
+package simulation
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+)
+
+// A recovery must keep each decision that had reached the archive, or had had the time to.
+
+// decisionsArchived is how long a leader may take to write a decision to an archive that works.
+const decisionsArchived = 4 * time.Second
+
+const onlyLeaseTrades = "that only a lease trades"
+
+// decided is the decisions from a time on.
+type decided struct {
+	since    time.Time
+	settings map[string]string // what only an operator may change, by its name
+	epoch    uint64            // of the lease
+	halted   bool              // anchoring
+}
+
+// decisions has the versions that a recovery may still continue with, oldest first.
+type decisions struct {
+	mu       sync.Mutex
+	versions []decided
+}
+
+func (d *decisions) note(m *fsm.Machine) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.versions = append(d.versions, decisionsOf(m))
+}
+
+// since drops the versions that had been replaced before a time, and returns the others.
+func (d *decisions) since(t time.Time) []decided {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for len(d.versions) > 1 && d.versions[1].since.Before(t) {
+		d.versions = d.versions[1:]
+	}
+	return d.versions
+}
+
+// onlyExported leaves the newest settings, without the lease.
+func (d *decisions) onlyExported() []decided {
+	newest := d.since(time.Now())
+	delete(newest[0].settings, onlyLeaseTrades)
+	newest[0].epoch = 0
+	return newest
+}
+
+func decisionsOf(m *fsm.Machine) decided {
+	at, cur := m.Status(), m.Cursor()
+	d := map[string]string{
+		"the minimum version": fmt.Sprint(at.MinVersion), "the program version": fmt.Sprint(at.ProgramVersion),
+		"that the core must attest": fmt.Sprint(cur.CoreRequired()),
+	}
+	if at.Lease.State != fsm.LeaseFree {
+		d[onlyLeaseTrades] = "true"
+	}
+	for _, setting := range cursor.Settings() {
+		if value, given := cur.Setting(setting, 0); given {
+			d[setting.Key()] = fmt.Sprint(value)
+		}
+	}
+	for _, o := range cur.Outflows(at.ClockMs) {
+		d[fmt.Sprint("the daily limit of asset ", o.Asset)] = fmt.Sprint(o.Daily)
+	}
+	return decided{time.Now(), d, at.Lease.Epoch, cur.Halted(cursor.ScopeAnchoring)}
+}
+
+// unarchivedSince returns the time from which the archive may lack the cluster's decisions. Those of a cluster
+// without the contract do not count.
+func (s *simulation) unarchivedSince() time.Time {
+	l, due := s.current(), time.Now().Add(-decisionsArchived)
+	if l != s.first && !slices.Contains(s.l1.finalState().Takers, l.id) {
+		return s.day.archived
+	}
+	if written := s.lastWritten("decisions", l.id); written.After(s.day.archived) {
+		s.day.archived = written
+	}
+	undisturbed := !s.archiveFailed("decisions", due) && !s.random.faulty.Load() && l.termBegan.Load() < due.UnixNano()
+	if undisturbed && due.After(s.day.archived) {
+		s.day.archived = due
+	}
+	return s.day.archived
+}
+
+// mayForget tells the checks that a recovery need not know the decisions since a time, and returns those that it may
+// continue with. L1 shows a revert in any case.
+func (s *simulation) mayForget(since time.Time, last *cursor.Cursor) []decided {
+	s.current().PermitForgetting(since)
+	for key, at := range s.day.heldBack.Range {
+		if key.(held).why != cursor.HaltL1Differs && !at.(time.Time).Before(since) {
+			s.day.heldBack.Delete(key)
+		}
+	}
+	versions := s.decisions.since(since)
+	if !slices.ContainsFunc(versions, func(d decided) bool { return !d.halted }) {
+		for n, _ := last.NextAnchor(cursor.Commit); n <= last.Heads().Sealed; n++ {
+			b, _ := last.Batch(n)
+			s.holdBack(b.HeaderHash, cursor.HaltOperator)
+		}
+	}
+	return versions
+}
+
+func (s *simulation) compareDecisions(before lostCluster, way string) {
+	s.trace.reach("recovery", way)
+	s.recovers()
+	if s.day.settings != "" && s.newest().Cursor().HaltedFor(cursor.HaltUnknownDecisions) != 0 {
+		s.insist("config apply %s", s.day.settings) // as the halt's remedy says
+	}
+	s.must(before.keptBy(s.newest(), way))
+}
+
+// keptBy checks that a recovered machine has the lost cluster's decisions.
+func (lost lostCluster) keptBy(m *fsm.Machine, way string) (err error) {
+	after := decisionsOf(m)
+	for _, d := range slices.Backward(lost.decisions) {
+		if err = d.keptBy(after); err == nil {
+			return nil
+		}
+	}
+	return fmt.Errorf("a recovery (%s) changes a decision, %w", way, err)
+}
+
+func (d decided) keptBy(after decided) error {
+	for _, name := range slices.Sorted(maps.Keys(d.settings)) {
+		if was, is := d.settings[name], after.settings[name]; is != was {
+			return fmt.Errorf("%s, from %q to %q", name, was, is)
+		}
+	}
+	if after.epoch < d.epoch {
+		return fmt.Errorf("the epoch of the lease, from %d to %d", d.epoch, after.epoch)
+	}
+	return nil
+}

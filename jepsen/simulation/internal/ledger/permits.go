@@ -1,0 +1,144 @@
+package ledger
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+)
+
+// order is an operator's command to roll back. It permits one rollback, at any later time, because a command that
+// fails may still take effect.
+type order struct {
+	batch   uint64
+	used    time.Time // when the rollback was applied
+	removed []*node
+}
+
+// PermitRollback records an operator's command to keep a batch, and to remove everything after it.
+func (c *Cluster) PermitRollback(batch uint64) {
+	defer c.l.lock()()
+	c.orders = append(c.orders, &order{batch: batch})
+}
+
+// PermitOrphans records that a reorg, or an endpoint on another branch, replaces one block by another. A history that
+// has consumed an entry which the new block lacks may go back to the batch before that entry.
+func (l *Ledger) PermitOrphans(from, to *Contract) {
+	defer l.lock()()
+	for _, entry := range from.Queue {
+		if l.earlyCredit && !to.has(entry) {
+			l.orphaned[entry] = true
+		}
+	}
+}
+
+// PermitAdoption records that the cluster may follow L1's batches. Its history may go back to the last batch that the
+// two have in common.
+func (c *Cluster) PermitAdoption(of *Contract) {
+	defer c.l.lock()()
+	c.yields = append(c.yields, c.l.last(of))
+}
+
+// rolledBack checks that a history may go back to kept, and uses up the command that says so.
+func (c *Cluster) rolledBack(from step, kept *node) {
+	if c.followsL1(from, kept) {
+		return
+	}
+	if o := c.orderFor(from, kept); o != nil {
+		o.used, o.removed = time.Now(), from.tip.after(kept.sequence)
+		remove(o.removed)
+		return
+	}
+	c.l.failf("rule 2: transitions %d to %d are rolled back without a permit", kept.sequence+1, from.tip.sequence)
+}
+
+// orderFor returns the command to go back to kept; nil if there is none.
+func (c *Cluster) orderFor(from step, kept *node) *order {
+	for _, o := range c.orders {
+		if b := from.batch.at(o.batch); o.used.IsZero() && b.Number == o.batch && b.end == kept {
+			return o
+		}
+	}
+	return nil
+}
+
+// followsL1 reports whether a fault of L1 permits a history to go back to kept.
+func (c *Cluster) followsL1(from step, kept *node) bool {
+	for _, n := range from.tip.after(kept.sequence) {
+		if c.l.orphaned[n.entry()] && from.batch.before(n.sequence).end == kept {
+			return true
+		}
+	}
+	for _, last := range c.yields {
+		shared := last
+		for from.batch.at(shared.Number) != shared {
+			shared = shared.parent
+		}
+		if shared != last && shared.end == kept {
+			return true
+		}
+	}
+	return false
+}
+
+// remove marks what an operator has removed. Entries of L1's queue, and the cancels before an exit, are applied again.
+func remove(transitions []*node) {
+	for _, n := range transitions {
+		n.removed = !n.Kind.FromInbox() && n.Kind != command.Cancel
+	}
+}
+
+// Reverted records that the guardian has reverted a batch.
+func (l *Ledger) Reverted(h [32]byte) {
+	defer l.lock()()
+	if b := l.batch(h); b.parent != nil {
+		for _, n := range b.end.after(b.parent.end.sequence) {
+			n.reverted = true
+		}
+		remove(b.end.after(b.parent.end.sequence))
+	}
+}
+
+// Keep records an operator's decision to keep the cluster's present history, also what was removed before.
+func (c *Cluster) Keep() {
+	defer c.l.lock()()
+	for _, n := range c.now().tip.after(0) {
+		n.removed = false
+	}
+}
+
+// PermitForgetting records that the cluster is lost before its decisions since a time had to be in the archive. A
+// recovery may then bring back an earlier limit, and what a rollback has removed. L1 still shows a revert.
+func (c *Cluster) PermitForgetting(since time.Time) {
+	defer c.l.lock()()
+	for _, o := range c.orders {
+		for _, n := range o.removed {
+			n.removed = n.removed && (n.reverted || o.used.Before(since))
+		}
+	}
+	for _, x := range c.l.limits {
+		if !x.set.Before(since) {
+			x.now = x.highest
+		}
+	}
+}
+
+// PermitHalts records that a fault or a command gives cause for halts.
+func (l *Ledger) PermitHalts(causes ...string) {
+	defer l.lock()()
+	l.causes = append(l.causes, causes...)
+}
+
+// EndHalts records that the operator has removed all causes.
+func (l *Ledger) EndHalts() {
+	defer l.lock()()
+	l.causes = nil
+}
+
+// Halted checks a halt.
+func (l *Ledger) Halted(cause, reason string) {
+	defer l.lock()()
+	if !slices.Contains(l.causes, cause) {
+		l.failf("rule 6: the cluster halts for %s, and no fault gave it cause: %s", cause, reason)
+	}
+}
