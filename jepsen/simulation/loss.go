@@ -53,13 +53,14 @@ func (s *simulation) loseAll() (lost lostCluster) {
 
 // disk describes the data directory that a process has left.
 func (p *process) disk() *ledger.Disk {
-	d := &ledger.Disk{Cluster: p.lineage.Cluster, Index: p.machine.AppliedIndex(), More: true}
+	d := &ledger.Disk{Cluster: p.lineage.Cluster, Index: p.machine.AppliedIndex()}
 	end, term := p.stores.end()
 	for index := d.Index + 1; index <= end; index++ { // logs that share an entry share all before it
 		if e, ok := p.lineage.applied.Load(index); ok && e.(entry).term == term {
 			d.Index = index
 		}
 	}
+	d.More = end > d.Index
 	return d
 }
 
