@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"time"
 
@@ -22,6 +23,9 @@ const (
 
 // commandTries is how often the operator types a command. L1 and the archive fail now and then, also for commands.
 const commandTries = 8
+
+// resumesOwnHalt matches the commands that may end the operator's halt of intake.
+var resumesOwnHalt = regexp.MustCompile(`resume --scope (all|intake) (--cause operator|--reason)`)
 
 // exitStatus is the error of a command that fails.
 type exitStatus int
@@ -46,6 +50,9 @@ func (s *simulation) command(format string, args ...any) ([]byte, error) {
 	var exit int
 	if kept, rollsBack := keptBatch(line); rollsBack {
 		s.current().PermitRollback(kept)
+	}
+	if resumesOwnHalt.MatchString(line) {
+		s.current().StopIntake(false)
 	}
 	s.underFaults(cancel, func() { exit = commandline.Run(ctx, strings.Fields(line), env, &stdout, &stderr) })
 	s.log.Info("command", "line", line, "status", exit, "stdout", stdout.String(), "stderr", stderr.String())

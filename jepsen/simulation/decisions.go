@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -16,7 +17,11 @@ import (
 // decisionsArchived is how long a leader may take to write a decision to an archive that works.
 const decisionsArchived = 4 * time.Second
 
-const onlyLeaseTrades = "that only a lease trades"
+// An export of the settings lacks these decisions.
+const (
+	onlyLeaseTrades = "that only a lease trades"
+	ownHalt         = "the operator's halt of scope "
+)
 
 // decided is the decisions from a time on.
 type decided struct {
@@ -48,10 +53,12 @@ func (d *decisions) since(t time.Time) []decided {
 	return d.versions
 }
 
-// onlyExported leaves the newest settings, without the lease.
+// onlyExported leaves the newest settings, without the lease and the halts.
 func (d *decisions) onlyExported() []decided {
 	newest := d.since(time.Now())
-	delete(newest[0].settings, onlyLeaseTrades)
+	maps.DeleteFunc(newest[0].settings, func(name, _ string) bool {
+		return name == onlyLeaseTrades || strings.HasPrefix(name, ownHalt)
+	})
 	newest[0].epoch = 0
 	return newest
 }
@@ -64,6 +71,11 @@ func decisionsOf(m *fsm.Machine) decided {
 	}
 	if at.Lease.State != fsm.LeaseFree {
 		d[onlyLeaseTrades] = "true"
+	}
+	for _, h := range cur.Halts() {
+		if h.Kind == cursor.HaltOperator && at.MinVersion >= cursor.TypedHalts {
+			d[fmt.Sprint(ownHalt, h.Scope)] = h.Reason
+		}
 	}
 	for _, setting := range cursor.Settings() {
 		if value, given := cur.Setting(setting, 0); given {

@@ -145,8 +145,9 @@ func (s *simulation) underFaults(interrupt, command func()) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	lost := !slices.ContainsFunc(s.replicas, func(r *replica) bool { return !r.current().isOff() })
+	// While a member is replaced, a second fault would take the quorum.
 	struck := s.day.begun && s.unreliable.Load() && s.schedule.chance(s.turmoil) &&
-		(lost || s.atLeader(s.checkHealthy) == nil) // while a member is replaced, a second fault takes the quorum
+		(lost || s.day.mending || s.atLeader(s.checkHealthy) == nil)
 	running.Go(command)
 	switch {
 	case struck && lost:
@@ -159,15 +160,26 @@ func (s *simulation) underFaults(interrupt, command func()) {
 	}
 }
 
-// strike injects one fault, most often at the leader, while messages are lost. It returns when the cluster is whole.
+// strike injects a few faults in a row, most often at the leader. Between remedies messages are still lost, and the
+// next command meets the cluster as the faults have left it. An incident expects answers in time, so it gets a whole
+// cluster.
 func (s *simulation) strike() {
 	s.day.strikes++
-	s.random.faulty.Store(true)
-	time.Sleep(s.schedule.upTo(100 * time.Millisecond))
-	f, r := pick(s.schedule, strikes...), s.leaderFirst()[pick(s.schedule, 0, 0, 1)]
-	s.trace.note("fault", "%s, drawn replica %s", nameOf(f), r.id)
 	s.trace.reach("path", "fault on the bad day")
+	for again := true; again && s.checks.err() == nil; again = s.schedule.chance(s.turmoil / 2) {
+		r := s.leaderFirst()[pick(s.schedule, 0, 0, 1)]
+		s.inject(pick(s.schedule, strikes...), r, s.schedule.upTo(100*time.Millisecond))
+	}
+	if !s.day.mending {
+		s.stopFaults()
+	}
+}
+
+// inject begins to lose messages, and plays a fault after a delay.
+func (s *simulation) inject(f fault, r *replica, delay time.Duration) {
+	s.random.faulty.Store(true)
+	time.Sleep(delay)
+	s.trace.note("fault", "%s, drawn replica %s", nameOf(f), r.id)
 	f(s, r)
 	s.heal()
-	s.stopFaults()
 }

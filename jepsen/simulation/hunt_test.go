@@ -38,8 +38,9 @@ func quarries() (all []quarry) {
 	for i, m := range mutants {
 		add("fault", i, coreMutant{mutant: m}, plays(scenes[i]))
 	}
-	all[13].finding = "disk hung" // it takes many seeds, so another finding may come first
-	add("fault", 20, coreMutant{  // few seeds stop a replica between the two writes of a seal
+	all[13].finding = "disk hung"
+
+	add("fault", 20, coreMutant{ // few seeds stop a replica between the two writes of a seal
 		mutant{"an interrupted seal is left as it is", "storage/sealedtail.go", map[string]string{"|| !sealed ||": "|| true || !sealed ||"}},
 		"cluster/storage", "TestALogThatEndsInASeal",
 	}, nil)

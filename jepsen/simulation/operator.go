@@ -53,6 +53,7 @@ type day struct {
 	archived time.Time   // the archive must have the decisions from before
 	pruned   bool        // the archive may lack early payloads
 	begun    bool        // and not over
+	mending  bool        // the operator follows remedies, and does not wait for a whole cluster
 	strikes  int         // faults during commands so far
 }
 
@@ -70,7 +71,7 @@ func (s *simulation) badDay(drawn []incident) {
 	}
 	s.mend()
 	s.day.begun = false
-	s.ledger.EndHalts()
+	s.ledger.EndDay()
 }
 
 // permitHalts tells the ledger which halts a fault or a command is about to give cause for.
@@ -129,6 +130,9 @@ func haltByHand(s *simulation) {
 	s.permitHalts(cursor.HaltOperator)
 	scope := pick(s.schedule, "intake", "anchoring", "all", "all")
 	s.insist("cluster halt --scope %s --drain none --reason %s", scope, maintenance)
+	if scope != "anchoring" && s.newest().Status().MinVersion >= cursor.TypedHalts { // below, a scope has one halt
+		s.current().StopIntake(true)
+	}
 }
 
 // haltByProgram has a program of the operator's own propose a halt, with a reason that no release writes.

@@ -113,13 +113,9 @@ func (s *simulation) playAct(a act) {
 		if s.checks.err() != nil {
 			return
 		}
-		s.random.faulty.Store(true)
-		time.Sleep(s.schedule.upTo(500*time.Millisecond) + 100*time.Millisecond)
 		s.summary.Faults++
-		r := pick(s.schedule, s.replicas...)
-		s.trace.note("fault", "%s, drawn replica %s", nameOf(f), r.id)
-		f(s, r)
-		s.heal()
+		delay := s.schedule.upTo(500*time.Millisecond) + 100*time.Millisecond
+		s.inject(f, pick(s.schedule, s.replicas...), delay)
 	}
 	if !s.stopFaults() {
 		return

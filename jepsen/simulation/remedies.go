@@ -25,6 +25,11 @@ const (
 
 // mend follows remedies until nothing is halted, and the batches so far are on L1.
 func (s *simulation) mend() {
+	s.day.mending = true
+	defer func() {
+		s.day.mending = false
+		s.stopFaults()
+	}()
 	s.day.removeCauses()
 	s.setPaused(false)
 	var failed error

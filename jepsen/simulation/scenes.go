@@ -310,6 +310,12 @@ func leaderAhead(s *simulation, _ *replica, _ []*replica) {
 // hungDisk hangs the leader's writes. Another replica must take writes long before the leader's process has ended.
 func hungDisk(s *simulation, leader *replica, _ []*replica) {
 	leader.current().stores.setFaults(func(a *diskFaults) { a.hangs = true })
+	s.net.pass(func(from, _ *replica, request any) bool {
+		if from == leader && isHeartbeat(request) && from.current().alarms.contain("has not returned") {
+			s.checks.fail("%s sends heartbeats after it has found its disk hung", from.id)
+		}
+		return true
+	})
 	s.within(6*time.Second, "write after the leader's disk hung", func() error { return s.atLeader((*process).probeWrite) })
 	s.expectAlarm(leader.current(), "has not returned")
 	leader.current().crash()

@@ -16,12 +16,13 @@ type Cluster struct {
 	before  *Cluster // that was lost last
 	lineage [16]byte
 	// copied says that all replicas run on older copies. They must accept nothing, so they have nothing to lose.
-	copied   bool
-	steps    []step
-	acked    uint64             // the highest Raft index of a receipt
-	orders   []*order           // the rollbacks that an operator has asked for
-	yields   []*sealed          // the chains on L1 that it may adopt
-	removals map[uint64][]*node // by the number of the rollback
+	copied    bool
+	steps     []step
+	acked     uint64             // the highest Raft index of a receipt
+	rollbacks []*rollback        // that an operator has asked for
+	stopped   bool               // the operator has halted intake
+	yields    []*sealed          // the chains on L1 that it may adopt
+	removals  map[uint64][]*node // by the number of the rollback
 }
 
 // State is what a state machine holds.
@@ -92,6 +93,7 @@ func (c *Cluster) Applied(index uint64, s State) {
 		n.index = index
 	}
 	c.lineage, c.steps = s.Lineage, append(c.steps, after)
+	c.checkStopped(before.tip, after.tip)
 	if kept := before.tip.common(after.tip); kept != before.tip && !c.copied {
 		c.rolledBack(before, kept)
 	}

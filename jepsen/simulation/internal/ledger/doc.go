@@ -23,7 +23,7 @@
 //  4. Receipts, rejections, reads and streams are the model's (receipts.go, reads.go, streams.go).
 //  5. L1 pays the model's withdrawals, within the limit (limit.go), and nothing that an operator has removed.
 //  6. A report of a loss is compared with the computed loss, in both directions. A halt needs a cause that was
-//     injected. Neither excuses anything.
+//     injected, and an operator's halt takes effect (halts.go). Neither a report nor a halt excuses anything.
 //
 // # Adding a permit
 //

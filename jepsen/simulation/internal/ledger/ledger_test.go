@@ -106,6 +106,17 @@ var stories = map[string]struct {
 	wrong []int
 	play  func(s *story, n int)
 }{
+	"no intake during a halt": {"rule 6", 0, []int{1}, func(s *story, n int) {
+		s.c.StopIntake(n == 1)
+		s.grow()
+	}},
+	"a command ends with its day": {"rule 2", 0, []int{1}, func(s *story, n int) {
+		s.grow()
+		if s.c.PermitRollback(2); n == 1 {
+			s.EndDay()
+		}
+		s.goBack(2)
+	}},
 	"final only in a final block": {"rule 1", 2, []int{3}, func(s *story, n int) {
 		s.grow()
 		s.Finalized(s.mine(3, 2))

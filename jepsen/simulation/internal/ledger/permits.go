@@ -1,15 +1,14 @@
 package ledger
 
 import (
-	"slices"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// order is an operator's command to roll back. It permits one rollback, at any later time, because a command that
-// fails may still take effect.
-type order struct {
+// rollback is an operator's command to roll back. It permits one rollback until the bad day ends, because a command
+// that fails may still take effect.
+type rollback struct {
 	batch   uint64
 	used    time.Time // when the rollback was applied
 	removed []*node
@@ -18,7 +17,7 @@ type order struct {
 // PermitRollback records an operator's command to keep a batch, and to remove everything after it.
 func (c *Cluster) PermitRollback(batch uint64) {
 	defer c.l.lock()()
-	c.orders = append(c.orders, &order{batch: batch})
+	c.rollbacks = append(c.rollbacks, &rollback{batch: batch})
 }
 
 // PermitOrphans records that a reorg, or an endpoint on another branch, replaces one block by another. A history that
@@ -44,7 +43,7 @@ func (c *Cluster) rolledBack(from step, kept *node) {
 	if c.followsL1(from, kept) {
 		return
 	}
-	if o := c.orderFor(from, kept); o != nil {
+	if o := c.commandFor(from, kept); o != nil {
 		o.used, o.removed = time.Now(), from.tip.after(kept.sequence)
 		remove(o.removed)
 		return
@@ -52,9 +51,9 @@ func (c *Cluster) rolledBack(from step, kept *node) {
 	c.l.failf("rule 2: transitions %d to %d are rolled back without a permit", kept.sequence+1, from.tip.sequence)
 }
 
-// orderFor returns the command to go back to kept; nil if there is none.
-func (c *Cluster) orderFor(from step, kept *node) *order {
-	for _, o := range c.orders {
+// commandFor returns the command to go back to kept; nil if there is none.
+func (c *Cluster) commandFor(from step, kept *node) *rollback {
+	for _, o := range c.rollbacks {
 		if b := from.batch.at(o.batch); o.used.IsZero() && b.Number == o.batch && b.end == kept {
 			return o
 		}
@@ -111,7 +110,7 @@ func (c *Cluster) Keep() {
 // recovery may then bring back an earlier limit, and what a rollback has removed. L1 still shows a revert.
 func (c *Cluster) PermitForgetting(since time.Time) {
 	defer c.l.lock()()
-	for _, o := range c.orders {
+	for _, o := range c.rollbacks {
 		for _, n := range o.removed {
 			n.removed = n.removed && (n.reverted || o.used.Before(since))
 		}
@@ -120,25 +119,5 @@ func (c *Cluster) PermitForgetting(since time.Time) {
 		if !x.set.Before(since) {
 			x.now = x.highest
 		}
-	}
-}
-
-// PermitHalts records that a fault or a command gives cause for halts.
-func (l *Ledger) PermitHalts(causes ...string) {
-	defer l.lock()()
-	l.causes = append(l.causes, causes...)
-}
-
-// EndHalts records that the operator has removed all causes.
-func (l *Ledger) EndHalts() {
-	defer l.lock()()
-	l.causes = nil
-}
-
-// Halted checks a halt.
-func (l *Ledger) Halted(cause, reason string) {
-	defer l.lock()()
-	if !slices.Contains(l.causes, cause) {
-		l.failf("rule 6: the cluster halts for %s, and no fault gave it cause: %s", cause, reason)
 	}
 }

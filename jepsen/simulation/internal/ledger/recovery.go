@@ -64,7 +64,7 @@ func (f floor) keptBy(tip *node) bool {
 func (f floor) alternatives() []*node {
 	all := []*node{f.tip}
 	for b := f.batch; f.log != nil && b != nil; b = b.parent {
-		if f.log.followsL1(f.step, b.end) || f.log.orderFor(f.step, b.end) != nil {
+		if f.log.followsL1(f.step, b.end) || f.log.commandFor(f.step, b.end) != nil {
 			all = append(all, b.end)
 		}
 	}
