@@ -97,11 +97,15 @@ func (s *simulation) checkProof(was, now cursor.Batch, wasIn, in cursor.Range) e
 	return nil
 }
 
-// checkAnchors notes the newly recorded transactions. It checks that no new anchor has a batch that a live one has
-// (invariant 5).
+// checkAnchors notes the newly recorded transactions. It checks that no new anchor has a batch that a live one has,
+// and that no live one has a removed batch (invariant 5).
 func (s *simulation) checkAnchors(before, after *cursor.Cursor) error {
 	for _, kind := range []cursor.Kind{cursor.Commit, cursor.Verify} {
 		for _, a := range after.Anchors(kind) {
+			if b, kept := after.Batch(a.Last); live(a) && a.Last > after.Heads().Finalized &&
+				(!kept || !slices.Contains(a.HeaderHashes, b.HeaderHash)) {
+				return fmt.Errorf("invariant 5: live %s at nonce %d has the removed batch %d", kind, a.Nonce, a.Last)
+			}
 			isNew := false
 			for i, attempt := range a.Attempts {
 				if _, known := s.anchors.recorded.LoadOrStore(attempt.TxHash, nil); known {

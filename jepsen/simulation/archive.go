@@ -52,6 +52,12 @@ func hungArchive(s *simulation, _ *replica) {
 	s.recovers()
 }
 
+func outageOfArchive(s *simulation, _ *replica) {
+	s.archiveDown.Store(true)
+	s.sleepRandom()
+	s.archiveDown.Store(false)
+}
+
 // archiveLosesBatch deletes or overwrites the object of a finalized batch. The leader must fetch it from the provider
 // that L1 names, and archive it again.
 func archiveLosesBatch(s *simulation) {
@@ -173,6 +179,9 @@ func (b bucket) request(ctx context.Context, name string, operation func() error
 		return err
 	}
 	fault := p.sim.drawFault(4, archiveError, archiveHang, archiveLostAnswer)
+	if p.sim.archiveDown.Load() {
+		fault = archiveError
+	}
 	if folder, _, _ := strings.Cut(name, "/"); fault != noFault {
 		p.sim.archiveFaults.Store(folder, time.Now())
 	}

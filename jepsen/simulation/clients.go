@@ -105,6 +105,9 @@ func (s *simulation) connect() (*rpcclient.Client, error) {
 		Endpoints: s.rpcAddresses(), TryTimeout: time.Second,
 		DialOptions: []grpc.DialOption{grpc.WithContextDialer(s.outside.dial)},
 	}
+	if s.refusesUsedIDs() {
+		c.RefuseUsedIDs = runLimit
+	}
 	if s.tls {
 		credentials, err := mtls.Open(s.path("tls-client"))
 		if err != nil {
@@ -122,6 +125,10 @@ type client struct {
 	session uint64
 	next    uint64 // sequence
 	leased  bool   // its session is that of a lease, so it may be fenced
+
+	// Of the tries of the group that is being sent:
+	refusal error // one was certainly not applied
+	doubted bool  // one may have been
 }
 
 // atLeader makes a call at each replica that takes itself for the leader, until it succeeds.
@@ -190,26 +197,41 @@ func (c *client) withKeys(ts []command.Transition) (subs []submission) {
 	return subs
 }
 
-// send has a group of submissions answered.
+// send has a group of submissions answered. Now and then it waits for their seal.
 func (c *client) send(ctx context.Context, subs []submission) ([]*pb.Receipt, error) {
-	receipts, err := c.receipts(ctx, subs)
+	var head pb.Head
+	if c.sim.random.chance(15) {
+		head = pb.Head_HEAD_SEALED
+	}
+	c.refusal, c.doubted = nil, false
+	answer, err := c.submit(ctx, subs, head)
 	if err != nil {
 		return nil, err
 	}
+	receipts := answer.GetReceipts()
+	if last := receipts[len(subs)-1]; c.refusal != nil && !c.doubted && last.GetStatus() == duplicate {
+		return nil, fmt.Errorf("rule 3: %v was executed, and its client was told: %w", last, c.refusal)
+	}
 	for i, r := range receipts {
 		c.sim.answered(subs[i], r)
+		c.sim.ledger.GroupWaited(subs[i].request, answer.GetFinality())
 	}
 	return receipts, nil
 }
 
-func (c *client) receipts(ctx context.Context, subs []submission) (receipts []*pb.Receipt, err error) {
-	submit := submitGroup
-	if subs[0].key != "" {
-		submit = submitKeyed
-	}
+func (c *client) submit(ctx context.Context, subs []submission, head pb.Head) (answer *pb.SubmitResponse, err error) {
 	err = c.atLeader(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
-		receipts, err = submit(ctx, pb.NewSequencerServiceClient(conn), subs)
-		for _, r := range receipts {
+		if service := pb.NewSequencerServiceClient(conn); subs[0].key != "" {
+			answer, err = submitKeyed(ctx, service, subs)
+		} else {
+			answer, err = submitGroup(ctx, service, subs, head)
+		}
+		if reason := wire.ErrorDetails(err).Reason; reason == wire.ReasonNotLeader || reason == wire.ReasonNotApplied {
+			c.refusal = err
+		} else if err != nil {
+			c.doubted = true
+		}
+		for _, r := range answer.GetReceipts() {
 			if s := r.GetStatus(); s == halted {
 				return errHalted
 			} else if s != executed && s != duplicate && s != reverted && (s != fenced || !c.leased) {
@@ -218,11 +240,16 @@ func (c *client) receipts(ctx context.Context, subs []submission) (receipts []*p
 		}
 		return err
 	})
-	return receipts, err
+	return answer, err
 }
 
-func submitGroup(ctx context.Context, service pb.SequencerServiceClient, subs []submission) ([]*pb.Receipt, error) {
-	request := &pb.SubmitRequest{Session: subs[0].session}
+func submitGroup(
+	ctx context.Context, service pb.SequencerServiceClient, subs []submission, head pb.Head,
+) (*pb.SubmitResponse, error) {
+	request := &pb.SubmitRequest{Session: subs[0].session, WaitFor: head}
+	if head != pb.Head_HEAD_UNSPECIFIED {
+		request.WaitMs = probeLimit.Milliseconds()
+	}
 	for _, s := range subs {
 		m, err := wire.SubmissionProto(&command.Submission{Sequence: s.sequence, Transition: s.transition, Claim: s.claim})
 		if err != nil {
@@ -235,11 +262,12 @@ func submitGroup(ctx context.Context, service pb.SequencerServiceClient, subs []
 		return nil, err
 	}
 	_ = stream.Send(request) // Recv has the reason
-	response, err := stream.Recv()
-	return response.GetReceipts(), err
+	return stream.Recv()
 }
 
-func submitKeyed(ctx context.Context, service pb.SequencerServiceClient, subs []submission) ([]*pb.Receipt, error) {
+func submitKeyed(
+	ctx context.Context, service pb.SequencerServiceClient, subs []submission,
+) (*pb.SubmitResponse, error) {
 	var receipts []*pb.Receipt
 	for _, s := range subs {
 		t, err := wire.TransitionProto(&s.transition)
@@ -252,5 +280,5 @@ func submitKeyed(ctx context.Context, service pb.SequencerServiceClient, subs []
 		}
 		receipts = append(receipts, response.GetReceipt())
 	}
-	return receipts, nil
+	return &pb.SubmitResponse{Receipts: receipts}, nil
 }

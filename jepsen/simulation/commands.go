@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/commandline"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 // The operator works with the product's command line, and with a context file as `holdfast init` writes one.
@@ -50,6 +51,7 @@ func (s *simulation) command(format string, args ...any) ([]byte, error) {
 	var exit int
 	if kept, rollsBack := keptBatch(line); rollsBack {
 		s.current().PermitRollback(kept)
+		s.permitHalts(cursor.HaltL1Differs) // a reconciliation halts the cluster while it runs
 	}
 	if resumesOwnHalt.MatchString(line) {
 		s.current().StopIntake(false)

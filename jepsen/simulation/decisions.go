@@ -26,9 +26,10 @@ const (
 // decided is the decisions from a time on.
 type decided struct {
 	since    time.Time
-	settings map[string]string // what only an operator may change, by its name
-	epoch    uint64            // of the lease
-	halted   bool              // anchoring
+	settings map[string]string          // what only an operator may change, by its name
+	epoch    uint64                     // of the lease
+	halted   bool                       // anchoring
+	disputes map[cursor.HaltKind]uint64 // the batch of each halt that lasts as long as its batch
 }
 
 // decisions has the versions that a recovery may still continue with, oldest first.
@@ -72,9 +73,14 @@ func decisionsOf(m *fsm.Machine) decided {
 	if at.Lease.State != fsm.LeaseFree {
 		d[onlyLeaseTrades] = "true"
 	}
+	disputes := map[cursor.HaltKind]uint64{}
 	for _, h := range cur.Halts() {
-		if h.Kind == cursor.HaltOperator && at.MinVersion >= cursor.TypedHalts {
+		switch {
+		case at.MinVersion < cursor.TypedHalts: // one halt can hide another
+		case h.Kind == cursor.HaltOperator:
 			d[fmt.Sprint(ownHalt, h.Scope)] = h.Reason
+		case h.Kind == cursor.HaltDisputedRoots, h.Kind == cursor.HaltExecution, h.Kind == cursor.HaltCoreDispute:
+			disputes[h.Kind] = h.Batch
 		}
 	}
 	for _, setting := range cursor.Settings() {
@@ -85,7 +91,7 @@ func decisionsOf(m *fsm.Machine) decided {
 	for _, o := range cur.Outflows(at.ClockMs) {
 		d[fmt.Sprint("the daily limit of asset ", o.Asset)] = fmt.Sprint(o.Daily)
 	}
-	return decided{time.Now(), d, at.Lease.Epoch, cur.Halted(cursor.ScopeAnchoring)}
+	return decided{time.Now(), d, at.Lease.Epoch, cur.Halted(cursor.ScopeAnchoring), disputes}
 }
 
 // unarchivedSince returns the time from which the archive may lack the cluster's decisions. Those of a cluster
@@ -130,21 +136,26 @@ func (s *simulation) compareDecisions(before lostCluster, way string) {
 	if s.day.settings != "" && s.newest().Cursor().HaltedFor(cursor.HaltUnknownDecisions) != 0 {
 		s.insist("config apply %s", s.day.settings) // as the halt's remedy says
 	}
-	s.must(before.keptBy(s.newest(), way))
+	s.must(before.keptBy(s.newest(), way, 0))
 }
 
-// keptBy checks that a recovered machine has the lost cluster's decisions.
-func (lost lostCluster) keptBy(m *fsm.Machine, way string) (err error) {
+// keptBy checks that a recovered machine has the lost cluster's decisions, and its disputes up to a batch.
+func (lost lostCluster) keptBy(m *fsm.Machine, way string, batch uint64) (err error) {
 	after := decisionsOf(m)
 	for _, d := range slices.Backward(lost.decisions) {
-		if err = d.keptBy(after); err == nil {
+		if err = d.keptBy(after, batch); err == nil {
 			return nil
 		}
 	}
 	return fmt.Errorf("a recovery (%s) changes a decision, %w", way, err)
 }
 
-func (d decided) keptBy(after decided) error {
+func (d decided) keptBy(after decided, batch uint64) error {
+	for kind, n := range d.disputes {
+		if n != 0 && n <= batch && after.disputes[kind] == 0 {
+			return fmt.Errorf("the halt %s of batch %d", kind, n)
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(d.settings)) {
 		if was, is := d.settings[name], after.settings[name]; is != was {
 			return fmt.Errorf("%s, from %q to %q", name, was, is)

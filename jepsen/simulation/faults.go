@@ -137,7 +137,9 @@ func clockJump(s *simulation, _ *replica) {
 }
 
 // strikes are the faults of the bad day.
-var strikes = []fault{powerCut, powerCutOfAll, isolation, succession, stumblingLeader, crashAtFailpoint, outageOfL1}
+var strikes = []fault{
+	powerCut, powerCutOfAll, isolation, succession, stumblingLeader, crashAtFailpoint, outageOfL1, outageOfArchive,
+}
 
 // underFaults runs a command. On the bad day a fault strikes meanwhile, at the plan's rate. If the cluster is lost, the
 // fault interrupts the command.

@@ -82,7 +82,8 @@ func (g *grants) check(records []record, rollbacks []uint64) (err error) {
 			err = cmp.Or(err, fmt.Errorf("epoch %d wrote at %d, after a rollback that its holder had not seen", e.Number, at))
 		case e != nil:
 			e.Writes = append(e.Writes, at)
-		case at > epochs[0].Began && r.receipt.GetCode() == 0 && kind != command.Cancel && kind != command.CancelAll:
+		case at > epochs[0].Began && r.receipt.GetCode() == 0 &&
+			!slices.Contains([]command.Kind{command.Cancel, command.CancelAll, command.UpdateMarket}, kind):
 			err = cmp.Or(err, fmt.Errorf("a %s without the lease was accepted at %d", kind, at))
 		}
 	}

@@ -15,6 +15,7 @@ type lineage struct {
 	*ledger.Cluster
 	grants grants
 	next   *lineage // that has replaced this one
+	saved  uint64   // the Raft index of the newest state that its recovery was given
 
 	// The fields below are guarded by simulation.applying.
 	id        [16]byte

@@ -136,6 +136,11 @@ func (s *simulation) recoverBy(lost lostCluster, line string) *recovered {
 	if s.checks.err() != nil {
 		return result
 	}
+	for _, d := range []*ledger.Disk{result.sources.Survivor, result.sources.Evidence, result.sources.Backup} {
+		if l := s.current(); d != nil && d.Cluster == l.Cluster {
+			l.saved = max(l.saved, d.Index)
+		}
+	}
 	s.replaceLineage(s.ledger.NewCluster())
 	disk, first := s.imageOf(result.dir), s.replicas[0]
 	if s.start(first, disk.Copied()); s.checks.err() != nil {
@@ -145,7 +150,7 @@ func (s *simulation) recoverBy(lost lostCluster, line string) *recovered {
 		s.checks.fail("rule 6: %d transitions are recovered, and the report says %d", last, result.Sequence)
 	}
 	if s.day.settings == "" { // now too, because a sequencer that takes the lease again would hide its loss
-		s.must(lost.keptBy(first.current().machine, result.Way))
+		s.must(lost.keptBy(first.current().machine, result.Way, result.Batch))
 	}
 	if s.lag != nil && result.L1Block > 0 { // no replica leads yet
 		s.permitHalts(cursor.HaltAnotherChain)

@@ -120,6 +120,9 @@ func (s *simulation) playAct(a act) {
 	if !s.stopFaults() {
 		return
 	}
+	if s.limited && s.schedule.chance(30) {
+		s.limitWithdrawals()
+	}
 	cast := s.leaderFirst()
 	s.trace.note("scene", "%s, leader %s, first follower %s", nameOf(a.scene), cast[0].id, cast[1].id)
 	a.scene(s, cast[0], cast[1:])

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -29,9 +30,7 @@ func loseQuorum(s *simulation) {
 	s.recoverBy(before, "recover quorum --survivor "+oldDirectory+withConfig+s.takeOver())
 }
 
-func loseCluster(s *simulation) {
-	s.recoverBy(s.loseAll(), "recover l1"+s.evidence()+withConfig+s.takeOver())
-}
+func loseCluster(s *simulation) { s.loseAndRecover("recover l1") }
 
 // loseClusterTwice loses the recovered cluster too, before the guardian has handed the contract to it.
 func loseClusterTwice(s *simulation) {
@@ -83,7 +82,7 @@ func restoreBackup(s *simulation) {
 	if s.day.backup == "" {
 		takeBackup(s)
 	}
-	s.recoverBy(s.loseAll(), "backup restore backup"+s.evidence()+withConfig+s.takeOver())
+	s.loseAndRecover("backup restore backup")
 }
 
 // loseClusterAndL1 recovers from the archive alone. That cluster only serves reads, until its remedy replaces it.
@@ -161,6 +160,10 @@ const markInterval = 30 * time.Second
 // restoreVolumes puts an older snapshot of each replica's volume back. Only the archive and L1 can tell, so they work
 // meanwhile. The cluster must halt before it accepts anything.
 func restoreVolumes(s *simulation) {
+	if s.minVersion >= cursor.TypedHalts && s.schedule.chance(50) { // then L1 cannot tell
+		s.permitHalts(cursor.HaltOperator)
+		s.insist("cluster halt --scope anchoring --drain none --reason %s", maintenance)
+	}
 	older := map[*replica]volume.Image{}
 	var applied uint64
 	for _, r := range s.replicas {
@@ -192,5 +195,20 @@ func restoreVolumes(s *simulation) {
 // takeOver returns the flag with which a recovery hands the contract over. Sometimes the guardian is not at hand.
 func (s *simulation) takeOver() string { return pick(s.schedule, "", asGuardian, asGuardian) }
 
-// evidence returns the flag that names the old leader's directory, in half of the cases.
-func (s *simulation) evidence() string { return pick(s.schedule, "", " --evidence "+oldDirectory) }
+// loseAndRecover loses the cluster. The operator may have a directory as evidence: the leader's, or that of a replica
+// which failed before the last election.
+func (s *simulation) loseAndRecover(line string) {
+	var failed *process
+	if s.schedule.chance(60) {
+		line += " --evidence " + oldDirectory
+		if cast := s.leaderFirst(); s.schedule.chance(40) {
+			failed = cast[1].current()
+			powerCut(s, cast[1])
+			time.Sleep(2 * time.Second)
+			s.makeLeader(cast[2])
+		}
+	}
+	lost := s.loseAll()
+	lost.survivor = cmp.Or(failed, lost.survivor)
+	s.recoverBy(lost, line+withConfig+s.takeOver())
+}

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/holdfast-rollup/holdfast/fsm"
 	rpcclient "github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -29,11 +30,11 @@ func (s *simulation) retryAll(ctx context.Context) error {
 			for _, r := range chunk {
 				subs = append(subs, r.submission)
 			}
-			receipts, err := (&client{sim: s, lineage: now}).receipts(ctx, subs)
+			answer, err := (&client{sim: s, lineage: now}).submit(ctx, subs, pb.Head_HEAD_UNSPECIFIED)
 			if err != nil {
 				return err
 			}
-			for i, again := range receipts {
+			for i, again := range answer.GetReceipts() {
 				r := chunk[i] // the receipt of a rejection names no batch, so any later rollback may have removed it
 				now.Answered(r.request, again)
 				if again.GetStatus() == reverted && !rolledBack(now.rollbacks, r.receipt.GetIndex(), math.MaxUint64) {
@@ -45,7 +46,8 @@ func (s *simulation) retryAll(ctx context.Context) error {
 	return nil
 }
 
-// retryOldKeys repeats the keyed requests of lost clusters, as a client does whose answer was lost.
+// retryOldKeys repeats the keyed requests of lost clusters, as a client does whose answer was lost. A recovery may
+// forget only the keys that are newer than its saved states.
 func (s *simulation) retryOldKeys(ctx context.Context) error {
 	for _, r := range s.acked.records {
 		if r.key == "" || r.lineage.next == nil || !s.current().Stands(r.request) {
@@ -56,6 +58,9 @@ func (s *simulation) retryOldKeys(ctx context.Context) error {
 			return err
 		}
 		request := &pb.SubmitOnceRequest{Transition: t, Key: r.key, Lineage: r.lineage.id[:]}
+		if r.lineage.next == s.current() && r.receipt.GetIndex() <= r.lineage.saved && s.minVersion >= fsm.Cores {
+			request.Lineage = nil // so only the key prevents a second execution
+		}
 		again, err := rpcclient.Ask(ctx, s.api, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce,
 			request)
 		if again.GetReceipt().GetStatus() != duplicate && wire.ErrorDetails(err).Reason != wire.ReasonLineageChanged {

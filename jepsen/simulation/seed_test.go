@@ -1,7 +1,5 @@
 package simulation
 
-// Each seed runs in a process of its own, so that nothing that an earlier seed initialized changes its steps.
-
 import (
 	"bytes"
 	"cmp"
@@ -18,6 +16,8 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 )
+
+// Each seed runs in a process of its own, so that nothing that an earlier seed initialized changes its steps.
 
 var keepFlag = flag.String("keep", "", "the directory that gets a seed's timeline, steps and logs, or the mutants; an absolute path")
 
@@ -50,14 +50,15 @@ func simulate(t *testing.T, seed uint64, env ...string) (o outcome) {
 		if *keepFlag != "" {
 			keepRecords(t, dir, *keepFlag)
 		}
-		switch o.Events.counts = o.Counts; {
+		o.Events.counts = o.Counts
+		switch d := deploymentOf(seed); {
 		case o.Finding != "":
 			t.Fatalf("seed %d is flagged: %s\nreplay it: make simulate SEED=%[1]d\n%[3]s%s", seed, o.Finding, o.Timeline, out)
 		case err != nil:
 			t.Fatalf("seed %d crashed: %v\nreplay it: make simulate SEED=%[1]d\n%[3]s", seed, err, out)
 		case !simtime.Replays(): // how much it shows depends on the machine
 		case o.Acknowledged < 100 || o.Batches < 3 || o.Deposits+o.Withdrawals == 0 ||
-			deploymentOf(seed).leased && o.Epochs < 2 || deploymentOf(seed).proved && o.Counts[proofRecorded] == 0:
+			d.leased && (o.Epochs == 0 || o.Epochs == 1 && !d.engines) || d.proved && o.Counts[proofRecorded] == 0:
 			t.Fatalf("seed %d: the run shows nothing: %+v", seed, o.Summary)
 		}
 		t.Logf("seed %d holds: %+v", seed, o.Summary)

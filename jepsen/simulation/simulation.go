@@ -59,7 +59,8 @@ type simulation struct {
 	l1            *l1
 	archive       sync.Map                      // an object by name
 	archiveHung   atomic.Pointer[chan struct{}] // closed at the end of the latest hang of the whole archive
-	archiveFaults sync.Map                      // the time of the last one, by folder
+	archiveDown   atomic.Bool
+	archiveFaults sync.Map // the time of the last one, by folder
 	ledger        *ledger.Ledger
 	applying      sync.Mutex // held from the application of an entry until it is checked
 	decisions     decisions

@@ -49,6 +49,7 @@ func (s *simulation) trade(ctx, faulty context.Context, longestPause time.Durati
 // tradeInSessions leaves failover and retries to the Go client's sessions. Only a recovery may end one. Now and then
 // the program restarts, and takes its session over.
 func (s *simulation) tradeInSessions(ctx, faulty context.Context) error {
+	var placed []submission
 	for faulty.Err() == nil {
 		opened := s.lineage.Load()
 		session, err := s.api.OpenSession(ctx, "trader")
@@ -58,8 +59,16 @@ func (s *simulation) tradeInSessions(ctx, faulty context.Context) error {
 				session, err = s.api.TakeOverSession(ctx, session.State())
 			case lot < 10:
 				err = s.submitInStream(ctx, session)
+			case lot < 25 && len(placed) > 0: // the program has forgotten that it placed the order
+				sub := placed[0]
+				sub.request, placed = s.ledger.SentAgain(sub.request), placed[1:]
+				err = s.submitOne(ctx, session, sub)
 			default:
-				err = s.submitOne(ctx, session)
+				sub := s.newSubmissions(s.nextTransitions()[:1])[0]
+				err = s.submitOne(ctx, session, sub)
+				if s.refusesUsedIDs() && sub.transition.Kind == command.Place && s.current().Stands(sub.request) {
+					placed = append(placed, sub)
+				}
 			}
 		}
 		if err == nil {
@@ -73,8 +82,10 @@ func (s *simulation) tradeInSessions(ctx, faulty context.Context) error {
 	return nil
 }
 
-func (s *simulation) submitOne(ctx context.Context, session *rpcclient.Session) error {
-	sub := s.newSubmissions(s.nextTransitions()[:1])[0]
+// refusesUsedIDs reports whether the Go client's sessions refuse an order's client id after its first use.
+func (d deployment) refusesUsedIDs() bool { return !d.leased && d.minVersion >= fsm.SessionOwners }
+
+func (s *simulation) submitOne(ctx context.Context, session *rpcclient.Session, sub submission) error {
 	receipt, err := session.Submit(ctx, sub.transition)
 	if err == nil {
 		s.answered(sub, receipt)
@@ -110,5 +121,17 @@ func (s *simulation) nextTransitions() []command.Transition {
 		s.flow.Next(&ts[i])
 		s.withdrawal(&ts[i])
 	}
+	if s.random.chance(6) {
+		ts[0] = s.marketUpdate()
+	}
 	return ts
+}
+
+// marketUpdate gives the first market other fees, and sometimes closes it until the next update.
+func (s *simulation) marketUpdate() command.Transition {
+	return command.Transition{
+		Kind: command.UpdateMarket, Market: s.traders.markets[0].Market,
+		MakerFee: uint16(s.random.below(20)), TakerFee: uint16(s.random.below(50)),
+		Status: pick(s.random, command.Open, command.Open, command.Open, command.Halted, command.CancelOnly),
+	}
 }

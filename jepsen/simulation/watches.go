@@ -57,7 +57,12 @@ func watchBook(ctx context.Context, s *simulation, l *lineage) error {
 }
 
 func watchFills(ctx context.Context, s *simulation, l *lineage) error {
-	return s.api.WatchTrades(ctx, 0, nil, nil, whileNewest(s, l, l.Fills()))
+	ctx, cancel := context.WithTimeout(ctx, s.random.upTo(20*time.Second)) // so that faults also meet a new watch
+	defer cancel()
+	account := uint64(pick(s.random, 0, 1+s.random.below(len(s.traders.accounts))))
+	var check func(*pb.WatchFillsResponse)
+	return s.api.WatchTrades(ctx, account, nil, func() { check = s.current().Fills(account) },
+		whileNewest(s, l, func(r *pb.WatchFillsResponse) { check(r) }))
 }
 
 func watchReverted(ctx context.Context, s *simulation, l *lineage) error {

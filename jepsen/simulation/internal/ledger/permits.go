@@ -80,10 +80,10 @@ func (c *Cluster) followsL1(from step, kept *node) bool {
 	return false
 }
 
-// remove marks what an operator has removed. Entries of L1's queue, and the cancels before an exit, are applied again.
+// remove marks what an operator has removed. Entries of L1's queue, and what prepares an exit, are applied again.
 func remove(transitions []*node) {
 	for _, n := range transitions {
-		n.removed = !n.Kind.FromInbox() && n.Kind != command.Cancel
+		n.removed = !n.Kind.FromInbox() && n.Kind != command.Cancel && n.Kind != command.UpdateMarket
 	}
 }
 

@@ -77,11 +77,13 @@ func (c *Cluster) accepted(r *Request) {
 	if r.transition.Kind == command.Withdraw {
 		o.Order = start.withdrawals
 	}
-	switch {
+	switch first := r.original; {
 	case c.copied && got.GetStatus() == pb.ReceiptStatus_RECEIPT_STATUS_EXECUTED:
 		c.l.failf("rule 2: replicas on older copies accept transition %d", got.GetAcceptedSequence())
 	case end == nil || end.sequence != got.GetAcceptedSequence() || !after.contains(end) || !start.contains(before):
 		c.l.failf("rule 2: the history lacks what receipt %v promises; the model has %+v", got, o)
+	case first != nil && first.accepted != nil && first.cluster == c && !c.lost(first.accepted, first.accepted.index):
+		c.l.failf("rule 3: order %d is placed again as order %d", first.accepted.sequence, end.sequence)
 	case o.Order != got.GetOrderId() || o.Filled != got.GetFilled() || o.Remaining != got.GetRemaining() ||
 		!slices.EqualFunc(trades, got.GetFills(), trade.is):
 		c.l.failf("rule 4: the receipt is %v, and the model has %+v with %+v", got, o, trades)
@@ -110,6 +112,8 @@ func codes(r models.Reason) []string {
 		return []string{"unknown_order", "nothing_to_cancel"}
 	case models.Duplicate:
 		return []string{"duplicate_client_id"}
+	case models.Closed:
+		return []string{"market_halted", "market_cancel_only"}
 	case models.WouldTrade:
 		return []string{"would_cross"}
 	case models.NotWhole:
@@ -134,6 +138,10 @@ func (c *Cluster) rejected(r *Request) {
 		return
 	}
 	before, after := c.around(r.receipt.GetIndex())
+	if first := r.original; code == "duplicate_client_id" && first != nil && first.accepted != nil &&
+		after.contains(first.accepted) {
+		return
+	}
 	var o models.Outcome
 	for _, n := range append([]*node{before}, after.after(before.sequence)...) {
 		if _, o, _ = c.l.execute(n, r.transition); slices.Contains(codes(o.Reason), code) {
@@ -169,5 +177,16 @@ func (c *Cluster) Finality(r *Request, head pb.Head, got *pb.FinalityResponse) {
 	}
 	if !right {
 		c.l.failf("rule 1: a wait for %v says %v about %v", head, f, r.receipt)
+	}
+}
+
+// GroupWaited checks that the head which a group has reached covers one of its requests.
+func (l *Ledger) GroupWaited(r *Request, f *pb.Finality) {
+	defer l.lock()()
+	if r.accepted == nil || f.GetOutcome() != pb.FinalityOutcome_FINALITY_OUTCOME_REACHED {
+		return
+	}
+	if l.reached(r.accepted, f.GetHead()); f.GetBatch() != 0 && f.GetBatch() < r.receipt.GetBatch() {
+		l.failf("rule 1: the wait of a group says %v, and leaves out %v", f, r.receipt)
 	}
 }

@@ -12,6 +12,7 @@ import (
 // Request is a transition that a client has sent, however often.
 type Request struct {
 	transition command.Transition
+	original   *Request    // that placed the same order before, in a session that refuses used client ids
 	refusal    error       // says that it had no effect
 	receipt    *pb.Receipt // the first of an execution
 	cluster    *Cluster    // that gave the receipt
@@ -25,6 +26,14 @@ func (l *Ledger) Sent(t command.Transition) *Request {
 	defer l.lock()()
 	r := &Request{transition: t}
 	l.requests = append(l.requests, r)
+	return r
+}
+
+// SentAgain records a new request with the order of an earlier one. Their sessions refuse used client ids.
+func (l *Ledger) SentAgain(original *Request) *Request {
+	r := l.Sent(original.transition)
+	defer l.lock()()
+	r.original = original
 	return r
 }
 
@@ -104,17 +113,24 @@ func (l *Ledger) origin(n *node) (refused *Request) {
 }
 
 // accountExit accounts for the cancels before an exit: of its account's orders that lock its asset, oldest first. The
-// model rejects an exit that leaves such an order. It returns their number.
+// model rejects an exit that leaves such an order. A halted market is cancel-only meanwhile. It returns their number.
 func (l *Ledger) accountExit(exit *node) (cancels int) {
 	balance := models.Holding{Account: exit.Account, Asset: exit.Asset}
 	locked := func(n *node) uint64 { return l.booksAt(n).Locked[balance] }
-	below := uint64(math.MaxUint64)
-	for n := exit.parent; exit.Amount > 0 && n.Kind == command.Cancel && n.Order < below; n = n.parent {
+	n, below := exit.parent, uint64(math.MaxUint64)
+	if n.Kind == command.UpdateMarket && n.Status == command.Halted && !n.requested {
+		n = n.parent
+	}
+	for ; exit.Amount > 0 && n.Kind == command.Cancel && n.Order < below; n = n.parent {
 		if locked(n.parent) == locked(n) {
 			break
 		}
 		n.requested, below = true, n.Order
 		cancels++
+	}
+	undone := n.Transition
+	if undone.Status = command.Halted; cancels > 0 && undone == exit.parent.Transition {
+		n.requested, exit.parent.requested = true, true
 	}
 	return cancels
 }
