@@ -43,6 +43,9 @@ func (s *Server) interceptUnary(
 		return nil, err
 	}
 	ctx = e.context(ctx)
+	if readsBatches(info.FullMethod) {
+		handler = s.inOneHistory(handler)
+	}
 	err = e.run(ctx, func() (failed error) {
 		resp, failed = handler(ctx, req)
 		return failed

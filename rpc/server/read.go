@@ -5,8 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"time"
+
+	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -322,4 +325,30 @@ func (sr *stateReader) headerHash(n uint64) ([32]byte, error) {
 		return [32]byte{}, err
 	}
 	return sealed.Hash, nil
+}
+
+// readsBatches reports whether a method only reads, and may look batches up by their numbers.
+func readsBatches(method string) bool {
+	service := path.Dir(method)[1:]
+	return service == pb.StateService_ServiceDesc.ServiceName || service == pb.MarketService_ServiceDesc.ServiceName ||
+		service == pb.VerifyService_ServiceDesc.ServiceName
+}
+
+// inOneHistory repeats a read if a rollback came while it ran. An answer takes several looks at the machine, with calls
+// to the archive or L1 between them, and a rollback gives the numbers of batches and withdrawals to others.
+func (s *Server) inOneHistory(read grpc.UnaryHandler) grpc.UnaryHandler {
+	return func(ctx context.Context, req any) (any, error) {
+		for {
+			before := s.cfg.Machine.Cursor()
+			resp, err := read(ctx, req)
+			after := s.cfg.Machine.Cursor()
+			// Each rollback is audited, and that count needs no copy.
+			if after.AuditCount() == before.AuditCount() || len(after.Rollbacks()) == len(before.Rollbacks()) {
+				return resp, err
+			}
+			if ctx.Err() != nil {
+				return nil, context.Cause(ctx)
+			}
+		}
+	}
 }
