@@ -48,7 +48,9 @@ type Config struct {
 	View func(ctx context.Context, followed cursor.BlockRef) (L1, error)
 	// Forget, if set, drops the cached answers of L1. A new verdict that stops anchoring is read again after it.
 	Forget func()
-	// Headers gives the headers of batches that this replica does not keep any more; nil: old batches are not sampled.
+	// ReadBatch reads an old batch as a recovery would. Its error matches da.ErrAbsent if no source has the batch.
+	ReadBatch func(ctx context.Context, n uint64) error
+	// Headers gives the headers of old batches if ReadBatch is nil. Without both, old batches are not sampled.
 	Headers Headers
 	// Pruned gives the batch up to which payloads may have been removed on purpose; nil: none were.
 	Pruned   func(context.Context) (uint64, error)

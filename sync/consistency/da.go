@@ -202,7 +202,8 @@ func (s *sample) next(limit uint64) uint64 {
 func (c *Checker) sampleOld(ctx context.Context, finalized uint64) (v cursor.Verdict, ok bool) {
 	s := &c.old
 	s.checks++
-	if c.config.Headers == nil || finalized <= s.pruned || s.checks%checksPerSample != 0 {
+	unread := c.config.ReadBatch == nil && c.config.Headers == nil
+	if unread || finalized <= s.pruned || s.checks%checksPerSample != 0 {
 		return s.suspect, s.suspect.Finding == 0
 	}
 	n := s.suspect.Batch
@@ -231,21 +232,31 @@ func (c *Checker) sampleOld(ctx context.Context, finalized uint64) (v cursor.Ver
 
 // readOld reads back an old batch; the verdict is zero if all is well.
 func (c *Checker) readOld(ctx context.Context, n uint64) cursor.Verdict {
+	read := c.config.ReadBatch
+	if read == nil {
+		read = c.readByHeader
+	}
+	if err := read(ctx, n); err != nil {
+		return unreadable(cursor.L1DA, n, err)
+	}
+	return cursor.Verdict{}
+}
+
+// readByHeader stands in for Config.ReadBatch in programs that only set Config.Headers.
+func (c *Checker) readByHeader(ctx context.Context, n uint64) error {
 	commit, err := c.config.L1.Commit(ctx, n)
 	if err != nil {
-		return unknown(cursor.L1DA, n, cursor.CauseUnreachable, err)
+		return err
 	}
 	header, archived, err := c.config.Headers(ctx, commit.HeaderHash)
 	if err != nil {
-		return unreadable(cursor.L1DA, n, fmt.Errorf("the header of batch %d: %w", n, err))
+		return fmt.Errorf("the header of batch %d: %w", n, err)
 	}
 	// Blobs expire, and after that the archive keeps an old batch recoverable. So either place will do.
 	refs := []cursor.Ref{commit.Ref}
 	if commit.Ref.Provider != archived.Provider {
 		refs = append(refs, archived)
 	}
-	if _, err = c.config.DA.Fetch(ctx, header, refs); err != nil {
-		return unreadable(cursor.L1DA, n, err)
-	}
-	return cursor.Verdict{}
+	_, err = c.config.DA.Fetch(ctx, header, refs)
+	return err
 }

@@ -95,7 +95,10 @@ type Blobs struct {
 	chain  Chain
 	source BlobSource
 	limit  int
+	*blobCache
+}
 
+type blobCache struct {
 	mu     sync.Mutex // guards recent; nothing is called out while it is held
 	recent []recentBlob
 }
@@ -109,7 +112,7 @@ type recentBlob struct {
 // NewBlobs reads transactions from chain and blobs from source; payloads above limitBytes are refused (0 means
 // DefaultLimitBytes).
 func NewBlobs(chain Chain, source BlobSource, limitBytes int) *Blobs {
-	return &Blobs{chain: chain, source: source, limit: limitOr(limitBytes)}
+	return &Blobs{chain: chain, source: source, limit: limitOr(limitBytes), blobCache: &blobCache{}}
 }
 
 // ID implements Fetcher.

@@ -38,6 +38,21 @@ type Reader struct{ providers []Fetcher }
 // NewReader returns a reader that tries providers in the given order.
 func NewReader(providers ...Fetcher) *Reader { return &Reader{providers: providers} }
 
+// On returns a reader of the same providers that finds commit transactions on another chain. It is for a caller that
+// knows the commit already.
+func (r *Reader) On(chain Chain) *Reader {
+	providers := slices.Clone(r.providers)
+	for i, p := range providers {
+		switch p := p.(type) {
+		case *Blobs:
+			providers[i] = &Blobs{chain: chain, source: p.source, limit: p.limit, blobCache: p.blobCache}
+		case *Calldata:
+			providers[i] = NewCalldata(chain, p.limit)
+		}
+	}
+	return NewReader(providers...)
+}
+
 // Fetched is a payload and the name of the provider that served it.
 type Fetched struct {
 	Payload  []byte

@@ -40,48 +40,41 @@ func (c *Census) censusStep(ctx context.Context) (bool, error) {
 	}
 	c.sampled = n
 	c.tally.Keep(lowest, committed)
-	sealed, err := c.committedHeader(ctx, n)
-	if errors.Is(err, fsm.ErrVersionReleased) || errors.Is(err, fsm.ErrUnknownBatch) || errors.Is(err, da.ErrAbsent) {
-		return false, nil // there is no header to ask by; the checker reports an old batch that the archive lacks
+	return false, c.count(ctx, n)
+}
+
+// count takes the census of one batch.
+func (c *Census) count(ctx context.Context, n uint64) error {
+	kept, released := c.parts.Machine.SealedHeader(n)
+	onlyArchive := c.parts.DA.PrimaryID() == da.ProviderArchive
+	if errors.Is(released, fsm.ErrUnknownBatch) || released != nil && onlyArchive {
+		return nil // nothing could mend it; the checker reports an old batch that the archive lacks
 	}
+	commit, err := c.l1.contract.CommitOfBatch(ctx, n)
 	if err != nil {
-		return false, fmt.Errorf("census of batch %d: %w", n, err)
+		return fmt.Errorf("census of batch %d: %w", n, err)
 	}
-	refs, err := c.l1.places(ctx, sealed.Header)
+	if released == nil {
+		commit.HeaderHash = kept.Hash // L1 may hold a foreign batch, which must not get into the archive
+	}
+	header, _, err := c.ensureArchived(ctx, commit)
 	if err != nil {
-		return false, fmt.Errorf("census of batch %d: %w", n, err)
-	}
-	if err = c.ensureArchived(ctx, sealed, refs); err != nil {
 		c.log.ErrorContext(ctx, "cannot confirm that the archive has a committed batch", slog.Uint64("batch", n), slog.Any("error", err))
 	}
-	if c.parts.DA.PrimaryID() == da.ProviderArchive {
-		return false, nil // there is no other provider to ask
+	if released == nil {
+		header = kept.Header
 	}
-	census := c.parts.DA.Reader.Census(ctx, sealed.Header, refs)
+	if onlyArchive || header.Hash() != commit.HeaderHash {
+		return nil // there is no other provider to ask, or no header to ask by
+	}
+	census := c.parts.DA.Reader.Census(ctx, header, c.reader().Places(header, commit))
 	if ctx.Err() == nil {
 		c.tally.Note(n, census)
 	}
 	if census.Alone() {
 		c.log.WarnContext(ctx, "only one DA provider has a batch", slog.Uint64("batch", n), slog.String("provider", census.Holders[0]))
 	}
-	return false, nil
-}
-
-// committedHeader returns a committed batch, perhaps without its payload. A replica keeps only the newest finalized
-// batches. If there is another provider to ask, the header of an older one comes from the archive, by the hash that L1 holds.
-func (c *Census) committedHeader(ctx context.Context, n uint64) (*fsm.SealedBatch, error) {
-	sealed, err := c.parts.Machine.SealedHeader(n)
-	if !errors.Is(err, fsm.ErrVersionReleased) || c.parts.DA.PrimaryID() == da.ProviderArchive {
-		return sealed, err
-	}
-	commit, err := c.l1.Commit(ctx, n)
-	if err != nil {
-		return nil, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, archiveTimeout)
-	defer cancel()
-	object, err := c.parts.DA.Archive().Load(ctx, commit.HeaderHash)
-	return &fsm.SealedBatch{Header: object.Header, Hash: commit.HeaderHash}, err
+	return nil
 }
 
 // Alone returns how many of the newest committed batches are with only one DA provider. Only the leader takes the census;

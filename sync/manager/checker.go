@@ -13,10 +13,8 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
-	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
 )
 
@@ -69,7 +67,7 @@ func (c *Checker) comparisons() consistency.Config {
 	seed := fnv.New64a()
 	_, _ = seed.Write([]byte(c.config.NodeID)) // never fails
 	config := consistency.Config{
-		Local: c.parts.Machine, DA: c.parts.DA.Reader, Headers: c.archivedHeader, Replicas: c.roots,
+		Local: c.parts.Machine, DA: c.parts.DA.Reader, Replicas: c.roots,
 		Tolerance: c.config.Tolerance, Seed: seed.Sum64(),
 		Barrier: func(ctx context.Context) error {
 			_, err := c.parts.Cluster.ReadBarrier(ctx)
@@ -78,15 +76,18 @@ func (c *Checker) comparisons() consistency.Config {
 	}
 	if c.l1 != nil {
 		config.L1, config.View, config.Pruned = c.l1, c.l1.view, c.pruned
-		config.Forget = c.l1.config.Client.Forget
+		config.Forget, config.ReadBatch = c.l1.config.Client.Forget, c.readBatch
 	}
 	return config
 }
 
-// archivedHeader finds a header by its hash (consistency.Headers).
-func (c *Checker) archivedHeader(ctx context.Context, hash cursor.Hash) (batch.Header, cursor.Ref, error) {
-	object, err := c.parts.DA.Archive().Load(ctx, hash)
-	return object.Header, da.ArchiveRef(object.Header), err
+// readBatch is consistency.Config.ReadBatch.
+func (c *Checker) readBatch(ctx context.Context, n uint64) error {
+	commit, err := c.l1.contract.CommitOfBatch(ctx, n)
+	if err != nil {
+		return err
+	}
+	return withArchiveError(c.reader().Payload(ctx, commit))
 }
 
 // eventBuffer lets a burst of entries pass.

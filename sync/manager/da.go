@@ -118,7 +118,7 @@ func (p *publisher) confirmReadable(ctx context.Context, a cursor.Anchor) error 
 
 // confirmBatch is confirmReadable for one batch.
 func (p *publisher) confirmBatch(ctx context.Context, events []layer1.CommitEvent, n uint64) error {
-	ref, err := p.l1.committedAs(ctx, events, n)
+	commit, err := p.l1.commitAmong(ctx, events, n)
 	if err != nil {
 		return fmt.Errorf("batch %d: %w", n, err)
 	}
@@ -126,6 +126,7 @@ func (p *publisher) confirmBatch(ctx context.Context, events []layer1.CommitEven
 	if err != nil {
 		return fmt.Errorf("batch %d: %w", n, err)
 	}
+	ref := commit.Ref
 	if provider := da.ProviderID(ref.Provider); provider != da.ProviderArchive {
 		reader := p.parts.DA.Primary
 		if provider != p.parts.DA.PrimaryID() {
@@ -142,7 +143,8 @@ func (p *publisher) confirmBatch(ctx context.Context, events []layer1.CommitEven
 			return fmt.Errorf("batch %d: %w", n, err)
 		}
 	}
-	if err = p.ensureArchived(ctx, sealed, []cursor.Ref{ref}); err != nil {
+	commit.HeaderHash = sealed.Hash // the block may also have a later commit of this number
+	if _, _, err = p.ensureArchived(ctx, commit); err != nil {
 		return fmt.Errorf("batch %d in the archive: %w", n, err)
 	}
 	return nil
@@ -161,29 +163,29 @@ func (p *publisher) restore(ctx context.Context, n uint64, ref cursor.Ref) error
 	return nil
 }
 
-// ensureArchived puts a committed batch into the archive if it is absent. The archive may have lost it, or never had it because
-// the leader that published it had another archive. The payload then comes from this replica, or else from the places that refs
-// name.
-func (p *publisher) ensureArchived(ctx context.Context, sealed *fsm.SealedBatch, refs []cursor.Ref) error {
+// ensureArchived puts a committed batch into the archive if it is absent. The archive may have lost it, or never had it
+// because the leader that published it had another archive. The payload then comes from this replica if it can.
+func (r *replica) ensureArchived(
+	ctx context.Context, commit layer1.CommitEvent,
+) (header batch.Header, filled bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, archiveTimeout)
 	defer cancel()
-	archive := p.archive()
-	if _, err := archive.Load(ctx, sealed.Hash); !errors.Is(err, da.ErrAbsent) {
-		return err
+	if object, err := r.archive().Load(ctx, commit.HeaderHash); !errors.Is(err, da.ErrAbsent) {
+		return object.Header, false, err
 	}
-	from := da.Fetched{Payload: sealed.Content(), Provider: "this replica"}
-	if sealed.Payload == nil { // released
-		var err error
-		if from, err = p.parts.DA.Reader.Fetch(ctx, sealed.Header, refs); err != nil {
-			return err
-		}
+	from := "this replica"
+	kept, err := r.parts.Machine.SealedHeader(commit.Number)
+	if err == nil && kept.Hash == commit.HeaderHash && kept.Payload != nil {
+		header = kept.Header
+		_, err = r.archive().Publish(ctx, header, kept.Content())
+	} else {
+		header, from, err = r.reader().Refill(ctx, commit)
 	}
-	if _, err := archive.Publish(ctx, sealed.Header, from.Payload); err != nil {
-		return err
+	if filled = err == nil && from != ""; filled {
+		r.log.WarnContext(ctx, "a batch that the archive lost is archived again", slog.Uint64("batch", commit.Number),
+			slog.String("from", from))
 	}
-	p.log.WarnContext(ctx, "a batch that the archive lost is archived again", slog.Uint64("batch", sealed.Header.Number),
-		slog.String("from", from.Provider))
-	return nil
+	return header, filled, err
 }
 
 // pruned returns the batch up to which `holdfast batch da prune` may have removed payloads of the history that L1

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/internal/batches"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -103,28 +103,32 @@ func (x *l1Reader) deep(cur *cursor.Cursor) layer1.Tag {
 	return layer1.AtNumber(number)
 }
 
-// committedAs returns the reference that L1 holds for a batch. Usually it is in one of these events. If no endpoint had the
-// anchor's receipt, the commit may be in an older block than the recorded one.
-func (x *l1Reader) committedAs(ctx context.Context, events []layer1.CommitEvent, n uint64) (cursor.Ref, error) {
+// commitAmong returns the commit of a batch. Usually it is one of these events. If no endpoint had the anchor's
+// receipt, the commit may be in an older block than the recorded one.
+func (x *l1Reader) commitAmong(ctx context.Context, events []layer1.CommitEvent, n uint64) (layer1.CommitEvent, error) {
 	for _, e := range slices.Backward(events) {
 		if e.Number == n {
-			return e.Ref, nil
+			return e, nil
 		}
 	}
-	commit, err := x.Commit(ctx, n)
-	return commit.Ref, err
+	return x.contract.CommitOfBatch(ctx, n)
 }
 
-// places returns the DA references of a committed batch.
-func (x *l1Reader) places(ctx context.Context, header batch.Header) ([]cursor.Ref, error) {
-	commit, err := x.Commit(ctx, header.Number)
-	return withArchive(header, commit.Ref), err
+// reader returns the reader of committed batches. It needs an L1.
+func (r *replica) reader() batches.Reader {
+	return batches.Reader{Set: r.parts.DA, Contract: r.l1.contract}
 }
 
-// withArchive returns the archive's reference of a batch, which follows from the header, and L1's if that names another provider.
-func withArchive(header batch.Header, named cursor.Ref) []cursor.Ref {
-	if da.ProviderID(named.Provider) == da.ProviderArchive {
-		return []cursor.Ref{da.ArchiveRef(header)}
+// withArchiveError returns the error of a read so that it matches da.ErrAbsent only if the archive has answered too.
+func withArchiveError(b batches.Batch, err error) error {
+	switch {
+	case err == nil || errors.Is(err, b.Unarchived):
+		return err
+	case errors.Is(err, da.ErrNoProvider):
+		return b.Unarchived
+	default:
+		return &da.FetchError{Attempts: []da.Attempt{
+			{Provider: batches.OwnArchive, Err: b.Unarchived}, {Provider: "the one that L1 names", Err: err},
+		}}
 	}
-	return []cursor.Ref{da.ArchiveRef(header), named}
 }

@@ -87,9 +87,11 @@ func (m *Manager) alone(ctx context.Context, committed uint64) (numbers []uint64
 		}
 		refs := []cursor.Ref{da.ArchiveRef(sealed.Header)}
 		if m.l1 != nil {
-			if refs, err = m.l1.places(ctx, sealed.Header); err != nil {
-				return nil, fmt.Errorf("batch %d: %w", n, err)
+			commit, unread := m.l1.contract.CommitOfBatch(ctx, n)
+			if unread != nil {
+				return nil, fmt.Errorf("batch %d: %w", n, unread)
 			}
+			refs = m.reader().Places(sealed.Header, commit)
 		}
 		if m.parts.DA.Reader.Census(ctx, sealed.Header, refs).Alone() {
 			numbers = append(numbers, n)
@@ -113,7 +115,9 @@ func (r *replica) newProbe(ctx context.Context, cur *cursor.Cursor) (recovery.Pr
 		commits, failed := contract.CommitsAfter(ctx, seen, n, cur.Follow().Finalized.Number)
 		wanted := make([]recovery.Wanted, len(commits))
 		for i, e := range commits {
-			wanted[i] = recovery.Wanted{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref, TxHash: e.TxHash}
+			wanted[i] = recovery.Wanted{
+				Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref, TxHash: e.TxHash, Block: e.Block,
+			}
 		}
 		return wanted, failed
 	}

@@ -9,8 +9,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // refillHeaders is how many headers one step reads. At the default interval, that is 270,000 batches a day.
@@ -53,18 +51,9 @@ func (r *refiller) step(ctx context.Context) (filled bool, _ error) {
 func (r *refiller) fill(ctx context.Context, n uint64) (header batch.Header, filled bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, archiveTimeout)
 	defer cancel()
-	seen, err := r.l1.contract.Inspect(ctx, n, layer1.Latest)
-	if err != nil {
-		return header, false, err
-	}
-	commit, err := r.l1.contract.CommitOf(ctx, seen)
+	commit, err := r.l1.contract.CommitOfBatch(ctx, n)
 	if err != nil {
 		return header, false, fmt.Errorf("read its commit: %w", err)
 	}
-	header, from, err := recovery.Refill(ctx, r.parts.DA, r.l1.contract, commit)
-	if from != "" {
-		r.log.WarnContext(ctx, "a batch that the archive lost is archived again", slog.Uint64("batch", n),
-			slog.String("from", from))
-	}
-	return header, from != "", err
+	return r.ensureArchived(ctx, commit)
 }

@@ -220,7 +220,7 @@ func (s *survey) readBatch(ctx context.Context, n uint64, at layer1.Tag) (reconc
 		if c.committal, err = s.l1.contract.Committal(ctx, seen); err != nil {
 			return reconcile.Held{}, err
 		}
-		c.missing = s.fetch(ctx, c)
+		c.missing = s.fetch(ctx, n, c)
 		s.known[seen.HeaderHash] = c
 	}
 	refused := c.refused
@@ -234,25 +234,17 @@ func (s *survey) readBatch(ctx context.Context, n uint64, at layer1.Tag) (reconc
 }
 
 // fetch reads a batch's header and payload. Wrong bytes count as absent.
-func (s *survey) fetch(ctx context.Context, c *fetchedBatch) error {
-	if c.committal.Header == nil {
-		object, err := s.parts.DA.Archive().Load(ctx, c.committal.HeaderHash)
-		if err != nil {
-			return fmt.Errorf("its header: %w", err)
-		}
-		c.committal.Header = &object.Header
-	}
-	c.header = *c.committal.Header
+func (s *survey) fetch(ctx context.Context, n uint64, c *fetchedBatch) error {
+	on := c.committal
+	got, err := s.reader().Payload(ctx, layer1.CommitEvent{
+		Number: n, HeaderHash: on.HeaderHash, Ref: on.Ref, TxHash: on.TxHash, Block: on.Block.Number,
+	})
+	c.header, c.payload = *cmp.Or(on.Header, &got.Header), got.Content
 	if fsm.AwaitsSealTime(&c.header, s.parts.Cluster.TimeMs(), s.parts.Machine.Status().MinVersion) {
 		at := time.UnixMilli(c.header.SealTimeMs)
 		return fmt.Errorf("it says that it was sealed at %s: %w", at.UTC().Format(time.RFC3339Nano), fsm.ErrSealedLater)
 	}
-	fetched, err := s.parts.DA.Reader.Fetch(ctx, c.header, withArchive(c.header, c.committal.Ref))
-	if err != nil {
-		return err
-	}
-	c.payload = fetched.Payload
-	return nil
+	return withArchiveError(got, err)
 }
 
 // trialRun executes the batches that a plan adopts, on a scratch state above the last batch that stays. If a batch does not give

@@ -64,11 +64,10 @@ func unanswered(err error) bool {
 // gaps fetches the payloads after a batch, and returns those that no source gives. It ends at a source that does not answer,
 // because each further request may take a whole timeout.
 func (p *Plan) gaps(ctx context.Context, after uint64) (gaps []Gap, err error) {
-	f := p.fetcher()
 	n := after
-	err = f.each(ctx, p.chain.after(after), func(got Fetched) error {
+	err = fetchEach(ctx, p.reader(), p.chain.after(after), func(got Fetched) error {
 		n++
-		p.config.Progress(Progress{Stage: StagePayloads, Done: n - after, Total: p.chain.last() - after, Bytes: f.reads.Load()})
+		p.config.Progress(Progress{Stage: StagePayloads, Done: n - after, Total: p.chain.last() - after, Bytes: got.bytes})
 		switch k := len(gaps) - 1; {
 		case got.err == nil:
 		case unanswered(got.err):

@@ -25,6 +25,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/sync/aside"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/internal/batches"
 )
 
 const (
@@ -44,7 +45,7 @@ var (
 	// ErrNoCheckpoint: the archive has no such checkpoint.
 	ErrNoCheckpoint = errors.New("recovery: no such checkpoint")
 	// ErrDamaged is wrapped by every error about stored bytes that differ from the written ones.
-	ErrDamaged = errors.New("recovery: damaged")
+	ErrDamaged = batches.ErrDamaged
 )
 
 // ChunkError names a chunk that is missing or damaged. It wraps ErrDamaged.

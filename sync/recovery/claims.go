@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/internal/batches"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/published"
 )
@@ -88,7 +89,7 @@ func (c *Claims) Archived(ctx context.Context, headerHash [32]byte) (_ batch.Hea
 		if failed == nil {
 			return o.Header, o.Payload, nil
 		}
-		err = leastFinal(err, failed)
+		err = batches.LeastFinal(err, failed)
 	}
 	return batch.Header{}, nil, err
 }

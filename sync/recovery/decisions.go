@@ -42,7 +42,7 @@ func (p *Plan) lastHeader(ctx context.Context, state *fsm.Replayer) (batch.Heade
 	if b, err := state.Sealed(n); err == nil {
 		return b.Header, nil
 	}
-	return p.fetcher().anyHeader(ctx, p.chain.after(n - 1)[0])
+	return p.reader().Header(ctx, p.chain.after(n - 1)[0].commit())
 }
 
 // inheritWhole is inherit for a state that continues whole.
@@ -163,7 +163,7 @@ func (p *Plan) shared(ctx context.Context, batches []batch.Header) (uint64, erro
 			return h.LastSequence, nil
 		}
 		// Without the header this batch's keys are lost, so its last source must have answered.
-		recovered, err := p.fetcher().anyHeader(ctx, w)
+		recovered, err := p.reader().Header(ctx, w.commit())
 		_, silent := errors.AsType[*layer1.TransportError](err)
 		if _, few := errors.AsType[*layer1.QuorumError](err); silent || few || !w.onL1() && mayPass(err) {
 			return 0, fmt.Errorf("recovery: read the header of batch %d: %w", h.Number, err)

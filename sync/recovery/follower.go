@@ -44,7 +44,6 @@ type Follower struct {
 	log       *slog.Logger
 	set       *da.Set
 	mirror    *fsm.Mirror
-	carrier   knownCommits
 	published *Published
 	current   atomic.Bool
 	readMs    atomic.Int64
@@ -64,12 +63,12 @@ type Follower struct {
 // OpenFollower opens the follower's archive. It sends no request. The caller closes the follower.
 func OpenFollower(ctx context.Context, c FollowerConfig) (*Follower, error) {
 	f := &Follower{
-		config: c, log: cmp.Or(c.Logger, slog.New(slog.DiscardHandler)), carrier: knownCommits{contract: c.Contract},
+		config: c, log: cmp.Or(c.Logger, slog.New(slog.DiscardHandler)),
 		mirror:   fsm.NewMirror(c.Machine, func() int64 { return time.Now().UnixMilli() }),
 		unusable: map[string]bool{}, nextSave: time.Now().Add(saveEvery),
 	}
 	var err error
-	if f.set, err = da.Open(ctx, c.DA, &f.carrier, c.Hash); err != nil {
+	if f.set, err = da.Open(ctx, c.DA, c.Contract, c.Hash); err != nil {
 		return nil, err
 	}
 	f.published = NewPublished(c.Contract, f.set.Beacon())

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/internal/batches"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 )
@@ -34,29 +34,17 @@ type pendingBatch struct {
 	refusal  *cursor.Verdict // why it cannot be executed; nil if it was not refused
 }
 
-// knownCommits is a da.Chain for the batches that are being fetched. It needs no search for their commits.
-type knownCommits struct {
-	contract *layer1.Contract
-	byHash   map[[32]byte]layer1.CommitEvent
-}
-
-// Carrier implements da.Chain.
-func (k *knownCommits) Carrier(ctx context.Context, header batch.Header) (da.Carrier, error) {
-	return k.contract.CarrierOf(ctx, k.byHash[header.Hash()])
-}
-
 // fetch gets the payloads of some batches, archives them, and calls fn for each in order, until fn fails.
-func (f *Follower) fetch(ctx context.Context, batches []*pendingBatch, fn func(*pendingBatch, Fetched) error) error {
-	wanted := make([]Wanted, len(batches))
-	f.carrier.byHash = map[[32]byte]layer1.CommitEvent{}
-	for i, b := range batches {
-		wanted[i], f.carrier.byHash[b.HeaderHash] = wantedOf(b.CommitEvent), b.CommitEvent
+func (f *Follower) fetch(ctx context.Context, due []*pendingBatch, fn func(*pendingBatch, Fetched) error) error {
+	wanted := make([]Wanted, len(due))
+	for i, b := range due {
+		wanted[i] = wantedOf(b.CommitEvent)
 	}
-	from := &fetcher{set: f.set, other: f.config.Source, contract: f.config.Contract, refused: func(string, error) {}}
-	return from.each(ctx, wanted, func(got Fetched) error {
-		b := batches[0]
-		batches = batches[1:]
-		if got.err == nil && got.Source != ownArchive {
+	from := BatchReader{Set: f.set, Other: f.config.Source, Contract: f.config.Contract}
+	return fetchEach(ctx, from, wanted, func(got Fetched) error {
+		b := due[0]
+		due = due[1:]
+		if got.err == nil && got.Source != batches.OwnArchive {
 			if _, err := f.Archive().Publish(ctx, got.Header, got.Content); err != nil {
 				return err
 			}

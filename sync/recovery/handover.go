@@ -56,7 +56,7 @@ func (p *Plan) handover(ctx context.Context, newest *fsm.SealedBatch) (fsm.Hando
 // can roll its batch back.
 func (p *Plan) releasedPayload(ctx context.Context) func(batch.Header) ([]byte, error) {
 	return func(h batch.Header) ([]byte, error) {
-		got, err := p.fetcher().get(ctx, archived(h))
+		got, err := p.reader().Payload(ctx, archived(h).commit())
 		if errors.Is(err, da.ErrAbsent) {
 			p.refusedPayload(fmt.Sprintf("batch %d in the archive", h.Number), err)
 			return nil, nil

@@ -20,7 +20,7 @@ func (p *Plan) readHolders(ctx context.Context) error {
 	}
 	now, committer := p.history.State, [16]byte{}
 	if n := len(p.history.Commits); n > 0 {
-		if last, unread := p.fetcher().anyHeader(ctx, wantedOf(p.history.Commits[n-1])); unread == nil {
+		if last, unread := p.reader().Header(ctx, p.history.Commits[n-1]); unread == nil {
 			committer = last.Lineage
 		}
 	} else if now.Epoch > 0 { // the guardian has reverted all its commits

@@ -91,9 +91,8 @@ func (c *Checkpoints) readThrough(ctx context.Context, m *Manifest) error {
 // Fetch fetches batches as a recovery does, and calls fn for each in turn. The header is nil if every source answered
 // that it lacks the batch. A source that does not answer is an error.
 func (p Probe) Fetch(ctx context.Context, needed []Wanted, fn func(Wanted, *batch.Header)) error {
-	f := &fetcher{set: p.Set, contract: p.Contract, refused: func(string, error) {}}
 	next := 0
-	return f.each(ctx, needed, func(got Fetched) error {
+	return fetchEach(ctx, BatchReader{Set: p.Set, Contract: p.Contract}, needed, func(got Fetched) error {
 		w := needed[next]
 		next++
 		switch {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/internal/batches"
 )
 
 // rebuild replays from the first start that is intact.
@@ -35,7 +36,7 @@ func (p *Plan) replay(ctx context.Context, state *fsm.Replayer, after uint64) er
 		if source := "payloads came from " + got.Source; !slices.Contains(p.Report.Sources, source) {
 			p.Report.Sources = append(p.Report.Sources, source)
 		}
-		if archiving && got.Source != ownArchive {
+		if archiving && got.Source != batches.OwnArchive {
 			if _, err := p.config.Set.Archive().Publish(ctx, got.Header, got.Content); err != nil {
 				archiving = false // the cluster can do without, and refills the archive once that answers
 				p.Report.refuse(fmt.Sprintf("the archive, for the payloads from batch %d on", got.Header.Number), err)
@@ -59,9 +60,12 @@ func (p *Plan) replay(ctx context.Context, state *fsm.Replayer, after uint64) er
 // execute fetches and executes every batch after the given one, and calls done after each. If a payload is missing, the error
 // names the ways back.
 func (p *Plan) execute(ctx context.Context, state *fsm.Replayer, after uint64, done func(Fetched) error) error {
-	f := p.fetcher()
-	f.refused = p.refusedPayload
-	err := f.each(ctx, p.chain.after(after), func(got Fetched) error {
+	next := after + 1
+	return fetchEach(ctx, p.reader(), p.chain.after(after), func(got Fetched) error {
+		if p.Report.Bytes = got.bytes; got.unarchived != nil {
+			p.refusedPayload(fmt.Sprintf("batch %d in the archive", next), got.unarchived)
+		}
+		next++
 		if got.err != nil {
 			return p.withWaysBack(ctx, got.err, state)
 		}
@@ -71,17 +75,14 @@ func (p *Plan) execute(ctx context.Context, state *fsm.Replayer, after uint64, d
 		p.Report.Transitions += uint64(got.Header.Transitions)
 		p.config.Progress(Progress{
 			Stage: StageReplay, Done: got.Header.Number - after, Total: p.chain.last() - after,
-			Bytes: f.reads.Load(), Transitions: p.Report.Transitions,
+			Bytes: got.bytes, Transitions: p.Report.Transitions,
 		})
 		return done(got)
 	})
-	p.Report.Bytes = f.reads.Load()
-	return err
 }
 
-// fetcher returns a fetcher of the plan's sources that reports nothing.
-func (p *Plan) fetcher() *fetcher {
-	return &fetcher{set: p.config.Set, other: p.backup, contract: p.config.Contract, refused: func(string, error) {}}
+func (p *Plan) reader() BatchReader {
+	return BatchReader{Set: p.config.Set, Other: p.backup, Contract: p.config.Contract}
 }
 
 // refusedPayload warns of the first payload that the archive does not give. A lost archive lacks all of them.

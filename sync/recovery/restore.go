@@ -165,7 +165,7 @@ func (r *RestorePlan) laterBatches(ctx context.Context) (map[[32]byte]batch.Head
 			if h.Number <= p.chain.last() || h.PayloadKind != batch.PayloadTransitions {
 				continue
 			}
-			if _, err = p.fetcher().get(ctx, archived(h)); err == nil {
+			if _, err = p.reader().Payload(ctx, archived(h).commit()); err == nil {
 				later[hash] = h
 			} else if errors.Is(err, da.ErrAbsent) {
 				p.Report.refuse(fmt.Sprintf("batch %d", h.Number), err)
@@ -233,7 +233,7 @@ func (r *RestorePlan) planReplay(ctx context.Context) error {
 		}
 	}
 	if n := p.chain.last(); r.sequence == 0 && n > 0 {
-		if got, err := p.fetcher().get(ctx, p.chain.after(n - 1)[0]); err == nil { // Check reports an error
+		if got, err := p.reader().Payload(ctx, p.chain.after(n - 1)[0].commit()); err == nil { // Check reports an error
 			r.sequence = got.Header.LastSequence
 		}
 	}

@@ -65,10 +65,10 @@ func PlanSpan(ctx context.Context, c Config, fromMs, toMs int64, out string) (*S
 		return nil, err
 	}
 	last := len(p.history.Commits)
-	f := &fetcher{set: c.Set, contract: c.Contract, refused: p.refusedPayload}
 	var failed error
 	header := func(i int) batch.Header { // of batch i+1
-		h, err := s.header(ctx, f, p.history.Commits[i])
+		h, err := p.reader().Header(ctx, p.history.Commits[i])
+		s.Report.HeaderRead += batch.HeaderSize
 		failed = errors.Join(failed, err)
 		return h
 	}
@@ -85,16 +85,6 @@ func PlanSpan(ctx context.Context, c Config, fromMs, toMs int64, out string) (*S
 	p.Report.Lost = Loss{Basis: "evidence", Text: "nothing: L1 anchors the whole span"}
 	s.Report = SpanReport{FromMs: fromMs, ToMs: toMs, First: uint64(first) + 1, Last: uint64(end), HeaderRead: s.Report.HeaderRead}
 	return s, s.start(ctx)
-}
-
-// header reads a header to learn its times.
-func (s *SpanPlan) header(ctx context.Context, f *fetcher, e layer1.CommitEvent) (batch.Header, error) {
-	h, err := s.plan.config.Set.Archive().Header(ctx, e.HeaderHash)
-	s.Report.HeaderRead += batch.HeaderSize
-	if err == nil {
-		return h, nil
-	}
-	return f.header(ctx, Wanted{Number: e.Number, HeaderHash: e.HeaderHash, TxHash: e.TxHash})
 }
 
 // start finds the nearest checkpoint at or below the batch before the span.

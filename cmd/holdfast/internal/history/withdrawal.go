@@ -95,12 +95,12 @@ func proveFromPayload(ctx context.Context, reader *offline.DAReader, index, numb
 	if err != nil {
 		return claim, err
 	}
-	got, err := reader.Set.Reader.Fetch(ctx, header, offline.RefsOf(header, commit))
+	got, err := reader.Payload(ctx, commit)
 	if err != nil {
 		return claim, exitcode.NotFoundf("the payload of batch %d cannot be read: %s, or leave out --batch "+
 			"to use a published checkpoint: %w", number, recovery.SourceHint(commit.Ref), err)
 	}
-	all, err := fsm.WithdrawalsWith(&header, got.Payload, index,
+	all, err := fsm.WithdrawalsWith(&header, got.Content, index,
 		func(batch.Withdrawal) (bool, error) { return true, ctx.Err() })
 	if errors.Is(err, fsm.ErrWithdrawalsRoot) {
 		return claim,

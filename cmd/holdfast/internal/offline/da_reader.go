@@ -19,19 +19,18 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // DAReader reads batches from the L1 and the DA providers of a configuration.
 type DAReader struct {
-	Client   *layer1.Client
-	Contract *layer1.Contract
-	Set      *da.Set
-	Final    uint64 // L1's finalized block
+	recovery.BatchReader
+	Client *layer1.Client
+	Final  uint64 // L1's finalized block
 }
 
 // OpenDAReader opens L1 and the DA providers. It creates nothing.
@@ -108,13 +107,12 @@ func (h *DAReader) Committed(ctx context.Context, n uint64) (batch.Header, layer
 	if err != nil {
 		return batch.Header{}, event, err
 	}
-	object, err := h.Set.Archive().Load(ctx, seen.HeaderHash)
-	if err == nil {
-		return object.Header, event, nil
+	header, err := h.Header(ctx, event)
+	if err != nil { // only this call tells a commit without a header by layer1.ErrNoHeader, for the exit status
+		header, err = h.Contract.HeaderOf(ctx, n)
 	}
-	header, l1Err := h.Contract.HeaderOf(ctx, n)
-	if l1Err != nil {
-		return header, event, fmt.Errorf("the header of batch %d is neither in the archive (%w) nor on L1: %w", n, err, l1Err)
+	if err != nil {
+		return header, event, fmt.Errorf("the header of batch %d is neither in the archive nor on L1: %w", n, err)
 	}
 	return header, event, nil
 }
@@ -133,15 +131,6 @@ func (h *DAReader) HeadOnL1(ctx context.Context, n uint64, verified bool) (pb.He
 	default:
 		return 0, err
 	}
-}
-
-// RefsOf returns the archive's reference to a payload, and the one on L1 if it names another provider.
-func RefsOf(header batch.Header, event layer1.CommitEvent) []cursor.Ref {
-	refs := []cursor.Ref{da.ArchiveRef(header)}
-	if da.ProviderID(event.Ref.Provider) != da.ProviderArchive {
-		refs = append(refs, event.Ref)
-	}
-	return refs
 }
 
 // OpenArchive opens the archive alone, without an L1.

@@ -75,7 +75,7 @@ func (e *batchEvidence) askProviders(
 ) {
 	e.HeaderHash, e.CommitTx = hex.EncodeToString(event.HeaderHash[:]), hex.EncodeToString(event.TxHash[:])
 	e.Block, e.NamedBy, e.Finalized = event.Block, da.ProviderID(event.Ref.Provider).String(), event.Block <= h.Final
-	refs := offline.RefsOf(header, event)
+	refs := h.Places(header, event)
 	census := h.Set.Reader.Census(ctx, header, refs)
 	e.Holders, e.err = append([]string{}, census.Holders...), census.Err()
 	e.Failed = map[string]string{}
@@ -262,7 +262,7 @@ func runDAFetch(ctx context.Context, a *app.App, file string, n uint64, provider
 	if err != nil {
 		return err
 	}
-	refs := slices.DeleteFunc(offline.RefsOf(header, event), func(r cursor.Ref) bool {
+	refs := slices.DeleteFunc(h.Places(header, event), func(r cursor.Ref) bool {
 		return provider != "" && da.ProviderID(r.Provider).String() != provider
 	})
 	if len(refs) == 0 {
