@@ -341,9 +341,7 @@ func (s *Server) inOneHistory(read grpc.UnaryHandler) grpc.UnaryHandler {
 		for {
 			before := s.cfg.Machine.Cursor()
 			resp, err := read(ctx, req)
-			after := s.cfg.Machine.Cursor()
-			// Each rollback is audited, and that count needs no copy.
-			if after.AuditCount() == before.AuditCount() || len(after.Rollbacks()) == len(before.Rollbacks()) {
+			if !wentBack(before, s.cfg.Machine.Cursor()) {
 				return resp, err
 			}
 			if ctx.Err() != nil {
@@ -351,4 +349,11 @@ func (s *Server) inOneHistory(read grpc.UnaryHandler) grpc.UnaryHandler {
 			}
 		}
 	}
+}
+
+// wentBack reports whether there was a rollback, or a watcher has loaded an older state. It compares the audit trails
+// first, because that needs no copy.
+func wentBack(before, after *cursor.Cursor) bool {
+	return after.Heads().Sealed < before.Heads().Sealed ||
+		after.AuditCount() != before.AuditCount() && len(after.Rollbacks()) != len(before.Rollbacks())
 }

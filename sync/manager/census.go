@@ -7,6 +7,7 @@ import (
 	"log/slog"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
@@ -54,18 +55,20 @@ func (c *Census) count(ctx context.Context, n uint64) error {
 	if err != nil {
 		return fmt.Errorf("census of batch %d: %w", n, err)
 	}
+	var header batch.Header
 	if released == nil {
-		commit.HeaderHash = kept.Hash // L1 may hold a foreign batch, which must not get into the archive
+		header, commit.HeaderHash = kept.Header, kept.Hash // a foreign batch on L1 must not get into the archive
+		if _, _, err = c.ensureArchived(ctx, commit); err != nil {
+			c.log.ErrorContext(ctx, "cannot confirm that the archive has a committed batch", slog.Uint64("batch", n),
+				slog.Any("error", err))
+		}
+	} else if header, err = c.archive().Header(ctx, commit.HeaderHash); errors.Is(err, da.ErrAbsent) {
+		return nil // the refill looks after finalized batches
+	} else if err != nil {
+		return fmt.Errorf("census of batch %d: %w", n, err)
 	}
-	header, _, err := c.ensureArchived(ctx, commit)
-	if err != nil {
-		c.log.ErrorContext(ctx, "cannot confirm that the archive has a committed batch", slog.Uint64("batch", n), slog.Any("error", err))
-	}
-	if released == nil {
-		header = kept.Header
-	}
-	if onlyArchive || header.Hash() != commit.HeaderHash {
-		return nil // there is no other provider to ask, or no header to ask by
+	if onlyArchive {
+		return nil // there is no other provider to ask
 	}
 	census := c.parts.DA.Reader.Census(ctx, header, c.reader().Places(header, commit))
 	if ctx.Err() == nil {

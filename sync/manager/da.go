@@ -175,11 +175,14 @@ func (r *replica) ensureArchived(
 	}
 	from := "this replica"
 	kept, err := r.parts.Machine.SealedHeader(commit.Number)
-	if err == nil && kept.Hash == commit.HeaderHash && kept.Payload != nil {
+	own := err == nil && kept.Hash == commit.HeaderHash
+	if own {
 		header = kept.Header
+	}
+	if own && kept.Payload != nil {
 		_, err = r.archive().Publish(ctx, header, kept.Content())
 	} else {
-		header, from, err = r.reader().Refill(ctx, commit)
+		header, from, err = r.reader().Knowing(&header).Refill(ctx, commit)
 	}
 	if filled = err == nil && from != ""; filled {
 		r.log.WarnContext(ctx, "a batch that the archive lost is archived again", slog.Uint64("batch", commit.Number),

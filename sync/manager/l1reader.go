@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -124,7 +125,7 @@ func withArchiveError(b batches.Batch, err error) error {
 	switch {
 	case err == nil || errors.Is(err, b.Unarchived):
 		return err
-	case errors.Is(err, da.ErrNoProvider):
+	case errors.Is(err, da.ErrNoProvider), b.Header == (batch.Header{}): // no provider could be asked
 		return b.Unarchived
 	default:
 		return &da.FetchError{Attempts: []da.Attempt{

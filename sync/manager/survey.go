@@ -236,7 +236,7 @@ func (s *survey) readBatch(ctx context.Context, n uint64, at layer1.Tag) (reconc
 // fetch reads a batch's header and payload. Wrong bytes count as absent.
 func (s *survey) fetch(ctx context.Context, n uint64, c *fetchedBatch) error {
 	on := c.committal
-	got, err := s.reader().Payload(ctx, layer1.CommitEvent{
+	got, err := s.reader().Knowing(on.Header).Payload(ctx, layer1.CommitEvent{
 		Number: n, HeaderHash: on.HeaderHash, Ref: on.Ref, TxHash: on.TxHash, Block: on.Block.Number,
 	})
 	c.header, c.payload = *cmp.Or(on.Header, &got.Header), got.Content

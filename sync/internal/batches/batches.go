@@ -32,6 +32,15 @@ type Reader struct {
 	Set      *da.Set
 	Other    *da.Archive      // a backup, or somebody else's archive; nil for none
 	Contract *layer1.Contract // nil without an L1
+
+	known *batch.Header
+}
+
+// Knowing returns a reader that need not find one header, which may be nil. L1 lacks the header of a commit that
+// another contract has sent.
+func (r Reader) Knowing(header *batch.Header) Reader {
+	r.known = header
+	return r
 }
 
 // Batch is the result of a read.
@@ -54,10 +63,14 @@ func (r Reader) Header(ctx context.Context, commit layer1.CommitEvent) (batch.He
 		}
 		err = LeastFinal(err, failed)
 	}
-	if err != nil && r.onL1(commit) {
-		return r.committedHeader(ctx, commit)
+	if err == nil || !r.onL1(commit) {
+		return h, err
 	}
-	return h, err
+	h, failed := r.committedHeader(ctx, commit)
+	if failed != nil {
+		return h, fmt.Errorf("%w (the archive: %s)", failed, err.Error())
+	}
+	return h, nil
 }
 
 // Payload returns a whole batch. The error is that of the last source.
@@ -133,6 +146,9 @@ func (r Reader) archived(ctx context.Context, headerHash [32]byte) Batch {
 
 // committedHeader reads a header from its commit's call data.
 func (r Reader) committedHeader(ctx context.Context, commit layer1.CommitEvent) (batch.Header, error) {
+	if r.known != nil && r.known.Hash() == commit.HeaderHash {
+		return *r.known, nil
+	}
 	headers, err := r.Contract.HeadersOf(ctx, commit)
 	if err != nil {
 		return batch.Header{}, fmt.Errorf("header of batch %d: %w", commit.Number, err)

@@ -6,6 +6,7 @@ package history
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
@@ -95,8 +96,11 @@ func proveFromPayload(ctx context.Context, reader *offline.DAReader, index, numb
 	if err != nil {
 		return claim, err
 	}
-	got, err := reader.Payload(ctx, commit)
+	got, err := reader.Knowing(&header).Payload(ctx, commit)
 	if err != nil {
+		if !errors.Is(err, got.Unarchived) {
+			err = fmt.Errorf("%w; the archive: %w", err, got.Unarchived)
+		}
 		return claim, exitcode.NotFoundf("the payload of batch %d cannot be read: %s, or leave out --batch "+
 			"to use a published checkpoint: %w", number, recovery.SourceHint(commit.Ref), err)
 	}

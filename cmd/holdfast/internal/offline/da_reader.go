@@ -108,11 +108,13 @@ func (h *DAReader) Committed(ctx context.Context, n uint64) (batch.Header, layer
 		return batch.Header{}, event, err
 	}
 	header, err := h.Header(ctx, event)
-	if err != nil { // only this call tells a commit without a header by layer1.ErrNoHeader, for the exit status
-		header, err = h.Contract.HeaderOf(ctx, n)
+	if err == nil {
+		return header, event, nil
 	}
-	if err != nil {
-		return header, event, fmt.Errorf("the header of batch %d is neither in the archive nor on L1: %w", n, err)
+	// The exit status needs layer1.ErrNoHeader, which only this call returns.
+	header, l1Err := h.Contract.HeaderOf(ctx, n)
+	if l1Err != nil {
+		return header, event, fmt.Errorf("neither the archive nor L1 gives batch %d: %w; %w", n, err, l1Err)
 	}
 	return header, event, nil
 }
