@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"slices"
+	"time"
 )
 
 // PermitHalts records that a fault or a command gives cause for halts.
@@ -10,18 +11,25 @@ func (l *Ledger) PermitHalts(causes ...string) {
 	l.causes = append(l.causes, causes...)
 }
 
-// EndDay records that the operator has removed the causes of all halts, and has no command in flight.
+// EndDay records that the operator has removed the causes of all halts. Only a recent command to roll
+// back can still be in flight.
 func (l *Ledger) EndDay() {
 	defer l.lock()()
-	l.causes, l.newest.rollbacks = nil, nil
+	ended := func(r *rollback) bool { return time.Since(r.issued) > time.Second }
+	l.causes, l.newest.rollbacks = nil, slices.DeleteFunc(l.newest.rollbacks, ended)
 }
 
 // Halted checks a halt.
 func (l *Ledger) Halted(cause, reason string) {
 	defer l.lock()()
-	if !slices.Contains(l.causes, cause) {
+	if !slices.Contains(l.causes, cause) && (cause != "orphaned_deposits" || !l.newest.inheritedOrphan()) {
 		l.failf("rule 6: the cluster halts for %s, and no fault gave it cause: %s", cause, reason)
 	}
+}
+
+// inheritedOrphan reports whether the cluster began with an entry that a reorg has taken out of L1's queue.
+func (c *Cluster) inheritedOrphan() bool {
+	return slices.ContainsFunc(c.steps[0].tip.after(0), func(n *node) bool { return c.l.orphaned[n.entry()] })
 }
 
 // StopIntake records that the operator was told that intake is halted, or is about to resume it.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -113,6 +114,7 @@ var stories = map[string]struct {
 	"a command ends with its day": {"rule 2", 0, []int{1}, func(s *story, n int) {
 		s.grow()
 		if s.c.PermitRollback(2); n == 1 {
+			s.c.rollbacks[0].issued = time.Time{}
 			s.EndDay()
 		}
 		s.goBack(2)

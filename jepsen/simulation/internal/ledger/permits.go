@@ -10,6 +10,7 @@ import (
 // that fails may still take effect.
 type rollback struct {
 	batch   uint64
+	issued  time.Time
 	used    time.Time // when the rollback was applied
 	removed []*node
 }
@@ -17,7 +18,7 @@ type rollback struct {
 // PermitRollback records an operator's command to keep a batch, and to remove everything after it.
 func (c *Cluster) PermitRollback(batch uint64) {
 	defer c.l.lock()()
-	c.rollbacks = append(c.rollbacks, &rollback{batch: batch})
+	c.rollbacks = append(c.rollbacks, &rollback{batch: batch, issued: time.Now()})
 }
 
 // PermitOrphans records that a reorg, or an endpoint on another branch, replaces one block by another. A history that
