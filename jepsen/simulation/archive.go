@@ -61,6 +61,9 @@ func outageOfArchive(s *simulation, _ *replica) {
 // archiveLosesBatch deletes or overwrites the object of a finalized batch. The leader must fetch it from the provider
 // that L1 names, and archive it again.
 func archiveLosesBatch(s *simulation) {
+	if s.day.pruned { // the refill ends at the pruned batches
+		return
+	}
 	if s.primary == inArchive || !await(reportLimit, func() bool { return s.newest().Cursor().Heads().Finalized > 0 }) {
 		return
 	}

@@ -91,7 +91,12 @@ func decisionsOf(m *fsm.Machine) decided {
 	for _, o := range cur.Outflows(at.ClockMs) {
 		d[fmt.Sprint("the daily limit of asset ", o.Asset)] = fmt.Sprint(o.Daily)
 	}
-	return decided{time.Now(), d, at.Lease.Epoch, cur.Halted(cursor.ScopeAnchoring), disputes}
+	return decided{time.Now(), d, at.Lease.Epoch, slices.ContainsFunc(cur.Halts(), holdsBatches), disputes}
+}
+
+// holdsBatches reports whether a halt keeps batches from L1 until an operator acts.
+func holdsBatches(h cursor.HaltRecord) bool {
+	return h.Scope == cursor.ScopeAnchoring && h.Kind != cursor.HaltAnotherChain
 }
 
 // unarchivedSince returns the time from which the archive may lack the cluster's decisions. Those of a cluster

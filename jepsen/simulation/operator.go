@@ -47,14 +47,15 @@ type day struct {
 	wrongCore     atomic.Bool                 // the core attests wrong checksums
 	coreLiedMs    atomic.Int64                // when it last did
 
-	settings string      // the file to which they were exported
-	backup   string      // the newest
-	backedUp ledger.Disk // what it has for certain
-	archived time.Time   // the archive must have the decisions from before
-	pruned   bool        // the archive may lack early payloads
-	begun    bool        // and not over
-	mending  bool        // the operator follows remedies, and does not wait for a whole cluster
-	strikes  int         // faults during commands so far
+	settings  string      // the file to which they were exported
+	backup    string      // the newest
+	backedUp  ledger.Disk // what it has for certain
+	archived  time.Time   // the archive must have the decisions from before
+	pruned    bool        // the archive may lack early payloads
+	automatic bool        // the operator has turned recovery.automatic on
+	begun     bool        // and not over
+	mending   bool        // the operator follows remedies, and does not wait for a whole cluster
+	strikes   int         // faults during commands so far
 }
 
 // badDay plays the incidents and ends their halts. It begins once the commit of the imported book is final: if L1 holds

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/ledger"
@@ -143,8 +142,9 @@ func startEmpty(s *simulation) {
 	before := s.loseAll()
 	s.l1.takeShown()
 	s.replaceLineage(s.ledger.NewCluster())
+	s.day.automatic = true
 	for _, r := range s.replicas {
-		s.start(r, nil, func(c *config.Config) { c.Recovery.Automatic = true })
+		s.start(r, nil)
 	}
 	if !await(settleLimit, func() bool { return s.current().Index() > 0 }) {
 		s.checks.fail("empty replicas do not recover")
