@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -100,10 +101,10 @@ func (s *simulation) rpcAddresses() (all []string) {
 }
 
 // connect returns a Go client of the cluster.
-func (s *simulation) connect() (*rpcclient.Client, error) {
+func (s *simulation) connect(dial func(context.Context, string) (net.Conn, error)) (*rpcclient.Client, error) {
 	c := rpcclient.Config{
 		Endpoints: s.rpcAddresses(), TryTimeout: time.Second,
-		DialOptions: []grpc.DialOption{grpc.WithContextDialer(s.outside.dial)},
+		DialOptions: []grpc.DialOption{grpc.WithContextDialer(dial)},
 	}
 	if s.refusesUsedIDs() {
 		c.RefuseUsedIDs = runLimit
@@ -125,6 +126,7 @@ type client struct {
 	session uint64
 	next    uint64 // sequence
 	leased  bool   // its session is that of a lease, so it may be fenced
+	last    submission
 
 	// Of the tries of the group that is being sent:
 	refusal error // one was certainly not applied
@@ -197,18 +199,23 @@ func (c *client) withKeys(ts []command.Transition) (subs []submission) {
 	return subs
 }
 
-// send has a group of submissions answered. Now and then it waits for their seal.
+// send has a group of submissions answered. Now and then it waits for their seal, and repeats the submission before
+// them, so that the group may span two batches.
 func (c *client) send(ctx context.Context, subs []submission) ([]*pb.Receipt, error) {
-	var head pb.Head
+	head, group := pb.Head_HEAD_UNSPECIFIED, subs
 	if c.sim.random.chance(15) {
 		head = pb.Head_HEAD_SEALED
+		if c.last.session != 0 && c.last.session == subs[0].session {
+			group = append([]submission{c.last}, subs...)
+		}
 	}
 	c.refusal, c.doubted = nil, false
-	answer, err := c.submit(ctx, subs, head)
+	answer, err := c.submit(ctx, group, head)
 	if err != nil {
 		return nil, err
 	}
-	receipts := answer.GetReceipts()
+	c.last = subs[len(subs)-1]
+	receipts := answer.GetReceipts()[len(group)-len(subs):]
 	if last := receipts[len(subs)-1]; c.refusal != nil && !c.doubted && last.GetStatus() == duplicate {
 		return nil, fmt.Errorf("rule 3: %v was executed, and its client was told: %w", last, c.refusal)
 	}

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -170,4 +171,14 @@ func (d decided) keptBy(after decided, batch uint64) error {
 		return fmt.Errorf("the epoch of the lease, from %d to %d", d.epoch, after.epoch)
 	}
 	return nil
+}
+
+// expectRecord checks that the archive comes to have a record of the decisions from after a time.
+func (s *simulation) expectRecord(after time.Time) {
+	s.within(recoveryLimit, "record of a decision", func() error {
+		if s.lastWritten("decisions", s.current().id).Before(after) {
+			return errors.New("the archive's newest one is older")
+		}
+		return nil
+	})
 }

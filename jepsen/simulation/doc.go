@@ -69,8 +69,8 @@
 // also by a reorg.
 //
 // On the bad day each dispute gets its halt. No batch that was reverted, disputed or behind a halt is committed before
-// the operator has chosen a remedy that keeps it. A recovery keeps the settings, the limits, the versions and the
-// lease's epoch (decisions.go), and a retried key does not execute again.
+// the operator has chosen a remedy that keeps it. A recovery keeps the settings, the limits, the versions, the lease's
+// epoch and the halts (decisions.go). A key that its sources have does not execute again.
 //
 // At the end: L1 has finalized the cluster's whole history, every entry of its queue is consumed, and every withdrawal
 // is paid. The contract's token balances are the sums of all balances. All replicas and the watcher are equal. A retry

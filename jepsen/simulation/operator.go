@@ -101,7 +101,13 @@ func changeSetting(s *simulation) {
 		s.insist("config set core.required true")
 	case version >= fsm.Settings:
 		key := pick(s.schedule, "l1.max_fee_gwei", "l1.max_blob_fee_gwei", "sessions.max_sessions")
+		typed := time.Now()
+		s.archiveDown.Store(s.schedule.chance(40))
 		s.insist("config set %s %d", key, 500+s.schedule.below(500))
+		if s.archiveDown.Load() {
+			outageOfArchive(s, nil)
+			s.expectRecord(typed)
+		}
 	}
 }
 

@@ -172,7 +172,7 @@ func (s *simulation) install(ctx context.Context) (err error) {
 	for _, r := range s.replicas {
 		s.start(r, nil)
 	}
-	s.api, err = s.connect()
+	s.api, err = s.connect(s.outside.dial)
 	return err
 }
 

@@ -3,6 +3,7 @@ package simulation
 import (
 	"context"
 	"errors"
+	"net"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/state"
@@ -56,13 +57,34 @@ func watchBook(ctx context.Context, s *simulation, l *lineage) error {
 	}))
 }
 
+// watchFills has a client of its own, which a firewall may cut off for a moment right after the watch has begun.
 func watchFills(ctx context.Context, s *simulation, l *lineage) error {
-	ctx, cancel := context.WithTimeout(ctx, s.random.upTo(20*time.Second)) // so that faults also meet a new watch
+	ctx, cancel := context.WithTimeout(ctx, s.random.upTo(20*time.Second))
 	defer cancel()
+	firewall, breakOff := context.WithCancel(ctx)
+	defer breakOff()
+	api, err := s.connect(func(ctx context.Context, addr string) (net.Conn, error) {
+		if firewall.Err() != nil {
+			time.Sleep(2 * probeLimit)
+		}
+		conn, err := s.outside.dial(ctx, addr)
+		if err == nil && firewall.Err() == nil {
+			context.AfterFunc(firewall, func() { _ = conn.Close() })
+		}
+		return conn, err
+	})
+	if err != nil {
+		return err
+	}
+	defer func() { _ = api.Close() }()
 	account := uint64(pick(s.random, 0, 1+s.random.below(len(s.traders.accounts))))
 	var check func(*pb.WatchFillsResponse)
-	return s.api.WatchTrades(ctx, account, nil, func() { check = s.current().Fills(account) },
-		whileNewest(s, l, func(r *pb.WatchFillsResponse) { check(r) }))
+	ready := func() {
+		if check = s.current().Fills(account); s.random.chance(30) {
+			breakOff()
+		}
+	}
+	return api.WatchTrades(ctx, account, nil, ready, whileNewest(s, l, func(r *pb.WatchFillsResponse) { check(r) }))
 }
 
 func watchReverted(ctx context.Context, s *simulation, l *lineage) error {
