@@ -150,10 +150,10 @@ func (a *Anchorer) followStep(ctx context.Context) (bool, error) {
 		return false, errors.Join(err, a.halt(ctx, h))
 	}
 	queue, fork := errors.AsType[*layer1.InboxForkError](err)
-if cur := a.parts.Machine.Cursor(); fork && inheritedEarly(cur, a.parts.Machine.Status().Genesis.DepositDepth) {
-reason := "an L1 reorganization around the recovery took back deposits that are credited: " + queue.Error()
-return false, errors.Join(err, a.halt(ctx, halting(bothScopes, cursor.HaltOrphanedDeposits, reason)))
-}
+	if cur := a.parts.Machine.Cursor(); fork && inheritedEarly(cur, a.parts.Machine.Status().Genesis.DepositDepth) {
+		reason := "an L1 reorganization around the recovery took back deposits that are credited: " + queue.Error()
+		return false, errors.Join(err, a.halt(ctx, halting(bothScopes, cursor.HaltOrphanedDeposits, reason)))
+	}
 	if fork || errors.Is(err, layer1.ErrFinalityReorg) || errors.Is(err, layer1.ErrDeepReorg) {
 		scopes := command.ScopeAnchoring
 		if a.config.Strategy != consistency.AlertOnly { // further transitions might spend deposits that L1 no longer has
@@ -172,9 +172,9 @@ return false, errors.Join(err, a.halt(ctx, halting(bothScopes, cursor.HaltOrphan
 // inheritedEarly reports whether the state has deposits that a lost cluster may have credited before they were final.
 // The cursor lacks their blocks, so no rollback follows an ordinary reorg that removes them.
 func inheritedEarly(cur *cursor.Cursor, genesisDepth uint32) bool {
-depth, _ := cur.Setting(cursor.SettingDepositDepth, uint64(genesisDepth))
-final, _ := cur.Batch(cur.Heads().Finalized)
-return depth > 0 && cur.Inbox().From > final.InboxTo
+	depth, _ := cur.Setting(cursor.SettingDepositDepth, uint64(genesisDepth))
+	final, _ := cur.Batch(cur.Heads().Finalized)
+	return depth > 0 && cur.Inbox().From > final.InboxTo
 }
 
 // creditStep consumes the entries of the L1 queue that are deep enough. A deposit that waits for its asset blocks those
