@@ -67,7 +67,9 @@ func (p *Plan) gaps(ctx context.Context, after uint64) (gaps []Gap, err error) {
 	n := after
 	err = fetchEach(ctx, p.reader(), p.chain.after(after), func(got Fetched) error {
 		n++
-		p.config.Progress(Progress{Stage: StagePayloads, Done: n - after, Total: p.chain.last() - after, Bytes: got.bytes})
+		p.config.Progress(Progress{
+			Stage: StagePayloads, Done: n - after, Total: p.chain.last() - after, Bytes: got.bytes,
+		})
 		switch k := len(gaps) - 1; {
 		case got.err == nil:
 		case unanswered(got.err):
