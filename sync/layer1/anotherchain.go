@@ -33,8 +33,19 @@ func (f *Follower) asAnotherChain(ctx context.Context, head Block, err error) er
 	if !contradicted || cur.Heads().Committed == 0 && cur.Inbox().To == 0 {
 		return err
 	}
-	if _, gone := f.contract.Inspect(ctx, 0, head.View()); !errors.Is(gone, ErrNoContract) {
+	if !f.lacksContract(ctx, head) {
 		return err
 	}
 	return &AnotherChainError{Head: head.Number, Followed: followed, What: fmt.Sprintf("has no contract at %x", f.cfg.Contract), Err: err}
+}
+
+// lacksContract reports whether a block is known to have no contract. It repeats a failed request, because without an
+// answer the caller must assume a reorganization below finality, which stops intake until an operator has looked.
+func (f *Follower) lacksContract(ctx context.Context, head Block) bool {
+	for range 3 {
+		if _, err := f.contract.Inspect(ctx, 0, head.View()); err == nil || errors.Is(err, ErrNoContract) {
+			return err != nil
+		}
+	}
+	return false
 }
