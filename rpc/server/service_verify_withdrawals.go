@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -99,13 +100,24 @@ func (v *verifyService) batchOfWithdrawal(index uint64) (n, atMost uint64) {
 	for n = v.cfg.Machine.Position().Batch; n > 0; n-- {
 		b, err := v.cfg.Machine.SealedHeader(n)
 		if err != nil { // released
-			return v.withdrawals.batchOf(index), n
+			return v.notedBatch(index), n
 		}
 		if b.FirstWithdrawal <= index {
 			return n, n
 		}
 	}
 	return 0, min(1, v.cfg.Machine.Position().Batch) // a published checkpoint of batch 1 does not count its withdrawals
+}
+
+// notedBatch returns the batch that the replica's file has for a withdrawal, or 0. A number that a rollback has removed
+// does not count, because the replica may have missed the batch that took it, during a replay or before a snapshot.
+func (v *verifyService) notedBatch(index uint64) uint64 {
+	n := v.withdrawals.batchOf(index)
+	removed := func(r cursor.RollbackRecord) bool { return r.To < n && n <= r.From }
+	if slices.ContainsFunc(v.cfg.Machine.Cursor().Rollbacks(), removed) {
+		return 0
+	}
+	return n
 }
 
 // searchArchive finds the batch of a withdrawal that this replica has not seen sealed.

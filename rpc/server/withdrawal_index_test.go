@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
 // The index finds the batch of each withdrawal after a restart, a replay of the log and a rollback. For a batch that it has
@@ -55,4 +57,25 @@ func TestWithdrawnBatches(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect(open(), 2, 2, 0, 6, 6, 6, 0)
+}
+
+// A replica that has missed a rollback must not look for a withdrawal in the batch that held it before.
+func TestARolledBackRecordDoesNotCount(t *testing.T) {
+	w, err := openWithdrawalIndex(filepath.Join(t.TempDir(), "withdrawals"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = w.close() }()
+	l := newBareMachine(t)
+	for i := range uint64(3) { // batch i+1 holds withdrawal i
+		l.trade(i + 1)
+		if err = w.addBatch(i+1, i); err != nil {
+			t.Fatal(err)
+		}
+	}
+	l.apply(command.TypeRollback, command.Rollback{ToBatch: 1, Reason: "test", TimeMs: 5}.Append(nil))
+	v := &verifyService{Server: &Server{cfg: Config{Machine: l.machine}, withdrawals: w}}
+	if kept, removed := v.notedBatch(0), v.notedBatch(1); kept != 1 || removed != 0 || w.batchOf(1) != 2 {
+		t.Errorf("the withdrawals are in batches %d and %d, want 1 and an unknown one", kept, removed)
+	}
 }
