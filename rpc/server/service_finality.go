@@ -274,7 +274,7 @@ func transitionFinality(r *fsm.Reader, accepted uint64) *pb.Finality {
 func batchFinality(r *fsm.Reader, n uint64) *pb.Finality {
 	c := r.Cursor()
 	f := finalityInBatch(r, n, 0)
-	f.Removals = countRollbacks(c, func(x *cursor.RollbackRecord) bool { return x.To < n && n <= x.From })
+	f.Removals = removalsOf(c, n)
 	if n > c.Heads().Sealed {
 		f.Head = pb.Head_HEAD_UNSPECIFIED
 		if f.GetRemovals() > 0 {
@@ -282,6 +282,11 @@ func batchFinality(r *fsm.Reader, n uint64) *pb.Finality {
 		}
 	}
 	return f
+}
+
+// removalsOf returns how many rollbacks have removed a batch with the number n.
+func removalsOf(c *cursor.Cursor, n uint64) uint32 {
+	return countRollbacks(c, func(x *cursor.RollbackRecord) bool { return x.To < n && n <= x.From })
 }
 
 func countRollbacks(c *cursor.Cursor, hit func(*cursor.RollbackRecord) bool) (n uint32) {

@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -113,8 +112,7 @@ func (v *verifyService) batchOfWithdrawal(index uint64) (n, atMost uint64) {
 // does not count, because the replica may have missed the batch that took it, during a replay or before a snapshot.
 func (v *verifyService) notedBatch(index uint64) uint64 {
 	n := v.withdrawals.batchOf(index)
-	removed := func(r cursor.RollbackRecord) bool { return r.To < n && n <= r.From }
-	if slices.ContainsFunc(v.cfg.Machine.Cursor().Rollbacks(), removed) {
+	if removalsOf(v.cfg.Machine.Cursor(), n) > 0 {
 		return 0
 	}
 	return n
