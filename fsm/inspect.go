@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 
@@ -30,6 +31,8 @@ type SnapshotSummary struct {
 	ContractVersion uint32
 	// HeaderHash is the newest sealed batch's; zero before the first.
 	HeaderHash [32]byte
+	// OldestBatch is the first sealed batch that the state retains. Only InspectSnapshot sets it.
+	OldestBatch uint64
 	// Sections are the kinds of frames, in the order of their first frame.
 	Sections []SnapshotSection
 	Bytes    uint64 // of the stream
@@ -124,7 +127,7 @@ func (s *inspector) read(kind frameKind, body []byte) error {
 		if err != nil {
 			return err
 		}
-		s.out.HeaderHash = h.Hash()
+		s.out.HeaderHash, s.out.OldestBatch = h.Hash(), cmp.Or(s.out.OldestBatch, h.Number)
 	case frameCursor:
 		c, err := cursor.Decode(body)
 		if err != nil {

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -20,12 +21,14 @@ type Examination struct {
 	// Empty says that no node has kept anything there yet.
 	Empty   bool
 	Lineage [16]byte // zero while it is not known
+	// Seeding says that a [Seed] was interrupted in it.
+	Seeding bool
 }
 
 // Examine looks at the data directory of a configuration, and returns the error with which a node would refuse to open it.
 // A directory in use is not an error. The configuration needs no more than NodeID, Cluster, DataDir and LogStore.
 func Examine(cfg Config) (Examination, error) {
-	x := Examination{Empty: Vacant(cfg.DataDir) == nil}
+	x := Examination{Empty: Vacant(cfg.DataDir) == nil, Seeding: seeding(cfg.DataDir)}
 	var err error
 	if x.Running, err = inUse(filepath.Join(cfg.DataDir, lockFile)); err != nil {
 		return x, fmt.Errorf("cluster: examine the data directory: %w", err)
@@ -34,13 +37,10 @@ func Examine(cfg Config) (Examination, error) {
 		x.Holder = holder(filepath.Join(cfg.DataDir, lockFile))
 	}
 	d := &Directory{Path: cfg.DataDir}
-	if err = d.checkQuarantine(); err == nil {
-		_, err = d.readVersion(cfg)
-	}
-	if err == nil {
+	if _, err = d.readVersion(cfg); err == nil {
 		x.Lineage = d.Lineage()
 	}
-	return x, err
+	return x, cmp.Or(d.checkQuarantine(), err)
 }
 
 // inUse reports whether a process holds the lock at a path. It does not create the file.

@@ -66,9 +66,8 @@ func Seed(dir string, c SeedConfig, write func(io.Writer) error) (err error) {
 // Vacant returns nil if Seed can begin in a directory, and ErrNotEmpty if the directory holds a
 // node's state.
 func Vacant(dir string) error {
-	_, versioned := os.Lstat(filepath.Join(dir, versionFile))
-	if _, seeding := os.Lstat(filepath.Join(dir, seedingFile)); seeding == nil && errors.Is(versioned, fs.ErrNotExist) {
-		return nil // an interrupted Seed's
+	if seeding(dir) {
+		return nil
 	}
 	for _, name := range append([]string{versionFile}, storeFiles[:]...) {
 		if _, err := os.Lstat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
@@ -76,6 +75,24 @@ func Vacant(dir string) error {
 		}
 	}
 	return nil
+}
+
+// seeding reports whether a Seed was interrupted in a directory.
+func seeding(dir string) bool {
+	_, versioned := os.Lstat(filepath.Join(dir, versionFile))
+	_, marked := os.Lstat(filepath.Join(dir, seedingFile))
+	return marked == nil && errors.Is(versioned, fs.ErrNotExist)
+}
+
+// AbandonSeed removes what an interrupted Seed has left in a directory, if anything.
+func AbandonSeed(dir string) error {
+	if !seeding(dir) {
+		return nil
+	}
+	if err := clearSeed(dir); err != nil {
+		return err
+	}
+	return os.Remove(filepath.Join(dir, seedingFile))
 }
 
 // clearSeed makes the directory if it is new, and empties it if an interrupted Seed left it.

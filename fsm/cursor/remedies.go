@@ -106,6 +106,7 @@ const (
 	dryRun        = reconcile + " --dry-run"
 	acceptForeign = reconcile + " --accept-foreign" + withReason
 	recoverL1     = "holdfast recover l1 --dir recovered" + withConfig
+	recoverAll    = "holdfast recover" + withConfig
 	exportBook    = "holdfast market book export --help"
 	newContract   = "export the book, and begin a new contract with it"
 )
@@ -227,9 +228,9 @@ func (d HaltDetails) L1Remedies() []Remedy {
 		return d.revertOr(remedy("if this release lacks the batch's program, upgrade it; otherwise "+newContract,
 			exportBook))
 	case ObstacleNetDiffs:
-		return d.revertOr(remedy("stop the cluster, and recover it from L1", recoverL1))
+		return d.revertOr(remedy("stop the cluster, and recover it from L1", recoverAll))
 	case ObstacleFinalized:
-		return []Remedy{remedy("L1 contradicts what it had finalized, so stop the cluster and recover it", recoverL1)}
+		return []Remedy{remedy("L1 contradicts what it had finalized, so stop the cluster and recover it", recoverAll)}
 	case ObstacleReverted:
 		return []Remedy{rollBack, remedy("send the reverted batches to L1 again", reconcile+" --re-anchor"+withReason)}
 	case ObstacleOlderLineage:
@@ -272,7 +273,7 @@ func (f remedyFacts) superseded() []Remedy {
 	last, _ := f.c.Batch(f.c.heads.Committed)
 	takeOver := fmt.Sprintf("holdfast contract take-over --lineage %x --last %d --header-hash %x",
 		f.c.epoch.Lineage, last.Number, last.HeaderHash)
-	again := remedy("recover again from L1, which has moved on", recoverL1)
+	again := remedy("recover again from L1, which has moved on", recoverAll)
 	switch {
 	case f.Verified, v.Finding == Reverted:
 		return []Remedy{again}
@@ -287,14 +288,14 @@ func (f remedyFacts) finalityReorg() []Remedy {
 	return []Remedy{
 		remedy("compare the finalized block with sources that you trust, and take an endpoint that lies out of "+
 			"l1.endpoints", f.resume),
-		remedy("if the chain itself went back, stop the cluster and recover it as a new lineage", recoverL1),
+		remedy("if the chain itself went back, stop the cluster and recover it as a new lineage", recoverAll),
 	}
 }
 
 func (f remedyFacts) orphanedDeposits() []Remedy {
 	return []Remedy{
 		remedy("wait until L1 has queued the same deposits again", f.resume),
-		remedy("if it never does, stop the cluster and recover it as a new lineage", recoverL1),
+		remedy("if it never does, stop the cluster and recover it as a new lineage", recoverAll),
 	}
 }
 
@@ -303,9 +304,8 @@ func (f remedyFacts) olderCopy() []Remedy {
 		return []Remedy{remedy("the cluster has been recovered since", f.resume)}
 	}
 	return []Remedy{
-		remedy("stop all replicas, and put back newer data directories, or catch up from a backup and the archive",
-			"holdfast backup restore backup --dir recovered"+withConfig),
-		remedy("without a backup, catch up from L1", recoverL1),
+		remedy("stop all replicas, and put back newer data directories, or catch up from the archive and L1",
+			recoverAll),
 		remedy("continue from this state, and lose the later transitions that L1 lacks", acceptForeign, f.resume),
 	}
 }
@@ -319,8 +319,7 @@ func (f remedyFacts) thawed() []Remedy {
 }
 
 func (remedyFacts) recoveredWithoutL1() []Remedy {
-	return []Remedy{remedy("when L1 answers, stop the replicas, and recover into a new directory",
-		"holdfast recover l1 --dir recovered-from-l1"+withConfig)}
+	return []Remedy{remedy("when L1 answers, stop the replicas, and recover again", recoverAll)}
 }
 
 func (f remedyFacts) heldBack() []Remedy {

@@ -154,11 +154,15 @@ func TestABookBootstrap(t *testing.T) {
 	}
 }
 
-// By runbooks/lost-quorum.md the cluster is recovered from one survivor, under a new lineage and with all its
+// By runbooks/lost-cluster.md the cluster is recovered from one survivor, under a new lineage and with all its
 // transitions.
 func TestLostQuorum(t *testing.T) {
 	skipWithoutRunbooks(t)
-	page := runbook(t, "lost-quorum.md", 4)
+	name := "lost-cluster.md"
+	if release != "" {
+		name = "lost-quorum.md"
+	}
+	page := runbook(t, name, 4)
 	c, checkRecovered := beforeALoss(t, false)
 	survivor := c.replicas[0]
 	if c.awaitLeader() != survivor { // only the leader is sure to have every acknowledged transition
@@ -194,14 +198,18 @@ func TestLostClusterWithABackup(t *testing.T) {
 	if before040() {
 		t.Skip("no release before 0.4.0 tested this page")
 	}
-	page, lost := runbook(t, "../operate/backups.md", 2), runbook(t, "lost-cluster.md", 4)
+	page, lost := commandBlocks(t, "../operate/backups.md"), runbook(t, "lost-cluster.md", 4)
 	c, checkRecovered := beforeALoss(t, true)
 	c.runBlock(page[0][:2])
 	c.awaitCommit()
 	for _, r := range c.replicas {
 		c.killAndWipe(r)
 	}
-	c.runBlock(adapted(c.replicas[0], slices.Concat(page[0][2:], page[1], lost[2], lost[3]), "restored", "recovered"))
+	if release != "" { // the page had a procedure of its own
+		lost[0], lost[1] = nil, page[1]
+	}
+	c.runBlock(adapted(c.replicas[0], slices.Concat(page[0][2:], slices.Concat(lost...)),
+		"restored", "recovered", "recover --config", "recover --backup monday.tar --config"))
 	checkRecovered()
 }
 

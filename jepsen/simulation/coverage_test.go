@@ -69,7 +69,7 @@ func due() map[string]int {
 		"mark", "notice", "publish", "range", "reconcile", "records", "refill", "report", "seal", "trail", "verdict")
 	set(manySeeds, "path", "damaged snapshot", "demotion during a transfer", "member replaced", "quarantine",
 		"snapshot from a peer", "endpoints behind a recovery")
-	set(manySeeds, "recovery", "l1", "quorum", "restore")
+	set(manySeeds, "recovery", "newest", "l1", "quorum", "restore")
 	set(soakSeeds, "recovery", "automatic", "checkpoint", "da")
 	for _, kind := range cursor.HaltKinds() {
 		set(soakSeeds, "halt", kind.String())

@@ -5,13 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/ledger"
+	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/volume"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
@@ -73,32 +72,42 @@ func (l *l1) takeShown() (shown []*ledger.Contract) {
 // recovered is the result of a command that recovers.
 type recovered struct {
 	recovery.Report
-	dir       string
+	dir       string // empty if the state is offered through the archive
 	sources   ledger.Sources
 	marksRead bool // no fault has kept it from reading the high-water marks
 }
 
 // runRecovery runs a command that recovers, and checks the loss that it reports.
 func (s *simulation) runRecovery(lost lostCluster, line string) *recovered {
-	r := &recovered{dir: s.place(nil), sources: s.sourcesOf(lost, line)}
-	line = strings.NewReplacer("restore backup", "restore "+s.day.backup, oldDirectory, s.place(lost.survivor.left)).
+	r := &recovered{sources: s.sourcesOf(lost, line)}
+	if !usesEverySource(line) || s.lag != nil { // replicas would wait for endpoints that lag behind an offer
+		r.dir = s.place(nil)
+		line += " --dir " + r.dir // the later --dir counts
+	}
+	line = strings.NewReplacer(" backup --", " "+s.day.backup+" --", oldDirectory, s.place(lost.survivor.left)).
 		Replace(line)
 	s.retry(func() error {
 		began := time.Now()
 		s.l1.takeShown()
-		_, err := s.command("%s --dir %s --accept-data-loss", line, r.dir) // the later --dir counts
+		stdout, err := s.command("%s --accept-data-loss -o json", line)
 		r.sources.L1, r.marksRead = s.l1.takeShown(), !s.archiveFailed("marks", began)
-		return err
+		if strings.Contains(fmt.Sprint(err), "has been recovered already") { // the report of that attempt is lost
+			line += " --force"
+		}
+		r.Report = recovery.Report{}
+		if err = cmp.Or(err, json.Unmarshal(stdout, &r.Report)); err != nil || r.dir != "" {
+			return err
+		}
+		return s.handOver(r)
 	})
-	raw, err := os.ReadFile(filepath.Join(r.dir, "recovery.json"))
-	if s.must(cmp.Or(err, json.Unmarshal(raw, &r.Report))); s.checks.err() != nil {
+	if s.checks.err() != nil {
 		return r
 	}
 	s.trace.note("recovery", "up to transition %d of batch %d; lost: %s", r.Sequence, r.Batch, r.Lost.Text)
 	told := ledger.Report{Sequence: r.Sequence, Lost: r.Lost.Transitions, Unknown: r.Lost.Basis == "none"}
 	for _, unused := range append(r.Refused, recovery.Refusal{What: "lineage " + r.OldLineage}) {
 		var id []byte
-		if _, err = fmt.Sscanf(unused.What, "lineage %x", &id); err == nil {
+		if _, err := fmt.Sscanf(unused.What, "lineage %x", &id); err == nil {
 			told.Named = append(told.Named, [16]byte(id))
 		} else if unused.What == "high-water marks" && !r.marksRead {
 			r.sources.Marked = nil
@@ -112,7 +121,7 @@ func (s *simulation) runRecovery(lost lostCluster, line string) *recovered {
 func (s *simulation) sourcesOf(lost lostCluster, line string) ledger.Sources {
 	objects := maps.Collect(s.archive.Range) // a write that hangs may still arrive
 	sources := ledger.Sources{
-		Batch: lost.named, Marked: map[[16]byte]time.Time{},
+		Newest: usesEverySource(line), Batch: lost.named, Marked: map[[16]byte]time.Time{},
 		Archived: func(hash [32]byte) bool { return objects[da.ObjectName(hash)] != nil },
 	}
 	for l := s.first; l != nil; l = l.next {
@@ -124,13 +133,13 @@ func (s *simulation) sourcesOf(lost lostCluster, line string) ledger.Sources {
 	if strings.Contains(line, "--evidence") {
 		sources.Evidence = lost.survivor.disk()
 	}
-	if strings.HasPrefix(line, "backup restore") {
+	if strings.Contains(line, " backup --") {
 		sources.Backup = &s.day.backedUp
 	}
 	return sources
 }
 
-// recoverBy runs a recovery, and starts each replica on a copy of the result.
+// recoverBy runs a recovery, and starts the replicas.
 func (s *simulation) recoverBy(lost lostCluster, line string) *recovered {
 	result := s.runRecovery(lost, line)
 	if s.checks.err() != nil {
@@ -142,8 +151,15 @@ func (s *simulation) recoverBy(lost lostCluster, line string) *recovered {
 		}
 	}
 	s.replaceLineage(s.ledger.NewCluster())
-	disk, first := s.imageOf(result.dir), s.replicas[0]
-	if s.start(first, disk.Copied()); s.checks.err() != nil {
+	var disk volume.Image
+	if result.dir != "" {
+		disk = s.imageOf(result.dir)
+	}
+	first := s.replicas[0]
+	if s.startRecovered(first, disk); s.checks.err() == nil && s.current().Index() == 0 {
+		s.checks.fail("%s has not taken the recovered state", first.id)
+	}
+	if s.checks.err() != nil {
 		return result
 	}
 	if last := s.current().Recovered(result.sources); last != result.Sequence {
@@ -158,7 +174,7 @@ func (s *simulation) recoverBy(lost lostCluster, line string) *recovered {
 		defer s.outlastLag(time.Now())
 	}
 	for _, r := range s.replicas[1:] {
-		s.start(r, disk.Copied())
+		s.startRecovered(r, disk)
 	}
 	if s.schedule.chance(s.turmoil) {
 		s.sleepRandom()

@@ -18,7 +18,8 @@ import (
 // A recovery follows its runbook. loss.go checks what it keeps.
 
 var recoveries = []incident{
-	loseQuorum, loseQuorum, loseCluster, loseCluster, useCheckpoint, restoreBackup, restoreBackup, restoreBackup,
+	loseAnything, loseAnything, loseAnything, loseAnything, loseAnything, loseAnything, loseAnything, loseAnything,
+	loseQuorum, loseQuorum, loseCluster, useCheckpoint, restoreBackup, restoreBackup,
 	loseClusterAndL1, loseClusterAndDecisions, startEmpty, restoreVolumes, restoreWithoutDecisions, loseClusterAndKey,
 }
 
@@ -97,7 +98,9 @@ func loseClusterAndL1(s *simulation) {
 // loseClusterAndDecisions leaves nothing in the archive that has the decisions.
 func loseClusterAndDecisions(s *simulation) {
 	if !s.day.pruned { // then the checkpoints stand in for payloads
-		s.loseDecisions("recover l1", func() { s.deleteObjects("decisions/", "checkpoints/") })
+		s.loseDecisions(pick(s.schedule, "recover", "recover l1"), func() {
+			s.deleteObjects("decisions/", "checkpoints/", "recovered/")
+		})
 	}
 }
 
@@ -113,7 +116,7 @@ func restoreWithoutDecisions(s *simulation) {
 // loseClusterAndKey has the owner replace the submitter, who has signed the decisions, before the recovery.
 func loseClusterAndKey(s *simulation) {
 	if !s.day.rotated.Load() {
-		s.loseDecisions("recover l1", s.nameNewSubmitter)
+		s.loseDecisions(pick(s.schedule, "recover", "recover l1"), s.nameNewSubmitter)
 	}
 }
 
@@ -140,6 +143,7 @@ func (s *simulation) loseDecisions(line string, destroy func()) {
 // startEmpty has replicas without data recover by themselves.
 func startEmpty(s *simulation) {
 	before := s.loseAll()
+	sources := s.sourcesOf(before, "recover"+withConfig)
 	s.l1.takeShown()
 	s.replaceLineage(s.ledger.NewCluster())
 	s.day.automatic = true
@@ -150,7 +154,8 @@ func startEmpty(s *simulation) {
 		s.checks.fail("empty replicas do not recover")
 		return
 	}
-	s.current().Recovered(ledger.Sources{L1: s.l1.takeShown()})
+	sources.L1 = s.l1.takeShown()
+	s.current().Recovered(sources)
 	s.compareDecisions(before, "automatic")
 }
 

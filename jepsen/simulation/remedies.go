@@ -93,8 +93,7 @@ func (s *simulation) chooseRemedy(halt *pb.ActiveHalt, tries map[string]int) (co
 	var chosen string
 	for _, r := range halt.GetRemedies() {
 		text := strings.Join(r.GetCommands(), "\n")
-		unfit := strings.Contains(text, "book export") || strings.Contains(text, "--accept-foreign") ||
-			strings.Contains(text, "backup restore") && s.day.backup == ""
+		unfit := strings.Contains(text, "book export") || strings.Contains(text, "--accept-foreign")
 		if kept, rollsBack := keptBatch(text); rollsBack && kept < s.imported {
 			unfit = true
 		}
@@ -107,7 +106,7 @@ func (s *simulation) chooseRemedy(halt *pb.ActiveHalt, tries map[string]int) (co
 }
 
 var (
-	recovering   = regexp.MustCompile(`^(recover (l1|quorum)|backup restore) `)
+	recovering   = regexp.MustCompile(`^recover (l1|quorum|--config) `)
 	rollBackExit = regexp.MustCompile("exit: `holdfast (recover reconcile --batch [^`]*)`")
 	quoted       = regexp.MustCompile("holdfast [^`]*")
 )

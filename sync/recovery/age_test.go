@@ -79,7 +79,13 @@ func (a *aged) NewRangeReader(ctx context.Context, name string, from, n int64, o
 
 func (a *aged) ListPaged(ctx context.Context, o *driver.ListOptions) (*driver.ListPage, error) {
 	a.request()
-	return a.store.ListPaged(ctx, o)
+	page, err := a.store.ListPaged(ctx, o)
+	if err == nil {
+		for _, object := range page.Objects {
+			object.ModTime = time.Now() // all were written within the hour
+		}
+	}
+	return page, err
 }
 
 func (a *aged) check(err error) {
@@ -298,11 +304,17 @@ func (a *aged) config() recovery.Config {
 	}
 }
 
-// recover runs `recover l1` without the take-over, whose time is L1's.
-func (a *aged) recover(delay time.Duration) cost {
+type planner func(context.Context, recovery.Config) (*recovery.Plan, error)
+
+func recovering(by planner) func(*aged, time.Duration) cost {
+	return func(a *aged, delay time.Duration) cost { return a.recover(delay, by) }
+}
+
+// recover runs a recovery without the take-over, whose time is L1's.
+func (a *aged) recover(delay time.Duration, by planner) cost {
 	ctx, config := a.tb.Context(), a.config()
 	c := a.measure(delay, func() string {
-		plan, err := recovery.PlanL1(ctx, config, recovery.Target{Kind: recovery.ToLatest}, "")
+		plan, err := by(ctx, config)
 		a.check(err)
 		report, err := plan.Run(ctx)
 		if a.check(err); report.FromBatch != a.earlier {
@@ -315,7 +327,8 @@ func (a *aged) recover(delay time.Duration) cost {
 }
 
 // restore runs `backup restore`, from a backup of the checkpoint in a directory, without the take-over.
-func (a *aged) restore() cost {
+func (a *aged) restore(delay time.Duration) cost {
+	a.delay = 0
 	ctx, config := a.tb.Context(), a.config()
 	store, err := da.OpenArchive(ctx, "file://"+a.tb.TempDir(), da.ArchiveOptions{})
 	a.check(err)
@@ -324,7 +337,7 @@ func (a *aged) restore() cost {
 	a.check(err)
 	backup, _, err := recovery.MakeBackup(ctx, config.Set.Archive(), store, list[0].Manifest, fastConfig(), false)
 	a.check(err)
-	return a.measure(0, func() string {
+	return a.measure(delay, func() string {
 		plan, err := recovery.PlanRestore(ctx, config, backup)
 		a.check(err)
 		defer plan.Close()
@@ -369,7 +382,15 @@ func (a *aged) probe(c recovery.Config) time.Duration {
 
 // replays are the ways to start from a checkpoint.
 func replays() map[string]func(*aged, time.Duration) cost {
-	return map[string]func(*aged, time.Duration) cost{"recovery": (*aged).recover, "watcher": (*aged).watch}
+	return map[string]func(*aged, time.Duration) cost{
+		"newest": recovering(func(ctx context.Context, c recovery.Config) (*recovery.Plan, error) {
+			return recovery.PlanNewest(ctx, c, recovery.Sources{})
+		}),
+		"l1": recovering(func(ctx context.Context, c recovery.Config) (*recovery.Plan, error) {
+			return recovery.PlanL1(ctx, c, recovery.Target{Kind: recovery.ToLatest}, "")
+		}),
+		"watcher": (*aged).watch, "restore": (*aged).restore,
+	}
 }
 
 // A replay from a checkpoint asks for as much after three million batches as after thirty thousand.
@@ -395,11 +416,6 @@ func BenchmarkAge(b *testing.B) {
 		b.ReportMetric(o.bytes/y.bytes, "memory/young")
 		b.ReportMetric(o.requests/y.requests, "requests/young")
 	}
-	b.Run("restore", func(b *testing.B) {
-		for b.Loop() {
-			compare(b, young.restore(), old.restore())
-		}
-	})
 	for name, replay := range replays() {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {

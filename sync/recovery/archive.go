@@ -90,9 +90,9 @@ const headerConcurrency = 64
 // archivedHeaders reads the header of every batch in the archive, without payloads, and returns them by hash. They may belong to
 // several clusters and lineages. It leaves out objects that cannot be read, such as those in an archive tier, because
 // the caller may not need them. It fails if the store does not answer for many.
-// It skips the batches in known.
+// It reads only the wanted objects, or with nil all.
 func archivedHeaders(
-	ctx context.Context, archive *da.Archive, known map[[32]byte]bool,
+	ctx context.Context, archive *da.Archive, wanted func(headerHash [32]byte, e da.Entry) bool,
 ) (map[[32]byte]batch.Header, unreadObjects, error) {
 	var mu sync.Mutex // guards all and unread
 	var unread unreadObjects
@@ -100,7 +100,7 @@ func archivedHeaders(
 	reads, ctx := errgroup.WithContext(ctx)
 	reads.SetLimit(headerConcurrency)
 	err := archive.Entries(ctx, "", func(e da.Entry) error {
-		if hash, ok := headerHashOf(e.Name); !ok || known[hash] {
+		if hash, ok := headerHashOf(e.Name); !ok || wanted != nil && !wanted(hash, e) {
 			return nil
 		}
 		reads.Go(func() error {

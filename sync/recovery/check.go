@@ -16,9 +16,12 @@ import (
 // Check loads the state that the replay would begin at, and fetches every payload after it. It executes no batch and writes
 // nothing. If payloads are missing, it returns an error, and the report names them and the ways back that remain.
 func (p *Plan) Check(ctx context.Context) error {
+	if p.whole != nil {
+		return nil // it needs no payload
+	}
 	next := p.Report.Next
 	_, err := p.fromIntact(ctx, func(s start, state *fsm.Replayer) error {
-		if p.Report.Missing, p.Report.Next = nil, next; p.Report.Way != "range" {
+		if p.Report.Missing, p.Report.Next = nil, next; p.way != "range" {
 			if err := p.inheritAfterReplay(ctx, s, state); err != nil {
 				return err
 			}
@@ -94,7 +97,7 @@ func (p *Plan) waysBack(ctx context.Context, gaps []Gap) (ways []string) {
 	if unanswered(last.err) {
 		return []string{fmt.Sprintf("a source of batch %d does not answer and may still have it: bring it back, and run this again; later batches were not examined", last.First)}
 	}
-	span := p.Report.Way == "range"
+	span := p.way == "range"
 	if name, ok := p.checkpointAfter(ctx, last.Last); ok && !span {
 		ways = append(ways, fmt.Sprintf("begin after the missing batches: `holdfast recover checkpoint %s`", name))
 	}
@@ -112,11 +115,11 @@ func (p *Plan) waysBack(ctx context.Context, gaps []Gap) (ways []string) {
 		return append(ways,
 			"read a period that begins after a later checkpoint: `holdfast backup checkpoint list` shows them")
 	}
-	ways = append(ways, "if a replica's data directory is left, it needs no payloads: `holdfast recover quorum --survivor DIR`")
+	ways = append(ways, "if a replica's data directory is left, it needs no payloads: `holdfast recover --config FILE --survivor DIR`")
 	if n := first.First - 1; n > 0 && p.config.Contract != nil {
 		how := fmt.Sprintf("`--to \"batch %d\"`", n)
-		if p.backup != nil {
-			how = "restore again once L1 no longer holds them"
+		if p.beyondL1() {
+			how = "run this again once L1 no longer holds them"
 		}
 		ways = append(ways, fmt.Sprintf("give up the batches from %d on (%s); %s", first.First, how, p.Report.belowL1(n)))
 	}
@@ -128,7 +131,8 @@ func (p *Plan) checkpointAfter(ctx context.Context, n uint64) (name string, ok b
 	list, _ := NewCheckpoints(p.config.Set.Archive()).List(ctx) // an error leaves fewer to offer
 	for _, l := range list {
 		m := l.Manifest
-		if m == nil || m.Batch < n || m.Batch > p.history.State.LastCommitted || p.history.Commit(m.Batch).HeaderHash != m.HeaderHash {
+		if m == nil || m.Batch < n || m.Batch > p.history.State.LastCommitted ||
+			p.history.Commit(m.Batch).HeaderHash != m.HeaderHash {
 			continue
 		}
 		if !slices.ContainsFunc(p.starts, func(s start) bool { return s.name == "checkpoint "+l.Name }) { // those were tried

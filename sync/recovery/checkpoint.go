@@ -116,7 +116,7 @@ func (m *Manifest) Name() string { return fmt.Sprintf("%s-%016x-%016x", m.Lineag
 // isBook says whether the checkpoint holds the order book that a history began with.
 func (m *Manifest) isBook() bool { return m.Batch == 0 && m.Root != Digest{} }
 
-func manifestName(name string) string { return checkpointPrefix + name + manifestSuffix }
+func (c *Checkpoints) manifestName(name string) string { return c.prefix + name + manifestSuffix }
 
 func chunkName(d Digest) string { return fmt.Sprintf("%s%x/%x", chunkPrefix, d[:1], d[:]) }
 
@@ -151,10 +151,15 @@ func DecodeManifest(b []byte) (*Manifest, error) {
 }
 
 // Checkpoints reads and writes the checkpoints of an archive. It may be used concurrently.
-type Checkpoints struct{ archive *da.Archive }
+type Checkpoints struct {
+	archive *da.Archive
+	prefix  string // of the manifests
+}
 
 // NewCheckpoints returns the checkpoints of an archive.
-func NewCheckpoints(archive *da.Archive) *Checkpoints { return &Checkpoints{archive: archive} }
+func NewCheckpoints(archive *da.Archive) *Checkpoints {
+	return &Checkpoints{archive: archive, prefix: checkpointPrefix}
+}
 
 // Transfer states how much a transfer moved.
 type Transfer struct {
@@ -218,7 +223,7 @@ func (c *Checkpoints) Create(ctx context.Context, s Source) (_ *Manifest, t Tran
 	if err != nil {
 		return nil, t, fmt.Errorf("recovery: encode manifest: %w", err)
 	}
-	if err = c.archive.Put(ctx, manifestName(m.Name()), raw); err != nil {
+	if err = c.archive.Put(ctx, c.manifestName(m.Name()), raw); err != nil {
 		return nil, t, err
 	}
 	return m, t, c.removeIfIncomplete(ctx, m)
@@ -234,7 +239,7 @@ func (c *Checkpoints) removeIfIncomplete(ctx context.Context, m *Manifest) error
 	for i, chunk := range m.Chunks {
 		if name := chunkName(chunk.SHA256); there[name] != chunk.Bytes {
 			gone := &ChunkError{Checkpoint: m.Name(), Number: i, Object: name, Reason: errPruned}
-			return errors.Join(gone, c.archive.Remove(ctx, manifestName(m.Name())))
+			return errors.Join(gone, c.archive.Remove(ctx, c.manifestName(m.Name())))
 		}
 	}
 	return nil
@@ -318,8 +323,8 @@ var errUnread = errors.New("a checkpoint that may be needed cannot be read")
 // List returns all checkpoints, newest first: by batch, then by index, over all lineages.
 func (c *Checkpoints) List(ctx context.Context) ([]Listed, error) {
 	var names []string
-	err := c.archive.Entries(ctx, checkpointPrefix, func(e da.Entry) error {
-		if name, ok := strings.CutSuffix(strings.TrimPrefix(e.Name, checkpointPrefix), manifestSuffix); ok {
+	err := c.archive.Entries(ctx, c.prefix, func(e da.Entry) error {
+		if name, ok := strings.CutSuffix(strings.TrimPrefix(e.Name, c.prefix), manifestSuffix); ok {
 			names = append(names, name) // and not a temporary file of a crash
 		}
 		return nil
@@ -360,7 +365,7 @@ func compareNewest(a, b *Manifest) int {
 
 // Load reads a manifest.
 func (c *Checkpoints) Load(ctx context.Context, name string) (*Manifest, error) {
-	raw, err := c.archive.Get(ctx, manifestName(name), maxManifest)
+	raw, err := c.archive.Get(ctx, c.manifestName(name), maxManifest)
 	if errors.Is(err, da.ErrAbsent) {
 		return nil, fmt.Errorf("%w: %s", ErrNoCheckpoint, name)
 	}
@@ -369,10 +374,10 @@ func (c *Checkpoints) Load(ctx context.Context, name string) (*Manifest, error) 
 	}
 	m, err := DecodeManifest(raw)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s: %w", ErrDamaged, manifestName(name), err)
+		return nil, fmt.Errorf("%w: %s: %w", ErrDamaged, c.manifestName(name), err)
 	}
 	if m.Name() != name {
-		return nil, fmt.Errorf("%w: %s describes %s: %w", ErrDamaged, manifestName(name), m.Name(), ErrManifest)
+		return nil, fmt.Errorf("%w: %s describes %s: %w", ErrDamaged, c.manifestName(name), m.Name(), ErrManifest)
 	}
 	return m, nil
 }

@@ -61,10 +61,10 @@ func (c *Checkpoints) Prune(ctx context.Context, r Retention, now time.Time, dry
 		}
 		if !l.Manifest.isBook() && !pinned[l.Name] && kept[l.Manifest.Lineage] > max(r.Keep, 1) {
 			p.Checkpoints = append(p.Checkpoints, l.Name)
-			manifests = append(manifests, manifestName(l.Name))
+			manifests = append(manifests, c.manifestName(l.Name))
 			continue
 		}
-		stays[manifestName(l.Name)] = true
+		stays[c.manifestName(l.Name)] = true
 		for _, chunk := range l.Manifest.Chunks {
 			named[chunkName(chunk.SHA256)] = true
 		}
@@ -94,8 +94,8 @@ func (c *Checkpoints) Prune(ctx context.Context, r Retention, now time.Time, dry
 // removeOthersIfIncomplete removes checkpoints that were made while Prune removed chunks, if they lack one. known has the
 // manifests that name none of the removed chunks.
 func (c *Checkpoints) removeOthersIfIncomplete(ctx context.Context, known map[string]bool) error {
-	return c.archive.Entries(ctx, checkpointPrefix, func(e da.Entry) error {
-		name, ok := strings.CutSuffix(strings.TrimPrefix(e.Name, checkpointPrefix), manifestSuffix)
+	return c.archive.Entries(ctx, c.prefix, func(e da.Entry) error {
+		name, ok := strings.CutSuffix(strings.TrimPrefix(e.Name, c.prefix), manifestSuffix)
 		if known[e.Name] || !ok {
 			return nil
 		}

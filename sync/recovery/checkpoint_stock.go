@@ -25,7 +25,7 @@ type stock struct {
 func (c *Checkpoints) takeStock(ctx context.Context) (*stock, error) {
 	s := &stock{archive: c.archive, listed: map[string]da.Entry{}, intact: map[Digest]bool{}}
 	var last da.Entry // the times of entries are all by the store's clock
-	err := c.archive.Entries(ctx, checkpointPrefix, func(e da.Entry) error {
+	err := c.archive.Entries(ctx, c.prefix, func(e da.Entry) error {
 		if strings.HasSuffix(e.Name, manifestSuffix) && !e.Modified.Before(last.Modified) {
 			last = e
 		}
@@ -37,7 +37,7 @@ func (c *Checkpoints) takeStock(ctx context.Context) (*stock, error) {
 	if err != nil || last.Name == "" {
 		return s, err
 	}
-	m, err := c.Load(ctx, strings.TrimSuffix(strings.TrimPrefix(last.Name, checkpointPrefix), manifestSuffix))
+	m, err := c.Load(ctx, strings.TrimSuffix(strings.TrimPrefix(last.Name, c.prefix), manifestSuffix))
 	if err != nil {
 		return s, nil //nolint:nilerr // without that manifest, every chunk is read
 	}

@@ -121,7 +121,8 @@ func (c *Claims) scan(ctx context.Context) error {
 			return nil, nil
 		}
 		for _, archive := range c.archives {
-			found, unread, failed := archivedHeaders(context.WithoutCancel(ctx), archive, c.seen)
+			found, unread, failed := archivedHeaders(context.WithoutCancel(ctx), archive,
+				func(hash [32]byte, _ da.Entry) bool { return !c.seen[hash] })
 			if failed == nil && unread.count > 0 {
 				failed = unread.err()
 			}

@@ -4,6 +4,7 @@ package recovery
 // the new lineage's inheritance and the report's table.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,7 +31,19 @@ func (p *Plan) inheritAfterReplay(ctx context.Context, s start, state *fsm.Repla
 	if err != nil { // the replay may still get it, at another attempt
 		return p.inherit(ctx, nil, decide.Unreadable)
 	}
-	return p.inherit(ctx, nil, p.learned.coverage.Doubt(last))
+	return p.inherit(ctx, nil, p.doubt(last))
+}
+
+// doubt says why decisions about a history that ends with a batch may be missing.
+func (p *Plan) doubt(last batch.Header) decide.Doubt {
+	if p.earlier == nil {
+		return p.learned.coverage.Doubt(last)
+	}
+	own, earlier := p.learned.coverage.Doubt(batch.Header{}), p.earlier.coverage.Doubt(last)
+	if own.Unknown(false) {
+		return own
+	}
+	return cmp.Or(earlier, own)
 }
 
 // lastHeader returns the header of the batch that the replay of a state ends with; zero for batch 0.
@@ -46,12 +59,13 @@ func (p *Plan) lastHeader(ctx context.Context, state *fsm.Replayer) (batch.Heade
 }
 
 // inheritWhole is inherit for a state that continues whole.
-func (p *Plan) inheritWhole(ctx context.Context, whole *fsm.Remains) error {
+func (p *Plan) inheritWhole(ctx context.Context) error {
+	whole := &p.whole.Remains
 	var last batch.Header
 	if n := len(whole.Batches); n > 0 {
 		last = whole.Batches[n-1]
 	}
-	return p.inherit(ctx, whole, p.learned.coverage.Doubt(last))
+	return p.inherit(ctx, whole, p.doubt(last))
 }
 
 // inherit plans what the new lineage inherits, after learn. whole is the state that continues, or nil for a replay.
@@ -75,8 +89,9 @@ func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains, doubt decide.Dou
 	}
 	if whole != nil {
 		in.Keys, in.Shared = whole.Sessions, whole.Decisions.Sequence
-	} else if in.Keys = p.learned.keys.Sessions; in.Keys != nil {
-		if in.Shared, err = p.shared(ctx, p.learned.keys.Batches); err != nil {
+	} else if keys := cmp.Or(p.earlier, p.learned).keys; keys.Sessions != nil {
+		in.Keys = keys.Sessions
+		if in.Shared, err = p.shared(ctx, keys.Batches); err != nil {
 			return err
 		}
 	}
@@ -86,7 +101,7 @@ func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains, doubt decide.Dou
 	p.inherits = in
 	p.Report.Decisions = outcome{
 		origin: p.learned.newest, in: in, begins: begins, doubt: doubt, unknown: facts.Unknown,
-		whole: whole != nil, sessions: whole != nil && p.backup == nil,
+		whole: whole != nil, sessions: whole != nil && p.whole.kind == decide.Directory,
 	}.report()
 	return nil
 }
@@ -96,10 +111,12 @@ func (p *Plan) recovered(whole *fsm.Remains) decide.Recovered {
 	r := decide.Recovered{Newest: p.chain.last(), Confirm: p.config.ConfirmDecisions}
 	if d := p.learned.newest.Decisions; d != nil {
 		r.Decided = decidedBy(d, whole)
+		r.Own = r.Own && p.way != wayNewest // that plan has compared the state with L1, as the lost cluster's halts asked
 	}
 	if d := p.learned.alleged; d != nil {
 		r.Alleged = new(decidedBy(d, whole))
 	}
+	p.addEarlier(&r, whole)
 	later := p.unanchored
 	if whole != nil {
 		later, r.Newest = whole.Batches, 0
@@ -127,6 +144,30 @@ func (p *Plan) recovered(whole *fsm.Remains) decide.Recovered {
 	return r
 }
 
+// addEarlier adds what a predecessor had decided, while its batches are all that a recovered cluster has. The two know
+// those batches under different hashes, so a rollback of which only one knows counts by the batch's number.
+func (p *Plan) addEarlier(r *decide.Recovered, whole *fsm.Remains) {
+	newest, earlier := p.learned.newest.Decisions, origin{}
+	began, i := p.recoveredStates[p.lineage], slices.Index(p.holders, p.lineage)
+	if p.earlier != nil {
+		earlier = p.earlier.newest
+	} else if began != nil && p.sequence <= began.Sequence && i >= 0 {
+		earlier = newestOrigin(p.origins(origin{}), p.holders[i+1:])
+	}
+	if d := p.learned.alleged; d != nil && newest != nil && d.Genesis.Lineage != newest.Genesis.Lineage {
+		r.Alleged.Missed = rollbacksBetween(newest, d)
+	}
+	if earlier.Decisions == nil || newest == nil {
+		return
+	}
+	d := decidedBy(earlier.Decisions, whole)
+	d.Missed = slices.Concat(d.Missed, rollbacksBetween(newest, earlier.Decisions))
+	if p.earlier != nil {
+		d.Missed = append(d.Missed, rollbacksBetween(earlier.Decisions, newest)...)
+	}
+	r.Earlier = &d
+}
+
 // decidedBy returns what decisions say against the batches of a state. whole is nil for a replay.
 func decidedBy(d *fsm.Decisions, whole *fsm.Remains) decide.Decided {
 	revert, _ := d.Cursor.GuardianRevert()
@@ -137,11 +178,8 @@ func decidedBy(d *fsm.Decisions, whole *fsm.Remains) decide.Decided {
 	return out
 }
 
-// rollbacksBetween returns the rollbacks that later decisions have, and earlier ones lack. later may be nil.
+// rollbacksBetween returns the rollbacks that later decisions have, and earlier ones lack.
 func rollbacksBetween(earlier, later *fsm.Decisions) []cursor.RollbackRecord {
-	if later == nil {
-		return nil
-	}
 	all := later.Cursor.Rollbacks()
 	return all[min(len(all), len(earlier.Cursor.Rollbacks())):]
 }

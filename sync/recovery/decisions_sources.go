@@ -75,7 +75,7 @@ func newestOrigin(origins []origin, lineages [][16]byte) origin {
 	return origin{}
 }
 
-// learn reads the sources of decisions, once. loaded is the state that the plan has read already, if there is one.
+// learn reads the sources of decisions, once. loaded is the start of the replay, if that has been read.
 func (p *Plan) learn(ctx context.Context, loaded origin) error {
 	if p.learned != nil {
 		return nil
@@ -84,10 +84,35 @@ func (p *Plan) learn(ctx context.Context, loaded origin) error {
 	if err != nil {
 		return err
 	}
-	var states []origin
-	if d := loaded.Decisions; d != nil && (d.Index > 1 || len(loaded.Batches) > 0) { // a book has no decisions
+	p.learned, err = p.readSources(ctx, lineages, loaded)
+	return err
+}
+
+// learnEarlier reads the decisions of the cluster whose history continues, if those of a successor are the newest.
+func (p *Plan) learnEarlier(ctx context.Context) (err error) {
+	d, i := p.learned.newest.Decisions, slices.Index(p.holders, p.lineage)
+	if p.way == wayNewest && d != nil && i > 0 && slices.Contains(p.holders[:i], d.Genesis.Lineage) {
+		p.earlier, err = p.readSources(ctx, p.holders[i:], origin{})
+	}
+	return err
+}
+
+// origins returns the states that the plan has read.
+func (p *Plan) origins(loaded origin) (states []origin) {
+	for _, c := range p.candidates {
+		states = append(states, c.origin)
+	}
+	if loaded.Decisions != nil {
 		states = append(states, loaded)
 	}
+	return states
+}
+
+// readSources reads the decisions of the first of the lineages that has any.
+func (p *Plan) readSources(ctx context.Context, lineages [][16]byte, loaded origin) (*learned, error) {
+	states := slices.DeleteFunc(p.origins(loaded), func(o origin) bool {
+		return o.Decisions.Index <= 1 && len(o.Batches) == 0 // a book has no decisions
+	})
 	if dir := p.config.Evidence; dir != "" {
 		machine, held, failed := loadNode(ctx, dir, p.config.Machine)
 		if failed == nil { // estimateLoss reports a failure
@@ -103,7 +128,7 @@ func (p *Plan) learn(ctx context.Context, loaded origin) error {
 	for _, lineage := range lineages {
 		records, failed := p.readRecords(ctx, lineage, l)
 		if failed != nil {
-			return failed
+			return nil, failed
 		}
 		origins := slices.DeleteFunc(slices.Concat(states, records), func(o origin) bool {
 			return o.Decisions.Genesis.Lineage != lineage
@@ -113,10 +138,10 @@ func (p *Plan) learn(ctx context.Context, loaded origin) error {
 			break
 		}
 	}
-	if ctx.Err() == nil {
-		p.learned = l
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
 	}
-	return context.Cause(ctx)
+	return l, nil
 }
 
 // cover adds a lineage's sources and marks to the coverage. A lineage without a source counts as a successor.
@@ -157,13 +182,16 @@ func (p *Plan) lineagesOf(ctx context.Context, loaded origin) (lineages [][16]by
 		add(lineage)
 	}
 	add(p.lineage)
-	// A checkpoint that the plan chose itself may be a trial's, unless the history has a batch of its lineage.
-	chosen := p.backup == nil && len(p.starts) > 0
-	if n := len(loaded.Batches); loaded.Decisions != nil && (!chosen || n == 0) {
-		add(loaded.Decisions.Genesis.Lineage)
-	}
-	for _, h := range slices.Backward(loaded.Batches) {
-		add(h.Lineage)
+	states := p.origins(loaded)
+	slices.SortStableFunc(states, func(a, b origin) int { return cmp.Compare(b.Decisions.ClockMs, a.Decisions.ClockMs) })
+	for _, o := range states {
+		// A checkpoint that the plan chose itself may be a trial's, unless the history has a batch of its lineage.
+		if o.Decisions != loaded.Decisions || len(o.Batches) == 0 {
+			add(o.Decisions.Genesis.Lineage)
+		}
+		for _, h := range slices.Backward(o.Batches) {
+			add(h.Lineage)
+		}
 	}
 	return lineages, nil
 }

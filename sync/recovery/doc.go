@@ -1,9 +1,10 @@
-// Package recovery brings back the state of a lost cluster, as a new data directory: from L1 and the DA providers ([PlanL1]),
-// from the archive alone ([PlanDA]), or from the disk of a surviving node ([PlanQuorum]). It also makes the checkpoints that
-// shorten a recovery, and reads and proves a span of time without touching the cluster ([PlanSpan]).
+// Package recovery brings back the state of a lost cluster. [PlanNewest] uses every source. The other plans use only
+// some: L1 and the DA providers ([PlanL1]), the archive alone ([PlanDA]), one disk ([PlanQuorum]) or one backup
+// ([PlanRestore]). The package also makes the checkpoints that shorten a recovery, and reads and proves a span of time
+// without touching the cluster ([PlanSpan]).
 //
 //	config := recovery.Config{Set: providers, Genesis: genesis, Directory: dir, Cluster: voters}
-//	plan, err := recovery.PlanDA(ctx, config, root) // with an L1: PlanL1
+//	plan, err := recovery.PlanDA(ctx, config, root) // with an L1: PlanNewest
 //	report, err := plan.Run(ctx)                    // dir is a node's data directory now
 //
 // The package's example runs this.
@@ -11,7 +12,7 @@
 // # Duties of the caller
 //
 //   - Name a directory that holds no node's state: a recovery overwrites none (storage.Seed, invariant 9). Afterwards give
-//     each voter a copy of it.
+//     each voter a copy of it. Or name none, and have each voter call [Joiner.Join] before it opens its own.
 //   - Give the guardian's signer ([Config].TakeOver), or have the guardian hand the contract over later. The recovered cluster
 //     has a lineage of its own, and accepts nothing until the contract belongs to that lineage. Without an L1 it begins halted.
 //   - After an interruption or [ErrMoved], plan and run again. ErrMoved says that L1 changed meanwhile: an anchor of the lost
@@ -35,7 +36,7 @@
 //     run resumes from there.
 //  4. The run draws a new lineage, and saves it. With the guardian's signer it hands the contract to that lineage, naming the
 //     newest batch, and waits until that is final (takeover.go). A second run keeps the lineage if it has the contract.
-//  5. The run writes the data directory and its report, and removes the work directory (run.go).
+//  5. The run writes the data directory or the offer (offer.go), and removes the work directory (run.go).
 //
 // The report states the loss (loss.go). An old node's directory, given as evidence, shows it exactly. If the newest signed
 // [Mark] is further ahead, the mark shows it. Without either, the loss is unknown. It is the loss of the last cluster that
@@ -50,12 +51,12 @@
 // Package decide says which halts the new lineage begins with, and fates.go has a row for each field of the replicated
 // state. To keep a new field, give it a row, and carry it in fsm.Decisions or cursor.Cursor.Decisions and Inherit.
 //
-// # Backups
+// # Beyond L1
 //
-// [MakeBackup] copies a checkpoint and the archive's payloads into another store (backup.go). [PlanRestore] plans the
-// recovery above with that store as a further source, and does not stop at L1's newest batch: it continues through the
-// archived batches that L1 lacks, or keeps the backup's whole state if nothing is newer (restore.go). L1 proves the
-// batches that it holds. For the later ones a restore trusts the backup and the archive, as [PlanQuorum] trusts a disk.
+// [PlanNewest] does not stop at L1's newest batch. It continues through the archived batches that L1 lacks, or keeps a
+// whole state if nothing is newer (newest.go). That may be a data directory, a checkpoint, or a backup, which
+// [MakeBackup] copies from the archive into another store. L1 proves the batches that it holds. For the later ones the
+// recovery trusts its sources.
 //
 // # Following L1
 //
@@ -76,8 +77,11 @@
 //	decisions/<lineage>/<term, 16 hex digits>
 //	lineages/<chain id>-<contract>/<lineage>
 //	marks/<lineage>/<term, 16 hex digits>
+//	offers/<lineage>/offer
+//	offers/<lineage>/taken-<name of a voter in hex digits>
 //	pins/<name of a checkpoint>
 //	pruned/<batch, 20 digits>-<header hash>
+//	recovered/<name as of a checkpoint>.json
 //
 // So an interrupted transfer resumes where it stopped, and a checkpoint writes only the chunks that the archive lacks. It reads
 // those that are there, and writes damaged ones again.

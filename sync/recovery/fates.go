@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -130,15 +129,17 @@ func (o outcome) report() *DecisionsReport {
 	return r
 }
 
-// text writes the lines of a report.
-func (r *DecisionsReport) text(line func(format string, args ...any)) {
+// text writes the lines of a report. A brief one has only the parts that are lost, or kept with a value.
+func (r *DecisionsReport) text(line func(format string, args ...any), brief bool) {
 	if r.Source == "" {
 		line("  decisions     unknown")
 	} else {
-		line("  decisions     as of %s, from %s", time.UnixMilli(r.AsOfMs).UTC().Format(time.RFC3339), r.Source)
+		line("  decisions     as of %s, from %s", timeText(r.AsOfMs), r.Source)
 	}
 	for _, p := range r.Parts {
-		line("    %-11s %s: %s", p.Fate, p.Name, p.Value)
+		if !brief || p.Fate == fateLost || p.Fate == fateKept && p.Value != "none" {
+			line("    %-11s %s: %s", p.Fate, p.Name, p.Value)
+		}
 	}
 	for _, w := range r.Warnings {
 		line("  WARNING       %s", w)

@@ -40,7 +40,10 @@ func (f *Follower) fetch(ctx context.Context, due []*pendingBatch, fn func(*pend
 	for i, b := range due {
 		wanted[i] = wantedOf(b.CommitEvent)
 	}
-	from := BatchReader{Set: f.set, Other: f.config.Source, Contract: f.config.Contract}
+	from := BatchReader{Set: f.set, Contract: f.config.Contract}
+	if f.config.Source != nil {
+		from.Others = append(from.Others, f.config.Source)
+	}
 	return fetchEach(ctx, from, wanted, func(got Fetched) error {
 		b := due[0]
 		due = due[1:]

@@ -240,17 +240,10 @@ func (f *Follower) beginAtBook(ctx context.Context, state *fsm.Replayer, from st
 
 // create makes a checkpoint of the snapshot that write writes.
 func (f *Follower) create(ctx context.Context, write func(io.Writer) error) (*Manifest, error) {
-	r, w := io.Pipe()
-	written := make(chan struct{})
-	go func() {
-		defer close(written)
-		_ = w.CloseWithError(write(w)) // the reader gets the error
-	}()
+	content := piped(write)
 	m, _, err := NewCheckpoints(f.Archive()).Create(ctx,
-		Source{Snapshot: r, Node: "watcher", NowMs: time.Now().UnixMilli()})
-	err = errors.Join(err, r.Close())
-	<-written // the state must not change while it is read
-	return m, err
+		Source{Snapshot: content, Node: "watcher", NowMs: time.Now().UnixMilli()})
+	return m, errors.Join(err, content.Close())
 }
 
 // Save makes a checkpoint, unless the newest one has the present state, and removes older ones.
@@ -268,7 +261,7 @@ func (f *Follower) Save(ctx context.Context) error {
 	list, err := own.List(ctx)
 	for _, l := range list {
 		if l.Manifest != nil && l.Manifest.Batch > f.newest() { // L1 dropped it, and Prune would take it for the newest
-			err = errors.Join(err, f.Archive().Remove(ctx, manifestName(l.Name)))
+			err = errors.Join(err, f.Archive().Remove(ctx, own.manifestName(l.Name)))
 		}
 	}
 	if err == nil {

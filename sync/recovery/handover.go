@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
 
 // handover returns the facts that the new lineage begins with, among them L1's position. If there is a guardian, it takes the
@@ -35,21 +37,67 @@ func (p *Plan) handover(ctx context.Context, newest *fsm.SealedBatch) (fsm.Hando
 		TimeMs: genesis.TimeMs, FirstSession: firstSession(max(genesis.TimeMs, sealedMs)), Inherits: p.inherits,
 		Payload: p.releasedPayload(ctx),
 	}
-	if p.backup != nil { // the batches that L1 lacks continue under the new lineage
+	if p.beyondL1() { // the batches that L1 lacks continue under the new lineage
 		standing.Committed, standing.HeaderHash = p.history.State.LastCommitted, p.history.State.LastHash
 		if p.config.Contract == nil { // this cluster has no L1
-			return fsm.Handover{Genesis: genesis, Index: 1, Standing: standing}, nil
+			return fsm.Handover{Genesis: genesis, Standing: standing}, nil
 		}
 	}
 	if p.config.Contract == nil {
 		standing.Proven, standing.Finalized = h.Number, h.Number // the cluster stays halted until a recovery from L1
 		standing.Halt, standing.Exit = unconfirmed(p.config)
-		return fsm.Handover{Genesis: genesis, Index: 1, Standing: standing}, nil
+		return fsm.Handover{Genesis: genesis, Standing: standing}, nil
 	}
 	if err := p.joinL1(ctx, &standing); err != nil {
 		return fsm.Handover{}, err
 	}
-	return fsm.Handover{Genesis: genesis, Index: 1, Standing: standing}, nil
+	return fsm.Handover{Genesis: genesis, Standing: standing}, nil
+}
+
+// renewWhole moves the state that continues whole to the new lineage. If there is a guardian, it takes the contract over
+// first.
+func (p *Plan) renewWhole(ctx context.Context) (*renewed, error) {
+	m, err := p.load(ctx, p.whole)
+	if err != nil {
+		return nil, err
+	}
+	holder := p.history.State.Lineage
+	if holder == p.whole.status.Lineage { // an interrupted run has left this state, which cannot succeed itself
+		holder = [16]byte{}
+	}
+	lineage, err := p.work.drawLineage(holder)
+	if err != nil {
+		return nil, err
+	}
+	now := time.Now().UnixMilli()
+	s := fsm.Standing{
+		Lineage: lineage, Witness: "recovery", TimeMs: now, Inherits: p.inherits, Payload: p.releasedPayload(ctx),
+		Committed: p.history.State.LastCommitted, HeaderHash: p.history.State.LastHash,
+		// The lost nodes may have opened sessions that the survivor does not know: their ids must not be given again.
+		FirstSession: firstSession(max(now, p.whole.status.ClockMs)),
+		KeepSessions: p.whole.kind == decide.Directory, // a copy's may lack receipts that their clients have seen
+	}
+	if s.Committed > 0 {
+		b, failed := m.SealedHeader(s.Committed)
+		if failed != nil {
+			return nil, fmt.Errorf("recovery: L1's batch %d: %w", s.Committed, failed)
+		}
+		if b.Hash != s.HeaderHash {
+			return nil, fmt.Errorf("%w: batch %d is %x here, L1 holds %x: %s",
+				ErrUnanchored, s.Committed, b.Hash, s.HeaderHash, useEverySource)
+		}
+	}
+	if p.config.Contract != nil {
+		err = p.joinL1(ctx, &s)
+	}
+	if err == nil {
+		err = m.Renew(s)
+	}
+	p.Report.Lineage = hexOf(lineage[:])
+	return &renewed{
+		lineage: lineage, index: m.AppliedIndex(), term: max(p.whole.held.Term, 1), l1Block: s.Verified.Block.Number,
+		write: func(w io.Writer) error { return writeMachine(m, w) },
+	}, err
 }
 
 // releasedPayload returns the function for [fsm.Standing]. A payload that is gone does not stop the recovery: an operator

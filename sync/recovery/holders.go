@@ -7,10 +7,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-
-	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
 
 // readHolders finds the lineages that have had the contract since its last commit, once.
@@ -45,7 +42,10 @@ func (p *Plan) readHolders(ctx context.Context) error {
 // else the oldest. evidence is the lineage of that directory, or zero.
 func (p *Plan) lastToRun(ctx context.Context, evidence [16]byte) (lineage [16]byte, marks Marks, err error) {
 	lineages := p.holders
-	if lineages == nil || p.backup != nil { // a restore has chosen its lineage already
+	switch began := p.recoveredStates[p.lineage]; {
+	case began != nil && began.Sequence == p.sequence && slices.Contains(lineages, p.lineage): // it may never have run
+		lineages = lineages[slices.Index(lineages, p.lineage):]
+	case lineages == nil || p.beyondL1(): // the plan has chosen its lineage already
 		lineages = [][16]byte{p.lineage}
 	}
 	for i := range lineages {
@@ -58,41 +58,6 @@ func (p *Plan) lastToRun(ctx context.Context, evidence [16]byte) (lineage [16]by
 		p.nameUnmarked(lineage)
 	}
 	return lineage, marks, err
-}
-
-// chooseLineage finds the lineage that a restore continues, and completes the facts with it and its last mark.
-func (p *Plan) chooseLineage(ctx context.Context, f *decide.RestoreFacts) error {
-	if err := p.readHolders(ctx); err != nil {
-		return fmt.Errorf("recovery: %w", err)
-	}
-	latest, lastMs := map[[16]byte]Mark{}, map[[16]byte]int64{f.BackupLineage: f.Backup.TimeMs}
-	for _, h := range f.Later {
-		lastMs[h.Lineage] = max(lastMs[h.Lineage], h.SealTimeMs)
-	}
-	lineages, own := p.holders, slices.Index(p.holders, f.BackupLineage)
-	if own < 0 {
-		lineages, own = append(slices.Clip(lineages), f.BackupLineage), len(lineages)
-	}
-	traces := make([]decide.Trace, len(lineages))
-	for i, lineage := range lineages {
-		marks, err := p.readMarks(ctx, lineage)
-		if err != nil {
-			return fmt.Errorf("recovery: read the high-water marks: %w", err)
-		}
-		traces[i] = decide.Trace{Lineage: lineage, LastMs: lastMs[lineage], InvalidMarks: len(marks.Refused) > 0}
-		if latest[lineage] = marks.Latest; marks.Latest.Sequence > 0 {
-			traces[i].Marked, traces[i].LastMs = true, max(traces[i].LastMs, marks.Latest.TimeMs)
-		}
-	}
-	p.lineage = decide.Continued(*f, traces[:len(p.holders)], traces[own])
-	mark := latest[p.lineage]
-	f.Lineage, f.Mark = p.lineage, decide.Point{Sequence: mark.Sequence, Batch: mark.Batch, TimeMs: mark.TimeMs}
-	for _, lineage := range lineages[:slices.Index(lineages, p.lineage)] {
-		if latest[lineage].Sequence == 0 {
-			p.nameUnmarked(lineage)
-		}
-	}
-	return nil
 }
 
 // nameUnmarked reports a holder that the loss passes over, unless it is the lineage of this recovery's last run.

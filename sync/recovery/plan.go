@@ -43,8 +43,9 @@ type Config struct {
 	Client   *layer1.Client
 	Set      *da.Set
 	Machine  fsm.Config
-	// Directory is the data directory to make. Work is the directory for the progress of an interrupted run; if it is
-	// empty, it is Directory with ".recovery" appended.
+	// Directory is the data directory to make. If it is empty, [PlanNewest] offers the state through the archive
+	// ([Joiner]). Work is the directory for the progress of an interrupted run; if it is empty, it is Directory with
+	// ".recovery" appended.
 	Directory, Work string
 	// Cluster has the new cluster's name, log store and voters.
 	Cluster storage.SeedConfig
@@ -52,6 +53,8 @@ type Config struct {
 	Genesis command.Genesis
 	// TakeOver, if not nil, is the guardian's signer, which hands the contract to the new lineage.
 	TakeOver layer1.Signer
+	// Submitter signs an offered state if TakeOver is nil.
+	Submitter layer1.Signer
 	// Unfinal writes the state before the take-over is final. A reorganization may then still take that back.
 	Unfinal bool
 	// Evidence is an old node's data directory, which shows exactly what is lost; empty for none.
@@ -86,7 +89,8 @@ type Plan struct {
 
 	config  Config
 	work    workDir
-	backup  *da.Archive    // a further source of payloads; nil unless this is a restore
+	way     string
+	sources Sources
 	history layer1.History // zero without an L1
 	chain   headerChain
 	starts  []start  // to be tried in order
@@ -98,18 +102,29 @@ type Plan struct {
 	warned  sync.Once
 
 	published  *Published     // nil unless the replay may begin at a checkpoint on L1
-	unanchored []batch.Header // the end of the chain that L1 lacks; only in a restore
+	unanchored []batch.Header // the end of the chain that L1 lacks
+	sequence   uint64         // the newest transition that is recovered; 0 if only the replay will show it
 	learned    *learned
+	earlier    *learned // what the cluster of lineage had decided, if a successor has the newest decisions
 	inherits   fsm.Inheritance
+
+	candidates      []*candidate
+	recoveredStates map[[16]byte]*Manifest // that earlier recoveries have left
+	whole           *candidate             // that continues without a replay; nil for none
+	loaded          *candidate             // whose state machine has
+	machine         *fsm.Machine
 }
 
 // newPlan returns a plan whose report has only its way and its target. Its lists are empty and not nil, as JSON shows them.
 func newPlan(c Config, way, target string) *Plan {
 	c = c.withDefaults()
-	return &Plan{config: c, work: workDir(c.Work), Report: Report{
+	return &Plan{config: c, way: way, work: workDir(c.Work), Report: Report{
 		Way: way, Target: target, Directory: c.Directory, Sources: []string{}, Refused: []Refusal{}, Next: []string{},
 	}}
 }
+
+// beyondL1 reports whether the plan continues with batches that L1 lacks.
+func (p *Plan) beyondL1() bool { return p.way == wayNewest || p.way == wayRestore }
 
 // want makes L1's batch n the target. The history must reach it.
 func (p *Plan) want(n uint64) {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -44,6 +45,10 @@ func (p Probe) Start(ctx context.Context) (s ProbedStart, err error) {
 	if err != nil {
 		return s, fmt.Errorf("recovery: list the checkpoints: %w", err)
 	}
+	keep, err := p.firstKept(ctx)
+	if err != nil {
+		return s, fmt.Errorf("recovery: read finality: %w", err)
+	}
 	for _, l := range list {
 		m := l.Manifest
 		if m == nil {
@@ -60,7 +65,9 @@ func (p Probe) Start(ctx context.Context) (s ProbedStart, err error) {
 		if chain.checkStart(l) != nil {
 			continue // of another history
 		}
-		switch err = checkpoints.readThrough(ctx, m); {
+		var content fsm.SnapshotSummary
+		switch content, err = checkpoints.inspect(ctx, m); {
+		case err == nil && checkKeeps(content.OldestBatch, keep, m.Batch) != nil: // a recovery passes over it
 		case err == nil:
 			s.Name, s.Needed, s.Bytes = "checkpoint "+l.Name, chain.after(m.Batch), m.Bytes
 			return s, nil
@@ -78,14 +85,30 @@ func (p Probe) Start(ctx context.Context) (s ProbedStart, err error) {
 	return s, err
 }
 
-// readThrough checks every chunk of a checkpoint against its hash.
-func (c *Checkpoints) readThrough(ctx context.Context, m *Manifest) error {
+// firstKept returns the batch from which a recovered cluster needs all; 0 without an L1.
+func (p Probe) firstKept(ctx context.Context) (uint64, error) {
+	if p.Contract == nil {
+		return 0, nil
+	}
+	seen, err := p.Contract.Inspect(ctx, 0, layer1.Latest)
+	if err != nil {
+		return 0, err
+	}
+	_, verified, err := finalized(ctx, p.Contract, seen)
+	return max(verified, 1), err
+}
+
+// inspect checks every chunk of a checkpoint against its hash, and describes the content without building its state.
+func (c *Checkpoints) inspect(ctx context.Context, m *Manifest) (fsm.SnapshotSummary, error) {
 	in, err := c.Open(ctx, m)
 	if err != nil {
-		return err
+		return fsm.SnapshotSummary{}, err
 	}
-	_, err = io.Copy(io.Discard, in)
-	return errors.Join(err, in.Close())
+	summary, malformed := fsm.InspectSnapshot(in)
+	if _, err = io.Copy(io.Discard, in); err == nil && malformed != nil { // the reader repeats its own error
+		err = fmt.Errorf("%w: %w", ErrDamaged, malformed)
+	}
+	return summary, errors.Join(err, in.Close())
 }
 
 // Fetch fetches batches as a recovery does, and calls fn for each in turn. The header is nil if every source answered

@@ -14,7 +14,7 @@ import (
 // rebuild replays from the first start that is intact.
 func (p *Plan) rebuild(ctx context.Context) (*fsm.Replayer, error) {
 	return p.fromIntact(ctx, func(s start, state *fsm.Replayer) (err error) {
-		if p.Report.Way != "range" {
+		if p.way != "range" {
 			err = p.inheritAfterReplay(ctx, s, state)
 		}
 		if err == nil && s.published {
@@ -31,7 +31,7 @@ func (p *Plan) rebuild(ctx context.Context) (*fsm.Replayer, error) {
 // replay executes every batch after the given one, archives those that came from elsewhere, and saves the state
 // at intervals.
 func (p *Plan) replay(ctx context.Context, state *fsm.Replayer, after uint64) error {
-	saved, archiving := time.Now(), p.Report.Way != "range" // reading a period changes nothing
+	saved, archiving := time.Now(), p.way != "range" // reading a period changes nothing
 	err := p.execute(ctx, state, after, func(got Fetched) error {
 		if source := "payloads came from " + got.Source; !slices.Contains(p.Report.Sources, source) {
 			p.Report.Sources = append(p.Report.Sources, source)
@@ -82,7 +82,14 @@ func (p *Plan) execute(ctx context.Context, state *fsm.Replayer, after uint64, d
 }
 
 func (p *Plan) reader() BatchReader {
-	return BatchReader{Set: p.config.Set, Other: p.backup, Contract: p.config.Contract}
+	r := BatchReader{Set: p.config.Set, Contract: p.config.Contract}
+	for _, c := range p.candidates {
+		r.Others = append(r.Others, c.payloads)
+	}
+	for _, store := range p.backupStores() {
+		r.Others = append(r.Others, store)
+	}
+	return r
 }
 
 // refusedPayload warns of the first payload that the archive does not give. A lost archive lacks all of them.

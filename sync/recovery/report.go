@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -65,7 +66,7 @@ const shownGaps = 10
 
 // Report of a plan or of a recovery.
 type Report struct {
-	Way       string `json:"way"` // "l1", "da", "checkpoint", "quorum", "restore" or "range"
+	Way       string `json:"way"` // "newest", "l1", "da", "checkpoint", "quorum", "restore" or "range"
 	DryRun    bool   `json:"dry_run"`
 	Target    string `json:"target"`
 	Directory string `json:"directory,omitempty"`
@@ -74,6 +75,7 @@ type Report struct {
 	HeaderHash   string `json:"header_hash"`
 	Root         string `json:"root"`
 	Sequence     uint64 `json:"sequence,omitempty"` // newest transition of the recovered state
+	Unsealed     uint64 `json:"unsealed,omitempty"` // how many of its transitions come after Batch
 	L1Block      uint64 `json:"l1_block,omitempty"`
 	L1Warning    string `json:"l1_warning,omitempty"` // if that block is old
 	L1Last       uint64 `json:"l1_last_batch"`
@@ -99,10 +101,25 @@ type Report struct {
 	Next       []string  `json:"next"`              // what the operator does next
 
 	Decisions *DecisionsReport `json:"decisions,omitempty"` // nil until a check or a run has read them
+
+	Found    []Finding `json:"found,omitempty"`
+	Warnings []string  `json:"warnings,omitempty"`
+}
+
+// Finding says what a source holds.
+type Finding struct {
+	Source string `json:"source"`
+	Holds  string `json:"holds"`
+}
+
+func (r *Report) finish(began time.Time, next string) {
+	r.Took, r.Next = time.Since(began).Round(time.Millisecond).String(), append(r.Next, next)
 }
 
 func (r *Report) refuse(what string, err error) {
-	r.Refused = append(r.Refused, Refusal{What: what, Why: err.Error()})
+	if x := (Refusal{What: what, Why: err.Error()}); !slices.Contains(r.Refused, x) {
+		r.Refused = append(r.Refused, x)
+	}
 }
 
 // Text writes the report for people.
@@ -119,6 +136,9 @@ func (r *Report) Text(w io.Writer) error {
 		verb = "cannot recover"
 	}
 	line("%s %s: batch %d, root %s", verb, r.Target, r.Batch, r.Root)
+	for _, f := range r.Found {
+		line("  found         %s: %s", f.Source, f.Holds)
+	}
 	if r.DryRun { // a plan counts the checkpoint too
 		line("  from          %s, then %d batches: %d bytes in all", r.From, r.Batches, r.Bytes)
 	} else {
@@ -145,6 +165,16 @@ func (r *Report) Text(w io.Writer) error {
 	if r.TakeOver != "" {
 		line("  take-over     %s", r.TakeOver)
 	}
+	r.outcomeText(line)
+	_, err := io.WriteString(w, text.String())
+	return err
+}
+
+// outcomeText writes what comes back, what is lost, and what the operator must know and do.
+func (r *Report) outcomeText(line func(format string, args ...any)) {
+	if r.Way == wayNewest && r.Sequence > 0 {
+		line("  comes back    all transitions up to %d", r.Sequence)
+	}
 	line("  lost          %s", r.Lost.Text)
 	for _, x := range r.Refused {
 		line("  not used      %s: %s", x.What, x.Why)
@@ -156,13 +186,14 @@ func (r *Report) Text(w io.Writer) error {
 		line("  missing       %d more runs of batches, which -o json lists", more)
 	}
 	if r.Decisions != nil {
-		r.Decisions.text(line)
+		r.Decisions.text(line, r.Way == wayNewest)
+	}
+	for _, w := range r.Warnings {
+		line("  WARNING       %s", w)
 	}
 	for _, n := range r.Next {
 		line("  next          %s", n)
 	}
-	_, err := io.WriteString(w, text.String())
-	return err
 }
 
 // reportFile is the name of a report's files, without their extensions.
@@ -196,6 +227,8 @@ func expected(stateBytes int64, transitions uint64, reading time.Duration) time.
 	work := time.Duration(stateBytes)*perStateByte + max(reading, time.Duration(transitions)*perTransition)
 	return work.Round(time.Second) + time.Second
 }
+
+func timeText(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 
 func hexOf(b []byte) string { return hex.EncodeToString(b) }
 

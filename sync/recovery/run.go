@@ -2,12 +2,12 @@ package recovery
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
-	"github.com/holdfast-rollup/holdfast/fsm"
 )
 
 // The state is written only after its newest header hash was compared with the contract's.
@@ -16,84 +16,129 @@ import (
 func (p *Plan) DryRun() *Report {
 	r := p.Report
 	r.DryRun = true
-	r.settleLoss(0)
-	if r.Lost.Basis != "none" { // the state's newest transition is not known before it is rebuilt
+	r.settleLoss(p.sequence)
+	if p.sequence == 0 && r.Lost.Basis != "none" { // the state's newest transition is not known before it is rebuilt
 		r.Lost.Text = fmt.Sprintf("by %s: the transitions accepted after batch %d, up to sequence %d; %d sealed batches", r.Lost.Basis, r.Batch, r.Lost.LastSequence, r.Lost.Batches)
 		r.Lost.FirstSequence, r.Lost.Transitions = 0, 0
 	}
 	return &r
 }
 
-// Run carries out the plan: it rebuilds the state, proves it, takes the contract over if a guardian is configured, and makes the
-// data directory. To continue an interrupted run, plan and run again.
-func (p *Plan) Run(ctx context.Context) (*Report, error) {
-	began := time.Now()
-	if err := storage.Vacant(p.config.Directory); err != nil {
-		return nil, err
+// Run carries out the plan: it rebuilds the state, proves it, takes the contract over if a guardian is configured, and
+// makes the data directory or the offer. To continue an interrupted run, plan and run again.
+func (p *Plan) Run(ctx context.Context) (_ *Report, err error) {
+	began, deliver := time.Now(), p.writeDirectory
+	if p.config.Directory != "" || p.way != wayNewest {
+		err = storage.Vacant(p.config.Directory)
+	} else {
+		deliver = p.writeOffer
+		_, err = p.offerSigner()
 	}
-	state, handover, err := p.restored(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := p.write(state, handover); err != nil {
-		return nil, err
+	state, err := p.renew(ctx, 1)
+	if err == nil {
+		err = deliver(ctx, state, began)
 	}
-	p.Report.Took = time.Since(began).Round(time.Millisecond).String()
-	p.Report.Next = append(p.Report.Next, fmt.Sprintf("give each voter a copy of %s as its data directory, and start them all", p.config.Directory))
-	if err := saveReport(p.config.Directory, &p.Report, p.Report.Text); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	p.config.Progress(Progress{Stage: StageDone})
 	return &p.Report, p.work.remove()
 }
 
-// Restore rebuilds and proves the state as Run does, for a leader of empty replicas. It returns a function that writes the state
-// as a snapshot at a Raft index.
+// Restore rebuilds and proves the state as Run does, for a leader of empty replicas. It returns a function that writes
+// the state as a snapshot at a Raft index.
 func (p *Plan) Restore(ctx context.Context, index uint64) (write func(io.Writer) error, err error) {
-	state, h, err := p.restored(ctx)
+	if p.whole != nil {
+		return nil, errors.New("recovery: a whole state keeps its Raft index: plan with Sources.OnlySealed")
+	}
+	state, err := p.renew(ctx, max(index, 1))
 	if err != nil {
 		return nil, err
 	}
-	h.Index = max(index, 1)
+	p.keepIfBeyondL1(ctx, state)
 	return func(w io.Writer) error {
-		if err := state.WriteSnapshot(w, h); err != nil {
+		if err := state.write(w); err != nil {
 			return err
 		}
 		return p.work.remove()
 	}, nil
 }
 
-// restored rebuilds the state, proves it, and returns it with the facts that the new lineage begins with.
-func (p *Plan) restored(ctx context.Context) (*fsm.Replayer, fsm.Handover, error) {
+// renewed is a recovered state under its new lineage.
+type renewed struct {
+	lineage     [16]byte
+	index, term uint64 // of its snapshot
+	l1Block     uint64 // at which it has L1's position
+	write       func(io.Writer) error
+}
+
+// renew returns the proved state that the new lineage begins with. A replayed one gets the given Raft index.
+func (p *Plan) renew(ctx context.Context, index uint64) (*renewed, error) {
 	if err := p.work.open(); err != nil {
-		return nil, fsm.Handover{}, err
+		return nil, err
+	}
+	if err := p.refillArchive(ctx); err != nil {
+		return nil, err
+	}
+	if p.whole != nil {
+		p.Report.settleLoss(p.sequence)
+		return p.renewWhole(ctx)
 	}
 	state, err := p.rebuild(ctx)
 	if err != nil {
-		return nil, fsm.Handover{}, err
+		return nil, err
 	}
 	newest, err := p.chain.checkEnd(state)
 	if err != nil {
-		return nil, fsm.Handover{}, err
+		return nil, err
 	}
 	p.Report.settleLoss(newest.Header.LastSequence)
 	h, err := p.handover(ctx, newest)
-	return state, h, err
+	h.Index = index
+	return &renewed{
+		lineage: h.Genesis.Lineage, index: index, term: 1, l1Block: h.Standing.Verified.Block.Number,
+		write: func(w io.Writer) error { return state.WriteSnapshot(w, h) },
+	}, err
 }
 
-// write makes the data directory.
-func (p *Plan) write(state *fsm.Replayer, h fsm.Handover) error {
-	seed := p.config.Cluster
-	seed.Lineage, seed.Index, seed.Term = h.Genesis.Lineage, h.Index, 1
-	err := storage.Seed(p.config.Directory, seed, func(w io.Writer) error {
-		return state.WriteSnapshot(&progressWriter{w: w, report: func(n int64) {
+// keepIfBeyondL1 writes a state to the archive if it has more than L1, because its cluster may be lost before it has
+// archived anything. A failure does not stop the recovery, whose archive may be read-only.
+func (p *Plan) keepIfBeyondL1(ctx context.Context, s *renewed) {
+	if p.config.Contract == nil || p.whole == nil && len(p.unanchored) == 0 {
+		return
+	}
+	if _, err := p.keepState(ctx, s); err != nil {
+		p.Report.refuse("the archive, for the recovered state", err)
+	}
+}
+
+func (p *Plan) writeDirectory(ctx context.Context, s *renewed, began time.Time) error {
+	dir, seed := p.config.Directory, p.config.Cluster
+	seed.Lineage, seed.Index, seed.Term = s.lineage, s.index, s.term
+	p.keepIfBeyondL1(ctx, s)
+	err := storage.Seed(dir, seed, func(w io.Writer) error {
+		return s.write(&progressWriter{w: w, report: func(n int64) {
 			p.config.Progress(Progress{Stage: StageWrite, Bytes: n})
-		}}, h)
+		}})
 	})
 	if err != nil {
 		return fmt.Errorf("recovery: %w", err)
 	}
-	return nil
+	p.Report.finish(began, fmt.Sprintf("give each voter a copy of %s as its data directory, and start them all", dir))
+	return saveReport(dir, &p.Report, p.Report.Text)
+}
+
+func (p *Plan) writeOffer(ctx context.Context, s *renewed, began time.Time) error {
+	p.config.Progress(Progress{Stage: StageWrite})
+	m, err := p.keepState(ctx, s)
+	if err != nil {
+		return err
+	}
+	p.Report.finish(began, "start all replicas: each takes this state from the archive, and sets its old data aside")
+	return p.offer(ctx, s, m)
 }
 
 type progressWriter struct {

@@ -10,27 +10,38 @@ import (
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
-	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/published"
 )
 
 // start is where a replay can begin.
 type start struct {
-	name     string
-	batch    uint64
-	manifest *Manifest   // nil for a saved state and for the empty one
-	path     string      // file of a saved state
-	archive  *da.Archive // that holds the checkpoint; nil for the cluster's
+	name      string
+	batch     uint64
+	manifest  *Manifest    // nil for a saved state and for the empty one
+	path      string       // file of a saved state
+	in        *Checkpoints // that have the manifest; nil for the cluster's
+	directory string       // of a replica
 
 	published  bool             // it is on L1; until it is loaded, batch is only what its publisher says
 	lastResort bool             // it may then leave out unclaimed withdrawals
 	spans      []published.Span // of such a checkpoint
 }
 
-// open streams the snapshot of a checkpoint or of a saved state.
-func (s start) open(ctx context.Context, archive *da.Archive) (io.ReadCloser, error) {
+// open streams the start's snapshot.
+func (s start) open(ctx context.Context, c Config) (io.ReadCloser, error) {
 	if s.manifest != nil {
-		return NewCheckpoints(cmp.Or(s.archive, archive)).Open(ctx, s.manifest)
+		return cmp.Or(s.in, NewCheckpoints(c.Set.Archive())).Open(ctx, s.manifest)
+	}
+	if s.directory != "" {
+		return piped(func(w io.Writer) error {
+			m, _, err := loadNode(ctx, s.directory, c.Machine)
+			if err != nil {
+				return err
+			}
+			defer m.Close()
+			return writeMachine(m, w)
+		}), nil
 	}
 	f, err := os.Open(s.path)
 	if err != nil {
@@ -69,9 +80,7 @@ func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 					return err
 				}
 			}
-			// An older one is compared with L1 if it is needed.
-			unread := l.Manifest != nil && l.Manifest.Batch > 0 && l.Manifest.Batch <= p.history.After
-			if err := p.chain.checkStart(l); err != nil && !unread {
+			if err := p.checkLazily(l); err != nil {
 				if named {
 					return fmt.Errorf("%w on the way to batch %d: %s: %v; without a name, `holdfast recover l1` "+
 						"takes the nearest checkpoint that fits", ErrNoCheckpoint, p.chain.last(), from, err)
@@ -95,6 +104,15 @@ func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 	default:
 		return p.noBook()
 	}
+}
+
+// checkLazily is checkStart, but passes a state from before the commits that were read. That is compared with L1 if it
+// is needed.
+func (p *Plan) checkLazily(l Listed) error {
+	if m := l.Manifest; m != nil && m.Batch > 0 && m.Batch <= p.history.After {
+		return nil
+	}
+	return p.chain.checkStart(l)
 }
 
 func (p *Plan) noBook() error {
@@ -134,7 +152,7 @@ func (p *Plan) loadStart(ctx context.Context, s start) (*fsm.Replayer, error) {
 	if err := p.reach(ctx, s.batch); err != nil {
 		return nil, err
 	}
-	if s.batch == 0 && s.manifest == nil {
+	if s.batch == 0 && s.manifest == nil && s.directory == "" {
 		state, err := genesisState(p.config.Machine, p.chain.genesis)
 		if err != nil {
 			return nil, err
@@ -142,7 +160,7 @@ func (p *Plan) loadStart(ctx context.Context, s start) (*fsm.Replayer, error) {
 		return p.keeping(state), nil
 	}
 	p.config.Progress(Progress{Stage: StageCheckpoint})
-	in, err := s.open(ctx, p.config.Set.Archive())
+	in, err := s.open(ctx, p.config)
 	if err != nil {
 		return nil, err
 	}
@@ -168,12 +186,19 @@ func (p *Plan) loadStart(ctx context.Context, s start) (*fsm.Replayer, error) {
 	if want := p.chain.hashOf(s.batch); b.Hash != want {
 		return nil, fmt.Errorf("%w: batch %d has header %x, want %x", ErrUnanchored, s.batch, b.Hash, want)
 	}
-	if first := min(p.keep, s.batch); first > 0 {
-		if _, err = state.Sealed(first); err != nil {
-			return nil, fmt.Errorf("it lacks batches that L1 has not verified: %w", err)
-		}
+	if err = checkKeeps(state.Remains().Batches[0].Number, p.keep, s.batch); err != nil {
+		return nil, err
 	}
 	return p.keeping(state), nil
+}
+
+// checkKeeps returns an error if a state with the batches from oldest to newest cannot be the start of a cluster that
+// needs those from keep on.
+func checkKeeps(oldest, keep, newest uint64) error {
+	if first := min(keep, newest); first > 0 && first < oldest {
+		return fmt.Errorf("%s, from %d to %d", decide.LacksUnverified, first, oldest-1)
+	}
+	return nil
 }
 
 func (p *Plan) keeping(state *fsm.Replayer) *fsm.Replayer {

@@ -109,8 +109,8 @@ func (d *deadlock) remedy() string {
 		return newer + "if these are the newest, restart the replicas once with raft.await_voters: never, " +
 			"and they continue from the log of " + d.holder
 	default:
-		return newer + fmt.Sprintf("entry %d of term %d is in no log, so otherwise run `holdfast recover quorum` "+
-			"on the directory of %s, which ends at entry %d", d.recorded.Index, d.recorded.Term, d.holder, d.end.Index)
+		return newer + fmt.Sprintf("entry %d of term %d is in no log, so otherwise run `holdfast recover` "+
+			"on the host of %s, which ends at entry %d", d.recorded.Index, d.recorded.Term, d.holder, d.end.Index)
 	}
 }
 

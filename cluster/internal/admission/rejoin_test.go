@@ -35,7 +35,7 @@ func TestARestoredMajorityRejoinsOnlyOnCommand(t *testing.T) {
 		"without command": {AwaitIfCopied, func(*peerv1.NodeStatus) {}, "never, and they continue from the log of b"},
 		"an entry is lost": {
 			AwaitNever, func(s *peerv1.NodeStatus) { s.Recorded = &peerv1.LogPoint{Term: term + 1, Index: 21} },
-			"`holdfast recover quorum` on the directory of b, which ends at entry 20",
+			"`holdfast recover` on the host of b, which ends at entry 20",
 		},
 		"intact voters":  {AwaitNever, func(s *peerv1.NodeStatus) { s.Waiting = false }, "with entry 10"},
 		"a known leader": {AwaitNever, func(s *peerv1.NodeStatus) { s.LogEnd = nil }, "with entry 10"},

@@ -158,9 +158,9 @@ type Checkpoints struct {
 
 // Recovery says what empty replicas do if their contract holds a history.
 type Recovery struct {
-	// Automatic restores the state from L1 and DA once every voter has answered that it is empty. The cluster accepts
-	// submissions after the guardian has handed the contract over to it. Without this setting the replicas stop, and say
-	// what to do.
+	// Automatic restores the batches of L1 and the archive once every voter has answered that it is empty. The cluster
+	// accepts submissions after the guardian has handed the contract over to it. Without this setting the replicas stop,
+	// and say what to do.
 	Automatic bool `yaml:"automatic"`
 	// AcceptDataLoss does not wait for silent voters if a majority is empty. Transitions that only the silent voters have
 	// are lost.

@@ -172,7 +172,8 @@ func (x *examination) members(ctx context.Context) []Finding {
 // noLeader reports that this replica knows no leader, and names the members that run and take no part.
 func (x *examination) noLeader(ctx context.Context) []Finding {
 	own := x.view.own
-	out := []Finding{wrong(own.id, "start the other replicas: a majority must run", "it runs, but knows no leader")}
+	out := []Finding{wrong(own.id, "start the other replicas: a majority must run; "+
+		"if their disks are lost, run `holdfast recover --config FILE`", "it runs, but knows no leader")}
 	seen, _ := client.AskAt(ctx, x.view.api, own.rpc, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers,
 		&pb.ListMembersRequest{}) // without an answer there is nothing to add
 	for _, m := range seen.GetMembers() {

@@ -1,15 +1,18 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"log/slog"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/tree/fast"
@@ -24,6 +27,29 @@ import (
 // beginLimit bounds the wait for an answer of L1. Without an answer, a new history begins only if every other voter
 // has said that it is empty and the archive is empty too.
 const beginLimit = 5 * time.Second
+
+// join takes the state that a recovery has left for this replica in the archive, if there is one.
+func (l *layers) join(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
+	voters := SeedConfig(cfg).Peers
+	i := slices.IndexFunc(voters, func(p cluster.Peer) bool { return p.ID == cfg.Node.ID })
+	if l.l1 == nil || i < 0 {
+		return nil
+	}
+	return recovery.Joiner{
+		Storage: storage.Config{
+			NodeID: cfg.Node.ID, Cluster: cfg.Node.Cluster, DataDir: cfg.Node.DataDir, LogStore: cfg.Raft.LogStore,
+		},
+		Address: voters[i].Addr, Derived: []string{withdrawalsFile, attemptsFile, inputsDirectory},
+		Contract: layer1.NewContract(l.l1.Client, l.l1.Contract), Archive: l.da.Archive(), Logger: log,
+	}.Join(ctx)
+}
+
+// These entries of the data directory are valid for only one history.
+const (
+	withdrawalsFile = "withdrawals"
+	attemptsFile    = "executions.json"
+	inputsDirectory = "inputs"
+)
 
 // bootstrapper decides how a leader that finds no history begins.
 type bootstrapper struct {
@@ -61,14 +87,20 @@ func (b *bootstrapper) begin(ctx context.Context, of cluster.Beginning) (func(io
 		return nil, err
 	}
 	b.log.Warn("every voter is empty: the state comes back from L1 and DA", "l1_batch", seen.State.LastCommitted, "silent", strings.Join(of.Silent, ","))
-	plan, err := recovery.PlanL1(ctx, recovery.Config{
+	plan, err := recovery.PlanNewest(ctx, recovery.Config{
 		Contract: contract, Client: b.layers.l1.Client, Set: b.layers.da,
 		Directory: b.cfg.Node.DataDir, Work: filepath.Join(b.cfg.Node.DataDir, "recovery"), // the one directory that a replica can surely write to
 		Machine: fsm.Config{Hasher: fast.Hash, Parallel: fast.Parallel, Memory: new(fast.Memory).Take},
-		Genesis: Genesis(b.cfg), ConfirmDecisions: b.cfg.Recovery.ConfirmDecisions, Logger: b.log,
-	}, recovery.Target{Kind: recovery.ToLatest}, "")
+		Cluster: SeedConfig(b.cfg), Genesis: Genesis(b.cfg),
+		ConfirmDecisions: b.cfg.Recovery.ConfirmDecisions, Logger: b.log,
+	}, recovery.Sources{OnlySealed: true})
 	if err != nil {
 		return nil, err
+	}
+	defer plan.Close()
+	if offered, failed := plan.Offered(ctx); failed != nil || offered {
+		return nil, cmp.Or(failed, fmt.Errorf("%w: `holdfast recover` has left it in the archive; "+
+			"stop all replicas, then start them", cluster.ErrHistoryExists))
 	}
 	write, err := plan.Restore(ctx, of.Index)
 	if err == nil {
@@ -98,11 +130,26 @@ func mayBeginWithoutL1(ctx context.Context, of cluster.Beginning, archive *da.Ar
 func (b *bootstrapper) mayRestore(of cluster.Beginning, batch uint64) error {
 	switch {
 	case !b.cfg.Recovery.Automatic:
-		return fmt.Errorf("%w: the contract holds batch %d (0 is the book that it was created with); start the replicas that hold the history, run `holdfast recover l1`, or set recovery.automatic: true",
+		return fmt.Errorf("%w: the contract holds batch %d (0 is the book that it was created with); start the replicas "+
+			"that hold the history, or stop all and run `holdfast recover --config FILE`, or set recovery.automatic: true",
 			cluster.ErrHistoryExists, batch)
 	case len(of.Silent) > 0 && !b.cfg.Recovery.AcceptDataLoss:
 		return fmt.Errorf("%w that are silent and may hold transitions that L1 lacks: %s; if they are lost for good, set recovery.accept_data_loss: true",
 			cluster.ErrWaitForVoters, strings.Join(of.Silent, ", "))
 	}
 	return nil
+}
+
+// SeedConfig names the cluster and the members of a data directory that init or a recovery makes.
+func SeedConfig(cfg *config.Config) storage.SeedConfig {
+	c := storage.SeedConfig{Cluster: cfg.Node.Cluster, LogStore: cfg.Raft.LogStore}
+	for _, p := range cfg.Raft.Peers {
+		c.Peers = append(c.Peers, cluster.Peer{ID: p.ID, Addr: p.Address, RPCAddr: p.RPCAddress})
+	}
+	if len(c.Peers) == 0 {
+		c.Peers = []cluster.Peer{
+			{ID: cfg.Node.ID, Addr: cmp.Or(cfg.Raft.Advertise, cfg.Raft.Bind), RPCAddr: cfg.RPC.Bind},
+		}
+	}
+	return c
 }

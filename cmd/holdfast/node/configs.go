@@ -104,7 +104,7 @@ func (p *parts) newServer(o Options) (*server.Server, error) {
 		ConfigYAML: yaml, ConfigDigest: values.Digest(), Settings: cfg.Settings(),
 		Fractions: cfg.Fractions(),
 		Version:   o.Version, ProofPolicy: cfg.ZKVM.Proofs, LogLevel: o.LogLevel,
-		Withdrawals:     filepath.Join(cfg.Node.DataDir, "withdrawals"),
+		Withdrawals:     filepath.Join(cfg.Node.DataDir, withdrawalsFile),
 		MaxMessageBytes: cfg.RPC.MaxMessageBytes, MaxStreams: cfg.RPC.MaxStreams, StreamWindow: cfg.RPC.StreamWindow,
 		MaxInFlight: cfg.Raft.MaxInFlight, FillHistory: cfg.RPC.FillHistory, CallTimeout: cfg.RPC.CallTimeout,
 		KeepaliveInterval: cfg.RPC.KeepaliveInterval, KeepaliveTimeout: cfg.RPC.KeepaliveTimeout,

@@ -115,6 +115,9 @@ func openLayers(ctx context.Context, o Options, log *slog.Logger) (_ *layers, er
 	if err != nil {
 		return l, fmt.Errorf("open the DA providers of da.archive and da.primary: %w", err)
 	}
+	if err = l.join(ctx, cfg, log); err != nil { // before anything in the data directory is opened
+		return l, err
+	}
 	l.proofs, err = openProofs(ctx, cfg, l.l1, log)
 	return l, err
 }

@@ -236,7 +236,7 @@ func startManager(o Options, l *layers, metrics *metrics, machine *fsm.Machine, 
 	mgr, err := manager.New(c, manager.Parts{
 		Machine: machine, Cluster: raft, Executor: l.executor, DA: l.da, Snapshots: raft, Logger: log,
 		Evidence: evidence.NewStore(o.Config.EvidenceDir(), evidence.Limits{}), Failpoint: o.Failpoint,
-		Attempts: filepath.Join(o.Config.Node.DataDir, "executions.json"), Memory: raft.Memory,
+		Attempts: filepath.Join(o.Config.Node.DataDir, attemptsFile), Memory: raft.Memory,
 		HandOver: raft.HandOverDuties,
 	})
 	if err != nil {

@@ -33,7 +33,8 @@ func openProofs(ctx context.Context, cfg *config.Config, l1 *manager.L1Config, l
 	if err != nil {
 		return nil, err
 	}
-	store, err := inputs.Open(filepath.Join(cfg.Node.DataDir, "inputs"), int64(min(cfg.ZKVM.MaxInputsBytes, math.MaxInt64)))
+	store, err := inputs.Open(filepath.Join(cfg.Node.DataDir, inputsDirectory),
+		int64(min(cfg.ZKVM.MaxInputsBytes, math.MaxInt64)))
 	if err != nil {
 		return nil, fmt.Errorf("open the directory of inputs for provers: %w", err)
 	}

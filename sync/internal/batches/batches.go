@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -27,10 +28,17 @@ var ErrDamaged = errors.New("recovery: damaged")
 // OwnArchive is the source of a batch that came from the archive of the reader's set.
 const OwnArchive = "archive"
 
+// Store has batches by their header hashes: a backup, a replica's state, or somebody else's archive. The error of a
+// batch that it lacks is da.ErrAbsent.
+type Store interface {
+	Header(ctx context.Context, headerHash tree.Hash) (batch.Header, error)
+	Load(ctx context.Context, headerHash tree.Hash) (da.Object, error)
+}
+
 // Reader reads batches. It may be used concurrently.
 type Reader struct {
 	Set      *da.Set
-	Other    *da.Archive      // a backup, or somebody else's archive; nil for none
+	Others   []Store
 	Contract *layer1.Contract // nil without an L1
 
 	known *batch.Header
@@ -56,8 +64,8 @@ type Batch struct {
 // Header returns the header of a batch.
 func (r Reader) Header(ctx context.Context, commit layer1.CommitEvent) (batch.Header, error) {
 	h, err := r.Set.Archive().Header(ctx, commit.HeaderHash)
-	if err != nil && r.Other != nil {
-		theirs, failed := r.Other.Header(ctx, commit.HeaderHash)
+	for i := 0; err != nil && i < len(r.Others); i++ {
+		theirs, failed := r.Others[i].Header(ctx, commit.HeaderHash)
 		if failed == nil {
 			return theirs, nil
 		}
@@ -134,14 +142,14 @@ func (r Reader) archived(ctx context.Context, headerHash [32]byte) Batch {
 		size := da.ObjectHead + da.EnvelopeHeaderSize + len(o.Envelope.Data) + sha256.Size
 		return Batch{Header: o.Header, Content: o.Payload, Source: OwnArchive, Bytes: int64(size)}
 	}
-	if r.Other == nil {
-		return Batch{Unarchived: err}
+	for _, store := range r.Others {
+		theirs, failed := store.Load(ctx, headerHash)
+		if failed == nil {
+			return Batch{Header: theirs.Header, Content: theirs.Payload, Source: "another archive"}
+		}
+		err = LeastFinal(err, failed)
 	}
-	o, failed := r.Other.Load(ctx, headerHash)
-	if failed != nil {
-		return Batch{Unarchived: LeastFinal(err, failed)}
-	}
-	return Batch{Header: o.Header, Content: o.Payload, Source: "another archive"}
+	return Batch{Unarchived: err}
 }
 
 // committedHeader reads a header from its commit's call data.

@@ -104,7 +104,11 @@ func Explain(a *app.App, r *Report) error {
 			a.Progress("%s", cause)
 		}
 	}
-	return r.CheckLeader()
+	err := r.CheckLeader()
+	if err != nil {
+		a.Progress("if a majority of the disks is lost, `holdfast recover --config FILE` shows what can come back")
+	}
+	return err
 }
 
 // CheckLeader returns an error, with its exit status, if no replica answers or none knows a leader. Without a leader a

@@ -1,7 +1,7 @@
 // Package recoverplan opens the sources of a recovery or a restore, shows its plan, and runs it with consent.
 //
 //	sources, err := flags.Open(ctx, a, true)
-//	err = flags.RunPlan(ctx, out, plan)
+//	err = recoverplan.RunPlan(ctx, a, flags, sources, given, makePlan)
 package recoverplan
 
 import (
@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -19,7 +20,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/offline"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/seed"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -29,8 +29,9 @@ import (
 // A recovery that may lose data needs the operator's consent, after the plan has named the possible loss. No recovery
 // overwrites existing files.
 
-// Help is the part of the help that all recoveries share.
-const Help = `First look at the plan: --dry-run prints the sources of the state, how much has to be
+// Help is the part of the help that the restricted recoveries share.
+const Help = "`holdfast recover` uses every source, and so may lose less.\n\n" +
+	`First look at the plan: --dry-run prints the sources of the state, how much has to be
 read, how long that takes, and which data cannot be recovered. It reads every payload
 that the recovery needs. If one is missing, it names the recoveries that remain, and
 exits with status 1. If a recovery is interrupted, run it again: it resumes where it
@@ -69,6 +70,7 @@ func (f *Flags) NeedsDir() error {
 // Sources are the sources of a recovery.
 type Sources struct {
 	Config   recovery.Config
+	node     *config.Config
 	daReader *offline.DAReader // nil without an L1
 	set      *da.Set
 }
@@ -90,7 +92,7 @@ func (f *Flags) Open(ctx context.Context, a *app.App, l1 bool) (*Sources, error)
 	if err != nil {
 		return nil, err
 	}
-	s := &Sources{}
+	s := &Sources{node: cfg}
 	if l1 {
 		if s.daReader, err = offline.OpenDAReader(ctx, a, f.File); err != nil {
 			return nil, err
@@ -102,7 +104,7 @@ func (f *Flags) Open(ctx context.Context, a *app.App, l1 bool) (*Sources, error)
 	}
 	c := &s.Config
 	c.Set, c.Machine, c.Directory, c.Evidence, c.Unfinal = s.set, offline.MachineConfig(), f.dir, f.Evidence, f.unfinal
-	c.Genesis, c.Cluster = node.Genesis(cfg), seed.Config(cfg)
+	c.Genesis, c.Cluster = node.Genesis(cfg), node.SeedConfig(cfg)
 	c.ConfirmDecisions = cfg.Recovery.ConfirmDecisions
 	c.Progress = recoveryProgress(a.Printer)
 	c.Logger = slog.New(slog.NewTextHandler(textfile.Escape(a.Stderr), &slog.HandlerOptions{Level: slog.LevelWarn}))
@@ -145,13 +147,11 @@ func recoveryProgress(out *output.Printer) func(recovery.Progress) {
 	}
 }
 
-// requireConsent refuses a recovery that may lose data, unless --accept-data-loss is given. It prints the plan first.
-func (f *Flags) requireConsent(out *output.Printer, r *recovery.Report) error {
-	if f.Accept {
-		return nil
-	}
-	_ = r.Text(out.Stderr)
-	return exitcode.Usagef("the data that the plan calls lost may be lost for good: give --accept-data-loss to accept that, or bring back a replica that still has it")
+var errDeclined = errors.New("nothing was recovered")
+
+func errNoConsent() error {
+	return exitcode.Usagef("the data that the plan calls lost may be lost for good: " +
+		"give --accept-data-loss to accept that, or bring back a replica that still has it")
 }
 
 // Plan is a planned recovery or restore.
@@ -159,33 +159,40 @@ type Plan interface {
 	Check(ctx context.Context) error
 	DryRun() *recovery.Report
 	Run(ctx context.Context) (*recovery.Report, error)
+	Close()
 }
 
-// RunPlan prints a plan or carries it out.
-func (f *Flags) RunPlan(ctx context.Context, out *output.Printer, plan Plan) error {
-	if f.Dry || !f.Accept {
-		failed := plan.Check(ctx)
-		dry := plan.DryRun()
-		switch {
-		case failed != nil && len(dry.Missing) == 0:
-			return exitcode.WrapRecovery(failed)
-		case f.Dry || failed != nil:
-			return errors.Join(out.PrintReport(dry, dry.Text), failed)
-		}
-		return f.requireConsent(out, dry)
+// show checks a plan and prints it: as the result of a dry run or a failed check, and otherwise on standard error.
+func (f *Flags) show(ctx context.Context, out *output.Printer, plan Plan, warnings []string) error {
+	failed := plan.Check(ctx)
+	dry := plan.DryRun()
+	switch dry.Warnings = append(dry.Warnings, warnings...); {
+	case failed != nil && len(dry.Missing) == 0:
+		return exitcode.WrapRecovery(failed)
+	case f.Dry || failed != nil:
+		return errors.Join(out.PrintReport(dry, dry.Text), failed)
 	}
+	return dry.Text(out.Stderr)
+}
+
+// run carries out a plan, and prints its report.
+func (f *Flags) run(ctx context.Context, out *output.Printer, plan Plan, warnings []string) error {
 	r, err := plan.Run(ctx)
 	if err != nil {
 		return exitcode.WrapRecovery(err)
 	}
 	if r.TakeOver == "" && !f.sign.Key.Given() && r.L1Block > 0 {
 		last, hash := r.Batch, r.HeaderHash
-		if r.Batch > r.L1Last { // a restore goes beyond L1
+		if r.Batch >= r.L1Last {
 			last, hash = r.L1Last, r.L1HeaderHash
 		}
-		out.Progress("the new cluster accepts nothing until the guardian has handed the contract over: `holdfast contract take-over --lineage %s --last %d --header-hash %s`",
-			r.Lineage, last, hash)
+		line := fmt.Sprintf("`holdfast contract take-over --lineage %s --last %d --header-hash %s`", r.Lineage, last, hash)
+		out.Progress("the new cluster accepts nothing until the guardian has handed the contract over: %s", line)
+		if f.dir == "" {
+			r.Next = slices.Insert(r.Next, 0, "first have the guardian run "+line)
+		}
 	}
+	r.Warnings = append(r.Warnings, warnings...)
 	return out.PrintReport(r, r.Text)
 }
 
@@ -211,18 +218,13 @@ func (f *Flags) FromL1(ctx context.Context, a *app.App, to, from string) (err er
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
-	plan, err := recovery.PlanL1(ctx, s.Config, target, from)
-	if err != nil {
-		return exitcode.WrapRecovery(err)
-	}
-	return f.RunPlan(ctx, a.Printer, plan)
+	return RunPlan(ctx, a, f, s, recovery.Sources{},
+		func() (*recovery.Plan, error) { return recovery.PlanL1(ctx, s.Config, target, from) })
 }
 
-// WithPlan makes a plan from the configuration's sources, which need no L1, and passes it to use.
-func WithPlan[P interface{ Close() }](
-	ctx context.Context, a *app.App, f *Flags, makePlan func(recovery.Config) (P, error), use func(P) error,
-) (err error) {
-	cfg, _, err := a.ReadConfig(f.File, nil) // open prints the warnings
+// WithSources passes the configuration's sources, which need no L1, to use.
+func (f *Flags) WithSources(ctx context.Context, a *app.App, use func(*Sources) error) (err error) {
+	cfg, _, err := a.ReadConfig(f.File, nil) // Open prints the warnings
 	if err != nil {
 		return err
 	}
@@ -231,26 +233,5 @@ func WithPlan[P interface{ Close() }](
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
-	plan, err := makePlan(s.Config)
-	if err != nil {
-		return exitcode.WrapRecovery(err)
-	}
-	defer plan.Close()
-	return use(plan)
-}
-
-// RunQuorum prints or carries out the plan of a recovery from a lost quorum.
-func (f *Flags) RunQuorum(ctx context.Context, a *app.App, plan *recovery.QuorumPlan) error {
-	if f.Dry {
-		plan.Report.DryRun = true
-		return a.PrintReport(plan.Report, plan.Report.Text)
-	}
-	if err := f.requireConsent(a.Printer, &plan.Report); err != nil {
-		return err
-	}
-	r, err := plan.Run(ctx)
-	if err != nil {
-		return exitcode.WrapRecovery(err)
-	}
-	return a.PrintReport(r, r.Text)
+	return use(s)
 }

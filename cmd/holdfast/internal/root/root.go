@@ -75,7 +75,7 @@ const purpose = "Keep an order book, its zkVM execution and its L1 anchors the s
 
 // mainTasks names the commands that serve this purpose, which the list of groups would hide.
 const mainTasks = `  batch synchronize   wait for all layers    debug drill     rehearse a fault
-  verify consistency  find a divergence      backup restore  restore a backup
+  verify consistency  find a divergence      recover         restore a lost cluster
   recover reconcile   repair a divergence    exit watcher    check the operator from L1`
 
 // newProgram returns the root command with the global flags.

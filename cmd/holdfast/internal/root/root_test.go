@@ -35,7 +35,7 @@ func TestHelpFitsOneScreen(t *testing.T) {
 		t.Errorf("the help is larger than 40 lines of 100 columns:\n%s", &help)
 	}
 	for _, task := range []string{
-		"batch synchronize", "verify consistency", "recover reconcile", "debug drill", "backup restore", "exit watcher",
+		"batch synchronize", "verify consistency", "recover reconcile", "debug drill", "recover", "exit watcher",
 	} {
 		if !strings.Contains(help.String(), task) || commandAt(allCommands(), task) == nil {
 			t.Errorf("the help does not lead to %s", task)

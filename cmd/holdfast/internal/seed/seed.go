@@ -4,7 +4,6 @@
 package seed
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -13,7 +12,6 @@ import (
 	"os"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
@@ -22,18 +20,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
-
-// Config names the cluster and the members of a data directory that init or a recovery makes.
-func Config(cfg *config.Config) storage.SeedConfig {
-	c := storage.SeedConfig{Cluster: cfg.Node.Cluster, LogStore: cfg.Raft.LogStore}
-	for _, p := range cfg.Raft.Peers {
-		c.Peers = append(c.Peers, cluster.Peer{ID: p.ID, Addr: p.Address, RPCAddr: p.RPCAddress})
-	}
-	if len(c.Peers) == 0 {
-		c.Peers = []cluster.Peer{{ID: cfg.Node.ID, Addr: cmp.Or(cfg.Raft.Advertise, cfg.Raft.Bind), RPCAddr: cfg.RPC.Bind}}
-	}
-	return c
-}
 
 // NewGenesis returns the genesis of a configuration, with a new random lineage.
 func NewGenesis(cfg *config.Config) command.Genesis {
@@ -66,7 +52,7 @@ func (b Book) Write(ctx context.Context, cfg *config.Config, dataDirs []string) 
 	if _, err = b.Archive(ctx, archive, genesis); err != nil {
 		return err
 	}
-	c := Config(cfg)
+	c := node.SeedConfig(cfg)
 	c.Lineage, c.Index, c.Term = genesis.Lineage, 1, 1
 	for _, dir := range dataDirs {
 		if err = storage.Seed(dir, c, func(w io.Writer) error { return b.State.WriteGenesis(w, genesis) }); err != nil {

@@ -12,6 +12,7 @@ import (
 type Sources struct {
 	// L1 has the heads that endpoints showed meanwhile. The recovery may have seen any one of them.
 	L1       []*Contract
+	Newest   bool     // the archive's batches count, and so does every disk that continues them
 	Survivor *Disk    // from which the cluster continues
 	Evidence *Disk    // from which the loss is counted
 	Backup   *Disk    // with which the archive's batches count too
@@ -54,6 +55,8 @@ type floor struct {
 	step
 	// log is set if a source may have a rollback of that cluster which no replica had applied yet.
 	log *Cluster
+	// queue is set if the recovery leaves out that cluster's batches from a deposit on that L1 has lost.
+	queue *Cluster
 }
 
 func (f floor) keptBy(tip *node) bool {
@@ -63,8 +66,8 @@ func (f floor) keptBy(tip *node) bool {
 // alternatives returns the floor's history, and those to which a permit lets it go back.
 func (f floor) alternatives() []*node {
 	all := []*node{f.tip}
-	for b := f.batch; f.log != nil && b != nil; b = b.parent {
-		if f.log.followsL1(f.step, b.end) || f.log.commandFor(f.step, b.end) != nil {
+	for b, c := f.batch, cmp.Or(f.log, f.queue); c != nil && b != nil; b = b.parent {
+		if c.followsL1(f.step, b.end) || f.log != nil && c.commandFor(f.step, b.end) != nil {
 			all = append(all, b.end)
 		}
 	}
@@ -83,19 +86,19 @@ func (d *Disk) floor() floor {
 func (c *Cluster) floor(s Sources, l1 *Contract) floor {
 	end, holder := c.l.last(l1), c.holder(l1)
 	switch {
-	case s.Survivor != nil:
+	case s.Survivor != nil && !s.Newest:
 		return s.Survivor.floor()
 	case s.Batch != hash{}:
 		end = c.l.batch(s.Batch)
-	case s.Backup != nil && holder.now().batch.at(end.Number) == end:
+	case (s.Backup != nil || s.Newest) && holder.now().batch.at(end.Number) == end:
 		return holder.restorable(s, end)
 	}
 	return floor{step: step{batch: end, tip: end.end}}
 }
 
-// restorable returns how far the backup and the archive continue L1's batches in the cluster's last history.
+// restorable returns how far the disks and the archive continue L1's batches in the cluster's last history.
 func (c *Cluster) restorable(s Sources, end *sealed) floor {
-	now, saved := c.now(), s.Backup.floor()
+	now, onL1 := c.now(), end
 	for end != now.batch {
 		next := now.batch.at(end.Number + 1)
 		if next.Lineage != c.lineage || !s.Archived(next.Hash()) {
@@ -104,11 +107,20 @@ func (c *Cluster) restorable(s Sources, end *sealed) floor {
 		end = next
 	}
 	f := floor{step: now}
-	if f.tip = end.end; s.Backup.Cluster == c && saved.tip.contains(f.tip) && !c.lost(saved.tip, saved.index) {
-		f.tip = saved.tip
+	if f.tip = end.end; s.Newest {
+		f.queue = c
 	}
-	if s.Evidence != nil && s.Evidence.More {
-		f.log = s.Evidence.Cluster
+	for _, d := range []*Disk{s.Backup, s.Survivor} {
+		if d == nil || d.Cluster != c {
+			continue
+		}
+		saved := d.floor()
+		if saved.batch.Number >= onL1.Number && saved.tip.contains(f.tip) && !c.lost(saved.tip, saved.index) {
+			f.tip = saved.tip
+		}
+	}
+	if d := cmp.Or(s.Evidence, s.Survivor); d != nil && d.More {
+		f.log = d.Cluster
 	}
 	return f
 }
@@ -129,8 +141,11 @@ func (c *Cluster) Reported(s Sources, r Report) {
 		low, high := c.holder(l1).countable(s)
 		least, most = min(least, low), max(most, high)
 	}
-	if s.Survivor != nil { // that recovery does not count, because only the lost disks knew
+	if s.Survivor != nil && !s.Newest && r.Unknown { // it has continued a cluster of the operator's choice
 		least = 0
+	}
+	if s.Survivor != nil && s.Survivor.More {
+		most = math.MaxUint64
 	}
 	switch last := r.Sequence + r.Lost; {
 	case last < least:

@@ -38,6 +38,9 @@ type Recovered struct {
 	// Alleged is what a later record says that is not signed by today's submitter, as after the change of a stolen key;
 	// nil if there is none. Anybody may have written it, so it can hold batches back, and do nothing else.
 	Alleged *Decided
+	// Earlier is what the cluster that made the batches had decided, if its successor's recovery is corrected. That
+	// recovery may have lacked a source, or have ended the halts about the batches that it left out.
+	Earlier *Decided
 
 	Unknown bool // decisions may be missing; see [Coverage.Doubt]
 	Confirm bool // the configuration asks for a halt in that case
@@ -107,8 +110,10 @@ func Begin(r Recovered) (b Beginning) {
 		}
 	}
 	for _, x := range r.Unverified {
-		if b.Hold = r.hold(x, r.Decided); b.Hold == "" && r.Alleged != nil {
-			b.Hold = r.hold(x, *r.Alleged)
+		for _, d := range []*Decided{&r.Decided, r.Alleged, r.Earlier} {
+			if b.Hold == "" && d != nil {
+				b.Hold = r.hold(x, *d)
+			}
 		}
 		if b.Hold != "" {
 			b.Doubtful, b.HeldBack, b.Halts = x.Number, x.Number, []cursor.Halting{cursor.HeldBack(x.Number)}

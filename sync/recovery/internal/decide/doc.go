@@ -1,8 +1,7 @@
 // Package decide has the irreversible decisions of a recovery as pure functions. Package recovery gathers the facts,
 // and acts on the results.
 //
-//	lineage := decide.Continued(holders, own)  // the cluster that ran last
-//	restored := decide.Restore(facts)          // the history that a backup continues with
+//	planned := decide.Plan(facts)              // the longest safe history, by Continued and Restore
 //	source := decide.Newest(sources, lineages) // whose decisions count
 //	doubt := coverage.Doubt(last)              // whether later ones may be missing
 //	begins := decide.Begin(recovered)          // the halts that end, and those that begin

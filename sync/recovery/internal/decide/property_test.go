@@ -115,8 +115,10 @@ func TestARestoreEndsAtTheLastSoundBatch(t *testing.T) {
 			parent := all[i-int(upTo(t, uint64(i), "parent"))]
 			h, fate := child(parent, uint64(i+2), int64(i+2)), upTo(t, 8, "fate")
 			switch path, sound := paths[parent]; {
-			case fate == 8:
-				h.Lineage = theirs
+			case fate == 8: // it counts only as the ancestor of one of ours
+				if h.Lineage = theirs; sound {
+					paths[h] = append(slices.Clone(path), h)
+				}
 			case fate == 7:
 				f.Rollbacks = append(f.Rollbacks, cursor.RollbackRecord{RemovedHashes: []cursor.Hash{{}, h.Hash()}})
 			case fate != 6 && sound:

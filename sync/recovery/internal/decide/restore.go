@@ -50,6 +50,11 @@ const (
 	BehindMark    Refusal = "a later mark does not count it"
 	RolledBack    Refusal = "a recorded rollback removed it"
 	OtherHistory  Refusal = "the history ends with another batch"
+
+	NoState          Refusal = "no source has a whole state"
+	Unsealed         Refusal = "only sealed batches are wanted"
+	LacksUnverified  Refusal = "it lacks batches that L1 has not verified"
+	OrphanedDeposits Refusal = "it credits deposits that L1 does not have"
 )
 
 // Restored is the history that a restore continues with.
@@ -100,11 +105,14 @@ func Restore(f RestoreFacts) (r Restored) {
 	return r
 }
 
-// path returns the batches from EndHash to the first of the headers that continues it.
+// path returns the batches from EndHash to the first of the headers that continues it. It may lead through batches of a
+// predecessor, which L1 held at a recovery, and has lost since by a revert or a reorg.
 func (f RestoreFacts) path(headers []batch.Header) []batch.Header {
 	unvisited := map[[32]byte]batch.Header{}
-	for _, h := range headers {
-		unvisited[h.Hash()] = h
+	for _, h := range f.Later {
+		if why := f.refuseBatch(h); why == "" || why == OtherLineage {
+			unvisited[h.Hash()] = h
+		}
 	}
 	for _, tip := range headers {
 		var path []batch.Header
@@ -120,7 +128,7 @@ func (f RestoreFacts) path(headers []batch.Header) []batch.Header {
 }
 
 func (f RestoreFacts) refuseBatch(h batch.Header) Refusal {
-	if h.Lineage != f.Lineage {
+	if inherited := h.Hash() == f.BackupHash && f.BackupLineage == f.Lineage; h.Lineage != f.Lineage && !inherited {
 		return OtherLineage
 	}
 	if !f.Superseded() && h.SealTimeMs < f.Backup.TimeMs && h.LastSequence > f.Backup.Sequence {

@@ -7,25 +7,19 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"net/url"
-	"os"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"gocloud.dev/blob"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/backupstore"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/offline"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/tarstore"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -59,7 +53,7 @@ deploy/manual/operate/backups.md has more.`,
 				return exitcode.Usagef(
 					"--config must name a replica's configuration, and --out a file, a directory or a bucket")
 			}
-			return backupError(runBackup(cmd.Context(), a, file, to, repair))
+			return backupstore.WithStatus(runBackup(cmd.Context(), a, file, to, repair))
 		},
 	}
 	c.Flags().StringVar(&file, "config", "", "a replica's configuration, whose archive is read")
@@ -82,7 +76,7 @@ func runBackup(ctx context.Context, a *app.App, file, to string, repair bool) (e
 	var made *recovery.Backup
 	var copied recovery.Copied
 	var claims recovery.BackupClaims
-	err = writeBackupStore(ctx, to, func(store *da.Archive) error {
+	err = backupstore.Write(ctx, to, func(store *da.Archive) error {
 		m, failed := leaderCheckpoint(ctx, a, set.Archive())
 		if failed != nil {
 			return failed
@@ -178,7 +172,7 @@ every root, and compares each payload with its header. It needs no cluster, no
 configuration and no L1, and exits with status 5 if the backup is damaged, or lacks the
 batch of a withdrawal that was unclaimed when it was made.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return withBackup(cmd.Context(), args[0], func(b *recovery.Backup) error {
+			return backupstore.Read(cmd.Context(), args[0], func(b *recovery.Backup) error {
 				if err := b.Verify(cmd.Context(), offline.MachineConfig()); err != nil {
 					return err
 				}
@@ -218,91 +212,4 @@ func printBackup(a *app.App, b *recovery.Backup, copied *recovery.Copied, claims
 		output.Row(w, "state", fmt.Sprintf("%d bytes", m.Bytes))
 		output.Row(w, "payloads", payloads)
 	})
-}
-
-// backupError gives an error about a backup its exit status.
-func backupError(err error) error {
-	if errors.Is(err, recovery.ErrNoBackup) || errors.Is(err, tarstore.ErrMalformed) {
-		return &exitcode.Error{Code: exitcode.Inconsistent, Err: err}
-	}
-	if errors.Is(err, recovery.ErrOwnArchive) {
-		return &exitcode.Error{Code: exitcode.Usage, Err: err}
-	}
-	return exitcode.WrapRecovery(err)
-}
-
-// storeURL returns the URL of a bucket or of a directory that exists. It is empty for any other path.
-func storeURL(place string) string {
-	if strings.Contains(place, "://") {
-		return place
-	}
-	dir, err := filepath.Abs(place)
-	if info, failed := os.Stat(dir); err != nil || failed != nil || !info.IsDir() {
-		return ""
-	}
-	return (&url.URL{Scheme: "file", Path: filepath.ToSlash(dir)}).String()
-}
-
-// openBackupStore opens a bucket or a directory.
-func openBackupStore(ctx context.Context, at string) (*da.Archive, error) {
-	store, err := da.OpenArchive(ctx, at, da.ArchiveOptions{})
-	if err == nil && store.Warning() != "" {
-		return nil, errors.Join(exitcode.Usagef("the backup's bucket: %s", store.Warning()), store.Close())
-	}
-	return store, err
-}
-
-// writeBackupStore runs fill on the store that place names.
-func writeBackupStore(ctx context.Context, place string, fill func(*da.Archive) error) (err error) {
-	if at := storeURL(place); at != "" {
-		store, failed := openBackupStore(ctx, at)
-		if failed != nil {
-			return failed
-		}
-		store.Shard()
-		return errors.Join(fill(store), store.Close())
-	}
-	if _, err = os.Lstat(place); err == nil {
-		return exitcode.Usagef("--out: %s exists, and a backup replaces no file: name another one", place)
-	}
-	if _, err = os.Stat(filepath.Dir(place)); err != nil {
-		return exitcode.Usagef("--out: %v", err)
-	}
-	return tarstore.Write(place, func(b *blob.Bucket) error { return fill(da.NewArchive(b, da.ArchiveOptions{})) })
-}
-
-// withBackup runs fn on the backup in a file, a directory or a bucket.
-func withBackup(ctx context.Context, place string, fn func(*recovery.Backup) error) (err error) {
-	store, err := readBackupStore(ctx, place)
-	if errors.Is(err, fs.ErrNotExist) {
-		return exitcode.NotFoundf("the backup: %w", err)
-	}
-	if err != nil {
-		return backupError(err)
-	}
-	defer func() { err = errors.Join(err, store.Close()) }()
-	b, err := recovery.OpenBackup(ctx, store)
-	if err == nil {
-		err = fn(b)
-	}
-	return backupError(err)
-}
-
-func readBackupStore(ctx context.Context, place string) (*da.Archive, error) {
-	at := storeURL(place)
-	if at == "" {
-		bucket, err := tarstore.Open(place)
-		if err != nil {
-			return nil, err
-		}
-		return da.NewArchive(bucket, da.ArchiveOptions{}), nil
-	}
-	if u, err := url.Parse(at); err == nil {
-		if dir, _ := da.ArchiveDirectory(u); dir != "" { // opening it would create it
-			if _, err = da.InDirectory(ctx, dir, os.Stat); err != nil {
-				return nil, err
-			}
-		}
-	}
-	return openBackupStore(ctx, at)
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/backupstore"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/recoverplan"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
@@ -27,10 +28,11 @@ Stop the replicas first. Their sessions end.
 				return err
 			}
 			ctx := cmd.Context()
-			return withBackup(ctx, args[0], func(b *recovery.Backup) error {
-				return recoverplan.WithPlan(ctx, a, &f,
-					func(c recovery.Config) (*recovery.RestorePlan, error) { return recovery.PlanRestore(ctx, c, b) },
-					func(plan *recovery.RestorePlan) error { return f.RunPlan(ctx, a.Printer, plan) })
+			return backupstore.Read(ctx, args[0], func(b *recovery.Backup) error {
+				return f.WithSources(ctx, a, func(s *recoverplan.Sources) error {
+					return recoverplan.RunPlan(ctx, a, &f, s, recovery.Sources{Backups: []*recovery.Backup{b}},
+						func() (*recovery.RestorePlan, error) { return recovery.PlanRestore(ctx, s.Config, b) })
+				})
 			})
 		},
 	}

@@ -1,13 +1,11 @@
 package marketcmd
 
 import (
-	"bufio"
 	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strconv"
 	"strings"
 
@@ -148,22 +146,9 @@ func checkAsset(cmd *cobra.Command, a *app.App, req *pb.CheckAssetRequest, stric
 		return fmt.Errorf("nothing was registered: %s", strings.Join(problems, "; "))
 	}
 	a.PrintWarnings(problems)
-	if in, ok := cmd.InOrStdin().(*os.File); !ok || !output.IsTerminal(in) ||
-		!output.IsTerminal(a.Stdout) || !output.IsTerminal(a.Stderr) {
+	question := fmt.Sprintf("A registration cannot be undone. Register asset %d anyway?", req.GetAsset())
+	if in := cmd.InOrStdin(); !a.Interactive(in) || a.Confirm(cmd.Context(), in, question) {
 		return nil
-	}
-	a.Progress("A registration cannot be undone. Register asset %d anyway? [y/N]", req.GetAsset())
-	answer := make(chan string, 1)
-	go func() { // a read of the terminal cannot be interrupted, so nobody waits for it
-		line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
-		answer <- strings.ToLower(strings.TrimSpace(line))
-	}()
-	select {
-	case line := <-answer:
-		if line == "y" || line == "yes" {
-			return nil
-		}
-	case <-cmd.Context().Done():
 	}
 	return errors.New("nothing was registered")
 }

@@ -3,6 +3,7 @@ package recovercmd
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -19,7 +20,24 @@ func New(a *app.App) *cobra.Command {
 	c := cli.Group("recover", "Recover a lost cluster, or remove a divergence from L1",
 		newRecoverL1(a), newRecoverCheckpoint(a), newRecoverDA(a), newRecoverQuorum(a), newRecoverRange(a),
 		newReconcile(a), newReverted(a))
-	c.Long = "Recover restores a lost cluster, or reads a period of time without a cluster.\n\n" + recoverplan.Help
+	c.Long = `Recover brings a lost cluster back, and loses as little as it can. It asks the replicas,
+and reads L1, the archive, the configuration's data directory, and any --survivor and
+--backup. It shows what each holds, what comes back and what is lost, or says that no
+recovery is needed. It changes nothing until you confirm, or give --accept-data-loss.
+
+Stop all replicas first. Afterwards start them all: each takes the recovered state from
+the archive. If the command is interrupted, run it again.` + recoverplan.TakeOverHelp
+	var newest recoverplan.Newest
+	newest.Add(c.Flags())
+	c.RunE = func(cmd *cobra.Command, args []string) error {
+		switch {
+		case len(args) > 0:
+			return cli.NeedsCommand(cmd, args)
+		case newest.File == "":
+			return fmt.Errorf("%w; or --config, to recover a lost cluster", cli.NeedsCommand(cmd, nil))
+		}
+		return newest.Run(cmd.Context(), a)
+	}
 	return c
 }
 
@@ -82,11 +100,8 @@ reading only. When L1 answers, recover from L1 into a new directory.
 				return err
 			}
 			defer func() { err = errors.Join(err, s.Close()) }()
-			plan, err := recovery.PlanDA(cmd.Context(), s.Config, [32]byte(b))
-			if err != nil {
-				return exitcode.WrapRecovery(err)
-			}
-			return f.RunPlan(cmd.Context(), a.Printer, plan)
+			return recoverplan.RunPlan(cmd.Context(), a, &f, s, recovery.Sources{},
+				func() (*recovery.Plan, error) { return recovery.PlanDA(cmd.Context(), s.Config, [32]byte(b)) })
 		},
 	}
 	f.Add(c.Flags(), false)
@@ -102,8 +117,8 @@ func newRecoverQuorum(a *app.App) *cobra.Command {
 		Use: "quorum", Short: "Continue with one surviving replica after the majority is lost for good",
 		Args: cli.NoArgs,
 		Long: `Quorum begins a new lineage with every entry in a survivor's log, including entries that
-perhaps were never committed. Entries that only the lost replicas had are lost, and the
-survivor cannot know whether there were any. So use the survivor with the newest log:
+perhaps were never committed. Entries that only the lost replicas had are lost, even if
+the archive has them. So use the survivor with the newest log:
 with --dry-run the command shows how far a log goes. Stop the survivor first. The
 command reads its directory and does not change it.
 
@@ -116,9 +131,10 @@ command reads its directory and does not change it.
 				return err
 			}
 			ctx := cmd.Context()
-			return recoverplan.WithPlan(ctx, a, &f,
-				func(c recovery.Config) (*recovery.QuorumPlan, error) { return recovery.PlanQuorum(ctx, c, survivor) },
-				func(plan *recovery.QuorumPlan) error { return f.RunQuorum(ctx, a, plan) })
+			return f.WithSources(ctx, a, func(s *recoverplan.Sources) error {
+				return recoverplan.RunPlan(ctx, a, &f, s, recovery.Sources{Directories: []string{survivor}},
+					func() (*recovery.QuorumPlan, error) { return recovery.PlanQuorum(ctx, s.Config, survivor) })
+			})
 		},
 	}
 	f.Add(c.Flags(), true)

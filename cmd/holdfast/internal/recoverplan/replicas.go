@@ -1,0 +1,158 @@
+package recoverplan
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/doctor"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+// askLimit bounds the wait for a replica's status.
+const askLimit = 2 * time.Second
+
+// replica is a voter of the configuration, and its answer.
+type replica struct {
+	id     string
+	runs   bool               // its address accepts connections
+	status *pb.StatusResponse // nil if it gives none
+}
+
+type replicas []replica
+
+// askReplicas asks all voters at once, with the command's credentials or else with the configuration's own.
+func askReplicas(ctx context.Context, a *app.App, cfg *config.Config) replicas {
+	peers := node.SeedConfig(cfg).Peers
+	all := make(replicas, len(peers))
+	var asking sync.WaitGroup
+	for i, p := range peers {
+		if all[i].id = p.ID; p.ID == cfg.Node.ID {
+			p.RPCAddr = cmp.Or(p.RPCAddr, cfg.RPC.Bind)
+		}
+		at := doctor.Reachable(p.RPCAddr)
+		rem := &remote.Cluster{Endpoints: []string{at}, Timeout: askLimit, Asked: new(bool)}
+		if cfg.TLS.Given() {
+			rem.Credentials = cmp.Or(a.Credentials, cfg.TLS.Directory)
+		}
+		asking.Go(func() {
+			conn, err := (&net.Dialer{Timeout: askLimit}).DialContext(ctx, "tcp", at)
+			if err != nil {
+				return
+			}
+			_ = conn.Close()
+			all[i].runs = true
+			_ = rem.WithClient(ctx, func(ctx context.Context, c *client.Client) (err error) {
+				all[i].status, err = client.AskAt(ctx, c, at, pb.NewAdminServiceClient, pb.AdminServiceClient.Status,
+					&pb.StatusRequest{})
+				return err
+			})
+		})
+	}
+	asking.Wait()
+	return all
+}
+
+// running returns the names of those that run.
+func (all replicas) running() (ids []string) {
+	for _, r := range all {
+		if r.runs {
+			ids = append(ids, r.id)
+		}
+	}
+	return ids
+}
+
+// led returns the status of a replica that has a history and a leader; nil if there is none.
+func (all replicas) led() *pb.StatusResponse {
+	for _, r := range all {
+		if r.status.GetLeader() != "" && hasHistory(r.status) {
+			return r.status
+		}
+	}
+	return nil
+}
+
+func hasHistory(s *pb.StatusResponse) bool {
+	return slices.ContainsFunc(s.GetPosition().GetLineage(), func(b byte) bool { return b != 0 })
+}
+
+// trading reports whether the cluster takes orders.
+func (all replicas) trading() bool {
+	s := all.led()
+	return s != nil && !slices.ContainsFunc(s.GetActiveHalts(), func(h *pb.ActiveHalt) bool {
+		return h.GetScope() != pb.HaltScope_HALT_SCOPE_ANCHORING
+	})
+}
+
+// needless says why a cluster that runs needs no recovery; it is empty if it may.
+func (all replicas) needless() string {
+	s := all.led()
+	if s == nil {
+		return ""
+	}
+	for _, h := range s.GetActiveHalts() {
+		if strings.Contains(strings.ReplaceAll(h.GetExit(), "holdfast recover reconcile", ""), "holdfast recover ") {
+			return ""
+		}
+	}
+	text := s.GetLeader() + " leads, and takes orders"
+	if len(s.GetActiveHalts()) > 0 {
+		text = s.GetLeader() + " leads, and `holdfast status` says how to end the cluster's halts"
+	}
+	if len(all.running()) < len(all) {
+		text += "; start the replicas that are down, with an empty data directory if theirs is lost"
+	}
+	return text
+}
+
+// findings says what has become of the replicas.
+func (all replicas) findings() (found []recovery.Finding) {
+	var silent []string
+	for _, r := range all {
+		holds := "accepts connections, but gives no status: check --credentials"
+		switch s := r.status; {
+		case !r.runs:
+			silent = append(silent, r.id)
+			continue
+		case hasHistory(s):
+			holds = fmt.Sprintf("runs with transition %d; its leader is %s",
+				s.GetHeads().GetApplied(), cmp.Or(s.GetLeader(), "unknown"))
+		case s != nil:
+			holds = "runs, and is empty"
+		}
+		found = append(found, recovery.Finding{Source: r.id, Holds: holds})
+	}
+	if len(silent) > 0 {
+		found = append(found, recovery.Finding{
+			Source: strings.Join(silent, ", "),
+			Holds:  "no answer; if a majority still has its disks, start them instead, which loses nothing",
+		})
+	}
+	return found
+}
+
+// warnings says what speaks against a recovery up to a transition while these replicas run.
+func (all replicas) warnings(sequence uint64) (warnings []string) {
+	for _, r := range all {
+		if has := r.status.GetHeads().GetApplied(); sequence > 0 && has > sequence {
+			warnings = append(warnings, fmt.Sprintf("%s has %d more transitions: stop it, and run this on its host",
+				r.id, has-sequence))
+		}
+	}
+	if ids := all.running(); len(ids) > 0 {
+		warnings = append(warnings, "stop "+strings.Join(ids, ", ")+" before the recovery")
+	}
+	return warnings
+}
