@@ -83,6 +83,18 @@ func archiveLosesBatch(s *simulation) {
 	s.must(archive.Close())
 }
 
+// archiveLosesRecords deletes the marks and the decisions, which the leader must write again although nothing changes.
+func archiveLosesRecords(s *simulation) {
+	s.deleteObjects(fmt.Sprintf("marks/%x/", s.current().id), fmt.Sprintf("decisions/%x/", s.current().id))
+	defer s.unreliable.Store(s.unreliable.Swap(false))
+	s.within(markInterval+recoveryLimit, "refill of the archive", func() error {
+		if s.lastWritten("marks", s.current().id).IsZero() || s.lastWritten("decisions", s.current().id).IsZero() {
+			return errors.New("it lacks the leader's mark or its decisions")
+		}
+		return nil
+	})
+}
+
 // lastWritten returns when the write of a lineage's newest object in a folder began; zero if it has none. An
 // object of a former submitter does not count.
 func (s *simulation) lastWritten(folder string, lineage [16]byte) (last time.Time) {

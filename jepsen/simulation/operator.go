@@ -24,7 +24,7 @@ type incident func(s *simulation)
 var incidents = []incident{
 	changeSetting, changeSetting, activateVersion, replaceMember, takeBackup, leaderLosesL1, oneRootDiffers,
 	haltByHand, haltByHand, haltByProgram, guardianReverts, guardianReverts, rootsDiffer, executorsDiffer, coreDiffers,
-	anotherChain, forgedFinality, forgedFreeze, lateReorg, archiveLosesBatch,
+	anotherChain, forgedFinality, forgedFreeze, lateReorg, archiveLosesBatch, archiveLosesRecords,
 }
 
 // openings are incidents that need a cluster without a halt, and leave it without one.
@@ -139,6 +139,10 @@ func haltByHand(s *simulation) {
 	s.insist("cluster halt --scope %s --drain none --reason %s", scope, maintenance)
 	if scope != "anchoring" && s.newest().Status().MinVersion >= cursor.TypedHalts { // below, a scope has one halt
 		s.current().StopIntake(true)
+		if scope == "all" && s.schedule.chance(50) { // intake must stay halted; after a failure, mend resumes both
+			_, _ = s.command("cluster resume --scope anchoring --cause operator --reason %s", maintenance)
+			time.Sleep(probeLimit)
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package manager
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -18,7 +19,8 @@ type decidingMachine interface{ Decisions() *fsm.Decisions }
 type decisionsRecorder struct {
 	*replica
 	machine decidingMachine
-	written [32]byte // digest of the last record; zero before the first
+	lost    *atomic.Bool // the archive lacks the record
+	written [32]byte     // digest of the last record; zero before the first
 
 	// When the decisions were last found to be recorded:
 	at      time.Time
@@ -34,11 +36,14 @@ func (r *decisionsRecorder) step(ctx context.Context) (bool, error) {
 		interval = markInterval
 	}
 	unused := cur.Heads().Applied == 0 && len(cur.Rollbacks()) == 0 // there is nothing to recover
-	if unused || cur.AuditCount() == r.audited && time.Since(r.at) < interval {
+	if unused || cur.AuditCount() == r.audited && time.Since(r.at) < interval && !r.lost.Load() {
 		return false, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, markTimeout)
 	defer cancel()
+	if r.lost.Swap(false) {
+		r.written = [32]byte{}
+	}
 	d, first := r.machine.Decisions(), r.written == [32]byte{}
 	if digest := d.Digest(); digest != r.written {
 		var signer layer1.Signer

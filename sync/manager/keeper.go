@@ -71,7 +71,11 @@ type Keeper struct {
 	marked     atomic.Pointer[recovery.Mark] // never nil
 	backupMs   atomic.Int64                  // of the last backup, or else the genesis; 0 until it is read
 
+	// The checkpoint duty sets these, and the duty that writes the object again clears them.
+	lostMark, lostDecisions atomic.Bool
+
 	// Of the checkpoint duty alone:
+	counted time.Time // when it last looked for lost objects
 	looked  uint64    // the term in which it last listed the archive
 	taken   time.Time // when it took a snapshot that is not in the archive yet; zero if there is none
 	takenMs int64     // the same by the log's time
@@ -146,7 +150,8 @@ func (k *Keeper) duties() []duty.Loop {
 		Name: "backup", Idle: backupCheckInterval, Step: k.backupStep,
 	}}
 	if machine, ok := k.parts.Machine.(decidingMachine); ok {
-		step := k.continuity.onceConfirmed((&decisionsRecorder{replica: k.replica, machine: machine}).step)
+		recorder := &decisionsRecorder{replica: k.replica, machine: machine, lost: &k.lostDecisions}
+		step := k.continuity.onceConfirmed(recorder.step)
 		ds = append(ds, duty.Loop{
 			Name: "decisions", Idle: decisionsCheckInterval, MaxBackoff: markInterval, Step: step,
 		})
@@ -162,6 +167,9 @@ func (k *Keeper) duties() []duty.Loop {
 func (k *Keeper) markStep(ctx context.Context) (bool, error) {
 	if err := k.continuity.step(ctx); err != nil || !k.continuity.confirmed() {
 		return false, err // a new mark would hide that the state is behind
+	}
+	if k.lostMark.Swap(false) {
+		k.marked.Store(&recovery.Mark{})
 	}
 	s, last := k.parts.Machine.Status(), k.marked.Load()
 	mark := recovery.Mark{
@@ -192,6 +200,7 @@ func (k *Keeper) markStep(ctx context.Context) (bool, error) {
 // checkpointStep makes a checkpoint when one is due, and removes those beyond the retention.
 func (k *Keeper) checkpointStep(ctx context.Context) (bool, error) {
 	p := k.config.Checkpoints
+	k.forgetLost(ctx)
 	newest, err := k.newestCheckpoint(ctx)
 	if err != nil {
 		return false, err
@@ -220,6 +229,21 @@ func (k *Keeper) checkpointStep(ctx context.Context) (bool, error) {
 		return false, nil // a reader holds one; the surplus goes after the next checkpoint
 	}
 	return false, err
+}
+
+// forgetLost looks whether the archive still has what this leader has written, so that the duties write it again.
+func (k *Keeper) forgetLost(ctx context.Context) {
+	archive, term, newest := k.parts.DA.Archive(), k.term.Load(), k.newest.Load()
+	if k.looked != term || !archive.IsDirectory() && time.Since(k.counted) < bucketMarkInterval {
+		return
+	}
+	k.counted = time.Now()
+	lacking := recovery.FindLacking(ctx, archive, k.parts.Machine.Status().Lineage, term, newest)
+	k.lostMark.Store(lacking.Mark)
+	k.lostDecisions.Store(lacking.Decisions)
+	if lacking.Checkpoint {
+		k.newest.CompareAndSwap(newest, nil)
+	}
 }
 
 // newestCheckpoint returns this lineage's newest checkpoint. It looks into the archive once in each term.
