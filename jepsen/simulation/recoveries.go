@@ -18,9 +18,9 @@ import (
 // A recovery follows its runbook. loss.go checks what it keeps.
 
 var recoveries = []incident{
-	loseAnything, loseAnything, loseAnything, loseAnything, loseAnything, loseAnything, loseAnything, loseAnything,
+	loseAnything, loseAnything, loseAnything, loseAnything, loseAnything, loseAnything, loseAnything, startEmpty,
 	loseQuorum, loseQuorum, loseCluster, useCheckpoint, restoreBackup, restoreBackup,
-	loseClusterAndL1, loseClusterAndDecisions, startEmpty, restoreVolumes, restoreWithoutDecisions, loseClusterAndKey,
+	loseClusterAndL1, loseClusterAndDecisions, loseAnything, restoreVolumes, restoreWithoutDecisions, loseClusterAndKey,
 }
 
 // loseQuorum leaves one disk. If that is the leader's, no acknowledged transition is lost.

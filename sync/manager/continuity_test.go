@@ -55,7 +55,7 @@ func TestOlderCopiesHaltUntilAnOperatorDecides(t *testing.T) {
 		r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
 		r.failover()
 	}
-	if h := r.cursor().Halts()[0]; !strings.Contains(h.Reason, "older copies") || !strings.Contains(h.Exit, "restore") {
+	if h := r.cursor().Halts()[0]; !strings.Contains(h.Reason, "older copies") || !strings.Contains(h.Exit, "recover --config") {
 		t.Errorf("the halt is %+v", h)
 	}
 	resume := command.Resume{Scope: command.ScopeIntake | command.ScopeAnchoring, Reason: "test"}

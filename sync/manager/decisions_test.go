@@ -26,7 +26,7 @@ func TestDecisionsAreRecordedWhenTheyChange(t *testing.T) {
 	l.seal(1)
 	for term, want := range []int{1, 2, 2} {
 		m.term.Store(uint64(term) + 1)
-		recorder = &decisionsRecorder{replica: m.replica, machine: l.m}
+		recorder = &decisionsRecorder{replica: m.replica, machine: l.m, lost: &m.Keeper.lostDecisions}
 		step(want)
 	}
 	if err := os.Remove(step(2)[1]); err != nil {
