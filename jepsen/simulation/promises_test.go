@@ -63,6 +63,6 @@ func theftMutants() []quarry {
 
 // withoutOpenReverts also removes the record of a revert, which would bring its halt back.
 func withoutOpenReverts(q quarry) quarry {
-	q.also = append(q.also, mutant{file: "../fsm/cursor/reverts.go", edits: map[string]string{"!c.removedSince(noted)": "false"}})
+	q.also = append(q.also, mutant{file: "../fsm/cursor/reverts.go", edits: map[string]string{"if n <= min(last,": "if false && n <= min(last,"}})
 	return q
 }
