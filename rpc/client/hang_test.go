@@ -96,6 +96,7 @@ type member struct {
 	status      atomic.Pointer[pb.StatusResponse]
 	asked, took atomic.Int32  // statuses, and submissions
 	answer      chan struct{} // closed once it answers submissions
+	fails       int32         // so many submissions at first
 }
 
 func (m *member) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.StatusResponse, error) {
@@ -106,7 +107,9 @@ func (m *member) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.StatusRes
 }
 
 func (m *member) SubmitOnce(ctx context.Context, _ *pb.SubmitOnceRequest) (*pb.SubmitOnceResponse, error) {
-	m.took.Add(1)
+	if m.took.Add(1) <= m.fails {
+		return nil, status.Error(codes.Unavailable, "not ready")
+	}
 	select {
 	case <-m.answer:
 		return &pb.SubmitOnceResponse{}, nil
@@ -139,17 +142,7 @@ func TestAWriteLeavesASilentReplica(t *testing.T) {
 			close(b.answer)
 			a.status.Store(c.own)
 			b.status.Store(c.first)
-			var endpoints []string
-			for _, m := range []*member{a, b} {
-				listener, err := net.Listen("tcp", "127.0.0.1:0")
-				check(err)
-				server := grpc.NewServer()
-				pb.RegisterSequencerServiceServer(server, m)
-				pb.RegisterAdminServiceServer(server, m)
-				go func() { _ = server.Serve(listener) }()
-				t.Cleanup(server.Stop)
-				endpoints = append(endpoints, listener.Addr().String())
-			}
+			endpoints := serveMembers(t, a, b)
 			cl, err := client.New(client.Config{Endpoints: endpoints, TryTimeout: time.Hour})
 			check(err)
 			defer func() { check(cl.Close()) }()
@@ -170,5 +163,38 @@ func TestAWriteLeavesASilentReplica(t *testing.T) {
 				t.Errorf("left %v, %d tries at the first, %d questions: %v", left, a.took.Load(), b.asked.Load(), err)
 			}
 		})
+	}
+}
+
+func serveMembers(t *testing.T, members ...*member) []string {
+	t.Helper()
+	var endpoints []string
+	for _, m := range members {
+		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		check(err)
+		server := grpc.NewServer()
+		pb.RegisterSequencerServiceServer(server, m)
+		pb.RegisterAdminServiceServer(server, m)
+		go func() { _ = server.Serve(listener) }()
+		t.Cleanup(server.Stop)
+		endpoints = append(endpoints, listener.Addr().String())
+	}
+	return endpoints
+}
+
+// The new leader is not ready at first, which sends the write on to a silent replica.
+func TestAWriteLeavesASilentReplicaForAKnownLeader(t *testing.T) {
+	silent, leader := &member{}, &member{answer: make(chan struct{}), fails: 1}
+	close(leader.answer)
+	leader.status.Store(&pb.StatusResponse{Id: "b", Leader: "b", Term: 3})
+	cl, err := client.New(client.Config{Endpoints: serveMembers(t, &member{}, leader, silent), TryTimeout: time.Hour})
+	check(err)
+	defer func() { check(cl.Close()) }()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	request := &pb.SubmitOnceRequest{Key: "k"}
+	_, err = client.Ask(ctx, cl, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce, request)
+	if err != nil || silent.took.Load() != 1 && simtime.Active() {
+		t.Errorf("%d tries at the silent replica: %v", silent.took.Load(), err)
 	}
 }

@@ -38,8 +38,10 @@ var errLeft = status.Error(codes.Unavailable, "no answer, and another replica kn
 type lookout struct {
 	grpc.EmptyCallOption
 
-	client *Client
-	best   atomic.Uint64 // the highest rank of an answer; 0 before the first one
+	client  *Client
+	best    atomic.Uint64 // the highest rank of an answer; 0 before the first one
+	guided  atomic.Bool   // there was news since the present try began
+	strayed atomic.Bool   // a failure, and not news, has led to the present try
 
 	began  time.Time // since when the write has waited
 	at     string    // the replica of the present try
@@ -52,6 +54,7 @@ func (c *Client) newLookout() *lookout { return &lookout{client: c, began: time.
 // choose returns the address for the next try: the client's target, unless that was left less than one try's time ago.
 func (l *lookout) choose(target string, write bool) string {
 	c := l.client
+	l.strayed.Store(!l.guided.Swap(false))
 	if l.at = target; target == l.left && time.Since(l.leftAt) < c.cfg.TryTimeout {
 		c.failed(target, errLeft)
 		l.at = c.target(write)
@@ -95,13 +98,14 @@ func rank(s *pb.StatusResponse) uint64 {
 }
 
 // isNews reports whether an answer is a reason to go to its replica. A follower's first answer is none: it may name the
-// replica that is only slow.
-func (l *lookout) isNews(s *pb.StatusResponse) bool {
+// replica that is only slow. A known leader is news again for a try that a failure has sent to a silent replica.
+func (l *lookout) isNews(s *pb.StatusResponse, trying bool) bool {
+	leads := s.GetLeader() != "" && s.GetLeader() == s.GetId()
 	for now := rank(s); ; {
 		if before := l.best.Load(); now <= before {
-			return false
+			return now == before && leads && trying && l.strayed.Load()
 		} else if l.best.CompareAndSwap(before, now) {
-			return s.GetLeader() != "" && (before > 0 || s.GetLeader() == s.GetId())
+			return s.GetLeader() != "" && (before > 0 || leads)
 		}
 	}
 }
@@ -146,7 +150,8 @@ func (l *lookout) watch(ctx context.Context, addr string, began time.Time, leave
 				}
 				if q.status != nil && c.keepsUp(addr, q.status) {
 					l.best.CompareAndSwap(0, 1) // the next answer is no first one
-				} else if q.status != nil && ctx.Err() == nil && l.isNews(q.status) {
+				} else if q.status != nil && ctx.Err() == nil && l.isNews(q.status, addr != "") {
+					l.guided.Store(true)
 					c.prefer(other)
 					leave(errLeft)
 				}

@@ -41,6 +41,8 @@ function question(replica: Replica, timeoutMs: number): Question {
 export class Lookout {
   /** The highest rank of an answer: by the term of the leader that it names, and the leader's own after its followers'. */
   private best = 0n
+  /** Whether there was news since the last try began. */
+  private guided = false
   private readonly began = performance.now()
   private left: { replica: Replica, at: number } | undefined
 
@@ -82,13 +84,16 @@ export class Lookout {
   /** Asks all replicas but one, after a time and until `end`. News aborts the signal. */
   private watch(skipped: Replica | undefined, outer: AbortSignal, afterMs: number) {
     const { cluster } = this, { signal, end } = cluster.scope(outer), timeoutMs = Math.min(cluster.tryTimeoutMs, 5000)
+    const strayed = skipped !== undefined && !this.guided
+    if (skipped) this.guided = false
     const ask = async (other: Replica) => {
       do {
         const status = await question(other, timeoutMs).answer
         const own = status && skipped && !signal.aborted ? await question(skipped, timeoutMs).soon : undefined
         if (status && own?.leader && own.term >= status.term) {
           this.best ||= 1n // the next answer is no first one
-        } else if (status && !signal.aborted && this.isNews(status)) {
+        } else if (status && !signal.aborted && this.isNews(status, strayed)) {
+          this.guided = true
           cluster.current = other
           end(new ConnectError(leftMessage, Code.Unavailable))
         }
@@ -101,10 +106,13 @@ export class Lookout {
     return { signal, end: () => { clearTimeout(slow); end(null) } }
   }
 
-  /** A follower's first answer is no news: it may name the replica that is only slow. */
-  private isNews({ id, leader, term }: StatusResponse): boolean {
+  /**
+   * A follower's first answer is no news: it may name the replica that is only slow. A known leader is news again for a try
+   * that has strayed: one that a failure, and not news, has sent to its replica.
+   */
+  private isNews({ id, leader, term }: StatusResponse, strayed: boolean): boolean {
     const before = this.best, rank = leader ? 2n * term + (leader === id ? 1n : 0n) : 1n
-    if (rank <= before) return false
+    if (rank <= before) return rank === before && leader !== '' && leader === id && strayed
     this.best = rank
     return leader !== '' && (before > 0n || leader === id)
   }

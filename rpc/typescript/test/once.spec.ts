@@ -6,7 +6,7 @@ import { expect, test } from '@playwright/test'
 import { Client } from '../src/client'
 import { Cluster } from '../src/cluster'
 import { UnknownOutcome } from '../src/errors'
-import { FinalityOutcome, FinalityService, Head, ReceiptStatus, SequencerService } from '../src/gen'
+import { AdminService, FinalityOutcome, FinalityService, Head, ReceiptStatus, SequencerService } from '../src/gen'
 
 const realNow = Date.now, position = { lineage: Uint8Array.of(1) }
 const order = { key: 'k', waitFor: Head.FINALIZED, waitMs: 30n * 60_000n }
@@ -97,3 +97,17 @@ for (const [name, later, recoveredAgo, resent] of [
     expect([outcome instanceof UnknownOutcome, sent]).toEqual([!resent, resent ? 2 : 1])
   })
 }
+
+test('a write leaves a silent replica also after a failed try at the leader', async () => {
+  let sent = 0, lost = 0
+  const leader = createRouterTransport(router => {
+    router.service(AdminService, { status: () => ({ id: 'b', leader: 'b', term: 3n }) })
+    router.service(SequencerService, { submitOnce: () => ++sent === 1 ? restartAfter(0) : executed })
+  })
+  const silent = createRouterTransport(router => {
+    router.service(SequencerService, { submitOnce: () => new Promise<never>(() => { lost++ }) })
+  })
+  const replicas = [silent, leader, silent].map((transport, i) => ({ endpoint: `n${i}`, transport }))
+  await new Client(new Cluster(replicas, true, { tryTimeoutMs: 60_000 })).service(SequencerService).submitOnce({ key: 'k' })
+  expect([sent, lost]).toEqual([2, 2])
+})

@@ -35,10 +35,14 @@ class Lookout:
         self._ask, self._prefer = ask, prefer
         self._began = asyncio.get_running_loop().time()
         self._best = 0  # the highest rank of an answer
+        self._guided = False  # there was news since the last attempt began
 
     async def during(self, attempt: Awaitable[T], replicas: list[str], at: str = "") -> T:
         """Waits for an attempt at one of the replicas, or for a pause. Raises Left once another replica has news."""
         loop, watchers, limit = asyncio.get_running_loop(), list[asyncio.Task[None]](), asyncio.timeout(None)
+        strayed = bool(at) and not self._guided
+        if at:
+            self._guided = False
 
         def pause() -> float:
             return max(LOOK_EVERY, (loop.time() - self._began) / 20)
@@ -48,9 +52,10 @@ class Lookout:
                 status = await asyncio.shield(self._ask(address)[1])
                 if status and await self._keeps_up(at, status):
                     self._best = self._best or 1  # the next answer is no first one
-                elif status and self._is_news(status):
+                elif status and self._is_news(status, strayed):
                     break
                 await asyncio.sleep(pause())
+            self._guided = True
             self._prefer(address)
             if not limit.expired():
                 limit.reschedule(loop.time())
@@ -80,11 +85,15 @@ class Lookout:
         own = answer.result() if answer.done() else None
         return own is not None and bool(own.leader) and own.term >= other.term
 
-    def _is_news(self, status: pb.StatusResponse) -> bool:
+    def _is_news(self, status: pb.StatusResponse, strayed: bool) -> bool:
         """Answers rank by the term of the leader that they name, and the leader's own after its followers'.
 
-        A follower's first answer is no news: it may name the replica that is only slow.
+        A follower's first answer is no news: it may name the replica that is only slow. A known leader is news again for
+        an attempt that has strayed: one that a failure, and not news, has sent to its replica.
         """
         before, leads = self._best, status.leader == status.id
-        self._best = max(before, 2 * status.term + leads if status.leader else 1)
-        return self._best > before and bool(status.leader) and (before > 0 or leads)
+        rank = 2 * status.term + leads if status.leader else 1
+        self._best = max(before, rank)
+        if rank < before or not status.leader:
+            return False
+        return (leads and strayed) if rank == before else (before > 0 or leads)
