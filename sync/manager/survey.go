@@ -177,7 +177,9 @@ func (s *survey) inspect(ctx context.Context, cur *cursor.Cursor) (deep, newest 
 	if seen, ok := cur.Block(number); err != nil || ok && seen.Hash != block.Hash {
 		return deep, newest, cmp.Or(err, layer1.ErrReorged)
 	}
-	deep, err = s.l1.contract.Inspect(ctx, 0, block.View())
+	if deep, err = s.l1.contract.Inspect(ctx, 0, block.View()); errors.Is(err, layer1.ErrNoContract) {
+		err = fmt.Errorf("%w: the contract's deployment is not at depth yet", errNotFollowed)
+	}
 	return deep, newest, err
 }
 
