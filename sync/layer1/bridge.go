@@ -5,6 +5,7 @@ package layer1
 // anchors.
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -109,7 +110,8 @@ func (c *Contract) Approve(ctx context.Context, signer Signer, token [20]byte, a
 	}
 	for _, step := range steps {
 		data := tokenCall("approve(address,uint256)", c.address[:], step.Bytes())
-		if _, err := Transact(ctx, c.client, signer, &token, nil, data); err != nil {
+		call := callOf((*common.Address)(&token), nil, data)
+		if _, err := (&single{client: c.client, signer: signer, call: call, repeatable: true}).run(ctx); err != nil {
 			return fmt.Errorf("approve %s of token %x: %w", step, token, err)
 		}
 	}
@@ -222,6 +224,9 @@ func (c *Client) TokenDecimals(ctx context.Context, token [20]byte, at Tag) (dec
 // transact has one call of the contract mined. If the contract refuses it, the error is a RevertError.
 func (c *Contract) transact(ctx context.Context, signer Signer, value *big.Int, data []byte) (Receipt, error) {
 	call := callOf((*common.Address)(&c.address), value, data)
-	r, err := (&single{client: c.client, signer: signer, call: call, urgent: c.isEmergency(data)}).run(ctx)
+	// A second unpause or revert could undo what others have done since the first, so only a pause is repeated.
+	pauses := bytes.Equal(data, c.PauseOrder().Data)
+	s := single{client: c.client, signer: signer, call: call, urgent: c.isEmergency(data), repeatable: pauses}
+	r, err := s.run(ctx)
 	return r, c.decodeRevert(err)
 }

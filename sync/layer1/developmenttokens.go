@@ -39,7 +39,7 @@ func (c *Contract) StockDevelopmentAssets(
 	}
 	tokens, holdfast := map[uint32][20]byte{}, common.Address(c.address)
 	for some := range slices.Chunk(assets, stockedAtOnce) {
-		nonce, err := c.client.Nonce(ctx, owner.Address(), "pending")
+		nonce, err := c.client.freeNonce(ctx, owner.Address())
 		if err != nil {
 			return nil, err
 		}

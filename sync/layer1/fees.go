@@ -5,8 +5,11 @@ package layer1
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/big"
+	"slices"
+	"time"
 
 	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/params"
@@ -67,6 +70,31 @@ type TipError struct {
 func (e *TipError) Error() string {
 	return fmt.Sprintf("an L1 endpoint suggests a tip of %s wei per gas, recent blocks paid %s at most: that is paid instead; "+
 		"if it continues, use another endpoint", e.Suggested, e.Paid)
+}
+
+// suggestedTip returns the preferred endpoint's suggestion. One above trustedTip counts only as far as a quorum shares it,
+// because an endpoint that lies about the tip can lie about recent blocks too.
+func (c *Client) suggestedTip(ctx context.Context) (*big.Int, error) {
+	const method = "eth_maxPriorityFeePerGas"
+	read := func(ask requester) (*big.Int, error) {
+		var tip hexutil.Big
+		err := ask(&tip, method)
+		if answered(err) { // a node may lack the method
+			return new(big.Int).Set(usualTip), nil
+		}
+		return tip.ToInt(), err
+	}
+	r := c.router
+	tip, err := read(r.anyEndpoint(ctx))
+	if err != nil || r.quorum == 1 || tip.Cmp(trustedTip) <= 0 {
+		return tip, err
+	}
+	all, err := fromEach(ctx, r, method, read)
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(all, (*big.Int).Cmp)
+	return all[len(all)-r.quorum], nil
 }
 
 // paidTip returns the highest tip that recent blocks paid, by eth_feeHistory, and at least usualTip. It is nil if the node has no
@@ -133,7 +161,20 @@ func (m *TxManager) fees(ctx context.Context, outbid []cursor.Attempt, c content
 			a.others = append(a.others, tx)
 		}
 	}
-	return m.client.bid(ctx, m.signer.Address(), a)
+	f, refused := m.client.bid(ctx, m.signer.Address(), a)
+	if errors.Is(refused, ErrFeeCap) {
+		m.cappedAt.Store(new(time.Now()))
+	}
+	return f, refused
+}
+
+// cappedFor is longer than the time between two bids for an anchor that waits.
+const cappedFor = 2 * time.Minute
+
+// Capped reports whether a cap has prevented a bid within the last two minutes. Any goroutine may call it.
+func (m *TxManager) Capped() bool {
+	at := m.cappedAt.Load()
+	return at != nil && time.Since(*at) < cappedFor
 }
 
 // hasRival says whether a pool has refused the newest attempt, because it has another transaction at that nonce, such

@@ -41,6 +41,9 @@ func TestFeeCap(t *testing.T) {
 	if len(r.alarms) == 0 || !errors.Is(r.alarms[0], layer1.ErrFeeCap) {
 		t.Errorf("alarms: %v, want the fee cap", r.alarms)
 	}
+	if !r.commits.Capped() || r.verifies.Capped() {
+		t.Error("only the commit's bid is capped")
+	}
 	r.chain.DropPending()
 	r.maintain()
 	r.settle("committed", committed(1))

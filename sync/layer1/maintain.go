@@ -11,6 +11,7 @@ import (
 	"maps"
 	"math/big"
 	"slices"
+	"time"
 
 	"github.com/ethereum/go-ethereum/core/types"
 
@@ -346,6 +347,7 @@ func (m *TxManager) sendReplacement(ctx context.Context, a cursor.Anchor, c cont
 	case a.Account != m.signer.Address():
 		return &AccountError{Nonce: a.Nonce, Have: m.signer.Address(), Want: a.Account}
 	case len(a.Attempts) > most:
+		m.cappedAt.Store(new(time.Now()))
 		return fmt.Errorf("nonce %d has %d attempts: %w", a.Nonce, len(a.Attempts), ErrFeeCap)
 	}
 	f, err := m.fees(ctx, a.Attempts, c)

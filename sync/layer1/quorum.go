@@ -127,6 +127,33 @@ func (b *ballot[T]) askAll(ctx context.Context, enough func() bool) {
 	}
 }
 
+// fromEach returns the values of all endpoints that state one, for a request about which honest endpoints may differ. It
+// fails if they are fewer than a quorum.
+func fromEach[T any](
+	ctx context.Context, r *router, method string, read func(requester) (T, error),
+) (values []T, err error) {
+	q := question[T]{ask: func(ctx context.Context, e *endpoint) (T, error) { return read(r.oneEndpoint(ctx, e)) }}
+	q.keepVotes()
+	err = r.withBackoff(ctx, func() error {
+		b := newBallot(r, q.ask)
+		b.askAll(ctx, nil)
+		failed := &TransportError{Method: method}
+		values = nil
+		for _, v := range b.votes {
+			if v.err != nil {
+				failed.Causes = append(failed.Causes, v.err)
+			} else {
+				values = append(values, v.value)
+			}
+		}
+		if len(values) < r.quorum {
+			return errors.Join(failed, ctx.Err())
+		}
+		return nil
+	})
+	return values, err
+}
+
 // question is a request whose answer some endpoints must agree on. No method of the router returns one, or every
 // package that uses a Client would compile these methods again.
 type question[T any] struct {

@@ -11,7 +11,6 @@ import (
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
-	"github.com/ethereum/go-ethereum/params"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
@@ -252,15 +251,9 @@ func (c *Client) market(ctx context.Context) (baseFee, tip *big.Int, doubt *TipE
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	var suggested hexutil.Big
-	err = c.router.call(ctx, &suggested, "eth_maxPriorityFeePerGas")
-	switch {
-	case answered(err): // a node may lack the method
-		return b.BaseFee, big.NewInt(params.GWei), nil, nil
-	case err != nil:
+	if tip, err = c.suggestedTip(ctx); err != nil {
 		return nil, nil, nil, fmt.Errorf("read the market's tip: %w", err)
 	}
-	tip = suggested.ToInt()
 	if tip.Cmp(trustedTip) <= 0 {
 		return b.BaseFee, tip, nil, nil
 	}
@@ -276,7 +269,7 @@ func (c *Client) market(ctx context.Context) (baseFee, tip *big.Int, doubt *TipE
 	return b.BaseFee, tip, doubt, nil
 }
 
-// BlobBaseFee returns the price of a unit of blob gas in the next block, in wei.
+// BlobBaseFee returns the price of a unit of blob gas, in wei. Nodes state that of the newest block or of the next.
 func (c *Client) BlobBaseFee(ctx context.Context) (*big.Int, error) {
 	var fee hexutil.Big
 	if err := c.router.call(ctx, &fee, "eth_blobBaseFee"); err != nil {
@@ -289,28 +282,48 @@ func (c *Client) BlobBaseFee(ctx context.Context) (*big.Int, error) {
 // state for an account. So a caller can detect a use of a nonce that a single
 // endpoint invents or hides.
 func (c *Client) NonceRange(ctx context.Context, account [20]byte, at Tag) (least, most uint64, err error) {
-	var stated []uint64
-	err = c.router.withBackoff(ctx, func() error {
-		b := newBallot(c.router, func(ctx context.Context, e *endpoint) (uint64, error) {
-			return readNonce(account, at, c.router.oneEndpoint(ctx, e))
-		})
-		b.askAll(ctx, nil)
-		failed := &TransportError{Method: "eth_getTransactionCount"}
-		stated = nil
-		for _, v := range b.votes {
-			if v.err != nil {
-				failed.Causes = append(failed.Causes, v.err)
-			} else {
-				stated = append(stated, v.value)
-			}
-		}
-		if len(stated) < c.router.quorum {
-			return errors.Join(failed, ctx.Err())
-		}
-		return nil
+	all, err := c.nonces(ctx, account, at)
+	if err != nil {
+		return 0, 0, err
+	}
+	return all[0], all[len(all)-1], nil
+}
+
+// nonces returns what each endpoint states as an account's next nonce, the lowest first.
+func (c *Client) nonces(ctx context.Context, account [20]byte, at Tag) ([]uint64, error) {
+	all, err := fromEach(ctx, c.router, "eth_getTransactionCount", func(ask requester) (uint64, error) {
+		return readNonce(account, at, ask)
 	})
 	if err != nil {
-		return 0, 0, fmt.Errorf("read nonce of %x: %w", account, err)
+		return nil, fmt.Errorf("read nonce of %x: %w", account, err)
 	}
-	return slices.Min(stated), slices.Max(stated), nil
+	slices.Sort(all)
+	return all, nil
+}
+
+// freeNonce returns the nonce after an account's pending transactions. Honest pools differ, so it takes the highest one
+// that a quorum has reached. A transaction at an invented nonce would wait, and be mined when nobody expects it any more.
+func (c *Client) freeNonce(ctx context.Context, account [20]byte) (uint64, error) {
+	if c.router.quorum == 1 {
+		return c.Nonce(ctx, account, "pending")
+	}
+	all, err := c.nonces(ctx, account, "pending")
+	if err != nil {
+		return 0, err
+	}
+	reached := all[len(all)-c.router.quorum]
+	if reached == all[len(all)-1] {
+		return reached, nil
+	}
+	// The lower answer may be the false one. The endpoints must agree that its nonce is not used.
+	mined, err := stated[hexutil.Uint64](ctx, c, "eth_getTransactionCount", common.Address(account), Latest)
+	return max(reached, uint64(mined)), err
+}
+
+// minedNonce returns an account's next nonce at a head. Unlike Nonce at a tag, it needs the quorum.
+func (c *Client) minedNonce(ctx context.Context, account [20]byte, head Block) (uint64, error) {
+	if c.router.quorum == 1 {
+		return c.Nonce(ctx, account, AtNumber(head.Number))
+	}
+	return c.Nonce(ctx, account, head.View())
 }

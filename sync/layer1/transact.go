@@ -46,6 +46,8 @@ type single struct {
 	call    content
 	sidecar *types.BlobTxSidecar // nil without blobs
 	urgent  bool
+	// repeatable says that the call sets a state which may be undone at any time, and that a second one does no harm.
+	repeatable bool
 
 	journal  *journal
 	nonce    uint64
@@ -67,7 +69,7 @@ func (s *single) run(ctx context.Context) (_ Receipt, err error) {
 		}
 	}
 	if len(s.attempts) == 0 {
-		if s.nonce, err = s.client.Nonce(ctx, s.signer.Address(), "pending"); err == nil {
+		if s.nonce, err = s.client.freeNonce(ctx, s.signer.Address()); err == nil {
 			err = s.begin(ctx)
 		}
 	}
@@ -82,7 +84,11 @@ func (s *single) run(ctx context.Context) (_ Receipt, err error) {
 func (s *single) resume(ctx context.Context) error {
 	tx := s.newest()
 	s.nonce = tx.Nonce()
-	next, err := s.client.Nonce(ctx, s.signer.Address(), Latest)
+	head, err := s.client.Block(ctx, Latest)
+	if err != nil {
+		return err
+	}
+	next, err := s.client.minedNonce(ctx, s.signer.Address(), head)
 	if err != nil {
 		return err
 	}
@@ -94,14 +100,12 @@ func (s *single) resume(ctx context.Context) error {
 		}
 		return nil
 	}
-	head, err := s.client.Block(ctx, Latest)
-	if err != nil {
-		return err
-	}
 	switch r, err := s.receipt(ctx, s.attempts); {
-	case err != nil && !errors.Is(err, ErrNotFound):
+	case errors.Is(err, ErrNotFound):
+		tell(ctx, "warning: an earlier run's transaction %s may have done the same: %v", tx.Hash(), errNonceUsed)
+	case err != nil:
 		return err
-	case r.Success && r.Block+justMined >= head.Number:
+	case r.Success && r.Block+justMined >= head.Number && !s.repeatable:
 		tell(ctx, "nothing is sent, because the same transaction of an earlier run has just been mined, as %#x", r.TxHash)
 		s.taken = true
 		return nil
@@ -212,7 +216,7 @@ func (s *single) look(ctx context.Context) (Receipt, error) {
 	if s.freeAt.IsZero() {
 		s.free.Number, s.freeAt = head.Number, time.Now()
 	}
-	next, err := s.client.Nonce(ctx, s.signer.Address(), Latest)
+	next, err := s.client.minedNonce(ctx, s.signer.Address(), head)
 	if err != nil || next > s.nonce {
 		r, missing := s.receipt(ctx, s.attempts)
 		if err == nil && errors.Is(missing, ErrNotFound) && head.Number > s.free.Number+receiptWithin {

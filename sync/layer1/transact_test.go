@@ -120,3 +120,105 @@ func TestTheFirstRequestWaitsOutARateLimit(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// interrupt runs a command until an endpoint has its transaction, and returns the context of the next run.
+func interrupt(t *testing.T, e *quirk.Endpoint, command func(context.Context) error) context.Context {
+	t.Helper()
+	noted, before := layer1.WithJournal(t.Context(), t.TempDir(), nil), e.Asked(sendRaw)
+	ctx, cancel := context.WithCancel(noted)
+	defer cancel()
+	defer e.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
+		if q.Method != sendRaw && e.Asked(sendRaw) > before {
+			cancel()
+		}
+		return nil
+	}))()
+	if err := command(ctx); !errors.As(err, new(*layer1.SentError)) {
+		t.Fatalf("an interrupted run: %v", err)
+	}
+	return noted
+}
+
+// The first run's transaction is mined after that run has ended.
+func TestASecondRunRepeatsOnlyAPause(t *testing.T) {
+	t.Parallel()
+	orders := layer1.NewContract(nil, [20]byte{})
+	for name, c := range map[string]struct {
+		order layer1.Order
+		mined uint64
+	}{
+		"pause": {orders.PauseOrder(), 2}, "unpause": {orders.UnpauseOrder(), 1},
+		"revert": {orders.RevertOrder(1, nil), 1}, "payment": {layer1.Order{Value: big.NewInt(1)}, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			chain, e, client := miningChain(t)
+			send := func(ctx context.Context) error {
+				_, err := layer1.NewContract(client, [20]byte{9, 9}).Send(ctx, signer(t, ownerKey), c.order)
+				return err
+			}
+			chain.Stall(true)
+			ctx := interrupt(t, e, send)
+			_, unmined := chain.Mine(1)
+			e.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
+				if q.Method == sendRaw {
+					chain.Stall(false)
+				}
+				return nil
+			}))
+			failed := send(ctx)
+			mined, err := client.Nonce(ctx, signer(t, ownerKey).Address(), layer1.Latest)
+			if err = errors.Join(unmined, failed, err); err != nil || mined != c.mined {
+				t.Errorf("%d transactions, want %d: %v", mined, c.mined, err)
+			}
+		})
+	}
+}
+
+// The preferred endpoint of three lies during an interrupted payment, and during the run that continues it.
+func TestOneEndpointCannotMakeACommandPayMore(t *testing.T) {
+	t.Parallel()
+	for name, lies := range map[string]map[string]string{
+		"nonce": {"eth_getTransactionCount": `"0x1"`},
+		"tip":   {"eth_maxPriorityFeePerGas": `"0x10000000000"`, "eth_feeHistory": `{"reward":[["0x10000000000"]]}`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			chain, liar, honest := miningChain(t)
+			liar.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
+				if lie, ok := lies[q.Method]; ok {
+					return quirk.Result(lie)
+				}
+				return nil
+			}))
+			payer, payee := signer(t, ownerKey), [20]byte{9, 9}
+			pay := func(ctx context.Context) error {
+				client, err := layer1.NewClient(layer1.ClientConfig{
+					Endpoints: []string{liar.URL, chain.URL(), chain.URL()}, ChainID: chain.ChainID(), Quorum: 2,
+				})
+				if err == nil {
+					defer client.Close()
+					_, err = layer1.Transact(ctx, client, payer, &payee, big.NewInt(1), nil)
+				}
+				return err
+			}
+			balance := func(of [20]byte) *big.Int {
+				wei, err := honest.Balance(t.Context(), of, layer1.Latest)
+				if err != nil {
+					t.Fatal(err)
+				}
+				return wei
+			}
+			chain.Stall(true)
+			spent := balance(payer.Address())
+			ctx, cancel := context.WithTimeout(interrupt(t, liar, pay), patience)
+			defer cancel()
+			time.AfterFunc(time.Second, func() { chain.Stall(false) })
+			err := pay(ctx)
+			spent.Sub(spent, balance(payer.Address()))
+			if paid := balance(payee); err != nil || paid.Int64() != 1 || spent.Uint64() > params.TxGas*10*params.GWei {
+				t.Errorf("%s wei paid, %s spent: %v", paid, spent, err)
+			}
+		})
+	}
+}

@@ -14,6 +14,7 @@ import (
 	"log/slog"
 	"math"
 	"math/big"
+	"sync/atomic"
 	"time"
 
 	"github.com/ethereum/go-ethereum/params"
@@ -135,6 +136,8 @@ type TxManager struct {
 	underpriced map[uint64][32]byte
 	// stretch is the gas limit in thousandths of the allowance, once an estimate has raised it; 0 before.
 	stretch uint64
+	// cappedAt is when a cap last prevented a bid; nil if none has.
+	cappedAt atomic.Pointer[time.Time]
 }
 
 // NewTxManager makes a manager; it sends nothing yet.

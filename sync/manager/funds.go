@@ -101,6 +101,9 @@ func (a *Anchorer) Fees() (base, most *big.Int) {
 	return a.funds.baseFee, a.commits.MaxFeePerGas()
 }
 
+// Capped reports whether a cap on fees has lately prevented a bid for an anchor.
+func (a *Anchorer) Capped() bool { return a != nil && (a.commits.Capped() || a.verifies.Capped()) }
+
 // Funds returns the balances and expenses of the accounts, commits first; none before their balances were read, or without an
 // L1.
 func (a *Anchorer) Funds() []Funds {

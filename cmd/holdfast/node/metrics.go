@@ -506,6 +506,7 @@ func (w writer) funds(m *manager.Manager) {
 	if base, most := m.Anchorer.Fees(); base != nil {
 		w.gauge("l1_base_fee_gwei", "Base fee of the newest L1 block.", 1e9*ether(base))
 		w.gauge("l1_max_fee_gwei", "The most that an anchor may pay for gas (l1.max_fee_gwei).", 1e9*ether(most))
+		w.flag("l1_bid_capped", "Whether a cap has prevented a bid in the last two minutes.", m.Anchorer.Capped())
 	}
 	w.gauge("l1_budget_ether", "Ether that both accounts together may spend within a day (l1.daily_budget_gwei); 0 for no limit.", ether(m.Anchorer.Budget()))
 	w.flag("l1_another_chain", "Whether the L1 endpoints serve another chain than the one that the leader followed.", m.Anchorer.AnotherChain())

@@ -759,14 +759,16 @@ groups:
             `holdfast status` names what shows it, and how the halt ends.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastL1Stalled.md
       - alert: HoldfastL1FeeCapReached
-        expr: max by (job) (holdfast_l1_base_fee_gwei / (holdfast_l1_max_fee_gwei > 0)) >= 1
+        expr: >-
+          max by (job) (holdfast_l1_base_fee_gwei / (holdfast_l1_max_fee_gwei > 0)) >= 1
+          or max by (job) (holdfast_l1_bid_capped) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "L1's base fee is above the fee cap of {{ $labels.job }}: nothing new is anchored"
+          summary: "L1's fees are above a cap of {{ $labels.job }}: nothing new is anchored"
           description: >-
             Orders are taken, sealed and executed. Anchoring resumes by itself when L1 is cheaper. If that takes too long,
-            raise l1.max_fee_gwei on every replica.
+            raise the cap that the leader's log names: on gas, on the tip or on blobs.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/manual/runbooks/HoldfastAnchorPending.md
       - alert: HoldfastL1KeyUsedElsewhere
         expr: sum by (job) (increase(holdfast_l1_transactions_total{outcome="foreign_nonce"}[1h])) > 0

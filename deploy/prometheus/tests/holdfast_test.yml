@@ -966,6 +966,8 @@ tests:
       - {series: 'holdfast_l1_base_fee_gwei{job="dear",instance="n1"}', values: '500x30'}
       - {series: 'holdfast_l1_max_fee_gwei{job="dear",instance="n1"}', values: '500x30'}
       - {series: 'holdfast_l1_base_fee_gwei{job="well",instance="n1"}', values: '499x30'}
+      - {series: 'holdfast_l1_bid_capped{job="blobs",instance="n1"}', values: '1x30'}
+      - {series: 'holdfast_l1_bid_capped{job="well",instance="n1"}', values: '0x30'}
       - {series: 'holdfast_l1_max_fee_gwei{job="well",instance="n1"}', values: '500x30'}
       - {series: 'holdfast_l1_transactions_total{job="stolen",instance="n1",outcome="foreign_nonce"}', values: '0x5 1x25'}
       - {series: 'holdfast_l1_transactions_total{job="well",instance="n1",outcome="foreign_nonce"}', values: '1x30'}
@@ -977,6 +979,7 @@ tests:
           - {labels: 'ALERTS{alertname="HoldfastSessionsFull",alertstate="firing",job="full",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastStateFilling",alertstate="firing",job="full",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastL1FeeCapReached",alertstate="firing",job="dear",severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="HoldfastL1FeeCapReached",alertstate="firing",job="blobs",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastL1KeyUsedElsewhere",alertstate="firing",job="stolen",severity="critical"}', value: 1}
 
   - name: a replica that has just started says nothing about the pace of its disk, and a lost quorum is no next loss
