@@ -305,7 +305,10 @@ func TestReorgsAroundARecovery(t *testing.T) {
 	r.recoverDirectories(recovery.Target{Kind: recovery.ToLatest}, "", nil)
 	r.reorgFrom(before.Commit.Block.Number)
 	r.eventually("the commit in another block", func() bool { return r.onL1(head).Committed() })
+	r.chain.Stall(true) // or a long election lets that block become final
 	r.openAll()
+	r.leader()
+	r.chain.Stall(false)
 	r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
 	r.eventually("the commit recorded in its new block", func() bool {
 		now, _ := r.cursor().Batch(head)
