@@ -88,8 +88,8 @@ class Lookout:
     def _is_news(self, status: pb.StatusResponse, strayed: bool) -> bool:
         """Answers rank by the term of the leader that they name, and the leader's own after its followers'.
 
-        A follower's first answer is no news: it may name the replica that is only slow. A known leader is news again for
-        an attempt that has strayed: one that a failure, and not news, has sent to its replica.
+        A follower's first answer is no news: it may name the replica that is only slow. A known leader is news again
+        for an attempt that has strayed: one that a failure, and not news, has sent to its replica.
         """
         before, leads = self._best, status.leader == status.id
         rank = 2 * status.term + leads if status.leader else 1
