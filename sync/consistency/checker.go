@@ -52,6 +52,8 @@ type Config struct {
 	ReadBatch func(ctx context.Context, n uint64) error
 	// Headers gives the headers of old batches if ReadBatch is nil. Without both, old batches are not sampled.
 	Headers Headers
+	// MaySample, if set, is asked before a further old batch is read. One that was missing is read again without it.
+	MaySample func() bool
 	// Pruned gives the batch up to which payloads may have been removed on purpose; nil: none were.
 	Pruned   func(context.Context) (uint64, error)
 	Replicas Replicas

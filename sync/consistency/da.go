@@ -208,6 +208,9 @@ func (c *Checker) sampleOld(ctx context.Context, finalized uint64) (v cursor.Ver
 	}
 	n := s.suspect.Batch
 	if n == 0 {
+		if c.config.MaySample != nil && !c.config.MaySample() {
+			return v, true
+		}
 		n = s.pruned + s.next(finalized-s.pruned)
 	}
 	if v = c.readOld(ctx, n); v.Finding != 0 && c.config.Pruned != nil {

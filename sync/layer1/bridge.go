@@ -214,11 +214,16 @@ func (c *Client) TokenDecimals(ctx context.Context, token [20]byte, at Tag) (dec
 	if err != nil {
 		return 0, false, fmt.Errorf("read the decimals of %x: %w", token, err)
 	}
-	n := new(big.Int).SetBytes(out)
-	if len(out) != 32 || n.BitLen() > 8 {
-		return 0, false, nil // the answer is no 8-bit number
+	decimals, known = decimalsIn(out)
+	return decimals, known, nil
+}
+
+// decimalsIn returns a token's answer if that is an 8-bit number.
+func decimalsIn(out []byte) (decimals uint8, known bool) {
+	if len(out) != 32 || new(big.Int).SetBytes(out).BitLen() > 8 {
+		return 0, false
 	}
-	return uint8(n.Uint64()), true, nil
+	return out[31], true
 }
 
 // transact has one call of the contract mined. If the contract refuses it, the error is a RevertError.

@@ -25,6 +25,10 @@ import (
 func (c *Contract) Carrier(ctx context.Context, header batch.Header) (da.Carrier, error) {
 	sealed := func(context.Context, uint64, [32]byte) (int64, bool) { return header.SealTimeMs, true }
 	c = c.Hinted(sealed)
+	key := commitKey{c.address, header.Number}
+	if known, _ := c.client.commits.Peek(key); known.HeaderHash != header.Hash() {
+		c.client.commits.Remove(key) // it may have been reverted a moment ago
+	}
 	event, err := c.CommitOfBatch(ctx, header.Number)
 	if errors.Is(err, errUncommitted) || err == nil && event.HeaderHash != header.Hash() {
 		return da.Carrier{}, fmt.Errorf("%w: batch %d is not committed with header %x", da.ErrAbsent, header.Number, header.Hash())
@@ -63,11 +67,19 @@ func (c *Contract) CarrierOf(ctx context.Context, event CommitEvent) (da.Carrier
 	}, nil
 }
 
+// cachedCarriers covers the batches of the leader's census.
+const cachedCarriers = 256
+
 // transactionOf reads the transaction of a commit, and the canonical block that holds it.
-func (c *Contract) transactionOf(ctx context.Context, event CommitEvent) (minedTx, Block, error) {
-	tx, err := c.client.transaction(ctx, event.TxHash, event.Block)
-	if err != nil {
-		return minedTx{}, Block{}, err
+func (c *Contract) transactionOf(ctx context.Context, event CommitEvent) (_ minedTx, _ Block, err error) {
+	tx, known := c.client.carriers.Get(event.TxHash)
+	if !known || tx.block != event.BlockHash {
+		if tx, err = c.client.transaction(ctx, event.TxHash, event.Block); err != nil {
+			return minedTx{}, Block{}, err
+		}
+	}
+	if c.client.router.quorum > 1 && c.client.HasSlots() { // one endpoint's false answer must not last
+		c.client.carriers.Add(event.TxHash, tx)
 	}
 	block, err := c.client.Block(ctx, ViewOf(cursor.BlockRef{Number: event.Block, Hash: tx.block}))
 	if err != nil {

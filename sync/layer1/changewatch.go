@@ -24,8 +24,8 @@ const (
 	changeAge = 24 * time.Hour
 	// changeOverlap is how many blocks each poll reads again, because an endpoint's logs may trail its blocks.
 	changeOverlap = 4
-	// eventsEvery is after how many blocks the events of an idle contract are read, on a chain with slots.
-	eventsEvery = 4
+	// eventsEvery is after how many blocks the events are read, on a chain with slots.
+	eventsEvery = 8
 	// MaxReorg is a number of blocks beyond which L1 is final: four of Ethereum's epochs.
 	MaxReorg = 128
 	// maxChanges bounds the list. The newest ones stay.
@@ -127,9 +127,11 @@ func (w *ChangeWatch) Poll(ctx context.Context) {
 // mayRest reports whether the newest events can wait for a few blocks. A role that has changed is in the state, so it
 // never waits.
 func (w *ChangeWatch) mayRest(seen Inspection) bool {
-	return w.running && seen.State == w.state && w.contract.client.slot(seen.Block) > 0 &&
+	return w.running && seen.State.roles() == w.state.roles() && w.contract.client.slot(seen.Block) > 0 &&
 		seen.Block.Number < w.known.Head.Number+eventsEvery
 }
+
+func (s *State) roles() [4][20]byte { return [...][20]byte{s.Owner, s.Submitter, s.Prover, s.Guardian} }
 
 // save writes the file if the changes are others, and now and then for the progress alone.
 func (w *ChangeWatch) save() error {

@@ -16,6 +16,7 @@ import (
 	"github.com/ethereum/go-ethereum/rpc"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/bundle"
 )
 
 const defaultRequestTimeout = 5 * time.Second
@@ -68,13 +69,15 @@ func webURL(raw string) (u *url.URL, ok bool) {
 
 // Client talks to the L1 over JSON-RPC with failover between endpoints. It may be used concurrently.
 type Client struct {
-	router  *router
-	close   context.CancelFunc
-	heads   heads
-	blocks  cache[[32]byte, Block] // by hash
-	states  cache[stateKey, stateAnswer]
-	commits cache[commitKey, CommitEvent]   // of finalized batches
-	final   atomic.Pointer[cursor.BlockRef] // the finalized block that was last read
+	router   *router
+	close    context.CancelFunc
+	heads    heads
+	bundles  bundles
+	carriers cache[[32]byte, minedTx] // the transactions of recent commits, by hash
+	blocks   cache[[32]byte, Block]   // by hash
+	states   cache[stateKey, stateAnswer]
+	commits  cache[commitKey, CommitEvent]   // of finalized batches, and from NewCommits
+	final    atomic.Pointer[cursor.BlockRef] // the finalized block that was last read
 	// rewinds has, by the hash of a former head, the number of the first older head that was seen after it.
 	rewinds cache[[32]byte, uint64]
 }
@@ -119,6 +122,8 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 		router: r, blocks: lru.NewCache[[32]byte, Block](cached), states: lru.NewCache[stateKey, stateAnswer](cached),
 		rewinds: lru.NewCache[[32]byte, uint64](cached), commits: lru.NewCache[commitKey, CommitEvent](cached),
 	}
+	c.heads.looking, c.carriers = make(chan struct{}, 1), lru.NewCache[[32]byte, minedTx](cachedCarriers)
+	c.bundles.recent, c.bundles.blocks = map[bundle.Call]recurring{}, lru.NewCache[[32]byte, *bundledBlock](bundledBlocks)
 	r.ranking = r.endpoints
 	r.open, c.close = context.WithCancel(context.Background())
 	return c, nil

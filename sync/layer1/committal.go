@@ -70,7 +70,11 @@ func (c *Contract) CommitOfBatch(ctx context.Context, n uint64) (CommitEvent, er
 	if event, ok := c.client.commits.Get(commitKey{c.address, n}); ok {
 		return event, nil
 	}
-	seen, err := c.Inspect(ctx, n, Latest)
+	head, err := c.client.latest(ctx)
+	if err != nil {
+		return CommitEvent{}, fmt.Errorf("inspect contract: %w", err)
+	}
+	seen, err := c.Inspect(ctx, n, head.View())
 	if err != nil {
 		return CommitEvent{}, err
 	}
@@ -84,6 +88,27 @@ func (c *Contract) CommitOfBatch(ctx context.Context, n uint64) (CommitEvent, er
 		}
 	}
 	return event, err
+}
+
+// NewCommits is Commits of one block, for a caller that reads the block of every commit, and calls [Client.Forget] after
+// a revert. If they are the contract's newest on a chain with slots, CommitOfBatch then needs no request for them.
+func (c *Contract) NewCommits(ctx context.Context, block uint64) ([]CommitEvent, error) {
+	events, err := c.Commits(ctx, block, block)
+	if len(events) == 0 {
+		return nil, err
+	}
+	last, stand := events[len(events)-1], false
+	if head := c.client.heads.last(); c.client.slot(head) > 0 {
+		seen, _ := c.Inspect(ctx, 0, head.View())
+		_, stray := c.client.blockOf(ctx, head.Ref(), block, last.BlockHash)
+		stand = stray == nil && seen.State.LastHash == last.HeaderHash
+	}
+	for _, e := range events {
+		if c.client.commits.Remove(commitKey{c.address, e.Number}); stand && e.Number <= last.Number {
+			c.client.commits.Add(commitKey{c.address, e.Number}, e)
+		}
+	}
+	return events, nil
 }
 
 // PostRoot returns the root after an inspected batch. Number 0 is no batch, and fails.

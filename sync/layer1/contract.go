@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/bundle"
 )
 
 // State of the contract. Lineage is zero before the first commit.
@@ -101,7 +102,14 @@ func (c *Contract) InspectHead(ctx context.Context, after cursor.BlockRef) (Insp
 
 // read asks the contract once.
 func read[T any](ctx context.Context, c *Contract, at Tag, data []byte, unpack func([]byte) (T, error)) (r T, err error) {
-	out, err := c.client.execute(ctx, callArgs{To: new(common.Address(c.address)), Data: data, needsCode: true}, at)
+	call := bundle.Call{Kind: bundle.Own, To: c.address, Data: string(data)}
+	out, err := c.client.bundled(ctx, call, at)
+	if len(out) == 0 && err == nil {
+		args := callArgs{To: new(common.Address(c.address)), Data: data, needsCode: true}
+		if out, err = c.client.execute(ctx, args, at); err == nil {
+			c.client.bundles.learn(call, bundle.Answer{Outcome: bundle.Returned, Data: string(out)})
+		}
+	}
 	if refused, ok := errors.AsType[*AnswerError](err); ok && refused.Code == codeReverted && len(refused.Data) == 0 {
 		return r, fmt.Errorf("contract %x: %w: %w", c.address, ErrNoContract, err) // another contract, which does not know the call
 	}

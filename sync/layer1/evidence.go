@@ -26,7 +26,11 @@ func (f *Follower) trackAnchors(ctx context.Context) error {
 	latest := cur.Follow().Latest
 	nonces := accountNonces{} // next nonce at the follow point
 	f.unreadable, f.rotated = 0, false
+	searched := f.searched == latest.Hash && f.client.HasSlots()
 	for _, a := range cur.InFlight() {
+		if searched && a.Status != cursor.StatusIncluded {
+			continue
+		}
 		err := f.trackAnchor(ctx, a, latest, nonces)
 		if err == nil {
 			continue
@@ -35,6 +39,9 @@ func (f *Follower) trackAnchors(ctx context.Context) error {
 		if is[*TransportError](err) || errors.Is(err, ErrReorged) || ctx.Err() != nil {
 			break
 		}
+	}
+	if len(errs) == 0 {
+		f.searched = latest.Hash
 	}
 	return errors.Join(errs...)
 }

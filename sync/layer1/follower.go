@@ -111,6 +111,7 @@ type Follower struct {
 	rotated        bool     // this poll left an endpoint because of its nonces
 	inheritedStand bool     // the inclusions that a recovery recorded are on the followed branch
 	noted          [32]byte // the block of the newest revert that this follower has opened
+	searched       [32]byte // the block at which pending anchors were last looked for
 	reported       window   // the block and the fold up to which recordReverts has come
 
 	window atomic.Pointer[window] // the events that were read last
@@ -423,16 +424,12 @@ func (f *Follower) newBlocks(ctx context.Context, ancestor cursor.BlockRef, head
 	return refs, nil
 }
 
-// finalityEvery is after how many blocks the finality tags of a chain with slots are read again. On Ethereum they move
-// once in 32.
-const finalityEvery = 8
-
 // finality returns the safe and the finalized block of head's branch.
 func (f *Follower) finality(
 	ctx context.Context, cur *cursor.Cursor, head Block,
 ) (safe, final cursor.BlockRef, err error) {
 	safe, final = cur.Follow().Safe, cur.Follow().Finalized
-	if f.client.slot(head) > 0 && head.Number-f.finalityRead < finalityEvery {
+	if !f.client.FinalityDue(f.finalityRead, head) {
 		return safe, final, nil
 	}
 	if safe, err = f.finalityBlock(ctx, Safe, safe, head); err == nil {

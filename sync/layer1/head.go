@@ -21,12 +21,6 @@ const (
 	decisiveLead = 16
 	// shallowRewind is by how many blocks a development chain may get shorter without showing that it still grows.
 	shallowRewind = 4
-	// A chain has slots if its last steadyBlocks blocks came at one interval, from minSlot to maxSlot.
-	steadyBlocks     = 3
-	minSlot, maxSlot = 4 * time.Second, 13 * time.Second
-	// On such a chain the client looks for a block when one is due, and then at intervals of betweenLooks. Each time that
-	// its first look succeeds, the next one is due lookEarlier sooner, so most blocks cost one look.
-	betweenLooks, lookEarlier = time.Second, 200 * time.Millisecond
 	// oldHead is the age from which a head suggests that its endpoint is stuck.
 	oldHead = 2 * time.Minute
 )
@@ -39,8 +33,10 @@ func AgeWarning(timeMs int64) string {
 	return ""
 }
 
-// heads is what the client remembers of the heads that it chose. The zero value is ready.
+// heads is what the client remembers of the heads that it chose.
 type heads struct {
+	looking chan struct{} // holds a value while a caller looks for a block that is due
+
 	mu      sync.Mutex // guards the fields below
 	newest  Block
 	asked   time.Time // when the endpoints last showed newest
@@ -61,6 +57,9 @@ func older(a, b cursor.BlockRef) bool {
 // [ErrBehind]. Unlike Block, Head sends no request while the chain's next slot is not due.
 func (c *Client) Head(ctx context.Context, after cursor.BlockRef) (head Block, err error) {
 	h := &c.heads
+	if c.HasSlots() {
+		defer h.awaitTurn(ctx, c.router.grace())()
+	}
 	h.mu.Lock()
 	last, resting := h.newest, !h.due.IsZero() && (time.Now().Before(h.due) || time.Since(h.asked) < betweenLooks)
 	h.mu.Unlock()
@@ -69,6 +68,9 @@ func (c *Client) Head(ctx context.Context, after cursor.BlockRef) (head Block, e
 		floor = after
 	} else if resting && c.checkSuccessor(ctx, last, after) == nil {
 		return last, nil
+	} else if next, ok := c.glance(ctx, last); ok && c.checkSuccessor(ctx, next, after) == nil {
+		h.note(last, next, c.slot(next))
+		return next, nil
 	}
 	var source *endpoint
 	for range backendTries {
@@ -92,40 +94,6 @@ func (c *Client) Head(ctx context.Context, after cursor.BlockRef) (head Block, e
 	}
 	h.note(last, head, c.slot(head))
 	return head, nil
-}
-
-// note records a head that was chosen as the successor of last.
-func (h *heads) note(last, head Block, slot time.Duration) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	switch early := h.due.Add(-lookEarlier); {
-	case head.Hash == h.newest.Hash:
-	case last.Hash != h.newest.Hash && older(head.Ref(), h.newest.Ref()):
-		return // a concurrent call has found a newer one
-	case slot == 0:
-		h.due = time.Time{}
-	case early.After(h.asked) && early.Before(time.Now()): // it was there at the first look, so look earlier next time
-		h.due = early.Add(slot)
-	default: // it appeared after the last look
-		h.due = h.asked.Add(betweenLooks + slot)
-	}
-	h.newest, h.asked = head, time.Now()
-}
-
-// slot returns the interval at which the blocks up to b came; 0 if it is unknown or not steady.
-func (c *Client) slot(b Block) time.Duration {
-	var gaps []time.Duration
-	for range steadyBlocks {
-		parent, ok := c.blocks.Peek(b.ParentHash)
-		if !ok {
-			return 0
-		}
-		gaps, b = append(gaps, time.Duration(b.TimeMs-parent.TimeMs)*time.Millisecond), parent
-	}
-	if least, most := slices.Min(gaps), slices.Max(gaps); least >= minSlot && most <= min(least+time.Second, maxSlot) {
-		return least
-	}
-	return 0
 }
 
 // checkSuccessor returns ErrBehind unless head may follow a block that was a head before.
@@ -185,7 +153,11 @@ func (c *Client) mayBeRewound(head Block, was cursor.BlockRef) bool {
 
 // replaced reports whether the chain has another block in the place of one, or, if it has become shorter, none.
 func (c *Client) replaced(ctx context.Context, block cursor.BlockRef, shorter bool) (bool, error) {
-	return c.prevails(ctx, block.Number, shorter, func(b Block) bool { return b.Hash != block.Hash })
+	gone, err := c.prevails(ctx, block.Number, shorter, func(b Block) bool { return b.Hash != block.Hash })
+	if gone {
+		c.commits.Purge()
+	}
+	return gone, err
 }
 
 // prevails reports whether most answers about the block of a number support a claim. One answer does not show that,

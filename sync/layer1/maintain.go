@@ -25,12 +25,26 @@ import (
 // first of all after a failover.
 func (m *TxManager) Maintain(ctx context.Context) error {
 	if len(m.sendable(m.cursors())) == 0 {
+		m.maintained = m.client.heads.last().Hash
 		return nil
 	}
-	head, err := m.client.Block(ctx, Latest)
-	if err != nil {
+	head, err := m.client.latest(ctx)
+	if err != nil || m.mayRest(head) {
 		return err
 	}
+	if err = m.maintain(ctx, head); err == nil {
+		m.maintained = head.Hash
+	}
+	return err
+}
+
+// mayRest reports whether only the next block can change anything, because endpoints have accepted every anchor.
+func (m *TxManager) mayRest(head Block) bool {
+	unsent := func(a cursor.Anchor) bool { return stale(a) || m.accepted[a.Nonce] != newest(a).TxHash }
+	return m.maintained == head.Hash && m.client.HasSlots() && !slices.ContainsFunc(m.sendable(m.cursors()), unsent)
+}
+
+func (m *TxManager) maintain(ctx context.Context, head Block) (err error) {
 	if err = m.abandonOtherAccounts(ctx); err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/ethereum/go-ethereum/common/hexutil"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/bundle"
 )
 
 // Block has the fields of an L1 block that Holdfast reads. The client does not recompute the hash that the node states.
@@ -163,6 +164,10 @@ func readNonce(account [20]byte, at Tag, ask requester) (uint64, error) {
 
 // Balance of an account in wei.
 func (c *Client) Balance(ctx context.Context, account [20]byte, at Tag) (*big.Int, error) {
+	// For a block whose state it lacks, ethrex answers eth_getBalance with 0 or with another block's balance. A call fails.
+	if out, _ := c.bundled(ctx, bundle.Call{Kind: bundle.Balance, To: account}, at); len(out) > 0 {
+		return new(big.Int).SetBytes(out), nil
+	}
 	b, err := stated[hexutil.Big](ctx, c, "eth_getBalance", common.Address(account), at)
 	if err != nil {
 		return nil, fmt.Errorf("read balance of %x: %w", account, err)
@@ -247,7 +252,7 @@ func (c *Client) estimateCall(ctx context.Context, args callArgs) (uint64, error
 // the endpoint suggests a tip above trustedTip and above twice the tip that recent blocks paid, market returns the paid one, and
 // doubt names both.
 func (c *Client) market(ctx context.Context) (baseFee, tip *big.Int, doubt *TipError, err error) {
-	b, err := c.Block(ctx, Latest)
+	b, err := c.latest(ctx)
 	if err != nil {
 		return nil, nil, nil, err
 	}

@@ -13,10 +13,10 @@ import (
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
-	"github.com/ethereum/go-ethereum/crypto"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/bundle"
 )
 
 const (
@@ -54,9 +54,16 @@ func (r *Reserve) Payable() uint64 {
 }
 
 // Reserves reads every listed asset and its token at a block, in the order of the listing, and whether the contract is
-// frozen.
+// frozen. It simulates a payment of each token, with a request each. A caller that polls uses a [ReserveWatch].
 func (c *Contract) Reserves(ctx context.Context, at Block) (reserves []Reserve, frozen bool, err error) {
-	tag := at.View()
+	w := NewReserveWatch(c)
+	w.TryAll()
+	return w.Read(ctx, at)
+}
+
+// Read is [Contract.Reserves], with a number of requests that does not depend on the tokens.
+func (w *ReserveWatch) Read(ctx context.Context, at Block) (reserves []Reserve, frozen bool, err error) {
+	c, tag := w.contract, at.View()
 	if frozen, err = c.frozen(ctx, tag); err != nil {
 		return nil, false, err
 	}
@@ -64,14 +71,23 @@ func (c *Contract) Reserves(ctx context.Context, at Block) (reserves []Reserve, 
 	if err != nil {
 		return nil, false, err
 	}
+	var calls []bundle.Call
+	for i := range listings {
+		calls = append(calls, c.callsOf(listings[i].Address)...)
+	}
+	answers, err := c.client.together(ctx, at, calls)
+	if err != nil {
+		return nil, false, fmt.Errorf("read the contract's balances: %w", err)
+	}
 	reserves = make([]Reserve, len(listings))
 	var tokens errgroup.Group
 	tokens.SetLimit(tokenLanes)
 	for i := range listings {
-		r := &reserves[i]
+		r, balance, decimals, probe := &reserves[i], answers[3*i], answers[3*i+1], answers[3*i+2]
 		r.Listing = listings[i]
+		w.noteProbe(r.Address, probe)
 		tokens.Go(func() (failed error) {
-			if r.Err = c.readToken(ctx, r, tag); frozen {
+			if r.Err = c.readToken(ctx, r, balance, decimals, tag); frozen {
 				r.Released, failed = c.Released(ctx, r.Asset, tag)
 			}
 			return failed
@@ -80,41 +96,36 @@ func (c *Contract) Reserves(ctx context.Context, at Block) (reserves []Reserve, 
 	if err = tokens.Wait(); err != nil {
 		return nil, false, fmt.Errorf("read the contract's balances: %w", err)
 	}
+	w.try(ctx, reserves, at)
 	return reserves, frozen, nil
 }
 
-func (c *Contract) readToken(ctx context.Context, r *Reserve, at Tag) (err error) {
-	if r.Balance, err = c.client.TokenBalance(ctx, r.Address, c.address, at); err != nil {
-		return err
+// callsOf returns the calls for a token's balance, its decimals and its probe.
+func (c *Contract) callsOf(token [20]byte) []bundle.Call {
+	calls := []bundle.Call{
+		{Kind: bundle.Token, To: token, Data: string(tokenCall("balanceOf(address)", c.address[:]))},
+		{Kind: bundle.Token, To: token, Data: string(tokenCall("decimals()"))},
+		{Kind: bundle.Probe, To: token, Data: string(transferOfNothing(c.address, c.stranger()))},
 	}
-	if r.Decimals, r.HasDecimals, err = c.client.TokenDecimals(ctx, r.Address, at); err != nil {
-		return err
+	if token == ([20]byte{}) {
+		calls[0] = bundle.Call{Kind: bundle.Balance, To: c.address}
 	}
-	if r.Address != ([20]byte{}) && r.Balance.Cmp(r.Unit) >= 0 {
-		r.Blocked, err = c.blocked(ctx, &r.Token, at)
-	}
-	return err
+	return calls
 }
 
-// blocked simulates a payment of one unit, and reports whether the token refuses it, as it does while it is paused or
-// has the contract on a blacklist. Some tokens pay only known holders, and others refuse a payment to the sender
-// itself, so a token counts as blocked only if it refuses both a stranger and the contract as recipients.
-func (c *Contract) blocked(ctx context.Context, t *Token, at Tag) (bool, error) {
-	from, token := common.Address(c.address), common.Address(t.Address)
-	for _, recipient := range [][]byte{crypto.Keccak256(from[:])[12:], from[:]} {
-		data := tokenCall("transfer(address,uint256)", recipient, t.Unit.Bytes())
-		out, err := c.client.execute(ctx, callArgs{From: &from, To: &token, Data: data, Gas: tokenGas}, at)
-		switch {
-		case failedInEVM(err):
-		case refusesContractSender(err): // the balance is still compared
-			return false, nil
-		case err != nil:
-			return false, fmt.Errorf("simulate a transfer of token %x: %w", t.Address, err)
-		case len(out) == 0 || len(out) >= 32 && common.Hash(out[:32]) == common.Hash{31: 1}: // the contract's own rule
-			return false, nil
-		}
+// readToken takes a bundle's answers, and asks the token itself for what they lack.
+func (c *Contract) readToken(ctx context.Context, r *Reserve, balance, decimals bundle.Answer, at Tag) (err error) {
+	if balance.Outcome == bundle.Returned && len(balance.Data) >= 32 {
+		r.Balance = new(big.Int).SetBytes([]byte(balance.Data[:32]))
+	} else if r.Balance, err = c.client.TokenBalance(ctx, r.Address, c.address, at); err != nil {
+		return err
 	}
-	return true, nil
+	if decimals.Outcome == bundle.Unanswered || r.Address == ([20]byte{}) {
+		r.Decimals, r.HasDecimals, err = c.client.TokenDecimals(ctx, r.Address, at)
+	} else if decimals.Outcome == bundle.Returned {
+		r.Decimals, r.HasDecimals = decimalsIn([]byte(decimals.Data))
+	}
+	return err
 }
 
 // HasCode reports whether a contract is deployed at an address.

@@ -22,6 +22,8 @@ const (
 	dayMs = int64(24 * time.Hour / time.Millisecond)
 	// receiptsPerPoll leaves an endpoint's rate limit to anchoring.
 	receiptsPerPoll = 8
+	// scanEvery is after how many slots new events are read. Until then the cursor has the anchors.
+	scanEvery = 64
 	// maxMisses is in how many polls a receipt is looked for.
 	maxMisses = 60
 	// maxExpenses bounds the transactions that are kept: far more than a day of Ethereum's blocks has anchors.
@@ -31,7 +33,8 @@ const (
 // Spending counts the fees of the anchors of the last day, by L1's clock. One goroutine uses it.
 type Spending struct {
 	contract *Contract
-	seen     Inspection // events were read up to its block
+	seen     Inspection // at the last poll
+	scanned  Inspection // events were read up to its block
 	oldest   Block      // and back to this one
 	whole    bool       // older blocks do not matter
 	expenses map[[32]byte]*expense
@@ -63,15 +66,19 @@ func (s *Spending) Spent(account [20]byte) (wei *big.Int, sinceMs int64) {
 // Poll counts some further transactions up to an inspected block. more says that the next poll has work already.
 func (s *Spending) Poll(ctx context.Context, now Inspection, cur *cursor.Cursor) (more bool, err error) {
 	if s.seen.Block.Hash == ([32]byte{}) {
-		s.seen, s.oldest = now, now.Block
+		s.seen, s.scanned, s.oldest = now, now, now.Block
 	}
 	for _, a := range slices.Concat(cur.Anchors(cursor.Commit), cur.Anchors(cursor.Verify)) {
 		if a.Status != cursor.StatusPending && a.TxHash != (cursor.Hash{}) {
 			s.note(a.TxHash, a.Block.TimeMs)
 		}
 	}
-	if now.State != s.seen.State {
-		err = s.find(ctx, s.seen.Block, now.Block)
+	if now.State == s.scanned.State {
+		s.scanned = now
+	} else if !s.contract.client.HasSlots() || now.Block.Number-s.scanned.Block.Number >= scanEvery {
+		if err = s.find(ctx, s.scanned.Block, now.Block); err == nil {
+			s.scanned = now
+		}
 	}
 	if err == nil {
 		s.seen, err = now, s.findOlder(ctx, now.Block)

@@ -136,6 +136,8 @@ type TxManager struct {
 	underpriced map[uint64][32]byte
 	// stretch is the gas limit in thousandths of the allowance, once an estimate has raised it; 0 before.
 	stretch uint64
+	// maintained is the head at which Maintain last had nothing left to do.
+	maintained [32]byte
 	// cappedAt is when a cap last prevented a bid; nil if none has.
 	cappedAt atomic.Pointer[time.Time]
 }

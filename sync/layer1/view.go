@@ -177,8 +177,7 @@ func stated[T any](ctx context.Context, c *Client, method string, subject any, a
 	return value, err
 }
 
-// askState asks one endpoint for a state. It names a view by its hash (EIP-1898), or by its number if the endpoint
-// cannot parse that.
+// askState asks one endpoint for a state.
 //
 // ethrex turns the hash into a number, so after a reorganization it answers for another block. That is why the block's
 // hash is checked afterwards. The check is left out if an answer by hash is the same as at the parent block, so that an
@@ -187,33 +186,50 @@ func stated[T any](ctx context.Context, c *Client, method string, subject any, a
 func (c *Client) askState(
 	ctx context.Context, e *endpoint, method string, subject any, at Tag, key stateKey,
 ) (text string, err error) {
-	ask := c.router.oneEndpoint(ctx, e)
-	if _, view := at.viewed(); !view {
-		err = ask(&text, method, subject, at)
+	text, byNumber, err := c.askAt(ctx, e, method, subject, at)
+	if _, view := at.viewed(); !view || err != nil && !failedInEVM(err) {
 		return text, err
-	}
-	byNumber := false
-	if err = ask(&text, method, subject, map[string]common.Hash{"blockHash": key.block}); err == nil {
-		e.byHash.Store(true)
-	} else if answer, ok := errors.AsType[*AnswerError](err); ok && answer.malformedRequest() && !e.byHash.Load() {
-		byNumber, err = true, ask(&text, method, subject, at.plain())
-	}
-	if err != nil && !failedInEVM(err) {
-		return "", err
 	}
 	block, _ := c.blocks.Peek(key.block)
 	before, known := c.states.Peek(stateKey{block.ParentHash, key.request})
 	if byNumber || !known || before.text != text {
-		// If the check did not wait for a rate limit by itself, a limit of one request at a time would never pass it.
-		err = cmp.Or(c.router.withBackoff(ctx, func() error { _, failed := readBlock(at, ask); return failed }), err)
+		err = cmp.Or(c.checkCanonical(ctx, e, at), err)
 	}
 	return text, err
+}
+
+// askAt names a view by its hash (EIP-1898), or by its number if the endpoint cannot parse that.
+func (c *Client) askAt(
+	ctx context.Context, e *endpoint, method string, subject any, at Tag,
+) (text string, byNumber bool, err error) {
+	ask := c.router.oneEndpoint(ctx, e)
+	if ref, view := at.viewed(); view {
+		if err = ask(&text, method, subject, map[string]common.Hash{"blockHash": ref.Hash}); err == nil {
+			e.byHash.Store(true)
+		}
+		if answer, ok := errors.AsType[*AnswerError](err); !ok || !answer.malformedRequest() || e.byHash.Load() {
+			return text, false, err
+		}
+	}
+	err = ask(&text, method, subject, at.plain())
+	return text, true, err
+}
+
+// checkCanonical returns an error unless an endpoint has a view's block under its number. If it did not wait for a rate
+// limit by itself, a limit of one request at a time would never pass it.
+func (c *Client) checkCanonical(ctx context.Context, e *endpoint, at Tag) error {
+	return c.router.withBackoff(ctx, func() error {
+		_, err := readBlock(at, c.router.oneEndpoint(ctx, e))
+		return err
+	})
 }
 
 // Forget drops the cached answers about states and commits, for a caller that doubts them.
 func (c *Client) Forget() {
 	c.states.Purge()
 	c.commits.Purge()
+	c.carriers.Purge()
+	c.bundles.blocks.Purge()
 }
 
 // historyAdvice ends the error about history that no endpoint has.

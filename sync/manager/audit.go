@@ -5,6 +5,7 @@ package manager
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // audits counts the results of this replica's audits.
@@ -104,4 +106,30 @@ func accusation(v cursor.Verdict) string {
 	}
 	who, _, _ := strings.Cut(v.Detail, "; ")
 	return who
+}
+
+// auditedL1 is this replica's own view of L1. It implements consistency.View.
+type auditedL1 struct {
+	l1Reader
+	recorded layer1.Cursors
+	final    cursor.BlockRef
+}
+
+// Tip also moves the view to the tip. An endpoint without finality tags has finalized nothing. On a chain with slots,
+// finality is read only when the leader has recorded more of it than this replica has seen.
+func (x *auditedL1) Tip(ctx context.Context) (latest, finalized cursor.BlockRef, err error) {
+	c := x.config.Client
+	if c.HasSlots() && x.recorded().Follow().Finalized.Number <= x.final.Number {
+		if x.head, err = c.Head(ctx, cursor.BlockRef{}); err == nil {
+			return x.head.Ref(), x.final, nil
+		}
+	}
+	if x.head, err = c.Block(ctx, layer1.Latest); err != nil {
+		return latest, finalized, err
+	}
+	f, err := c.Block(ctx, layer1.Finalized)
+	if x.final = f.Ref(); errors.Is(err, layer1.ErrNoFinality) {
+		err = nil
+	}
+	return x.head.Ref(), x.final, err
 }

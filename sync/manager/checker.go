@@ -36,7 +36,7 @@ func (c *Checker) watch(ctx context.Context) {
 	var auditor *consistency.Auditor
 	var audited time.Time
 	if c.l1 != nil {
-		auditor = consistency.NewAuditor(c.parts.Machine, new(*c.l1)) // each audit moves the view of this copy
+		auditor = consistency.NewAuditor(c.parts.Machine, &auditedL1{l1Reader: *c.l1, recorded: c.parts.Machine.Cursor})
 	}
 	pprof.Do(ctx, pprof.Labels(duty.ProfileLabel, "verify"), func(ctx context.Context) {
 		consistency.Watch(ctx, consistency.New(c.comparisons()), c.config.Interval, events, func(report consistency.Report) {
@@ -62,6 +62,9 @@ func (c *Checker) Report() (consistency.Report, bool) {
 // Checks returns how many checks this replica has made.
 func (c *Checker) Checks() uint64 { return c.checks.Load() }
 
+// sampleEvery is the time between two reads of an old batch on a chain with slots. Each searches L1 for its commit.
+const sampleEvery = 30 * time.Minute
+
 // comparisons returns the configuration of this replica's checker.
 func (c *Checker) comparisons() consistency.Config {
 	seed := fnv.New64a()
@@ -77,6 +80,14 @@ func (c *Checker) comparisons() consistency.Config {
 	if c.l1 != nil {
 		config.L1, config.View, config.Pruned = c.l1, c.l1.view, c.pruned
 		config.Forget, config.ReadBatch = c.l1.config.Client.Forget, c.readBatch
+		var sampled time.Time
+		config.MaySample = func() bool {
+			if c.l1.config.Client.HasSlots() && time.Since(sampled) < sampleEvery {
+				return false
+			}
+			sampled = time.Now()
+			return true
+		}
 	}
 	return config
 }

@@ -96,7 +96,7 @@ func (p *publisher) confirmReadable(ctx context.Context, a cursor.Anchor) error 
 	if a.Stale || a.First == 0 {
 		return nil // rolled back, or a filler: it moves no head
 	}
-	events, err := p.l1.contract.Commits(ctx, a.Block.Number, a.Block.Number)
+	events, err := p.l1.contract.NewCommits(ctx, a.Block.Number)
 	if err != nil {
 		return err
 	}

@@ -55,7 +55,7 @@ func (x *l1Reader) BlockHash(ctx context.Context, number uint64) (cursor.Hash, e
 
 // Commits implements consistency.L1.
 func (x *l1Reader) Commits(ctx context.Context, block uint64) ([]consistency.Committed, error) {
-	events, err := x.contract.Commits(ctx, block, block)
+	events, err := x.contract.NewCommits(ctx, block)
 	out := make([]consistency.Committed, len(events))
 	for i, e := range events {
 		out[i] = consistency.Committed{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref}
@@ -67,21 +67,6 @@ func (x *l1Reader) Commits(ctx context.Context, block uint64) ([]consistency.Com
 func (x *l1Reader) Commit(ctx context.Context, number uint64) (consistency.Committed, error) {
 	e, err := x.contract.CommitOfBatch(ctx, number)
 	return consistency.Committed{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref}, err
-}
-
-// Tip implements consistency.View, and moves the reader's view to the tip. An endpoint without finality tags has
-// finalized nothing.
-func (x *l1Reader) Tip(ctx context.Context) (latest, finalized cursor.BlockRef, err error) {
-	l, err := x.config.Client.Block(ctx, layer1.Latest)
-	if err != nil {
-		return latest, finalized, err
-	}
-	x.head = l
-	f, err := x.config.Client.Block(ctx, layer1.Finalized)
-	if errors.Is(err, layer1.ErrNoFinality) {
-		return l.Ref(), finalized, nil
-	}
-	return l.Ref(), f.Ref(), err
 }
 
 // contradictsFinality reports whether L1 has another block in the place of the one that the cursor holds as finalized.

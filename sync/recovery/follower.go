@@ -48,16 +48,17 @@ type Follower struct {
 	current   atomic.Bool
 	readMs    atomic.Int64
 
-	seen     layer1.Inspection // the newest reading of the contract
-	terms    layer1.Terms
-	l1       cursor.Mirrored
-	loaded   bool             // the mirror has a state of this contract's history
-	scanned  uint64           // block up to which pending was read
-	pending  []*pendingBatch  // the batches that L1 holds after the mirror's newest
-	queue    []cursor.Deposit // the entries of the L1 queue that no verified batch has consumed
-	unusable map[string]bool  // checkpoints of the source that were tried
-	saved    [32]byte         // header hash of the newest checkpoint's batch
-	nextSave time.Time
+	seen         layer1.Inspection // the newest reading of the contract
+	terms        layer1.Terms
+	l1           cursor.Mirrored
+	loaded       bool             // the mirror has a state of this contract's history
+	finalityRead uint64           // the head at which the finality tags were read
+	scanned      uint64           // block up to which pending was read
+	pending      []*pendingBatch  // the batches that L1 holds after the mirror's newest
+	queue        []cursor.Deposit // the entries of the L1 queue that no verified batch has consumed
+	unusable     map[string]bool  // checkpoints of the source that were tried
+	saved        [32]byte         // header hash of the newest checkpoint's batch
+	nextSave     time.Time
 }
 
 // OpenFollower opens the follower's archive. It sends no request. The caller closes the follower.
@@ -195,15 +196,7 @@ func (f *Follower) inspect(ctx context.Context) error {
 	if err != nil || seen.Block.Hash == f.seen.Block.Hash {
 		return err
 	}
-	safe, err := finalityBlock(ctx, f.config.Client, layer1.Safe)
-	if err != nil {
-		return err
-	}
-	final, err := finalityBlock(ctx, f.config.Client, layer1.Finalized)
-	verified := f.l1.Finalized
-	if err == nil && (final.Ref() != f.l1.Follow.Finalized || final.Number > f.seen.Block.Number) {
-		verified, err = f.config.Contract.VerifiedAt(ctx, final, seen)
-	}
+	follow, verified, err := f.readFinality(ctx, seen)
 	if err != nil {
 		return err
 	}
@@ -215,9 +208,29 @@ func (f *Follower) inspect(ctx context.Context) error {
 		ChainID: f.config.Client.ChainID(), Address: f.config.Contract.Address(), Contract: record,
 		Lineage: seen.State.Lineage, Verified: seen.State.LastVerified,
 		Finalized: min(verified, seen.State.LastVerified),
-		Follow:    cursor.Follow{Latest: seen.Block.Ref(), Safe: safe.Ref(), Finalized: final.Ref()},
+		Follow:    follow,
 	}
 	return nil
+}
+
+// readFinality returns the follow point at an inspection, and the last batch that its finalized block had verified.
+func (f *Follower) readFinality(ctx context.Context, seen layer1.Inspection) (cursor.Follow, uint64, error) {
+	follow, verified := f.l1.Follow, f.l1.Finalized
+	if follow.Latest = seen.Block.Ref(); !f.config.Client.FinalityDue(f.finalityRead, seen.Block) {
+		return follow, verified, nil
+	}
+	safe, err := finalityBlock(ctx, f.config.Client, layer1.Safe)
+	if err != nil {
+		return follow, 0, err
+	}
+	final, err := finalityBlock(ctx, f.config.Client, layer1.Finalized)
+	if err == nil && (final.Ref() != follow.Finalized || final.Number > f.seen.Block.Number) {
+		verified, err = f.config.Contract.VerifiedAt(ctx, final, seen)
+	}
+	if follow.Safe, follow.Finalized = safe.Ref(), final.Ref(); err == nil {
+		f.finalityRead = seen.Block.Number
+	}
+	return follow, verified, err
 }
 
 // readTerms reads what contract 2 adds to an inspection. A freeze voids the batches that were not verified, so

@@ -34,6 +34,6 @@
 //
 // Later polls add the new deposits, which the queue's rolling hash proves complete, and solve the same equation for
 // claimed. Following the Claimed events instead would raise a false alarm whenever an endpoint left one out. A poll
-// costs a few requests, three more for each listed token, and time in proportion to the assets, the new withdrawals and
+// costs a few requests, however many tokens are listed, and time in proportion to the assets, the new withdrawals and
 // the unverified deposits. [Monitor.Recount] counts again, and trusts nothing from earlier polls.
 package solvency

@@ -16,8 +16,6 @@ const (
 	// grace is for how long a report stands while comparisons fail, as they do during a reorganization, or while the
 	// state or an endpoint is a little behind.
 	grace = 30 * time.Second
-	// pausePerAsset lengthens the interval of a large exchange, so that its polls stay near a dozen requests a second.
-	pausePerAsset = 250 * time.Millisecond
 	// maxBehind is how many blocks an honest endpoint may be behind another one.
 	maxBehind = 8
 	// recountTries is how often Recount compares before it gives up, and retryPause the time between two tries.
@@ -52,6 +50,7 @@ type Monitor struct {
 	turn     chan struct{} // holds a value while a comparison runs, and guards the fields below
 	l1       *reading      // nil unless the queue is at its block
 	queue    queue
+	reserves *layer1.ReserveWatch
 	books    *books
 	verified struct { // the newest verified state that was read
 		books    *books
@@ -65,6 +64,7 @@ func NewMonitor(config Config) *Monitor {
 	m := &Monitor{
 		config: config, contract: layer1.NewContract(config.Client, config.Contract), turn: make(chan struct{}, 1),
 	}
+	m.reserves = layer1.NewReserveWatch(m.contract)
 	m.report.Store(&Report{
 		ChainID: config.Client.ChainID(), Contract: config.Contract, Time: time.Now(), Err: errNotYet,
 	})
@@ -77,8 +77,7 @@ func (m *Monitor) Report() *Report { return m.report.Load() }
 // Run polls at an interval until ctx ends.
 func (m *Monitor) Run(ctx context.Context, interval time.Duration) {
 	for {
-		assets := len(m.Poll(ctx).Assets)
-		if !sleep(ctx, max(interval, time.Duration(assets)*pausePerAsset)) {
+		if m.Poll(ctx); !sleep(ctx, interval) {
 			return
 		}
 	}
@@ -98,6 +97,7 @@ func (m *Monitor) Poll(ctx context.Context) *Report {
 // Recount compares now, and counts all withdrawals and claims again.
 func (m *Monitor) Recount(ctx context.Context) *Report {
 	return m.update(ctx, 0, func() (r *Report, err error) {
+		m.reserves.TryAll()
 		for range recountTries {
 			r, err = m.recount(ctx)
 			if err == nil && hasNewShortfall(r, m.Report()) {

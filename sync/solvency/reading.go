@@ -32,7 +32,7 @@ func (m *Monitor) readL1(ctx context.Context, block layer1.Block) (*reading, err
 	if l1.consumed, err = verifiedInbox(m.config.Rollup, seen); err != nil {
 		return nil, err
 	}
-	if l1.reserves, l1.frozen, err = m.contract.Reserves(ctx, block); err != nil {
+	if l1.reserves, l1.frozen, err = m.reserves.Read(ctx, block); err != nil {
 		return nil, err
 	}
 	return l1, nil

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/solvency"
 )
 
@@ -38,7 +37,7 @@ func (w *watcher) askSymbols(ctx context.Context, assets []solvency.Asset, state
 	for i := range assets {
 		a := &assets[i]
 		if _, asked := stated[a.Token]; a.Listed && !asked {
-			symbol, err := w.client.TokenSymbol(ctx, a.Token, layer1.Latest)
+			symbol, err := w.client.TokenSymbol(ctx, a.Token, w.followed())
 			if err != nil {
 				return err
 			}

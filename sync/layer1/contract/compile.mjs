@@ -92,5 +92,5 @@ const second = compile({ "Holdfast.sol": ["Holdfast2"], "Verifiers.sol": [] }, s
 write("Holdfast2.json", { "Holdfast.sol:Holdfast2": { ...second, abi: additions(second.abi, first.abi) } }, small);
 
 write("Companions.json", compile({ "Bulletin.sol": ["Bulletin"], "Owner.sol": ["DelayedOwner"] }));
-write("Tools.json", compile({ "Tools.sol": ["ClaimsReader", "DevelopmentToken"] }));
+write("Tools.json", compile({ "Tools.sol": ["BundleReader", "ClaimsReader", "DevelopmentToken"] }));
 write("testdata/Fixtures.json", compile({ "testdata/Fixtures.sol": ["TestGateway", "TestToken", "TestRecipient", "TestVerifier", "UnrulyToken"] }));

@@ -45,6 +45,9 @@ type consensus struct {
 	head  embedded.Block // guarded by driver.mu
 	final common.Hash    // the finalized block; guarded by driver.mu
 
+	conditions Conditions // guarded by driver.mu
+	slots      uint64     // that have passed; guarded by driver.mu
+
 	bodiesMu sync.Mutex // guards bodies; nothing is called out while it is held
 	// bodies has every block that was built, canonical or not.
 	bodies map[[32]byte]body
@@ -109,7 +112,7 @@ func (c *consensus) begin(ctx context.Context, secret [32]byte) (err error) {
 	if err = c.choose(c.head); err != nil { // geth takes transactions only after the first fork choice
 		return err
 	}
-	c.loop(c.Mine)
+	c.loop(c.propose)
 	return nil
 }
 
@@ -161,7 +164,7 @@ func (c *consensus) Mine(n int) (embedded.Block, error) {
 		if c.closed {
 			return embedded.Block{}, embedded.ErrClosed
 		}
-		if err := c.pool.settle(); err != nil {
+		if err := errors.Join(c.crowd(), c.pool.settle()); err != nil {
 			return embedded.Block{}, err
 		}
 		b, err := c.build(true)
@@ -270,6 +273,11 @@ func (c *consensus) build(fill bool) (embedded.Block, error) {
 		"timestamp": hexutil.Uint64(seconds), "prevRandao": random, "suggestedFeeRecipient": common.Address{},
 		"withdrawals": stamp(), "parentBeaconBlockRoot": common.Hash{},
 	}
+	newPayload := "engine_newPayloadV4"
+	if number := c.head.Number + 1; c.cfg.AmsterdamBlock > 0 && number >= c.cfg.AmsterdamBlock {
+		attributes["timestamp"] = hexutil.Uint64(max(uint64(seconds), *embedded.Genesis(c.cfg).Config.AmsterdamTime))
+		attributes["slotNumber"], newPayload = hexutil.Uint64(number), "engine_newPayloadV5"
+	}
 	var transactions any // null: from the pool
 	if !fill {
 		transactions = []string{}
@@ -295,7 +303,7 @@ func (c *consensus) build(fill bool) (embedded.Block, error) {
 		built.Requests = []hexutil.Bytes{}
 	}
 	var status engine.PayloadStatusV1
-	if err := call(c.engine, &status, "engine_newPayloadV4", built.Payload, hashes, common.Hash{}, built.Requests); err != nil {
+	if err := call(c.engine, &status, newPayload, built.Payload, hashes, common.Hash{}, built.Requests); err != nil {
 		return embedded.Block{}, err
 	}
 	if status.Status != engine.VALID {
@@ -321,10 +329,11 @@ func (c *consensus) choose(to embedded.Block) error {
 	}
 	var marks [2]common.Hash
 	for i, lag := range []uint64{c.cfg.SafeDepth, c.cfg.FinalizedDepth} {
-		if to.Number < lag {
+		if to.Number < lag || c.conditions.FinalityStalls {
 			continue
 		}
-		b, err := c.BlockAt(to.Number - lag)
+		epoch := max(c.conditions.Epoch, 1)
+		b, err := c.BlockAt((to.Number - lag) / epoch * epoch)
 		if err != nil {
 			return err
 		}
