@@ -25,7 +25,7 @@ const (
 	// changeOverlap is how many blocks each poll reads again, because an endpoint's logs may trail its blocks.
 	changeOverlap = 4
 	// eventsEvery is after how many blocks the events are read, on a chain with slots.
-	eventsEvery = 8
+	eventsEvery = 4
 	// MaxReorg is a number of blocks beyond which L1 is final: four of Ethereum's epochs.
 	MaxReorg = 128
 	// maxChanges bounds the list. The newest ones stay.

@@ -50,6 +50,9 @@
 // So it needs no check of its own against reorganizations or load balancers. Logs count only if they explain the view's
 // state. After [ErrBehind] or [ErrReorged] the caller waits and takes a new head.
 //
+// On a chain with slots a block usually costs two requests to each endpoint of the quorum: one for the head (slots.go), and
+// one for all calls at that head (bundles.go).
+//
 // Commits, reverts, verifications and take-overs are read as one history, by a fold of the contract's events. The follower
 // records a verdict for a revert before the follow point passes it. Ask [Follower.Reverted] before each commit.
 //

@@ -1,8 +1,8 @@
 package solvency_test
 
 import (
+	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -157,12 +157,7 @@ func TestNodesFaultIsNoShortfall(t *testing.T) {
 		{"Vm execution error: DB error: disk failure", "unknown: 500 (500) of 500", "disk failure"},
 		{"VM execution error", "shortfall: 500 (500) of 0", "refuses"},
 	} {
-		w.endpoint.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
-			if q.Method == "eth_call" && strings.Contains(string(q.Params[0]), `"0xa9059cbb`) { // transfer
-				return quirk.Error(-32015, c.message)
-			}
-			return nil
-		}))
+		w.endpoint.With(answersTransfers(c.message))
 		w.monitor = w.restart()
 		w.expect(coin, c.want, c.detail)
 	}
@@ -241,11 +236,11 @@ func TestOneWrongAnswerRaisesNoAlarm(t *testing.T) {
 	w := newWorld(t, 1)
 	w.deposit(ether, 1000)
 	var lied atomic.Bool
-	w.endpoint.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
-		if q.Method == "eth_getBalance" && !lied.Swap(true) {
-			return quirk.Result(`"0x0"`)
+	w.endpoint.With(quirk.Edited("eth_call", func(_ quirk.Request, result []byte) []byte {
+		if balance := fmt.Appendf(nil, "%064x", int64(1000e9)); bytes.Contains(result, balance) && !lied.Swap(true) {
+			return bytes.Replace(result, balance, fmt.Appendf(nil, "%064x", 0), 1)
 		}
-		return nil
+		return result
 	}))
 	if finding, detail := w.monitor.Poll(t.Context()).Verdict(); finding != solvency.Solvent || !lied.Load() {
 		t.Errorf("%s, %s; lied: %t", finding, detail, lied.Load())
@@ -458,16 +453,7 @@ func TestChangesOfAnIdleContract(t *testing.T) {
 		t.Skip("it waits for ten slots")
 	}
 	w := newWorld(t, 2)
-	w.endpoint.With(quirk.Edited("eth_getBlockByNumber", func(_ quirk.Request, result []byte) []byte {
-		var b map[string]any
-		if json.Unmarshal(result, &b) != nil || b == nil {
-			return result
-		}
-		number, _ := strconv.ParseUint(b["number"].(string), 0, 64)
-		b["timestamp"] = fmt.Sprintf("%#x", 2_000_000_000+number*slot)
-		result, _ = json.Marshal(b) // it came from JSON
-		return result
-	}))
+	w.endpoint.With(quirk.Edited("eth_getBlockByNumber", twelveSecondsApart))
 	watch := layer1.NewChangeWatch(layer1.NewContract(w.dial(w.endpoint.URL), w.bank.Address()))
 	block := func(orders ...layer1.Order) (changes int) {
 		if time.Sleep((slot + 2) * time.Second); len(orders) > 0 {
