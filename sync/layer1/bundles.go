@@ -13,6 +13,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ethereum/go-ethereum/common"
@@ -148,20 +149,28 @@ func (b *bundles) learn(call bundle.Call, answer bundle.Answer) {
 // askBundle returns an answer to each query, also with an error. Votes are counted for each call, so a token that
 // answers differently on each node does not take the other answers with it.
 func (c *Client) askBundle(ctx context.Context, at Block, queries []bundle.Query) ([]bundle.Answer, error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*c.router.timeout) // reads of the contract wait meanwhile
+	defer cancel()
 	var votes sync.Map
+	var voted atomic.Int64
 	answers, err := agreed(ctx, c.router, question[[]bundle.Answer]{
 		method: "eth_call", at: at.View(),
 		key: func(all []bundle.Answer) string { return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%x", all))) },
 		ask: func(ctx context.Context, e *endpoint) ([]bundle.Answer, error) {
 			all, failed := c.bundleOf(ctx, e, at, queries)
 			if failed == nil {
-				votes.Store(e, all)
+				if votes.Store(e, all); voted.Add(1) == int64(c.router.quorum) {
+					time.AfterFunc(c.router.grace(), cancel) // if they differ, a further vote is not worth a long wait
+				}
 			}
 			return all, failed
 		},
 	})
 	if err == nil {
 		return answers, nil
+	}
+	if voted.Load() >= int64(c.router.quorum) {
+		err = nil
 	}
 	answers = make([]bundle.Answer, len(queries))
 	for i := range answers {

@@ -79,13 +79,16 @@ func (w *ReserveWatch) Read(ctx context.Context, at Block) (reserves []Reserve, 
 	if err != nil {
 		return nil, false, fmt.Errorf("read the contract's balances: %w", err)
 	}
+	bundled := slices.ContainsFunc(answers, func(a bundle.Answer) bool { return a.Outcome != bundle.Unanswered })
 	reserves = make([]Reserve, len(listings))
 	var tokens errgroup.Group
 	tokens.SetLimit(tokenLanes)
 	for i := range listings {
 		r, balance, decimals, probe := &reserves[i], answers[3*i], answers[3*i+1], answers[3*i+2]
 		r.Listing = listings[i]
-		w.noteProbe(r.Address, probe)
+		if bundled || w.trials[r.Address] == nil {
+			w.noteProbe(r.Address, probe)
+		}
 		tokens.Go(func() (failed error) {
 			if r.Err = c.readToken(ctx, r, balance, decimals, tag); frozen {
 				r.Released, failed = c.Released(ctx, r.Asset, tag)

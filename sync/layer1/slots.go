@@ -61,7 +61,9 @@ func (c *Client) glance(ctx context.Context, last Block) (next Block, ok bool) {
 	c.heads.mu.Lock()
 	due := c.heads.due
 	c.heads.mu.Unlock()
-	if time.Since(due) > overdue || last.Number%allEvery == 0 {
+	// An endpoint that is late again and again moves due, so the block's own time sets a limit too.
+	late := time.Since(time.UnixMilli(last.TimeMs)) > c.slot(last)+2*overdue
+	if late || time.Since(due) > overdue || last.Number%allEvery == 0 {
 		return next, false
 	}
 	r := c.router

@@ -47,6 +47,13 @@ func NewReserveWatch(c *Contract) *ReserveWatch {
 // TryAll makes the next Read simulate a payment of every token.
 func (w *ReserveWatch) TryAll() { w.all = true }
 
+// TryBlocked makes the next Read confirm every refusal.
+func (w *ReserveWatch) TryBlocked() {
+	for _, t := range w.trials {
+		t.urgent = t.urgent || t.blocked
+	}
+}
+
 func (w *ReserveWatch) noteProbe(token [20]byte, probe bundle.Answer) {
 	t := w.trials[token]
 	if t == nil {
@@ -76,8 +83,7 @@ func (w *ReserveWatch) try(ctx context.Context, reserves []Reserve, at Block) {
 		if turn {
 			w.turnAt = at.Number
 		}
-		// A second reading of the same block confirms a refusal.
-		retry := t.blocked && (!slots || at.Number == t.block || at.Number-t.block >= retryEvery)
+		retry := t.blocked && (!slots || at.Number-t.block >= retryEvery)
 		if r.Blocked = t.blocked; w.all || t.urgent || turn || retry {
 			trials.Go(func() error {
 				r.Blocked, r.Err = w.contract.blocked(ctx, &r.Token, at.View())
@@ -105,7 +111,8 @@ func (c *Contract) blocked(ctx context.Context, t *Token, at Tag) (bool, error) 
 		transferOfNothing(c.address, stranger), transferOfNothing(c.address, c.address)); !refused {
 		return false, err
 	}
-	if refused, err = c.client.refusesAll(ctx, t.Address, stranger, at, transferOfNothing(stranger, stranger)); !refused {
+	control := transferOfNothing([20]byte(crypto.Keccak256(stranger[:])), stranger)
+	if refused, err = c.client.refusesAll(ctx, t.Address, stranger, at, control); !refused {
 		return err == nil, err
 	}
 	paused, err := c.client.askToken(ctx, t.Address, tokenCall("paused()"), at)

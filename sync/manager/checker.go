@@ -107,6 +107,12 @@ const eventBuffer = 1024
 // listen notifies the checker after an event that it should look at, and after it has missed events.
 func (c *Checker) listen(ctx context.Context, events chan<- struct{}) {
 	err := fsm.Follow(ctx, c.parts.Machine.Subscribe, eventBuffer, func() { notify(events) }, func(ev fsm.Event) {
+		switch ev.(type) {
+		case fsm.Halted, fsm.RolledBack, fsm.Restored: // perhaps for a revert that this replica has not seen on L1
+			if c.l1 != nil && c.l1.config.Client.HasSlots() {
+				c.l1.config.Client.Forget()
+			}
+		}
 		if affectsVerdicts(ev) {
 			notify(events)
 		}

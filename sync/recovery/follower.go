@@ -204,6 +204,9 @@ func (f *Follower) inspect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if f.config.Client.FinalityDue(f.finalityRead, seen.Block) {
+		f.finalityRead = seen.Block.Number
+	}
 	f.seen, f.l1 = seen, cursor.Mirrored{
 		ChainID: f.config.Client.ChainID(), Address: f.config.Contract.Address(), Contract: record,
 		Lineage: seen.State.Lineage, Verified: seen.State.LastVerified,
@@ -227,9 +230,7 @@ func (f *Follower) readFinality(ctx context.Context, seen layer1.Inspection) (cu
 	if err == nil && (final.Ref() != follow.Finalized || final.Number > f.seen.Block.Number) {
 		verified, err = f.config.Contract.VerifiedAt(ctx, final, seen)
 	}
-	if follow.Safe, follow.Finalized = safe.Ref(), final.Ref(); err == nil {
-		f.finalityRead = seen.Block.Number
-	}
+	follow.Safe, follow.Finalized = safe.Ref(), final.Ref()
 	return follow, verified, err
 }
 

@@ -114,6 +114,7 @@ func (m *Monitor) Recount(ctx context.Context) *Report {
 func (m *Monitor) recount(ctx context.Context) (*Report, error) {
 	m.l1, m.queue.before, m.books = nil, nil, nil
 	m.config.Client.Forget()
+	m.reserves.TryBlocked()
 	return m.compare(ctx)
 }
 

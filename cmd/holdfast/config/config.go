@@ -334,7 +334,8 @@ type DA struct {
 	Codec string `yaml:"codec"`
 	// Beacon are the base URLs of consensus clients' Beacon APIs, the preferred one first. The replica reads blobs back from
 	// there. Since the Fusaka upgrade a client keeps whole blobs only with a flag: --semi-supernode in Lighthouse and Prysm,
-	// --semiSupernode in Lodestar. A blob archive works too.
+	// --semiSupernode in Lodestar, --light-supernode in Nimbus, --p2p-subscribe-all-custody-subnets-enabled in Teku.
+	// A blob archive works too.
 	Beacon []Endpoint `yaml:"beacon"`
 	// BeaconSlotIsBlock is for development nodes, such as anvil, that use a block's number as its slot. Their blobs
 	// are found without it too, but a missing one then counts as unknown.

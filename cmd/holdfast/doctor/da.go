@@ -114,7 +114,8 @@ func Beacon(ctx context.Context, l1 *layer1.Client, cfg da.BeaconConfig) []Findi
 			out = append(out, good(key, "%s has the blobs of L1 block %d", a.Provider, at.Number))
 		case errors.Is(a.Err, da.ErrAbsent), status != nil && status.Status == http.StatusServiceUnavailable: // Lodestar's
 			out = append(out, wrong(key, "once it has synced, have the consensus client keep whole blobs: "+
-				"`--semi-supernode` in Lighthouse and Prysm, `--semiSupernode` in Lodestar",
+				"`--semi-supernode` in Lighthouse and Prysm, `--semiSupernode` in Lodestar, `--light-supernode` in Nimbus, "+
+				"`--p2p-subscribe-all-custody-subnets-enabled` in Teku",
 				"%s does not have the blobs of L1 block %d: %v", a.Provider, at.Number, a.Err))
 		default:
 			out = append(out, wrong(key, "start that consensus client, or correct da.beacon", "%s does not answer: %v", a.Provider, a.Err))
