@@ -71,15 +71,10 @@ func (c *Contract) CarrierOf(ctx context.Context, event CommitEvent) (da.Carrier
 const cachedCarriers = 256
 
 // transactionOf reads the transaction of a commit, and the canonical block that holds it.
-func (c *Contract) transactionOf(ctx context.Context, event CommitEvent) (_ minedTx, _ Block, err error) {
-	tx, known := c.client.carriers.Get(event.TxHash)
-	if !known || tx.block != event.BlockHash {
-		if tx, err = c.client.transaction(ctx, event.TxHash, event.Block); err != nil {
-			return minedTx{}, Block{}, err
-		}
-	}
-	if c.client.router.quorum > 1 && c.client.HasSlots() { // one endpoint's false answer must not last
-		c.client.carriers.Add(event.TxHash, tx)
+func (c *Contract) transactionOf(ctx context.Context, event CommitEvent) (minedTx, Block, error) {
+	tx, err := c.client.transaction(ctx, event)
+	if err != nil {
+		return minedTx{}, Block{}, err
 	}
 	block, err := c.client.Block(ctx, ViewOf(cursor.BlockRef{Number: event.Block, Hash: tx.block}))
 	if err != nil {
@@ -96,9 +91,13 @@ type minedTx struct {
 	blobs [][32]byte // versioned hashes
 }
 
-// transaction reads a mined transaction. Nodes drop old transactions from their index, so it also looks into the block
-// of a number, unless that is 0.
-func (c *Client) transaction(ctx context.Context, hash [32]byte, block uint64) (minedTx, error) {
+// transaction reads the transaction of a commit. Nodes drop old transactions from their index, so it also looks into
+// the commit's block, if that is known.
+func (c *Client) transaction(ctx context.Context, commit CommitEvent) (minedTx, error) {
+	hash, block := commit.TxHash, commit.Block
+	if tx, known := c.carriers.Get(hash); known && tx.block == commit.BlockHash {
+		return tx, nil
+	}
 	tx, err := agreed(ctx, c.router, question[minedTx]{
 		method: "eth_getTransactionByHash", at: AtNumber(block),
 		key: func(tx minedTx) string {
@@ -123,6 +122,8 @@ func (c *Client) transaction(ctx context.Context, hash [32]byte, block uint64) (
 	})
 	if pruned(err) {
 		err = fmt.Errorf("%w: %s", err, historyAdvice)
+	} else if err == nil && c.router.quorum > 1 && c.HasSlots() { // one endpoint's false answer must not last
+		c.carriers.Add(hash, tx)
 	}
 	return tx, err
 }

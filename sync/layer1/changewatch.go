@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"slices"
 	"sync/atomic"
@@ -24,8 +25,8 @@ const (
 	changeAge = 24 * time.Hour
 	// changeOverlap is how many blocks each poll reads again, because an endpoint's logs may trail its blocks.
 	changeOverlap = 4
-	// eventsEvery is after how many blocks the events are read, on a chain with slots.
-	eventsEvery = 4
+	// eventsEvery is after how many blocks the events are read on a chain with slots, if the state shows no change.
+	eventsEvery = 16
 	// MaxReorg is a number of blocks beyond which L1 is final: four of Ethereum's epochs.
 	MaxReorg = 128
 	// maxChanges bounds the list. The newest ones stay.
@@ -42,7 +43,8 @@ type ChangeWatch struct {
 	known   watched
 	saved   watched // Head and Changes, as the file has them
 	running bool    // all controls were compared since the start
-	state   State   // of the contract, when the events were last read and the controls compared
+	failed  bool    // the last attempt to read the events and compare the controls
+	version uint32  // of the contract
 }
 
 // watched is what a watch knows, and the content of its file.
@@ -104,11 +106,9 @@ func (w *ChangeWatch) Poll(ctx context.Context) {
 		}
 	}
 	if err == nil && seen.Block.Number >= k.Head.Number {
-		if !w.mayRest(seen) { // the state is compared even if no endpoint serves the logs
-			w.state = seen.State
-			if err = errors.Join(w.readNew(ctx, seen.Block), w.compare(ctx, seen)); err != nil {
-				w.state = State{} // a failure is tried again, and reported, at every poll
-			}
+		if !w.mayRest(ctx, seen) { // the state is compared even if no endpoint serves the logs
+			err = errors.Join(w.readNew(ctx, seen.Block), w.compare(ctx, seen))
+			w.failed = err != nil
 		}
 		err = errors.Join(err, w.readOld(ctx))
 	}
@@ -124,14 +124,18 @@ func (w *ChangeWatch) Poll(ctx context.Context) {
 	w.result.Store(&changeList{slices.Clone(k.Changes), paused, errors.Join(err, w.save())})
 }
 
-// mayRest reports whether the newest events can wait for a few blocks. A role that has changed is in the state, so it
-// never waits.
-func (w *ChangeWatch) mayRest(seen Inspection) bool {
-	return w.running && seen.State.roles() == w.state.roles() && w.contract.client.slot(seen.Block) > 0 &&
-		seen.Block.Number < w.known.Head.Number+eventsEvery
+// mayRest reports whether the newest events can wait for some blocks, because the state shows no change. On a chain with
+// slots, a bundle has all of that state.
+func (w *ChangeWatch) mayRest(ctx context.Context, seen Inspection) bool {
+	k := &w.known
+	if !w.running || w.failed || w.contract.client.slot(seen.Block) == 0 || seen.Block.Number >= k.Head.Number+eventsEvery {
+		return false
+	}
+	now, _, err := w.controls(ctx, seen, true)
+	return err == nil && maps.EqualFunc(now, k.Controls, func(holders []string, c control) bool {
+		return slices.Equal(holders, c.Holders)
+	})
 }
-
-func (s *State) roles() [4][20]byte { return [...][20]byte{s.Owner, s.Submitter, s.Prover, s.Guardian} }
 
 // save writes the file if the changes are others, and now and then for the progress alone.
 func (w *ChangeWatch) save() error {
@@ -159,6 +163,10 @@ func (w *ChangeWatch) begin(ctx context.Context, head Block) error {
 	if err != nil {
 		return err
 	}
+	terms, err := c.Terms(ctx, head.View())
+	if err != nil {
+		return err
+	}
 	var k watched
 	text, err := os.ReadFile(w.path)
 	if err == nil {
@@ -174,7 +182,7 @@ func (w *ChangeWatch) begin(ctx context.Context, head Block) error {
 			Controls: map[string]control{},
 		}
 	}
-	w.known = k
+	w.known, w.version = k, terms.Version
 	return nil
 }
 

@@ -78,6 +78,9 @@ type Client struct {
 	states   cache[stateKey, stateAnswer]
 	commits  cache[commitKey, CommitEvent]   // of finalized batches, and from NewCommits
 	final    atomic.Pointer[cursor.BlockRef] // the finalized block that was last read
+	codes    cache[[32]byte, []byte]         // by their hash
+	osaka    atomic.Bool                     // a quorum has shown that fork
+	receipts cache[[32]byte, paidReceipt]
 	// rewinds has, by the hash of a former head, the number of the first older head that was seen after it.
 	rewinds cache[[32]byte, uint64]
 }
@@ -124,6 +127,7 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	}
 	c.heads.looking, c.carriers = make(chan struct{}, 1), lru.NewCache[[32]byte, minedTx](cachedCarriers)
 	c.bundles.recent, c.bundles.blocks = map[bundle.Call]recurring{}, lru.NewCache[[32]byte, *bundledBlock](bundledBlocks)
+	c.codes, c.receipts = lru.NewCache[[32]byte, []byte](cachedCodes), lru.NewCache[[32]byte, paidReceipt](cached)
 	r.ranking = r.endpoints
 	r.open, c.close = context.WithCancel(context.Background())
 	return c, nil

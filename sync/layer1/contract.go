@@ -102,6 +102,9 @@ func (c *Contract) InspectHead(ctx context.Context, after cursor.BlockRef) (Insp
 
 // read asks the contract once.
 func read[T any](ctx context.Context, c *Contract, at Tag, data []byte, unpack func([]byte) (T, error)) (r T, err error) {
+	if at, err = c.client.pinned(ctx, at); err != nil {
+		return r, fmt.Errorf("contract %x: %w", c.address, err)
+	}
 	call := bundle.Call{Kind: bundle.Own, To: c.address, Data: string(data)}
 	out, err := c.client.bundled(ctx, call, at)
 	if len(out) == 0 && err == nil {

@@ -13,7 +13,8 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// adaptersEvery is after how many blocks a watch compares the controls that cost requests of their own.
+// adaptersEvery is after how many blocks a watch compares the controls that cost requests of their own, as they do on a
+// chain without slots.
 const adaptersEvery = 24
 
 // comparedPrograms is the last program version whose adapters are compared, because the state has no list of versions.
@@ -31,28 +32,29 @@ type control struct {
 // programControl begins the names of the controls of program versions, as it begins the arguments of their events.
 const programControl = "version="
 
-// controls reads the holders of the roles and, if all is set, the pending owner and the adapters.
-func (c *Contract) controls(ctx context.Context, seen Inspection, all bool) (map[string][]string, error) {
+// controls reads the holders of the roles and, if all is set, the other controls and the approvals of a delayed owner.
+func (w *ChangeWatch) controls(ctx context.Context, seen Inspection, all bool) (map[string][]string, []Change, error) {
 	one := func(a common.Address) []string { return []string{a.String()} }
-	s, at := seen.State, seen.Block.View()
+	c, s, at := w.contract, seen.State, seen.Block.View()
 	now := map[string][]string{
 		"owner": one(s.Owner), "submitter": one(s.Submitter), "prover": one(s.Prover), "guardian": one(s.Guardian),
 	}
 	if !all {
-		return now, nil
+		return now, nil, nil
 	}
-	terms, err := c.Terms(ctx, at)
+	owner, _, err := c.DelayedOwnerAt(ctx, s.Owner, at)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
+	now["admin"] = owner.admins()
 	pending, err := c.PendingOwner(ctx, at)
 	if now["pendingOwner"] = nil; pending != ([20]byte{}) {
 		now["pendingOwner"] = one(pending)
 	}
 	for v := uint32(1); err == nil && v <= comparedPrograms; v++ {
-		now[fmt.Sprint(programControl, v)], err = c.adapterAddresses(ctx, terms.Version, v, at)
+		now[fmt.Sprint(programControl, v)], err = c.adapterAddresses(ctx, w.version, v, at)
 	}
-	return now, err
+	return now, owner.changes(), err
 }
 
 func (c *Contract) adapterAddresses(ctx context.Context, contract, program uint32, at Tag) (all []string, _ error) {
@@ -95,16 +97,11 @@ func (w *ChangeWatch) compare(ctx context.Context, seen Inspection) error {
 	// Whoever reviews a change reviews all earlier blocks, so everything in them must be listed with it.
 	fresh := slices.ContainsFunc(k.Changes, func(c Change) bool { return c.Block > first.Compared })
 	all := !compared || !w.running || fresh || head.Number-first.Compared >= adaptersEvery
-	now, err := w.contract.controls(ctx, seen, all)
-	var owner DelayedOwner
-	if err == nil && all {
-		owner, _, err = w.contract.DelayedOwnerAt(ctx, seen.State.Owner, head.View())
-		now["admin"] = owner.admins()
-	}
+	now, approvals, err := w.controls(ctx, seen, all || w.contract.client.slot(head) > 0)
 	if err != nil {
 		return fmt.Errorf("read the contract's roles and adapters: %w", err)
 	}
-	for _, a := range owner.changes() {
+	for _, a := range approvals {
 		if !slices.Contains(k.Changes, a) {
 			k.Changes = append(k.Changes, a)
 		}

@@ -25,6 +25,9 @@ const p256Signed = "d1580d2df7f24b6f5e2a861eba2918755c3a7246b7068817e349d8adc66a
 // SidecarVersion says which sidecar a blob transaction needs at the latest block: kzg.Version0 before Osaka,
 // kzg.Version1 from then on.
 func (c *Client) SidecarVersion(ctx context.Context) (byte, error) {
+	if c.osaka.Load() && c.HasSlots() { // forks come by time, so no later block is before one
+		return kzg.Version1, nil
+	}
 	p256Verify := [20]byte{18: 1}
 	out, err := c.Call(ctx, p256Verify, common.FromHex(p256Signed), Latest)
 	switch {
@@ -33,6 +36,7 @@ func (c *Client) SidecarVersion(ctx context.Context) (byte, error) {
 	case len(out) == 0:
 		return kzg.Version0, nil
 	case len(out) == 32 && out[31] == 1:
+		c.osaka.Store(c.router.quorum > 1)
 		return kzg.Version1, nil
 	default:
 		return 0, fmt.Errorf("L1 fork: address %x answers %x", p256Verify, out)

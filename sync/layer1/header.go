@@ -42,7 +42,7 @@ func (c *Contract) Headers(ctx context.Context, txHash [32]byte) ([]batch.Header
 
 // HeadersOf is Headers for a commit whose block is known, so that the endpoints need no index of transactions.
 func (c *Contract) HeadersOf(ctx context.Context, commit CommitEvent) ([]batch.Header, error) {
-	tx, err := c.client.transaction(ctx, commit.TxHash, commit.Block)
+	tx, err := c.client.transaction(ctx, commit)
 	if err != nil {
 		return nil, err
 	}

@@ -63,6 +63,13 @@ func newBallot[T any](r *router, ask func(context.Context, *endpoint) (T, error)
 	return &ballot[T]{router: r, ask: ask, unasked: r.ranked(), arrived: make(chan vote[T], len(r.endpoints))}
 }
 
+// reverse limits a new ballot to the first n endpoints, and asks the preferred one last, because that one already gets
+// all requests that need no quorum.
+func (b *ballot[T]) reverse(n int) {
+	b.unasked = slices.Clone(b.unasked[:n])
+	slices.Reverse(b.unasked)
+}
+
 // wantedKey is the key of a context's value: another context, after whose end no further request may begin.
 type wantedKey struct{}
 
@@ -166,6 +173,8 @@ type question[T any] struct {
 	definite func(error) bool
 	// polled says that the caller asks until the value exists, so that ErrNotFound needs no quorum.
 	polled bool
+	// spare says that nothing waits for the answer, so a quorum begins with the endpoints that have the least to do.
+	spare bool
 }
 
 // stated returns what a vote states; false if it states nothing.
@@ -217,6 +226,9 @@ func (q *question[T]) put(ctx context.Context, r *router) (value T, unheard, err
 		need = 1
 	}
 	b, voters, most := newBallot(r, q.ask), map[string][]*endpoint{}, 0
+	if q.spare && need > 1 {
+		b.reverse(len(b.unasked))
+	}
 	for b.send(ctx, need); b.open(ctx, need); b.send(ctx, need-most-len(b.pending)) {
 		if b.heard >= need && most+len(b.pending)+len(b.unasked) < need {
 			break // no further vote can make a quorum

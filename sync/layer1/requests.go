@@ -84,7 +84,10 @@ type Receipt struct {
 // Receipt reads a transaction's receipt. The error is ErrNotFound if no endpoint has the receipt, or, with a quorum, if too few
 // have it.
 func (c *Client) Receipt(ctx context.Context, tx [32]byte) (Receipt, error) {
-	r, err := c.paidReceipt(ctx, tx)
+	r, err := agreed(ctx, c.router, c.receiptOf(tx))
+	if err == nil {
+		c.receipts.Add(tx, r)
+	}
 	return r.Receipt, err
 }
 
@@ -95,8 +98,18 @@ type paidReceipt struct {
 	wei  *big.Int
 }
 
+// paidReceipt is for counting fees, so the receipt that was read last will do.
 func (c *Client) paidReceipt(ctx context.Context, tx [32]byte) (paidReceipt, error) {
-	return agreed(ctx, c.router, question[paidReceipt]{
+	if r, known := c.receipts.Get(tx); known {
+		return r, nil
+	}
+	q := c.receiptOf(tx)
+	q.spare = true
+	return agreed(ctx, c.router, q)
+}
+
+func (c *Client) receiptOf(tx [32]byte) question[paidReceipt] {
+	return question[paidReceipt]{
 		method: "eth_getTransactionReceipt", at: Latest, polled: true,
 		ask: func(ctx context.Context, e *endpoint) (paidReceipt, error) {
 			return readReceipt(tx, c.router.oneEndpoint(ctx, e))
@@ -104,7 +117,7 @@ func (c *Client) paidReceipt(ctx context.Context, tx [32]byte) (paidReceipt, err
 		key: func(r paidReceipt) string {
 			return fmt.Sprintf("%t in block %d %x, %s wei of %x, %x", r.Success, r.Block, r.Hash, r.wei, r.from, r.Contract)
 		},
-	})
+	}
 }
 
 func readReceipt(tx [32]byte, ask requester) (paidReceipt, error) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/ethereum/go-ethereum/crypto"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
@@ -137,11 +138,20 @@ func (c *Client) HasCode(ctx context.Context, address [20]byte, at Tag) (bool, e
 	return len(code) > 0, err
 }
 
+// cachedCodes is how many contracts' code the client keeps. Only the owner's is read again and again.
+const cachedCodes = 4
+
 func (c *Client) code(ctx context.Context, address [20]byte, at Tag) ([]byte, error) {
+	if hash, _ := c.bundled(ctx, bundle.Call{Kind: bundle.CodeHash, To: address}, at); len(hash) == common.HashLength {
+		if code, known := c.codes.Get([32]byte(hash)); known {
+			return code, nil
+		}
+	}
 	code, err := stated[hexutil.Bytes](ctx, c, "eth_getCode", common.Address(address), at)
 	if err != nil {
 		return nil, fmt.Errorf("read the code at %x: %w", address, err)
 	}
+	c.codes.Add(crypto.Keccak256Hash(code), code)
 	return code, nil
 }
 

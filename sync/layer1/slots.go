@@ -17,9 +17,9 @@ const (
 	minSlot, maxSlot = 4 * time.Second, 13 * time.Second
 	// On such a chain the client looks for a block when one is due, and then at intervals of betweenLooks. Each time that
 	// its first look succeeds, the next one is due lookEarlier sooner, so most blocks cost one look.
-	betweenLooks, lookEarlier = time.Second, 200 * time.Millisecond
+	betweenLooks, lookEarlier = time.Second, 100 * time.Millisecond
 	// A block that is overdue for so long is looked for at all endpoints, and so is one block in allEvery.
-	overdue, allEvery = 4 * time.Second, 16
+	overdue, allEvery = 4 * time.Second, 32
 )
 
 // HasSlots reports whether the last heads came at steady intervals, as Ethereum's do.
@@ -55,8 +55,22 @@ func (c *Client) latest(ctx context.Context) (Block, error) {
 	return c.Block(ctx, head.View())
 }
 
+// pinned returns the view that a moving tag names now, if a quorum must agree: each endpoint has its own newest block.
+func (c *Client) pinned(ctx context.Context, at Tag) (_ Tag, err error) {
+	var b Block
+	switch {
+	case !at.moves() || c.router.quorum == 1:
+		return at, nil
+	case at == Latest:
+		b, err = c.latest(ctx)
+	default:
+		b, err = c.Block(ctx, at)
+	}
+	return b.View(), err
+}
+
 // glance looks for a block that is due, with as few requests as the quorum allows. It returns last or its child, and
-// false for anything unusual. So the preferred endpoint can hide a block only until that is overdue.
+// false for anything unusual. So one endpoint can hide a block only until that is overdue.
 func (c *Client) glance(ctx context.Context, last Block) (next Block, ok bool) {
 	c.heads.mu.Lock()
 	due := c.heads.due
@@ -68,6 +82,7 @@ func (c *Client) glance(ctx context.Context, last Block) (next Block, ok bool) {
 	}
 	r := c.router
 	b := newBallot(r, blockAt(r, Latest).ask)
+	b.reverse(r.quorum)
 	for i := range r.quorum {
 		if b.send(ctx, 1); !b.receive(ctx, time.After(r.grace())) || b.votes[i].err != nil {
 			return next, false

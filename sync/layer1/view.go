@@ -142,12 +142,8 @@ type stateAnswer struct {
 
 // stated reads the state at a block, as a quorum of endpoints states it.
 func stated[T any](ctx context.Context, c *Client, method string, subject any, at Tag) (value T, err error) {
-	if at.moves() && c.router.quorum > 1 { // each endpoint has its own newest block
-		b, failed := c.Block(ctx, at)
-		if failed != nil {
-			return value, failed
-		}
-		at = b.View()
+	if at, err = c.pinned(ctx, at); err != nil {
+		return value, err
 	}
 	request, err := json.Marshal([]any{method, subject})
 	if err != nil {

@@ -119,12 +119,14 @@ type auditedL1 struct {
 // finality is read only when the leader has recorded more of it than this replica has seen.
 func (x *auditedL1) Tip(ctx context.Context) (latest, finalized cursor.BlockRef, err error) {
 	c := x.config.Client
-	if c.HasSlots() && x.recorded().Follow().Finalized.Number <= x.final.Number {
-		if x.head, err = c.Head(ctx, cursor.BlockRef{}); err == nil {
-			return x.head.Ref(), x.final, nil
-		}
+	if !c.HasSlots() {
+		x.head, err = c.Block(ctx, layer1.Latest)
+	} else if x.head, err = c.Head(ctx, cursor.BlockRef{}); err != nil { // the audit must also see a chain that is wrong
+		x.head, err = c.Block(ctx, layer1.Latest)
+	} else if x.recorded().Follow().Finalized.Number <= x.final.Number {
+		return x.head.Ref(), x.final, nil
 	}
-	if x.head, err = c.Block(ctx, layer1.Latest); err != nil {
+	if err != nil {
 		return latest, finalized, err
 	}
 	f, err := c.Block(ctx, layer1.Finalized)

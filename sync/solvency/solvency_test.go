@@ -446,11 +446,11 @@ func TestChangesOfRolesAndPrograms(t *testing.T) {
 	expect(0, "")
 }
 
-// On a chain with slots, the events of an idle contract are read once in four blocks, and a new role holder at once.
+// On a chain with slots, the events of an idle contract are read once in 16 blocks, and after a change at once.
 func TestChangesOfAnIdleContract(t *testing.T) {
 	const slot = 12
 	if !simtime.Active() {
-		t.Skip("it waits for ten slots")
+		t.Skip("it waits for many slots")
 	}
 	w := newWorld(t, 2)
 	w.endpoint.With(quirk.Edited("eth_getBlockByNumber", twelveSecondsApart))
@@ -471,15 +471,18 @@ func TestChangesOfAnIdleContract(t *testing.T) {
 		block()
 	}
 	me, asked := w.owner.Address(), w.endpoint.Asked("eth_getLogs")
-	block(w.bank.OfferOwnershipOrder([20]byte{6}))
-	block()
-	block()
-	if changes, more := block(), w.endpoint.Asked("eth_getLogs")-asked; changes != 1 || more != 1 {
-		t.Errorf("%d changes after four blocks, and %d requests for logs", changes, more)
+	for range 16 {
+		block()
 	}
-	for i := range 2 { // in one of these blocks the events were not due
-		if changes := block(w.bank.RolesOrder([20]byte{6, byte(i)}, w.prover.Address(), me)); changes != 2+i {
-			t.Errorf("%d changes after %d new submitters", changes, i+1)
+	if more := w.endpoint.Asked("eth_getLogs") - asked; more != 1 {
+		t.Errorf("%d requests for logs in 16 blocks", more)
+	}
+	for i, order := range []layer1.Order{
+		w.bank.RolesOrder([20]byte{6}, w.prover.Address(), me), w.bank.OfferOwnershipOrder([20]byte{6}),
+		w.bank.RolesOrder([20]byte{7}, w.prover.Address(), me),
+	} {
+		if changes := block(order); changes != i+1 {
+			t.Errorf("%d changes after %d orders", changes, i+1)
 		}
 	}
 }

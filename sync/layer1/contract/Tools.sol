@@ -28,10 +28,11 @@ contract ClaimsReader {
 /// Makes many calls in one eth_call, and is never deployed either. A constructor's input and result are small, so calls
 /// share their data, and an answer that the caller already has takes one byte.
 contract BundleReader {
-    // Kinds of calls. Kind 2 is a static call of a token.
+    // Kinds of calls. Kind 3 is a static call of a token.
     uint8 private constant OWN = 0; // a static call with much gas
     uint8 private constant BALANCE = 1; // no call: the address's ether
-    uint8 private constant PROBE = 3; // may write, so it comes after all others
+    uint8 private constant CODE_HASH = 2; // no call: the hash of the address's code
+    uint8 private constant PROBE = 4; // may write, so it comes after all others
 
     uint8 private constant UNANSWERED = 0;
     uint8 private constant RETURNED = 1;
@@ -73,6 +74,7 @@ contract BundleReader {
 
     function _call(address to, uint8 kind, bytes memory input, uint256 limit) private returns (uint8, bytes memory data) {
         if (kind == BALANCE) return (RETURNED, abi.encode(to.balance));
+        if (kind == CODE_HASH) return (RETURNED, abi.encode(keccak256(to.code)));
         uint256 exhausted = gasleft() - limit + limit / 8;
         bool ok;
         uint256 length;

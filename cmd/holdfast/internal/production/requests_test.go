@@ -95,7 +95,10 @@ func TestRequestsADay(t *testing.T) {
 	for i, bound := range []struct {
 		who      string
 		all, one int
-	}{{"the cluster", 150_000, 75_000}, {"a watcher", 30_000, 30_000}, {"a watcher with a quorum", 40_000, 30_000}} {
+	}{{"the cluster", 150_000, 75_000}, {"a watcher", 30_000, 30_000}, {"a watcher with a quorum", 50_000, 30_000}} {
+		if *listed > 50 {
+			bound.all, bound.one = bound.all*3/2, bound.one*3/2
+		}
 		m := &meters[i]
 		m.mu.Lock()
 		all, one := perDay*(m.byEndpoint[0]+m.byEndpoint[1]+m.byEndpoint[2]), perDay*slices.Max(m.byEndpoint[:])

@@ -21,10 +21,11 @@ type Kind uint8
 
 // Kinds of calls.
 const (
-	Own     Kind = iota // a static call of trusted code
-	Balance             // the ether of an address
-	Token               // a static call of foreign code
-	Probe               // a call of foreign code that may write, so these must come last
+	Own      Kind = iota // a static call of trusted code
+	Balance              // the ether of an address
+	CodeHash             // the hash of the code at an address, which may be empty
+	Token                // a static call of foreign code
+	Probe                // a call of foreign code that may write, so these must come last
 )
 
 // Call is one call of a bundle.
