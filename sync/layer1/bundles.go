@@ -158,10 +158,13 @@ func (c *Client) askBundle(ctx context.Context, at Block, queries []bundle.Query
 		key: func(all []bundle.Answer) string { return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%x", all))) },
 		ask: func(ctx context.Context, e *endpoint) ([]bundle.Answer, error) {
 			all, failed := c.bundleOf(ctx, e, at, queries)
-			if failed == nil {
-				if votes.Store(e, all); voted.Add(1) == int64(c.router.quorum) {
-					time.AfterFunc(c.router.grace(), cancel) // if they differ, a further vote is not worth a long wait
-				}
+			if failed != nil && (!refusal(failed) || pauseAfter(failed, firstPause) > 0) {
+				return nil, failed
+			} else if failed != nil { // the endpoint may answer single calls
+				all = make([]bundle.Answer, len(queries))
+			}
+			if _, again := votes.Swap(e, all); !again && voted.Add(1) == int64(c.router.quorum) {
+				time.AfterFunc(c.router.grace(), cancel) // if they differ, a further vote is not worth a long wait
 			}
 			return all, failed
 		},
@@ -177,7 +180,7 @@ func (c *Client) askBundle(ctx context.Context, at Block, queries []bundle.Query
 		voters := map[bundle.Answer]int{}
 		for _, all := range votes.Range {
 			a := all.([]bundle.Answer)[i]
-			if voters[a]++; voters[a] == c.router.quorum {
+			if voters[a]++; voters[a] == c.router.quorum && a.Outcome != bundle.Unanswered {
 				answers[i] = a
 			}
 		}

@@ -44,7 +44,7 @@ type ChangeWatch struct {
 	saved   watched // Head and Changes, as the file has them
 	running bool    // all controls were compared since the start
 	failed  bool    // the last attempt to read the events and compare the controls
-	version uint32  // of the contract
+	version uint32  // of the contract, at the last comparison
 }
 
 // watched is what a watch knows, and the content of its file.
@@ -131,8 +131,12 @@ func (w *ChangeWatch) mayRest(ctx context.Context, seen Inspection) bool {
 	if !w.running || w.failed || w.contract.client.slot(seen.Block) == 0 || seen.Block.Number >= k.Head.Number+eventsEvery {
 		return false
 	}
-	now, _, err := w.controls(ctx, seen, true)
-	return err == nil && maps.EqualFunc(now, k.Controls, func(holders []string, c control) bool {
+	if _, err := w.contract.client.blockOf(ctx, seen.Block.Ref(), k.Head.Number, k.Head.Hash); err != nil {
+		return false
+	}
+	now, approvals, err := w.controls(ctx, seen, true)
+	approved := slices.ContainsFunc(approvals, func(a Change) bool { return a.Block > k.Head.Number })
+	return err == nil && !approved && maps.EqualFunc(now, k.Controls, func(holders []string, c control) bool {
 		return slices.Equal(holders, c.Holders)
 	})
 }
@@ -163,10 +167,6 @@ func (w *ChangeWatch) begin(ctx context.Context, head Block) error {
 	if err != nil {
 		return err
 	}
-	terms, err := c.Terms(ctx, head.View())
-	if err != nil {
-		return err
-	}
 	var k watched
 	text, err := os.ReadFile(w.path)
 	if err == nil {
@@ -182,7 +182,7 @@ func (w *ChangeWatch) begin(ctx context.Context, head Block) error {
 			Controls: map[string]control{},
 		}
 	}
-	w.known, w.version = k, terms.Version
+	w.known = k
 	return nil
 }
 

@@ -75,6 +75,9 @@ func (c *Contract) CommitOfBatch(ctx context.Context, n uint64) (CommitEvent, er
 		return CommitEvent{}, fmt.Errorf("inspect contract: %w", err)
 	}
 	seen, err := c.Inspect(ctx, n, head.View())
+	if err == nil && !seen.Committed() && c.client.HasSlots() { // the caller may know of a block that was not due here
+		seen, err = c.Inspect(ctx, n, Latest)
+	}
 	if err != nil {
 		return CommitEvent{}, err
 	}

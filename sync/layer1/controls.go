@@ -97,7 +97,14 @@ func (w *ChangeWatch) compare(ctx context.Context, seen Inspection) error {
 	// Whoever reviews a change reviews all earlier blocks, so everything in them must be listed with it.
 	fresh := slices.ContainsFunc(k.Changes, func(c Change) bool { return c.Block > first.Compared })
 	all := !compared || !w.running || fresh || head.Number-first.Compared >= adaptersEvery
-	now, approvals, err := w.controls(ctx, seen, all || w.contract.client.slot(head) > 0)
+	if all = all || w.contract.client.slot(head) > 0; all {
+		terms, err := w.contract.Terms(ctx, head.View())
+		if err != nil {
+			return err
+		}
+		w.version = terms.Version
+	}
+	now, approvals, err := w.controls(ctx, seen, all)
 	if err != nil {
 		return fmt.Errorf("read the contract's roles and adapters: %w", err)
 	}

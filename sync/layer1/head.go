@@ -41,6 +41,7 @@ type heads struct {
 	newest  Block
 	asked   time.Time // when the endpoints last showed newest
 	due     time.Time // no further block is expected before; zero on a chain without slots
+	passed  bool      // Block has returned a newer one since
 	doubted time.Time // when an old head last made the client wait for all endpoints
 
 	overtaken   cursor.BlockRef // the preferred endpoint's head when another branch was last ahead of it
@@ -62,6 +63,7 @@ func (c *Client) Head(ctx context.Context, after cursor.BlockRef) (head Block, e
 	}
 	h.mu.Lock()
 	last, resting := h.newest, !h.due.IsZero() && (time.Now().Before(h.due) || time.Since(h.asked) < betweenLooks)
+	resting = resting && !h.passed
 	h.mu.Unlock()
 	floor := last.Ref()
 	if older(floor, after) {

@@ -100,7 +100,7 @@ func (w *ReserveWatch) Read(ctx context.Context, at Block) (reserves []Reserve, 
 	if err = tokens.Wait(); err != nil {
 		return nil, false, fmt.Errorf("read the contract's balances: %w", err)
 	}
-	w.try(ctx, reserves, at)
+	w.try(ctx, reserves, at, bundled)
 	return reserves, frozen, nil
 }
 

@@ -73,11 +73,11 @@ func (c *Client) pinned(ctx context.Context, at Tag) (_ Tag, err error) {
 // false for anything unusual. So one endpoint can hide a block only until that is overdue.
 func (c *Client) glance(ctx context.Context, last Block) (next Block, ok bool) {
 	c.heads.mu.Lock()
-	due := c.heads.due
+	due, passed := c.heads.due, c.heads.passed
 	c.heads.mu.Unlock()
 	// An endpoint that is late again and again moves due, so the block's own time sets a limit too.
 	late := time.Since(time.UnixMilli(last.TimeMs)) > c.slot(last)+2*overdue
-	if late || time.Since(due) > overdue || last.Number%allEvery == 0 {
+	if late || passed || time.Since(due) > overdue || last.Number%allEvery == 0 {
 		return next, false
 	}
 	r := c.router
@@ -130,7 +130,14 @@ func (h *heads) note(last, head Block, slot time.Duration) {
 	default: // it appeared after the last look
 		h.due = h.asked.Add(betweenLooks + slot)
 	}
-	h.newest, h.asked = head, time.Now()
+	h.newest, h.asked, h.passed = head, time.Now(), false
+}
+
+// saw ends the rest if a caller has read a newer block, so that its next read does not go back.
+func (h *heads) saw(b Block) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.passed = h.passed || b.Number > h.newest.Number
 }
 
 // finalityEvery is after how many blocks the finality tags are read again. On Ethereum they move once in 32.

@@ -57,14 +57,18 @@ func (w *ReserveWatch) TryBlocked() {
 func (w *ReserveWatch) noteProbe(token [20]byte, probe bundle.Answer) {
 	t := w.trials[token]
 	if t == nil {
-		t = &trial{probe: probe, urgent: probe.Outcome != bundle.Returned || !paid([]byte(probe.Data))}
+		t = &trial{probe: probe, urgent: !passes(probe)}
 		w.trials[token] = t
 	}
 	t.probe, t.urgent = probe, t.urgent || probe != t.probe
 }
 
+func passes(probe bundle.Answer) bool {
+	return probe.Outcome == bundle.Returned && paid([]byte(probe.Data))
+}
+
 // try sets Blocked, by a new trial of the tokens that are due, and by the last one of the others.
-func (w *ReserveWatch) try(ctx context.Context, reserves []Reserve, at Block) {
+func (w *ReserveWatch) try(ctx context.Context, reserves []Reserve, at Block, probed bool) {
 	var held []*Reserve
 	for i := range reserves {
 		if r := &reserves[i]; r.Err == nil && r.Address != ([20]byte{}) && r.Balance.Cmp(r.Unit) >= 0 {
@@ -76,7 +80,7 @@ func (w *ReserveWatch) try(ctx context.Context, reserves []Reserve, at Block) {
 	})
 	var trials errgroup.Group
 	trials.SetLimit(tokenLanes)
-	slots := w.contract.client.slot(at) > 0
+	slots := probed && w.contract.client.slot(at) > 0
 	for i, r := range held {
 		t := w.trials[r.Address]
 		turn := i < trialsPerRead && (t.block == 0 || !slots || at.Number-w.turnAt >= turnEvery)
@@ -84,7 +88,8 @@ func (w *ReserveWatch) try(ctx context.Context, reserves []Reserve, at Block) {
 			w.turnAt = at.Number
 		}
 		retry := t.blocked && (!slots || at.Number-t.block >= retryEvery)
-		if r.Blocked = t.blocked; w.all || t.urgent || turn || retry {
+		blind := !passes(t.probe) && at.Number-t.block >= turnEvery // a pause would not change this probe
+		if r.Blocked = t.blocked; w.all || t.urgent || turn || retry || blind {
 			trials.Go(func() error {
 				r.Blocked, r.Err = w.contract.blocked(ctx, &r.Token, at.View())
 				t.block, t.blocked, t.urgent = at.Number, r.Blocked, r.Err != nil

@@ -86,6 +86,8 @@ func (c *Client) Block(ctx context.Context, at Tag) (b Block, err error) {
 	}
 	if c.blocks.Add(b.Hash, b); at == Finalized {
 		c.final.Store(new(b.Ref()))
+	} else if at == Latest {
+		c.heads.saw(b)
 	}
 	b.BaseFee = new(big.Int).Set(b.BaseFee) // the caller may change it
 	return b, nil

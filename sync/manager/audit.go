@@ -123,7 +123,7 @@ func (x *auditedL1) Tip(ctx context.Context) (latest, finalized cursor.BlockRef,
 		x.head, err = c.Block(ctx, layer1.Latest)
 	} else if x.head, err = c.Head(ctx, cursor.BlockRef{}); err != nil { // the audit must also see a chain that is wrong
 		x.head, err = c.Block(ctx, layer1.Latest)
-	} else if x.recorded().Follow().Finalized.Number <= x.final.Number {
+	} else if x.recorded().Follow().Finalized.Number <= x.final.Number && x.final.Number <= x.head.Number {
 		return x.head.Ref(), x.final, nil
 	}
 	if err != nil {

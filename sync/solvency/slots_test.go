@@ -3,6 +3,7 @@ package solvency_test
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"strconv"
 	"strings"
 	"testing"
@@ -114,12 +115,7 @@ func TestGapsOfEthrex(t *testing.T) {
 func TestAnEndpointWithoutBundles(t *testing.T) {
 	w := newWorld(t, 2)
 	w.seal(w.deposit(coin, 500))
-	w.endpoint.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
-		if q.Method == "eth_call" && !strings.Contains(q.Param(0), `"to"`) {
-			return quirk.Error(-32000, "contract creation is not allowed")
-		}
-		return nil
-	}))
+	w.endpoint.With(refusesBundles())
 	w.withSlots(0)
 	w.expect(coin, "solvent: 500 (500) of 500", "")
 }
@@ -133,4 +129,33 @@ func twelveSecondsApart(_ quirk.Request, result []byte) []byte {
 	b["timestamp"] = fmt.Sprintf("%#x", 2_000_000_000+number*12)
 	result, _ = json.Marshal(b) // it came from JSON
 	return result
+}
+
+// One endpoint serves bundles, one refuses them, and one is at its rate limit.
+func TestAQuorumOfSingleCalls(t *testing.T) {
+	w := newWorld(t, 2)
+	plain, limited := quirk.Before(t, w.chain.URL()), quirk.Before(t, w.chain.URL())
+	plain.With(refusesBundles())
+	limited.With(quirk.Instead(func(quirk.Request) *quirk.Answer {
+		return quirk.Error(http.StatusTooManyRequests, "Too Many Requests").With(http.StatusTooManyRequests)
+	}))
+	client, err := layer1.NewClient(layer1.ClientConfig{
+		Endpoints: []string{w.endpoint.URL, plain.URL, limited.URL}, Quorum: 2, ChainID: w.chain.ChainID(),
+	})
+	w.check(err)
+	defer client.Close()
+	head, err := client.Block(t.Context(), layer1.Latest)
+	w.check(err)
+	if reserves, _, err := layer1.NewContract(client, w.bank.Address()).Reserves(t.Context(), head); len(reserves) == 0 {
+		t.Errorf("no reserves: %v", err)
+	}
+}
+
+func refusesBundles() quirk.Quirk {
+	return quirk.Instead(func(q quirk.Request) *quirk.Answer {
+		if q.Method == "eth_call" && !strings.Contains(q.Param(0), `"to"`) {
+			return quirk.Error(-32000, "contract creation is not allowed")
+		}
+		return nil
+	})
 }

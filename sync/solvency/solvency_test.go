@@ -485,6 +485,14 @@ func TestChangesOfAnIdleContract(t *testing.T) {
 			t.Errorf("%d changes after %d orders", changes, i+1)
 		}
 	}
+	_, err := w.chain.Reorg(1, 2)
+	w.check(err)
+	block()
+	asked = w.endpoint.Asked("eth_getBlockByNumber")
+	block()
+	if more := w.endpoint.Asked("eth_getBlockByNumber") - asked; more > 4 {
+		t.Errorf("%d requests for blocks, although the reorganization was seen before", more)
+	}
 }
 
 // twoDaysLater moves the time of one block.
