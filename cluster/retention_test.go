@@ -100,12 +100,17 @@ func TestALeaderClosesWhileAFollowerRestores(t *testing.T) {
 		t.Fatal(err)
 	}
 	g.snapshotAlone(t, c, leader, 20)
+	g.snapshotAlone(t, c, leader, 20) // a request that is held for the follower may have all entries of the first one
 	held := &heldLedger{begun: make(chan struct{}, 8), release: make(chan struct{})}
 	follower.wrap = func(l *ledger) Machine { held.ledger = l; return held }
 	release := sync.OnceFunc(func() { close(held.release) })
 	t.Cleanup(release)
 	g.open(follower)
-	<-held.begun
+	select {
+	case <-held.begun:
+	case <-oneMinute(t).Done():
+		t.Fatalf("no restore; the follower is at %d of %d", follower.ledger.Position().Index, leader.ledger.Position().Index)
+	}
 	g.crash(leader) // fails unless everything of the leader ends within a minute
 	release()
 	g.restartBusy(leader)
