@@ -1,8 +1,6 @@
 package manager_test
 
 import (
-	"fmt"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -12,12 +10,11 @@ import (
 )
 
 // BenchmarkEndpoints runs a cluster at the production intervals, each replica with three endpoints and a quorum of two.
-// It counts the requests of the idle leader, and then times a commit with and without a silent endpoint. It waits for
-// about ten minutes.
+// It times a commit with and without a silent endpoint, and waits for about five minutes.
 //
 //	go test ./sync/manager -run '^$' -bench Endpoints -benchtime 1x -timeout 20m
 func BenchmarkEndpoints(b *testing.B) {
-	const slot, idle = 12 * time.Second, 24 // blocks
+	const slot = 12 * time.Second
 	r := &rig{t: b, slot: slot, interval: slot, anchorDepth: 3, exitDeadline: 14 * 24 * time.Hour}
 	fronts, clients := map[string][]*quirk.Endpoint{}, map[string]*layer1.Client{}
 	r.clientOf = func(id string) *layer1.Client {
@@ -50,14 +47,6 @@ func BenchmarkEndpoints(b *testing.B) {
 	}
 	b.ReportMetric(commit(), "s/commit")
 	r.eventually("finalized", func() bool { return r.heads().Finalized == r.heads().Sealed })
-	var asked [3]atomic.Int64
-	for i, e := range fronts[leader.id] {
-		e.With(quirk.Instead(func(quirk.Request) *quirk.Answer { asked[i].Add(1); return nil }))
-	}
-	time.Sleep(idle * slot) // the figure is of a time span
-	for i := range asked {
-		b.ReportMetric(float64(asked[i].Load())*24/(idle*slot).Hours(), fmt.Sprintf("requests/day-to-%d", i+1))
-	}
 	fronts[leader.id][0].With(quirk.Silent)
 	b.ReportMetric(commit(), "s/commit-one-silent")
 	if r.check(monitor.Report().Err); r.leader() != leader {
