@@ -216,6 +216,7 @@ func (c *Chain) apply(b *Block, msg *core.Message) (*core.ExecutionResult, error
 	evm := vm.NewEVM(vm.BlockContext{
 		CanTransfer: core.CanTransfer, Transfer: core.Transfer, Random: &b.Hash, GasLimit: params.MaxTxGas,
 		BlockNumber: new(big.Int).SetUint64(b.Number), Time: b.time, BaseFee: b.baseFee, BlobBaseFee: common.Big1,
+		GetHash: func(n uint64) common.Hash { return b.branch[n].Hash },
 	}, b.state, c.config, vm.Config{NoBaseFee: true}) // for free messages only: the others state a fee cap
 	defer evm.Release()
 	evm.SetJumpDestCache(c.jumps)
