@@ -105,7 +105,7 @@ func (c *Client) checkSuccessor(ctx context.Context, head Block, was cursor.Bloc
 	}
 	behind := fmt.Errorf("%w: its block %d %.4x does not continue block %d %.4x, which was read before",
 		ErrBehind, head.Number, head.Hash, was.Number, was.Hash)
-	if older(head.Ref(), was) && !c.mayBeRewound(head, was) {
+	if older(head.Ref(), was) && !c.mayBeRewound(ctx, head, was) {
 		return behind
 	}
 	var sure bool
@@ -133,7 +133,7 @@ func (c *Client) checkSuccessor(ctx context.Context, head Block, was cursor.Bloc
 // mayBeRewound reports whether an older head may be the chain's real one. Only a development chain goes back in time,
 // unless the former head's time was false. An endpoint that is stuck on an orphan looks the same at first, but its
 // chain never grows.
-func (c *Client) mayBeRewound(head Block, was cursor.BlockRef) bool {
+func (c *Client) mayBeRewound(ctx context.Context, head Block, was cursor.BlockRef) bool {
 	if !IsDevelopmentChain(c.ChainID()) {
 		return time.Until(time.UnixMilli(was.TimeMs)) > oldHead
 	}
@@ -142,15 +142,27 @@ func (c *Client) mayBeRewound(head Block, was cursor.BlockRef) bool {
 		b, _ := c.blocks.Peek(hash)
 		hash = b.ParentHash
 	}
-	unheard := slices.ContainsFunc(c.router.endpoints, func(e *endpoint) bool { return !e.known.Load() })
-	if hash == head.Hash || unheard && c.router.quorum == 1 {
-		return false // the endpoint only lags, or a silent one may still have the newer block
+	if hash == head.Hash || c.router.quorum == 1 && !c.router.allOlder(ctx, was) {
+		return false // the endpoint only lags, or another one may still have the newer block
 	}
 	first, refused := c.rewinds.Get(was.Hash)
 	if !refused {
 		c.rewinds.Add(was.Hash, head.Number)
 	}
 	return head.Number+shallowRewind >= was.Number || refused && head.Number > first
+}
+
+// allOlder reports whether every endpoint states a head that is older than a block. It asks repeatedly, because a URL
+// may be a load balancer with a backend that lags.
+func (r *router) allOlder(ctx context.Context, block cursor.BlockRef) bool {
+	for range backendTries {
+		b := newBallot(r, blockAt(r, Latest).ask)
+		b.askAll(ctx, nil)
+		if len(since(b.votes, cursor.BlockRef{})) < len(r.endpoints) || len(since(b.votes, block)) > 0 {
+			return false
+		}
+	}
+	return true
 }
 
 // replaced reports whether the chain has another block in the place of one, or, if it has become shorter, none.

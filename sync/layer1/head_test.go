@@ -31,6 +31,8 @@ type backend struct {
 	silent  bool
 	slow    bool
 	limited bool
+	broken  bool   // it states its chain id, and answers everything else with an internal error
+	nonce   uint64 // of every account
 }
 
 // slotChain is a chain of empty blocks, one in each slot, behind the hosts a, b and c. It needs a synctest bubble.
@@ -101,6 +103,10 @@ func (s *slotChain) RoundTrip(r *http.Request) (*http.Response, error) {
 		result = "[]"
 	case q.Method == "eth_chainId":
 		result = fmt.Sprintf(`"%#x"`, s.id)
+	case b.broken:
+		result = `null,"error":{"code":-32603,"message":"internal error"}`
+	case q.Method == "eth_getTransactionCount":
+		result = fmt.Sprintf(`"%#x"`, b.nonce)
 	case q.Method == "eth_getBlockByNumber" && n <= b.head:
 		result = fmt.Sprintf(`{"number":"%#x","hash":"%#x","parentHash":"%#x","timestamp":"%#x"}`,
 			n, b.hash(n), cmp.Or(b.parent, b.hash(n-1)), s.genesis.Add(time.Duration(n)*slot).Unix())
@@ -153,6 +159,45 @@ func TestHeadLeavesOnlyAReplacedBranch(t *testing.T) {
 			}
 			if left != c.leaves || last.Number > 1040 != c.advances {
 				t.Errorf("%s: at block %d, left the branch: %t", c.name, last.Number, left)
+			}
+		})
+	}
+}
+
+// On a development chain an older head may be a rewind, but only if no endpoint can still have the newer one.
+func TestARewindNeedsEveryEndpoint(t *testing.T) {
+	orphan := backend{head: 999, fork: 998}
+	for name, other := range map[string]backend{
+		"agrees": orphan, "is silent": {silent: true}, "is limited": {limited: true}, "is broken": {broken: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s, client := newSlotChain(t, 1337, 1, 2)
+			last, err := client.Head(t.Context(), cursor.BlockRef{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			s.route(func(host string, _ backend) backend { return map[string]backend{"a": orphan, "b": other}[host] })
+			head, err := client.Head(t.Context(), last.Ref())
+			if rewound := head.Hash == orphan.hash(999); rewound != (other == orphan) {
+				t.Errorf("the other endpoint %s: block %d, %v", name, head.Number, err)
+			}
+			time.Sleep(slot) // for the silent one's requests to end
+		})
+	}
+}
+
+// Without a quorum, only a second endpoint can expose an invented nonce. It is worth a short wait, but not a long one.
+func TestANonceWaitsForALimitedEndpoint(t *testing.T) {
+	for limited, want := range map[time.Duration]uint64{500 * time.Millisecond: 3, time.Hour: 9} {
+		synctest.Test(t, func(t *testing.T) {
+			s, client := newSlotChain(t, 1, 1, 2)
+			began := time.Now()
+			s.route(func(host string, _ backend) backend {
+				return map[string]backend{"a": {nonce: 9}, "b": {nonce: 3, limited: time.Since(began) < limited}}[host]
+			})
+			least, _, err := client.NonceRange(t.Context(), [20]byte{1}, layer1.Latest)
+			if took := time.Since(began); err != nil || least != want || took > time.Second {
+				t.Errorf("limited for %s: nonce %d after %s, %v", limited, least, took, err)
 			}
 		})
 	}

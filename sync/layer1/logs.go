@@ -131,7 +131,7 @@ func (r *router) logsOf(ctx context.Context, e *endpoint, address common.Address
 }
 
 // queryTooLarge says whether an endpoint may answer a smaller query than the one that ended with err. After a time-out, a cut
-// connection or a gateway's error it may, if it still answers a cheap request.
+// connection or a gateway's error it may, if it still answers a cheap request, even with a rate limit.
 func (r *router) queryTooLarge(ctx context.Context, e *endpoint, err error) bool {
 	if answer, ok := errors.AsType[*AnswerError](err); ok {
 		return !answer.rateLimited() && answer.Code != codeNoMethod
@@ -144,7 +144,8 @@ func (r *router) queryTooLarge(ctx context.Context, e *endpoint, err error) bool
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
-	return r.identify(ctx, e) == nil
+	err = r.identify(ctx, e)
+	return err == nil || pauseAfter(err, firstPause) > 0
 }
 
 // logSpan is how many blocks the next query of logs to the preferred endpoints would cover.

@@ -5,6 +5,7 @@ package layer1
 // "too many requests" is no vote: the next endpoint is asked.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -135,28 +136,33 @@ func (b *ballot[T]) askAll(ctx context.Context, enough func() bool) {
 }
 
 // fromEach returns the values of all endpoints that state one, for a request about which honest endpoints may differ. It
-// fails if they are fewer than a quorum.
+// fails if they are fewer than a quorum. Callers compare the values to expose a false one, so before fromEach returns a
+// single value, it waits briefly for an endpoint that has only refused the rate of requests.
 func fromEach[T any](
 	ctx context.Context, r *router, method string, read func(requester) (T, error),
 ) (values []T, err error) {
 	q := question[T]{ask: func(ctx context.Context, e *endpoint) (T, error) { return read(r.oneEndpoint(ctx, e)) }}
 	q.keepVotes()
-	err = r.withBackoff(ctx, func() error {
+	tries := 0
+	_ = r.withBackoff(ctx, func() error { // err has the outcome
 		b := newBallot(r, q.ask)
 		b.askAll(ctx, nil)
 		failed := &TransportError{Method: method}
-		values = nil
+		var unheard []error
+		values, err = nil, nil
 		for _, v := range b.votes {
-			if v.err != nil {
-				failed.Causes = append(failed.Causes, v.err)
-			} else {
+			if v.err == nil {
 				values = append(values, v.value)
+			} else if failed.Causes = append(failed.Causes, v.err); !refusal(v.err) {
+				unheard = append(unheard, v.err)
 			}
 		}
-		if len(values) < r.quorum {
-			return errors.Join(failed, ctx.Err())
+		if tries++; len(values) < r.quorum {
+			err = errors.Join(failed, ctx.Err())
+		} else if len(values) > 1 || tries >= backendTries {
+			return nil
 		}
-		return nil
+		return cmp.Or(errors.Join(unheard...), err)
 	})
 	return values, err
 }
