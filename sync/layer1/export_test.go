@@ -1,6 +1,7 @@
 package layer1
 
 import (
+	"math"
 	"math/big"
 	"time"
 
@@ -22,3 +23,6 @@ var ParseSignature = parseSignature
 
 // Refused is definitelyRefused.
 var Refused = definitelyRefused
+
+// EndRestForTest makes the next call of Head ask the endpoints, even if no slot is due.
+func (c *Client) EndRestForTest() { c.heads.saw(Block{Number: math.MaxUint64}) }

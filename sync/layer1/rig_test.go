@@ -554,6 +554,7 @@ func (r *rig) mineEmpty(n int) {
 
 func (r *rig) poll() {
 	r.t.Helper()
+	r.client.EndRestForTest() // behind a slow endpoint, the rig's blocks can look like slots until it mines faster
 	if err := r.follower.Poll(r.t.Context()); err != nil {
 		r.t.Fatalf("poll: %v", err)
 	}
