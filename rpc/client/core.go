@@ -9,7 +9,8 @@ package client
 //	core_tenure.go  submits, renews and resigns
 //	core_policy.go  rejects what Holdfast's policy would, before the core matches it
 //	core_inbox.go   consumes the L1 queue between the orders
-//	core_serial.go  calls the core
+//	core_serial.go  calls the core, one call at a time
+//	core_groups.go  gives a group of transitions to a core that takes single ones
 
 import (
 	"context"
@@ -59,6 +60,19 @@ type Matcher interface {
 	Account(address command.Address) uint64
 }
 
+// GroupCore is a core that takes transitions in groups, and whose every call may fail. That suits a core whose calls
+// are expensive, such as one in another process. Otherwise [Core] and [Matcher] describe it.
+type GroupCore interface {
+	Load(page *pb.Records, sequence uint64) error
+	// Apply executes accepted transitions. They have receipts if WantsReceipts says so.
+	Apply(accepted []*pb.AcceptedTransition) error
+	WantsReceipts() bool
+	Checksums() (*pb.Checksums, error)
+	// Match appends a claim for each transition to claims. It and Account are called only in checked mode.
+	Match(claims []command.Claim, ts []command.Transition) ([]command.Claim, error)
+	Account(address command.Address) (uint64, error)
+}
+
 // CoreConfig says what part a core plays.
 type CoreConfig struct {
 	// Name identifies the core in attestations and in the lease; 1 to 64 bytes. Give each instance its own.
@@ -93,10 +107,15 @@ type CoreConfig struct {
 // fix. It waits for the submissions in flight and resigns first, so that a standby takes over at once. That is a
 // planned handover. The result is Trade's, or else the cause. It never returns during a call of the core.
 func (c *Client) RunCore(ctx context.Context, core Core, cfg CoreConfig) error {
-	l := &coreLoop{client: c, core: newSerialCore(core, cfg.Checked), cfg: cfg}
-	if cfg.Checked && l.core.matcher == nil {
+	if _, matches := core.(Matcher); cfg.Checked && !matches {
 		return fmt.Errorf("run core %s: checked mode needs a client.Matcher, and %T is none", cfg.Name, core)
 	}
+	return c.RunGroupCore(ctx, InGroups(core), cfg)
+}
+
+// RunGroupCore is [Client.RunCore] for a GroupCore.
+func (c *Client) RunGroupCore(ctx context.Context, core GroupCore, cfg CoreConfig) error {
+	l := &coreLoop{client: c, core: &serialCore{core: core, withReceipts: core.WantsReceipts()}, cfg: cfg}
 	if n := len(cfg.Name); n == 0 || n > maxCoreName {
 		return fmt.Errorf("run core %q: the name must have 1 to %d bytes", cfg.Name, maxCoreName)
 	}

@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -74,19 +75,22 @@ func (a *attester) run(ctx context.Context) error {
 	}
 }
 
-// attest sends a statement, unless one about a later batch has overtaken it. The cluster shows each core's last
-// statement, so an older agreement would hide a difference there.
 func (a *attester) attest(ctx context.Context, s statement) error {
+	return a.send(ctx, s.sealed.GetBatch(), &pb.AttestRequest{HeaderHash: s.sealed.GetHeaderHash(), Checksums: s.own})
+}
+
+// send sends a statement, unless one about a later batch has overtaken it. The cluster shows each core's last
+// statement, so an older agreement would hide a difference there.
+func (a *attester) send(ctx context.Context, batch uint64, req *pb.AttestRequest) error {
 	a.sending.Lock()
 	defer a.sending.Unlock()
-	if s.sealed.GetBatch() < a.sent {
+	if batch < a.sent {
 		return nil
 	}
-	a.sent = s.sealed.GetBatch()
-	req := &pb.AttestRequest{Core: a.name, HeaderHash: s.sealed.GetHeaderHash(), Checksums: s.own}
+	a.sent, req.Core = batch, a.name
 	_, err := ask(ctx, a.client.write, pb.NewCoreServiceClient, pb.CoreServiceClient.Attest, req)
 	if err != nil && wire.ErrorDetails(err).Reason != wire.ReasonNotFound { // the batch is rolled back, or final and old
-		return fmt.Errorf("attest batch %d: %w", s.sealed.GetBatch(), err)
+		return fmt.Errorf("attest batch %d: %w", batch, err)
 	}
 	return nil
 }
@@ -94,28 +98,44 @@ func (a *attester) attest(ctx context.Context, s statement) error {
 // sealWait is how long a core that differs follows the stream after its round, for a seal to report that at.
 const sealWait = 10 * time.Second
 
-// reportAtSeal follows to the end of the batch in which the core has differed, and attests it. The cluster would never
-// hear of the difference otherwise, because a reloaded core agrees again.
+// reportWithinBatch tells the cluster at once that the core differs, which seals the batch. Until the usual seal, a
+// restart or a later transition could hide the difference.
+func (r *coreRound) reportWithinBatch(parent context.Context, at *pb.StreamMark, own *pb.Checksums) {
+	if r.differs {
+		return
+	}
+	r.differs = true
+	ctx, stop := context.WithTimeout(context.WithoutCancel(parent), sealWait)
+	defer stop()
+	if err := r.attester.send(ctx, at.GetBatch()+1, &pb.AttestRequest{DiffersAt: at, Checksums: own}); err != nil {
+		r.client.log.WarnContext(ctx, "trading core differs, and reports that at the next seal", "core", r.cfg.Name,
+			"error", err)
+	}
+}
+
+// reportAtSeal follows to the end of the batch in which the core has differed, attests it, and calls the hook. The
+// cluster might never hear of the difference otherwise, because a reloaded core agrees again.
 func (r *coreRound) reportAtSeal(parent context.Context) {
 	ctx, stop := context.WithTimeout(parent, sealWait)
 	defer stop()
-	req, reported := &pb.FollowRequest{After: r.mark, WithReceipts: r.core.receipts != nil}, false
+	req, reported := &pb.FollowRequest{After: r.mark, WithReceipts: r.core.withReceipts}, false
 	err := r.client.Follow(ctx, req, func(m *pb.FollowResponse) error {
 		if m.GetRolledBack() != nil || m.GetRecords() != nil {
 			return errors.New("the history has changed")
 		}
-		for _, a := range m.GetTransitions().GetAccepted() {
-			if a.GetSequence() > r.sequence {
-				if err := r.applyOne(a); err != nil {
-					return err
-				}
-			}
+		applied := func(a *pb.AcceptedTransition) bool { return a.GetSequence() <= r.sequence }
+		if rest := slices.DeleteFunc(m.GetTransitions().GetAccepted(), applied); len(rest) > 0 {
+			return r.core.Apply(rest)
 		}
 		if m.GetSealed() == nil || m.GetMark().GetSequence() < r.sequence {
 			return nil
 		}
-		s := statement{m.GetSealed(), r.core.Checksums()}
-		err := r.attester.attest(ctx, s)
+		own, err := r.core.Checksums()
+		if err != nil {
+			return err
+		}
+		s := statement{m.GetSealed(), own}
+		err = r.attester.attest(ctx, s)
 		if !sameChecksums(s.own, s.sealed.GetChecksums()) {
 			r.diverged(s.sealed)
 		}

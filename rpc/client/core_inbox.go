@@ -31,7 +31,7 @@ func (r *coreRound) serveInbox(ctx context.Context) error {
 		return context.Cause(ctx)
 	}
 	if r.pause = consumed; consumed.GetMark().GetSequence() == consumed.GetAfterSequence() {
-		return r.resume() // nothing was consumed, as during a halt; the next CaughtUp tries again
+		return r.resume(ctx) // nothing was consumed, as during a halt; the next CaughtUp tries again
 	}
 	return nil
 }
@@ -43,11 +43,11 @@ func (r *coreRound) followsInPause(sequence uint64) bool {
 
 // resume lets the core match again, once it has followed to the end of the pause. As at the start of the lease, no
 // claim covers that state, so the core attests it if a batch ends there.
-func (r *coreRound) resume() error {
-	r.sequence, r.unclaimed = r.pause.GetMark().GetSequence(), r.core.Checksums()
-	if want := r.pause.GetChecksums(); !sameChecksums(r.unclaimed, want) {
-		r.differs = true
-		return reload("its checksums after an entry of the L1 queue are {%v} instead of {%v}", r.unclaimed, want)
+func (r *coreRound) resume(ctx context.Context) error {
+	r.sequence = r.pause.GetMark().GetSequence()
+	err := r.startFrom(ctx, r.pause.GetMark(), r.pause.GetChecksums(), "after an entry of the L1 queue")
+	if err != nil {
+		return err
 	}
 	r.unpause()
 	return nil
@@ -76,7 +76,11 @@ func (t *Tenure) credit(deposits []*pb.Deposit, next uint64) uint64 {
 			Kind: command.Deposit, Account: d.GetAccount(), Asset: d.GetAsset(), Amount: d.GetAmount(), Inbox: next,
 		}
 		if copy(tr.Address[:], d.GetAddress()); tr.Account == 0 {
-			tr.Account = t.core.Account(tr.Address)
+			var err error
+			if tr.Account, err = t.core.Account(tr.Address); err != nil {
+				t.fail(err)
+				break
+			}
 		}
 		if t.validate(&tr) != nil || t.send([]command.Transition{tr}, nil) != nil {
 			break // the leader credits a deposit that the holder leaves out
@@ -107,4 +111,18 @@ func (t *Tenure) inFlight() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return len(t.waiting) > 0
+}
+
+// consumes returns the entry of the L1 queue that a transition consumes, if any.
+func consumes(t *pb.Transition) (inbox uint64, ok bool) {
+	switch k := t.GetKind().(type) {
+	case *pb.Transition_Deposit:
+		return k.Deposit.GetInbox(), true
+	case *pb.Transition_ReturnDeposit:
+		return k.ReturnDeposit.GetInbox(), true
+	case *pb.Transition_InboxExit:
+		return k.InboxExit.GetInbox(), true
+	default:
+		return 0, false
+	}
 }

@@ -28,7 +28,8 @@ type policyGate struct {
 	available map[uint32]uint64          // of each limited asset, at the stream's position
 	pending   map[uint32]uint64          // withdrawn in the core, and not yet in the stream
 	used      map[clientID]struct{}
-	counts    map[uint64]uint32 // of used, by account
+	counts    map[uint64]uint32     // of used, by account
+	ahead     map[clientID]struct{} // working memory of independent
 	// The ids of earlier leases may be refused for another time than those of this one, so each has its own queue.
 	listed, own []expiringID
 }
@@ -44,6 +45,7 @@ func newPolicyGate(refuseMs int64) *policyGate {
 	return &policyGate{
 		refuseMs: refuseMs, tokens: map[uint32]command.Address{}, available: map[uint32]uint64{},
 		pending: map[uint32]uint64{}, used: map[clientID]struct{}{}, counts: map[uint64]uint32{},
+		ahead: map[clientID]struct{}{},
 	}
 }
 
@@ -132,6 +134,29 @@ func (g *policyGate) usesID(t *command.Transition) bool {
 	return g.refuseMs > 0 && t.Kind == command.Place && t.ClientID != 0
 }
 
+// independent returns how many transitions at the start of a group, at least one, the gate can judge before it knows
+// which of them the core accepts.
+func (g *policyGate) independent(ts []command.Transition) int {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	clear(g.ahead)
+	for i := range ts {
+		t := &ts[i]
+		if t.Kind == command.Withdraw || t.Kind == command.RegisterAsset {
+			return i + 1
+		}
+		if !g.usesID(t) {
+			continue
+		}
+		id := clientID{t.Account, t.ClientID}
+		if _, repeated := g.ahead[id]; repeated || len(g.ahead) > 0 && !g.quotaHasSpace(t.Account, len(g.ahead)) {
+			return i
+		}
+		g.ahead[id] = struct{}{}
+	}
+	return len(ts)
+}
+
 // rejection returns the code with which the holder rejects a transition, or state.Accepted if the core may see it.
 func (g *policyGate) rejection(t *command.Transition) state.Code {
 	g.mu.Lock()
@@ -142,7 +167,7 @@ func (g *policyGate) rejection(t *command.Transition) state.Code {
 		return state.Malformed
 	case g.usesID(t) && used:
 		return state.DuplicateClientID
-	case g.usesID(t) && !g.quotaHasSpace(t.Account):
+	case g.usesID(t) && !g.quotaHasSpace(t.Account, 0):
 		return session.ClientIDQuota
 	case g.namesContract(t):
 		return state.InvalidAddress
@@ -155,9 +180,10 @@ func (g *policyGate) rejection(t *command.Transition) state.Code {
 	}
 }
 
-func (g *policyGate) quotaHasSpace(account uint64) bool {
+// quotaHasSpace reports whether an account may use an id, even if it has used so many others before.
+func (g *policyGate) quotaHasSpace(account uint64, others int) bool {
 	for _, q := range g.policy.GetUsedIdQuotas() {
-		if len(g.used) < int(q.GetTotal()) && g.counts[account] < q.GetOfAccount() {
+		if len(g.used)+others < int(q.GetTotal()) && int(g.counts[account])+others < int(q.GetOfAccount()) {
 			return true
 		}
 	}

@@ -99,3 +99,27 @@ func TestGateKnowsAddressesAndAFullState(t *testing.T) {
 		offer(t, g, tr, want)
 	}
 }
+
+// The gate judges a run of transitions at once only if none of them can change the answer for another.
+func TestGateEndsARunAtADependency(t *testing.T) {
+	order := func(account, id uint64) command.Transition {
+		return command.Transition{Kind: command.Place, Account: account, ClientID: id}
+	}
+	withdraw, register := command.Transition{Kind: command.Withdraw}, command.Transition{Kind: command.RegisterAsset}
+	g := newPolicyGate(1000)
+	g.replace(&pb.Policy{UsedIdQuotas: []*pb.UsedIdQuota{{Total: 100, OfAccount: 3}}})
+	for _, c := range []struct {
+		want int
+		ts   []command.Transition
+	}{
+		{4, []command.Transition{order(1, 1), order(2, 1), order(1, 0), order(1, 0)}},
+		{2, []command.Transition{order(1, 1), order(1, 2), order(1, 1)}},
+		{3, []command.Transition{order(1, 1), order(1, 2), order(1, 3), order(1, 4)}},
+		{2, []command.Transition{order(1, 1), withdraw, withdraw}},
+		{1, []command.Transition{register, withdraw}},
+	} {
+		if got := g.independent(c.ts); got != c.want {
+			t.Errorf("%d instead of %d of %+v", got, c.want, c.ts)
+		}
+	}
+}

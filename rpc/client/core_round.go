@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -31,7 +32,7 @@ type coreRound struct {
 	stated     *pb.Checksums  // the core's checksums at that seal
 
 	mark    *pb.StreamMark // of the last item that was taken whole
-	differs bool           // the core has differed within a batch, and no attestation has said so
+	differs bool           // the core has differed within a batch, and has not reached its seal
 
 	tenure  *Tenure // nil before Lead
 	trading bool    // the core has reached the state in which the lease began
@@ -47,7 +48,7 @@ func (l *coreLoop) round(parent context.Context) error {
 		coreLoop: l, end: end, attester: newAttester(l.client, l.cfg.Name), gate: newPolicyGate(l.client.refuseMs()),
 	}
 	r.workers.Go(func() { end(r.attester.run(ctx)) })
-	err := l.client.Follow(ctx, &pb.FollowRequest{WithReceipts: l.core.receipts != nil}, func(m *pb.FollowResponse) error {
+	err := l.client.Follow(ctx, &pb.FollowRequest{WithReceipts: l.core.withReceipts}, func(m *pb.FollowResponse) error {
 		err := r.take(ctx, m)
 		if differs, ok := errors.AsType[*differsError](err); ok {
 			// The cluster must hear of this even if the round ends meanwhile, because a reloaded core agrees again.
@@ -128,7 +129,11 @@ func (r *coreRound) load(page *pb.Records, sequence uint64) error {
 		return nil
 	}
 	r.loaded, r.sequence, r.nextInbox = true, sequence, page.GetNextInbox()
-	if own, want := r.core.Checksums(), page.GetSealed().GetChecksums(); want != nil && !sameChecksums(own, want) {
+	own, err := r.core.Checksums()
+	if err != nil {
+		return err
+	}
+	if want := page.GetSealed().GetChecksums(); want != nil && !sameChecksums(own, want) {
 		r.diverged(page.GetSealed())
 		// Another snapshot would not help.
 		return fmt.Errorf("the core has just loaded batch %d, and its checksums are {%v} instead of {%v}",
@@ -138,33 +143,40 @@ func (r *coreRound) load(page *pb.Records, sequence uint64) error {
 }
 
 func (r *coreRound) apply(ctx context.Context, accepted []*pb.AcceptedTransition) error {
-	for _, a := range accepted {
-		own := r.matching() && !r.followsInPause(a.GetSequence())
-		if r.gate.streamed(a.GetTransition(), own); own {
+	for len(accepted) > 0 {
+		if first := accepted[0]; r.matching() && !r.followsInPause(first.GetSequence()) {
+			r.gate.streamed(first.GetTransition(), true)
+			accepted = accepted[1:]
 			continue
 		}
-		if err := r.applyOne(a); err != nil {
+		stop := r.nextStop()
+		n := 1 + slices.IndexFunc(accepted, func(a *pb.AcceptedTransition) bool { return a.GetSequence() == stop })
+		if n == 0 {
+			n = len(accepted)
+		}
+		for _, a := range accepted[:n] {
+			r.gate.streamed(a.GetTransition(), false)
+			if inbox, ok := consumes(a.GetTransition()); ok {
+				r.nextInbox = inbox + 1
+			}
+		}
+		if err := r.core.Apply(accepted[:n]); err != nil {
 			return err
 		}
-		if err := r.reached(ctx, a.GetSequence()); err != nil {
+		if err := r.reached(ctx, accepted[n-1].GetSequence()); err != nil {
 			return err
 		}
+		accepted = accepted[n:]
 	}
 	return nil
 }
 
-func (r *coreRound) applyOne(a *pb.AcceptedTransition) error {
-	t, err := wire.AcceptedTransition(a.GetTransition())
-	if err == nil {
-		err = r.core.Apply(a.GetSequence(), t, a.GetReceipt())
+// nextStop returns the sequence after which trading begins or resumes; 0 for none.
+func (r *coreRound) nextStop() uint64 {
+	if r.tenure != nil && !r.trading {
+		return r.tenure.Granted.GetMark().GetSequence()
 	}
-	if err != nil {
-		return fmt.Errorf("apply transition %d: %w", a.GetSequence(), err)
-	}
-	if t.Kind.FromInbox() {
-		r.nextInbox = t.Inbox + 1
-	}
-	return nil
+	return r.pause.GetMark().GetSequence()
 }
 
 // reached begins or resumes trading if the core has followed as far as that needs.
@@ -176,7 +188,7 @@ func (r *coreRound) reached(ctx context.Context, sequence uint64) error {
 	case sequence < r.pause.GetMark().GetSequence():
 		return nil
 	}
-	if err := r.resume(); err != nil {
+	if err := r.resume(ctx); err != nil {
 		return err
 	}
 	return r.serveInbox(ctx)
@@ -187,8 +199,11 @@ func (r *coreRound) seal(s *pb.Sealed) error {
 	if s.GetBatch() == 0 || s.GetChecksums() == nil {
 		return nil
 	}
-	r.differs = false
-	r.sealed, r.sealedAt, r.stated = s, r.sequence, r.core.Checksums()
+	own, err := r.core.Checksums()
+	if err != nil {
+		return err
+	}
+	r.sealed, r.sealedAt, r.stated, r.differs = s, r.sequence, own, false
 	if !sameChecksums(r.stated, s.GetChecksums()) {
 		return &differsError{statement{s, r.stated}}
 	}
@@ -205,14 +220,17 @@ func (r *coreRound) caughtUp(ctx context.Context, now *pb.CaughtUp, mark *pb.Str
 			return err
 		}
 	}
-	switch {
-	case r.matching():
+	if r.matching() {
 		return r.serveInbox(ctx)
-	case sameChecksums(r.core.Checksums(), now.GetChecksums()):
+	}
+	switch own, err := r.core.Checksums(); {
+	case err != nil:
+		return err
+	case sameChecksums(own, now.GetChecksums()):
 	case r.sealed != nil && r.sealedAt == r.sequence: // no transition is open, so no seal will come
 		return r.seal(r.sealed)
-	default: // the next seal reports the difference, and until then the core does not lead
-		r.differs = true
+	default: // the seal ends the round, and until then the core does not lead
+		r.reportWithinBatch(ctx, mark, own)
 		return nil
 	}
 	if r.tenure != nil || !mayLead {
@@ -255,10 +273,8 @@ func (r *coreRound) beginTrading(ctx context.Context) error {
 	if t == nil || r.trading || r.sequence != t.Granted.GetMark().GetSequence() {
 		return nil
 	}
-	r.unclaimed = r.core.Checksums()
-	if want := t.Granted.GetChecksums(); !sameChecksums(r.unclaimed, want) {
-		r.differs = true
-		return reload("its checksums at the start of the lease are {%v} instead of {%v}", r.unclaimed, want)
+	if err := r.startFrom(ctx, t.Granted.GetMark(), t.Granted.GetChecksums(), "at the start of the lease"); err != nil {
+		return err
 	}
 	r.client.log.InfoContext(ctx, "trading core leads", "core", r.cfg.Name, "epoch", t.Granted.GetLease().GetEpoch())
 	r.trading = true
@@ -272,6 +288,15 @@ func (r *coreRound) beginTrading(ctx context.Context) error {
 		r.end(errResigned)
 	})
 	return nil
+}
+
+// startFrom compares the core with the state from which it is about to trade, and keeps its checksums there.
+func (r *coreRound) startFrom(ctx context.Context, at *pb.StreamMark, want *pb.Checksums, when string) (err error) {
+	if r.unclaimed, err = r.core.Checksums(); err != nil || sameChecksums(r.unclaimed, want) {
+		return err
+	}
+	r.reportWithinBatch(ctx, at, r.unclaimed)
+	return reload("its checksums %s are {%v} instead of {%v}", when, r.unclaimed, want)
 }
 
 // sameChecksums compares a core's checksums with Holdfast's.

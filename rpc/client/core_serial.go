@@ -1,6 +1,7 @@
 package client
 
 import (
+	"fmt"
 	"sync"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -10,19 +11,9 @@ import (
 // serialCore calls a core one method at a time. So the check before a renewal can run at any moment, and waits for a
 // call that hangs.
 type serialCore struct {
-	mu       sync.Mutex // held during each call
-	core     Core
-	matcher  Matcher     // the core, in checked mode only
-	receipts ReceiptCore // the core, if it wants receipts
-}
-
-func newSerialCore(core Core, checked bool) *serialCore {
-	s := &serialCore{core: core}
-	s.receipts, _ = core.(ReceiptCore)
-	if checked {
-		s.matcher, _ = core.(Matcher)
-	}
-	return s
+	mu           sync.Mutex // held during each call
+	core         GroupCore
+	withReceipts bool
 }
 
 func (s *serialCore) Load(page *pb.Records, sequence uint64) error {
@@ -31,32 +22,32 @@ func (s *serialCore) Load(page *pb.Records, sequence uint64) error {
 	return s.core.Load(page, sequence)
 }
 
-func (s *serialCore) Apply(sequence uint64, t command.Transition, r *pb.Receipt) error {
+func (s *serialCore) Apply(accepted []*pb.AcceptedTransition) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.receipts != nil {
-		return s.receipts.ApplyWithReceipt(sequence, t, r)
-	}
-	return s.core.Apply(sequence, t)
+	return s.core.Apply(accepted)
 }
 
-func (s *serialCore) Checksums() *pb.Checksums {
+func (s *serialCore) Checksums() (*pb.Checksums, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.core.Checksums()
 }
 
-// Match also returns the checksums after the transition.
-func (s *serialCore) Match(t command.Transition) (accepted bool, after *pb.Checksums) {
+func (s *serialCore) Match(claims []command.Claim, ts []command.Transition) ([]command.Claim, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.matcher.Match(t), s.core.Checksums()
+	longer, err := s.core.Match(claims, ts)
+	if n := len(longer) - len(claims); err == nil && n != len(ts) {
+		err = fmt.Errorf("the core has made %d claims for %d transitions", n, len(ts))
+	}
+	return longer, err
 }
 
-func (s *serialCore) Account(address command.Address) uint64 {
+func (s *serialCore) Account(address command.Address) (uint64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.matcher.Account(address)
+	return s.core.Account(address)
 }
 
 // exclusively runs code of the program that uses the core.

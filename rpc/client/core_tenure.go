@@ -30,11 +30,15 @@ type Tenure struct {
 	core   *serialCore
 	gate   *policyGate // nil in attested mode, and under the first protocol
 
+	checked bool
+
 	heard     atomic.Bool   // a receipt has come since the last look, so the lease was renewed
 	delivered chan struct{} // capacity 1: signals that a group has its result
 
 	sending sync.Mutex // held from Match to Send, so that the core and the log have one order; guards the fields below
 	claims  []command.Claim
+	passed  []command.Transition // the gate has let them pass
+	matched []command.Claim      // the core's, for those
 	scratch []byte
 
 	mu      sync.Mutex // guards waiting; nothing blocks under it
@@ -51,6 +55,7 @@ type waitingGroup struct {
 func newTenure(ctx context.Context, lease *Lease, r *coreRound) *Tenure {
 	t := &Tenure{
 		Granted: lease.Granted, ctx: ctx, end: r.end, lease: lease, core: r.core, delivered: make(chan struct{}, 1),
+		checked: r.cfg.Checked,
 	}
 	if r.cfg.Checked && lease.Granted.GetLease().GetProtocol() >= command.Protocol2 {
 		t.gate = r.gate
@@ -96,46 +101,66 @@ func (t *Tenure) validate(tr *command.Transition) (err error) {
 // send matches and sends valid transitions. The caller holds t.sending.
 func (t *Tenure) send(ts []command.Transition, done func(Result)) error {
 	if t.ctx.Err() == nil {
-		claims, ids := t.match(ts)
-		t.mu.Lock()
-		t.waiting = append(t.waiting, waitingGroup{len(ts), ids, done})
-		t.mu.Unlock()
-		err := t.stream.SendClaimed(t.ctx, ts, claims)
+		err := t.matchAndSend(ts, done)
 		if err == nil {
 			return nil
 		}
-		t.mu.Lock()
-		t.waiting = t.waiting[:len(t.waiting)-1]
-		t.mu.Unlock()
 		t.fail(err)
 	}
 	return fmt.Errorf("submit: %w: %w", ErrFenced, context.Cause(t.ctx))
 }
 
-// match returns the core's claims, or nil in attested mode, and the client ids that the transitions have used.
-func (t *Tenure) match(ts []command.Transition) (_ []command.Claim, ids []clientID) {
-	if t.core.matcher == nil {
-		return nil, nil
+func (t *Tenure) matchAndSend(ts []command.Transition, done func(Result)) (err error) {
+	var ids []clientID
+	if t.claims = t.claims[:0]; t.gate != nil {
+		ids, err = t.matchThroughGate(ts)
+	} else if t.checked {
+		t.claims, err = t.core.Match(t.claims, ts)
 	}
-	t.claims = t.claims[:0]
-	for i := range ts {
-		if t.gate != nil {
-			if code := t.gate.rejection(&ts[i]); code != state.Accepted {
-				t.claims = append(t.claims, command.Claim{Covers: command.Declined, Code: uint16(code)})
-				continue
+	if err != nil {
+		return err
+	}
+	t.mu.Lock()
+	t.waiting = append(t.waiting, waitingGroup{len(ts), ids, done})
+	t.mu.Unlock()
+	if err = t.stream.SendClaimed(t.ctx, ts, t.claims); err != nil { // in attested mode the claims stay nil
+		t.mu.Lock()
+		t.waiting = t.waiting[:len(t.waiting)-1]
+		t.mu.Unlock()
+	}
+	return err
+}
+
+// matchThroughGate makes the claims of a group, with as few calls of the core as the gate allows. It returns the client
+// ids that the transitions have used.
+func (t *Tenure) matchThroughGate(ts []command.Transition) (ids []clientID, err error) {
+	for len(ts) > 0 {
+		run, first := ts[:t.gate.independent(ts)], len(t.claims)
+		ts, t.passed = ts[len(run):], t.passed[:0]
+		for i := range run {
+			var claim command.Claim
+			if code := t.gate.rejection(&run[i]); code != state.Accepted {
+				claim = command.Claim{Covers: command.Declined, Code: uint16(code)}
+			} else {
+				t.passed = append(t.passed, run[i])
+			}
+			t.claims = append(t.claims, claim)
+		}
+		if len(t.passed) == 0 {
+			continue
+		}
+		if t.matched, err = t.core.Match(t.matched[:0], t.passed); err != nil {
+			return nil, err
+		}
+		for i, next := 0, 0; i < len(run); i++ {
+			if claim := &t.claims[first+i]; claim.Covers != command.Declined {
+				if *claim, next = t.matched[next], next+1; claim.Accepted {
+					ids = t.gate.accepted(&run[i], ids)
+				}
 			}
 		}
-		accepted, sums := t.core.Match(ts[i])
-		if accepted && t.gate != nil {
-			ids = t.gate.accepted(&ts[i], ids)
-		}
-		claim := command.Claim{Accepted: accepted, Covers: command.OrdersOnly}
-		if claim.Orders = sums.GetOrders(); sums.Funds != nil {
-			claim.Funds, claim.Covers = sums.GetFunds(), command.OrdersAndFunds
-		}
-		t.claims = append(t.claims, claim)
 	}
-	return t.claims, ids
+	return ids, nil
 }
 
 // deliver gives the oldest waiting group its result.
@@ -210,10 +235,11 @@ func (t *Tenure) renew(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		if t.awaitCore(duration); t.heard.Swap(false) {
-			continue
+		err := t.awaitCore(duration)
+		if err == nil && !t.heard.Swap(false) {
+			err = t.lease.Renew(ctx)
 		}
-		if err := t.lease.Renew(ctx); err != nil {
+		if err != nil {
 			t.fail(err)
 			return
 		}
@@ -222,7 +248,7 @@ func (t *Tenure) renew(ctx context.Context) {
 
 // awaitCore returns when the core has answered a call. If that takes longer than the limit, it ends the round. Leaving
 // out the renewals would not be enough: in attested mode Trade submits without the core, and that renews the lease too.
-func (t *Tenure) awaitCore(limit time.Duration) {
+func (t *Tenure) awaitCore(limit time.Duration) error {
 	hung := time.AfterFunc(limit, func() {
 		// The round's cause is logged only when the core has answered, which may be never.
 		t.lease.Session.client.log.ErrorContext(t.ctx, "trading core does not answer, and loses its lease",
@@ -230,7 +256,8 @@ func (t *Tenure) awaitCore(limit time.Duration) {
 		t.end(reload("it has not answered for %v", limit))
 	})
 	defer hung.Stop()
-	t.core.Checksums()
+	_, err := t.core.Checksums()
+	return err
 }
 
 // drain gives every group its result, and resigns. A halted or overloaded cluster may not take the groups at all. So

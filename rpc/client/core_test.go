@@ -22,7 +22,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/server"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
+	"github.com/holdfast-rollup/holdfast/sync/manager"
 )
 
 // sequencer is a RunCore in a goroutine, with a core and connections that a test can break.
@@ -559,5 +561,53 @@ func TestCoreReloadsIfItsMarkIsRefused(t *testing.T) {
 	err := c.RunCore(t.Context(), &nativeCore{}, client.CoreConfig{Name: "a"})
 	if err == nil || !strings.Contains(err.Error(), "with_receipts") {
 		t.Errorf("after %d streams: %v", replica.asked.Load(), err)
+	}
+}
+
+// sealer stands for the leader's duties, of which a difference within a batch needs only the seal.
+type sealer struct {
+	server.Operations
+	group *atomic.Pointer[group]
+}
+
+func (s sealer) Synchronize(context.Context, manager.Head, manager.Progress) (cursor.Heads, error) {
+	s.group.Load().seal()
+	return cursor.Heads{}, nil
+}
+
+// Nothing else seals here. So a core that waited for the seal would trade on, and agree again after a restart.
+func TestADifferenceIsReportedBeforeTheSeal(t *testing.T) {
+	t.Parallel()
+	var started atomic.Pointer[group]
+	g := startGroup(t, options{replicas: 1, minVersion: fsm.Version, server: func(c *server.Config) {
+		c.Operations = sealer{group: &started}
+	}})
+	started.Store(g)
+	openWith(t, g.client(nil), append(setup(), ask(100, 1000, 1))...)
+	g.seal()
+	s := g.run(t, client.CoreConfig{Name: "a"}, true)
+	first := s.leads(1)
+	s.drift.Store(true)
+	first.trades(bid(100, 1, 0))
+	s.leads(2).trades(bid(100, 1, 0))
+	d, differed := g.leader().machine.Cursor().LastDifference()
+	if !differed || d.Core != "a" || d.Batch != 2 || s.loads.Load() != 2 {
+		t.Errorf("the cluster has %+v; the core has loaded %d snapshots", d, s.loads.Load())
+	}
+
+	now, err := g.client(nil).GetLease(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	now.Mark.Sequence = 1 // of a batch that ends later
+	req := &pb.AttestRequest{Core: "a", DiffersAt: now.GetMark(), Checksums: &pb.Checksums{}}
+	_, err = client.Ask(t.Context(), g.client(nil), pb.NewCoreServiceClient, pb.CoreServiceClient.Attest, req)
+	if after, _ := g.leader().machine.Cursor().LastDifference(); err != nil || after != d {
+		t.Errorf("checksums from within a batch were compared with its end: %+v, %v", after, err)
+	}
+	now.Mark.Rollbacks++
+	_, err = client.Ask(t.Context(), g.client(nil), pb.NewCoreServiceClient, pb.CoreServiceClient.Attest, req)
+	if wire.ErrorDetails(err).Reason != wire.ReasonNotFound {
+		t.Errorf("a mark of another history: %v", err)
 	}
 }

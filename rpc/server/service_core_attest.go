@@ -1,11 +1,13 @@
 package server
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"sort"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -13,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
+	"github.com/holdfast-rollup/holdfast/sync/manager"
 )
 
 // Attest implements pb.CoreServiceServer. The comparison happens in the log, so the answer is that of every replica.
@@ -26,6 +29,19 @@ func (c *coreService) Attest(ctx context.Context, req *pb.AttestRequest) (*pb.At
 	}
 	if err = requireVersionOf(ev, c.cfg.Machine); err != nil {
 		return nil, err
+	}
+	if at := req.GetDiffersAt(); at != nil {
+		c.log.WarnContext(ctx, "trading core differs within a batch", "core", ev.Core, "sequence", at.GetSequence())
+		b, failed := c.sealThrough(ctx, at)
+		if failed != nil {
+			return nil, failed
+		}
+		// The checksums of another sequence say nothing about the batch. The core may even be right, and the replica
+		// that it follows wrong.
+		if b.Header.LastSequence != at.GetSequence() {
+			return &pb.AttestResponse{Leader: c.cfg.NodeID}, nil
+		}
+		ev.Sealed = b.Hash
 	}
 	if ev.Batch, err = c.batchToAttest(ctx, ev.Sealed); err != nil {
 		return nil, err
@@ -59,17 +75,60 @@ func parseAttestation(req *pb.AttestRequest) (ev cursor.Attested, err error) {
 	if err = checkCoreName("core", req.GetCore()); err != nil {
 		return ev, err
 	}
-	if n := len(req.GetHeaderHash()); n != len(ev.Sealed) {
-		return ev, &wire.FieldError{Field: "header_hash", Problem: fmt.Sprintf("has %d bytes; must have 32", n)}
+	switch n := copy(ev.Sealed[:], req.GetHeaderHash()); {
+	case req.GetDiffersAt() != nil && n > 0:
+		return ev, &wire.FieldError{Field: "differs_at", Problem: "must not be set together with header_hash"}
+	case req.GetDiffersAt() == nil && len(req.GetHeaderHash()) != len(ev.Sealed):
+		problem := fmt.Sprintf("has %d bytes; must have 32", len(req.GetHeaderHash()))
+		return ev, &wire.FieldError{Field: "header_hash", Problem: problem}
 	}
 	sums := req.GetChecksums()
 	if sums == nil {
 		return ev, &wire.FieldError{Field: "checksums", Problem: "must be given"}
 	}
 	return cursor.Attested{
-		Core: req.GetCore(), Sealed: cursor.Hash(req.GetHeaderHash()),
+		Core: req.GetCore(), Sealed: ev.Sealed,
 		Stated: state.Checksums{Orders: sums.GetOrders(), Funds: sums.GetFunds()}, OrdersOnly: sums.Funds == nil,
 	}, nil
+}
+
+// sealThrough returns the batch that has a mark's transition, and has it sealed if it is open. A core that waited for
+// the usual seal could be restarted meanwhile, and would then agree with it.
+func (c *coreService) sealThrough(ctx context.Context, at *pb.StreamMark) (*fsm.SealedBatch, error) {
+	if _, err := c.cfg.Cluster.ReadBarrier(ctx); err != nil {
+		return nil, readError(err)
+	}
+	b, open := c.batchOfMark(at)
+	if open && c.cfg.Operations != nil {
+		quiet := func(string, uint64, uint64, string) {}
+		if _, err := c.cfg.Operations.Synchronize(ctx, manager.HeadSealed, quiet); err != nil {
+			return nil, operationError(err)
+		}
+		b, _ = c.batchOfMark(at)
+	}
+	if b == nil {
+		return nil, fail(wire.ReasonNotFound, "no retained batch has sequence %d of the mark's history",
+			at.GetSequence())
+	}
+	return b, nil
+}
+
+// batchOfMark returns the retained batch that has a mark's transition, or nil, and whether that transition is not
+// sealed yet.
+func (c *coreService) batchOfMark(at *pb.StreamMark) (b *fsm.SealedBatch, open bool) {
+	_ = c.cfg.Machine.Read(func(r *fsm.Reader) error { // fails only if this function does
+		lineage, end, sequence := r.Position().Lineage, r.StreamEnd(), at.GetSequence()
+		if !bytes.Equal(at.GetLineage(), lineage[:]) || at.GetRollbacks() != end.Rollbacks || sequence > end.Sequence {
+			return nil
+		}
+		retained := r.History().Retained
+		i := sort.Search(len(retained), func(i int) bool { return retained[i].Header.LastSequence >= sequence })
+		if open = i == len(retained); !open && retained[i].Header.FirstSequence <= sequence {
+			b = retained[i]
+		}
+		return nil
+	})
+	return b, open
 }
 
 // batchToAttest returns the number of the batch with a header hash.

@@ -35,11 +35,7 @@ func (c *checker) claim(m *pb.Claim) command.Claim {
 		c.fail("claim.checksums", "must be given")
 		return command.Claim{}
 	}
-	claim := command.Claim{Covers: command.OrdersOnly, Accepted: m.GetAccepted(), Orders: sums.GetOrders()}
-	if sums.Funds != nil {
-		claim.Covers, claim.Funds = command.OrdersAndFunds, sums.GetFunds()
-	}
-	return claim
+	return ClaimOf(m.GetAccepted(), sums)
 }
 
 func (c *checker) declined(m *pb.Claim) command.Claim {
@@ -111,4 +107,13 @@ func appendClaim(dst []byte, c *command.Claim) []byte {
 		dst = AppendUvarint(dst, tagAccepted, 1)
 	}
 	return Close(dst, claim)
+}
+
+// ClaimOf returns the claim of a core that has accepted or rejected a transition, and then has these checksums.
+func ClaimOf(accepted bool, after *pb.Checksums) command.Claim {
+	claim := command.Claim{Accepted: accepted, Covers: command.OrdersOnly}
+	if claim.Orders = after.GetOrders(); after.Funds != nil {
+		claim.Funds, claim.Covers = after.GetFunds(), command.OrdersAndFunds
+	}
+	return claim
 }

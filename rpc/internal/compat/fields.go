@@ -40,6 +40,9 @@ var additions = map[protoreflect.FullName]addition{
 	"holdfast.v1.Transition.transfer":       {version: 3},
 	"holdfast.v1.Withdraw.from_fees":        {version: 3},
 
+	// An older replica refuses the request for its empty header hash, and the clients attest the next seal.
+	"holdfast.v1.AttestRequest.differs_at": {version: 5},
+
 	// They are valid only under a lease that needs this minimum version.
 	"holdfast.v1.Submission.claim": {version: 3},
 	"holdfast.v1.Claim.rejection":  {version: 4},

@@ -2,8 +2,11 @@
 
 import asyncio
 
+import pytest
+
 import rig
 from holdfast import Client, Tenure, accepted, pb, run_core
+from holdfast.core_loop import Round
 from rig import Devnet, bid, order, until
 
 
@@ -72,6 +75,29 @@ async def test_a_difference_after_an_exit_is_reported(devnet: Devnet, client: Cl
         await asyncio.sleep(0.1)
     running.cancel()
     await asyncio.wait([running])
+
+
+async def test_a_difference_is_reported_before_the_seal(
+    devnet: Devnet, client: Client, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    taken, attest = list[pb.AttestRequest](), Round.attest
+
+    async def recording(self: Round, statement: pb.AttestRequest) -> None:
+        await attest(self, statement)
+        taken.append(statement)
+
+    class Drifting(rig.Mirror):
+        def apply(self, accepted: pb.AcceptedTransition) -> None:
+            super().apply(accepted)
+            self.drift = 1
+
+    monkeypatch.setattr(Round, "attest", recording)
+    await devnet.operate("cluster", "core", "release", "--reason", "test")
+    loop = run_core(client, Drifting(), name="early", with_receipts=True)
+    async with rig.running(loop), await client.open_session("early") as session:
+        while not any(statement.HasField("differs_at") for statement in taken):  # a seal may come first
+            assert accepted(await session.submit(bid()))
+            await asyncio.sleep(0.1)
 
 
 async def test_a_rejection_by_policy_keeps_the_lease(devnet: Devnet, client: Client) -> None:

@@ -60,7 +60,7 @@ export class Run<C extends Core> {
   private pause: { waiting: (() => void)[], consumed?: CreditResponse } | undefined
   private lease: Tenure | undefined
   private primary = false
-  /** The core has differed within a batch, and no attestation has said so. */
+  /** The core has differed within a batch, and has not reached its seal. */
   private differs = false
   private unattested: { headerHash: Uint8Array, checksums: Sums } | undefined
   private attesting = Promise.resolve()
@@ -132,12 +132,13 @@ export class Run<C extends Core> {
     const closed = this.lease?.close(messageOf(cause))
     this.unpause() // the waiting calls find the lease closed
     await closed
+    if (this.differs) await this.attesting
     if (this.differs) await this.reportAtSeal().catch((error: unknown) => { this.options.log(messageOf(error)) })
     return cause
   }
 
   /**
-   * Follows to the end of the batch in which the core has differed, and attests it. The cluster would never hear of the
+   * Follows to the end of the batch in which the core has differed, and attests it. The cluster might never hear of the
    * difference otherwise, because a new core agrees again.
    */
   private async reportAtSeal() {
@@ -172,7 +173,7 @@ export class Run<C extends Core> {
       case 'rolledBack': throw new Error(`rollback to sequence ${item.value.toSequence}: ${item.value.reason}`)
       case 'creditable': this.creditable = item.value; await this.serveInbox(); break
       case 'policy': this.gate.replace(item.value); break
-      case 'caughtUp': await this.caughtUp(item.value); break
+      case 'caughtUp': await this.caughtUp(item.value, mark); break
       default: // a kind of a later release
     }
   }
@@ -222,10 +223,10 @@ export class Run<C extends Core> {
     throw new Error(`it differs from Holdfast after batch ${batch}`)
   }
 
-  private async caughtUp({ checksums, lease }: CaughtUp) {
+  private async caughtUp({ checksums, lease }: CaughtUp, mark: StreamMark | undefined) {
     const { epoch = 0n, state, endDetail } = lease ?? {}, own = this.lease?.granted.lease?.epoch
     this.past.sawLease ||= state !== LeaseState.FREE
-    const agrees = this.matches || this.agreesWith(checksums)
+    const agrees = this.matches || this.agreesWith(checksums, mark)
     if (own) {
       // A replica that lags may still show an earlier lease.
       if (epoch > own) throw new Error(`${lease?.holder} has taken the lease`)
@@ -233,7 +234,7 @@ export class Run<C extends Core> {
       await this.serveInbox()
       return
     }
-    if (!agrees) return // the next seal reports it
+    if (!agrees) return // the seal ends the run
     if (!this.agreed) this.options.log(`standby at sequence ${this.sequence}`)
     this.agreed = true
     if (this.options.mode && this.mayLead(state, epoch)) await this.lead(epoch)
@@ -289,7 +290,7 @@ export class Run<C extends Core> {
       throw new Error('the lease began in another history')
     }
     if (mark.sequence > this.sequence) return false
-    if (!this.agreesWith(checksums)) throw new Error('it differs from the state in which the lease began')
+    if (!this.agreesWith(checksums, mark)) throw new Error('it differs from the state in which the lease began')
     this.primary = true
     this.unclaimed = this.sequence
     this.options.log(`primary in epoch ${lease?.epoch}, at sequence ${this.sequence}`)
@@ -328,7 +329,7 @@ export class Run<C extends Core> {
   /** Ends the pause if the core has followed what Holdfast has consumed. */
   private resume({ mark, afterSequence, checksums }: CreditResponse): boolean {
     if (mark?.sequence !== afterSequence && mark?.sequence !== this.sequence) return false
-    if (!this.agreesWith(checksums)) throw new Error('it differs after an entry of the L1 queue')
+    if (!this.agreesWith(checksums, mark)) throw new Error('it differs after an entry of the L1 queue')
     this.unclaimed = this.sequence
     this.unpause()
     return true
@@ -340,11 +341,24 @@ export class Run<C extends Core> {
     for (const submit of waiting) submit()
   }
 
-  /** Compares the core with a state within a batch. */
-  private agreesWith(theirs: Sums | undefined): boolean {
+  /**
+   * Compares the core with a state within a batch. It tells the cluster of a difference at once, which seals the batch.
+   * Until the usual seal, a restart or a later transition could hide the difference.
+   */
+  private agreesWith(theirs: Sums | undefined, differsAt: StreamMark | undefined): boolean {
     const agrees = theirs !== undefined && this.equals(theirs)
-    this.differs ||= !agrees
-    return agrees
+    if (agrees || this.differs) return agrees
+    this.differs = true
+    const checksums = this.core.checksums()
+    const request = frozen(AttestRequestSchema, { core: this.options.name, differsAt, checksums })
+    this.attesting = this.attesting.then(async () => {
+      await this.cluster.call(
+        (replica, options) => createClient(CoreService, replica).attest(request, options),
+        { signal: this.exit, timeoutMs: sealWaitMs })
+    }).catch((error: unknown) => {
+      this.options.log(`the core differs, and reports that at the next seal: ${messageOf(error)}`)
+    })
+    return false
   }
 
   private equals(theirs: Sums) {

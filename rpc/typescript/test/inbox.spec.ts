@@ -1,4 +1,4 @@
-// A primary in checked mode and an exit request, with orders that arrive at each step of the pause.
+// A primary and an exit request, with orders that arrive at each step of the pause, and with a core that differs.
 import type { MessageInitShape } from '@bufbuild/protobuf'
 import { createRouterTransport } from '@connectrpc/connect'
 import { expect, test } from '@playwright/test'
@@ -19,7 +19,7 @@ const cancel = (orderId: bigint) => ({ kind: { case: 'cancel' as const, value: {
 const exit = { kind: { case: 'inboxExit' as const, value: { inbox: 0n } } }
 
 /** A primary at a replica that holds back its first answer. `drift` is added to the core's checksum at an exit. */
-async function primary(drift = 0n) {
+async function primary(drift = 0n, mode = CoreMode.CHECKED) {
   const events = new EventEmitter(), stop = new AbortController(), seen: string[] = []
   const items = on(events, 'item') as AsyncIterable<[Item]>, send = (item: Item) => events.emit('item', item)
   const state = (sequence: bigint) => ({ mark: { sequence }, checksums: { orders: sequence } })
@@ -33,7 +33,11 @@ async function primary(drift = 0n) {
     router.service(CoreService, {
       lead: () => ({ ...state(0n), maxInFlight: 8, lease: { epoch: 1n, protocol: 2, durationMs: 600_000n } }),
       resign: () => ({}),
-      attest({ checksums }) {
+      attest({ checksums, differsAt }) {
+        if (differsAt) {
+          seen.push(`differs ${checksums?.orders}`)
+          return {}
+        }
         seen.push(`attest ${checksums?.orders}`)
         stop.abort()
         return {}
@@ -65,7 +69,7 @@ async function primary(drift = 0n) {
     match(_, sequence) { seen.push(`match ${orders = sequence}`); return 1 },
   }
   const client = new Client(new Cluster([{ endpoint: 'replica', transport }], true, {}))
-  const options = { name: 'a', mode: CoreMode.CHECKED, newCore: () => core, log: () => undefined }
+  const options = { name: 'a', mode, newCore: () => core, log: () => undefined }
   const sequencer = new Sequencer(client, options), served = sequencer.serve(stop.signal)
   send({ case: 'records', value: { first: true } })
   send({ case: 'caughtUp', value: { checksums: {}, lease: { state: LeaseState.FREE } } })
@@ -114,5 +118,13 @@ test('a deposit goes before the orders that find the window full', async () => {
   send({ case: 'creditable', value: { deposits: [{ inbox: 0n, asset: 1, amount: 5n }] } })
   await Promise.all([answer(), ...receipts])
   await expect.poll(() => seen).toContain('match 9')
+  await end()
+})
+
+test('a difference within a batch is reported before any seal', async () => {
+  const { seen, send, end } = await primary(0n, CoreMode.ATTESTED)
+  send({ case: 'transitions', value: { accepted: accepted.slice(0, 1) } })
+  send({ case: 'caughtUp', value: { checksums: { orders: 7n }, lease: { epoch: 1n, state: LeaseState.HELD } } })
+  await expect.poll(() => seen).toEqual(['follow 1', 'differs 1'])
   await end()
 })

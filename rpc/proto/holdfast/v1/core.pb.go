@@ -1263,7 +1263,11 @@ type AttestRequest struct {
 	// with the next batch then.
 	HeaderHash []byte `protobuf:"bytes,2,opt,name=header_hash,json=headerHash,proto3" json:"header_hash,omitempty"`
 	// Checksums of the core's own state at the end of the batch.
-	Checksums     *Checksums `protobuf:"bytes,3,opt,name=checksums,proto3" json:"checksums,omitempty"`
+	Checksums *Checksums `protobuf:"bytes,3,opt,name=checksums,proto3" json:"checksums,omitempty"`
+	// In place of header_hash: the core has seen that it differs at this mark, within a batch. checksums are those at the
+	// mark. The leader seals that batch at once. If it ends at the mark, they are the core's statement about it. Otherwise
+	// the answer has no checksums, and the core attests the seal when the stream brings it. Release 0.4.0 answers INVALID.
+	DiffersAt     *StreamMark `protobuf:"bytes,4,opt,name=differs_at,json=differsAt,proto3" json:"differs_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1315,6 +1319,13 @@ func (x *AttestRequest) GetHeaderHash() []byte {
 func (x *AttestRequest) GetChecksums() *Checksums {
 	if x != nil {
 		return x.Checksums
+	}
+	return nil
+}
+
+func (x *AttestRequest) GetDiffersAt() *StreamMark {
+	if x != nil {
+		return x.DiffersAt
 	}
 	return nil
 }
@@ -1472,12 +1483,14 @@ const file_holdfast_v1_core_proto_rawDesc = "" +
 	"\x05lease\x18\x01 \x01(\v2\x12.holdfast.v1.LeaseR\x05lease\x12+\n" +
 	"\x04mark\x18\x02 \x01(\v2\x17.holdfast.v1.StreamMarkR\x04mark\x124\n" +
 	"\tchecksums\x18\x03 \x01(\v2\x16.holdfast.v1.ChecksumsR\tchecksums\x121\n" +
-	"\bposition\x18\x04 \x01(\v2\x15.holdfast.v1.PositionR\bposition\"z\n" +
+	"\bposition\x18\x04 \x01(\v2\x15.holdfast.v1.PositionR\bposition\"\xb2\x01\n" +
 	"\rAttestRequest\x12\x12\n" +
 	"\x04core\x18\x01 \x01(\tR\x04core\x12\x1f\n" +
 	"\vheader_hash\x18\x02 \x01(\fR\n" +
 	"headerHash\x124\n" +
-	"\tchecksums\x18\x03 \x01(\v2\x16.holdfast.v1.ChecksumsR\tchecksums\"\x8e\x01\n" +
+	"\tchecksums\x18\x03 \x01(\v2\x16.holdfast.v1.ChecksumsR\tchecksums\x126\n" +
+	"\n" +
+	"differs_at\x18\x04 \x01(\v2\x17.holdfast.v1.StreamMarkR\tdiffersAt\"\x8e\x01\n" +
 	"\x0eAttestResponse\x12\x14\n" +
 	"\x05equal\x18\x01 \x01(\bR\x05equal\x124\n" +
 	"\tchecksums\x18\x02 \x01(\v2\x16.holdfast.v1.ChecksumsR\tchecksums\x12\x18\n" +
@@ -1569,28 +1582,29 @@ var file_holdfast_v1_core_proto_depIdxs = []int32{
 	22, // 16: holdfast.v1.GetLeaseResponse.checksums:type_name -> holdfast.v1.Checksums
 	24, // 17: holdfast.v1.GetLeaseResponse.position:type_name -> holdfast.v1.Position
 	22, // 18: holdfast.v1.AttestRequest.checksums:type_name -> holdfast.v1.Checksums
-	22, // 19: holdfast.v1.AttestResponse.checksums:type_name -> holdfast.v1.Checksums
-	4,  // 20: holdfast.v1.CoreService.Lead:input_type -> holdfast.v1.LeadRequest
-	6,  // 21: holdfast.v1.CoreService.Renew:input_type -> holdfast.v1.RenewRequest
-	8,  // 22: holdfast.v1.CoreService.Resign:input_type -> holdfast.v1.ResignRequest
-	10, // 23: holdfast.v1.CoreService.Release:input_type -> holdfast.v1.ReleaseRequest
-	17, // 24: holdfast.v1.CoreService.GetLease:input_type -> holdfast.v1.GetLeaseRequest
-	19, // 25: holdfast.v1.CoreService.Attest:input_type -> holdfast.v1.AttestRequest
-	12, // 26: holdfast.v1.HolderService.Credit:input_type -> holdfast.v1.CreditRequest
-	14, // 27: holdfast.v1.HolderService.ListUsedIds:input_type -> holdfast.v1.ListUsedIdsRequest
-	5,  // 28: holdfast.v1.CoreService.Lead:output_type -> holdfast.v1.LeadResponse
-	7,  // 29: holdfast.v1.CoreService.Renew:output_type -> holdfast.v1.RenewResponse
-	9,  // 30: holdfast.v1.CoreService.Resign:output_type -> holdfast.v1.ResignResponse
-	11, // 31: holdfast.v1.CoreService.Release:output_type -> holdfast.v1.ReleaseResponse
-	18, // 32: holdfast.v1.CoreService.GetLease:output_type -> holdfast.v1.GetLeaseResponse
-	20, // 33: holdfast.v1.CoreService.Attest:output_type -> holdfast.v1.AttestResponse
-	13, // 34: holdfast.v1.HolderService.Credit:output_type -> holdfast.v1.CreditResponse
-	15, // 35: holdfast.v1.HolderService.ListUsedIds:output_type -> holdfast.v1.ListUsedIdsResponse
-	28, // [28:36] is the sub-list for method output_type
-	20, // [20:28] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	21, // 19: holdfast.v1.AttestRequest.differs_at:type_name -> holdfast.v1.StreamMark
+	22, // 20: holdfast.v1.AttestResponse.checksums:type_name -> holdfast.v1.Checksums
+	4,  // 21: holdfast.v1.CoreService.Lead:input_type -> holdfast.v1.LeadRequest
+	6,  // 22: holdfast.v1.CoreService.Renew:input_type -> holdfast.v1.RenewRequest
+	8,  // 23: holdfast.v1.CoreService.Resign:input_type -> holdfast.v1.ResignRequest
+	10, // 24: holdfast.v1.CoreService.Release:input_type -> holdfast.v1.ReleaseRequest
+	17, // 25: holdfast.v1.CoreService.GetLease:input_type -> holdfast.v1.GetLeaseRequest
+	19, // 26: holdfast.v1.CoreService.Attest:input_type -> holdfast.v1.AttestRequest
+	12, // 27: holdfast.v1.HolderService.Credit:input_type -> holdfast.v1.CreditRequest
+	14, // 28: holdfast.v1.HolderService.ListUsedIds:input_type -> holdfast.v1.ListUsedIdsRequest
+	5,  // 29: holdfast.v1.CoreService.Lead:output_type -> holdfast.v1.LeadResponse
+	7,  // 30: holdfast.v1.CoreService.Renew:output_type -> holdfast.v1.RenewResponse
+	9,  // 31: holdfast.v1.CoreService.Resign:output_type -> holdfast.v1.ResignResponse
+	11, // 32: holdfast.v1.CoreService.Release:output_type -> holdfast.v1.ReleaseResponse
+	18, // 33: holdfast.v1.CoreService.GetLease:output_type -> holdfast.v1.GetLeaseResponse
+	20, // 34: holdfast.v1.CoreService.Attest:output_type -> holdfast.v1.AttestResponse
+	13, // 35: holdfast.v1.HolderService.Credit:output_type -> holdfast.v1.CreditResponse
+	15, // 36: holdfast.v1.HolderService.ListUsedIds:output_type -> holdfast.v1.ListUsedIdsResponse
+	29, // [29:37] is the sub-list for method output_type
+	21, // [21:29] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_core_proto_init() }

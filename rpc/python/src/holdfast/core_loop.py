@@ -135,7 +135,8 @@ class Round:
         self.unsent = asyncio.Event()  # the statement waits for the attester
         self.disputed: pb.AttestRequest | None = None
         self.mark = pb.StreamMark()  # of the last item that was taken whole
-        self.differs = False  # the core has differed within a batch, and no attestation has said so
+        self.differs = False  # the core has differed within a batch, and has not reached its seal
+        self.report: asyncio.Task[None] | None = None  # of that difference; it outlives the round's other tasks
         self.tenure: Tenure | None = None
         # The core's checksums at self.sequence, once it trades: where the lease began, or the last pause ended.
         self.unclaimed: pb.Checksums | None = None
@@ -151,6 +152,8 @@ class Round:
             try:
                 await asyncio.wait(self.tasks)
                 self.unpause()
+                if self.report:
+                    await self.report
                 if self.disputed:  # the cluster must hear of it now, because a reloaded core agrees again
                     await self.attest(self.disputed)
             finally:
@@ -164,10 +167,27 @@ class Round:
         if cause:
             raise cause
 
+    def report_within_batch(self, mark: pb.StreamMark, own: pb.Checksums) -> None:
+        """Tells the cluster at once that the core differs, which seals the batch.
+
+        Until the usual seal, a restart or a later transition could hide the difference.
+        """
+
+        async def send() -> None:
+            request = pb.AttestRequest(core=self.role.terms.holder, differs_at=mark, checksums=own)
+            try:
+                await asyncio.wait_for(self.attest(request), SEAL_WAIT)
+            except (TimeoutError, CallError) as error:
+                log.warning("trading core %s differs, and reports that at the next seal: %r", request.core, error)
+
+        if not self.differs:
+            self.differs, self.statement = True, None  # an older agreement must not follow it
+            self.report = asyncio.create_task(send())
+
     async def report_at_seal(self) -> None:
         """Follows to the end of the batch in which the core has differed, and attests it.
 
-        The cluster would never hear of the difference otherwise, because a reloaded core agrees again.
+        The cluster might never hear of the difference otherwise, because a reloaded core agrees again.
         """
         request = pb.FollowRequest(after=self.mark, with_receipts=self.role.with_receipts)
         async with aclosing(self.client.follow(request)) as stream:
@@ -271,7 +291,7 @@ class Round:
             return False
         self.sequence, self.unclaimed = reached, self.core.checksums()
         if not same(self.unclaimed, pause.checksums):
-            self.differs = True
+            self.report_within_batch(pause.mark, self.unclaimed)
             raise Reload(f"after an entry of the L1 queue, {difference(self.unclaimed, pause.checksums)}")
         self.unpause()
         return True
@@ -335,10 +355,10 @@ class Round:
                 raise Reload(f"its lease of epoch {epoch} has ended, {lease.end_cause}: {lease.end_detail}")
         if self.matching:
             return
-        if not same(self.core.checksums(), now.checksums):
-            self.differs = True
+        if not same(own := self.core.checksums(), now.checksums):
             if self.sealed_at == self.sequence:  # no transition is open, so no seal will come to report it
                 self.seal(self.sealed)
+            self.report_within_batch(mark, own)
         elif may_lead and not self.tenure:
             await self.lead(lease.epoch, mark)
 
@@ -369,7 +389,7 @@ class Round:
             return False
         self.unclaimed = self.core.checksums()
         if not same(self.unclaimed, tenure.granted.checksums):
-            self.differs = True
+            self.report_within_batch(tenure.granted.mark, self.unclaimed)
             raise Reload(f"at the start of the lease, {difference(self.unclaimed, tenure.granted.checksums)}")
         log.info("trading core %s leads in epoch %d", self.role.terms.holder, tenure.granted.lease.epoch)
         self.spawn(lambda: trade(tenure))
