@@ -117,12 +117,12 @@ func (l *Lease) heldBy(reference uint64) bool { return l.State == LeaseHeld && l
 
 // excludes reports whether a submission needs the lease, and does not come from its holder.
 func (l *Lease) excludes(s *command.Submission) bool {
-	return l.State != LeaseFree && !l.heldBy(s.Session) && needsLease(s.Transition.Kind)
+	return l.State != LeaseFree && !l.heldBy(s.Session) && NeedsLease(s.Transition.Kind)
 }
 
-// needsLease reports whether a kind of transition trades or moves money. It lists the others, so that a new kind needs
+// NeedsLease reports whether a kind of transition trades or moves money. It lists the others, so that a new kind needs
 // the lease until somebody decides otherwise. An import is administration: it ends with the first order.
-func needsLease(k command.Kind) bool {
+func NeedsLease(k command.Kind) bool {
 	return k != command.Cancel && k != command.CancelAll && k != command.OpenAccount && !Administrative(k)
 }
 

@@ -103,6 +103,9 @@ func (v *verifyService) CheckAsset(ctx context.Context, req *pb.CheckAssetReques
 		return resp, err
 	}
 	problems, err := v.cfg.Money.Solvency.CheckAsset(ctx, req.GetAsset(), asset)
+	if err == nil {
+		resp.TokenDecimals, err = v.tokenDecimals(ctx, asset.Token)
+	}
 	if err != nil {
 		return nil, fail(wire.ReasonUnavailableL1, "L1 could not be asked about the token: %v", err)
 	}
@@ -136,4 +139,13 @@ func (v *verifyService) markPaid(ctx context.Context, list *pb.ListWithdrawalsRe
 	for i := range paid {
 		list.Withdrawals[i].Paid = &paid[i]
 	}
+}
+
+// tokenDecimals returns nil for a token that states none.
+func (v *verifyService) tokenDecimals(ctx context.Context, token [20]byte) (stated *uint32, err error) {
+	decimals, known, err := v.cfg.Money.Contract.Client().TokenDecimals(ctx, token, layer1.Latest)
+	if known {
+		stated = new(uint32(decimals))
+	}
+	return stated, err
 }

@@ -157,7 +157,9 @@ func (m *Monitor) registries(ctx context.Context, l1 *reading, b *books, importe
 	anySurplus := slices.ContainsFunc(l1.reserves, surplus)
 	for _, id := range slices.Sorted(maps.Keys(b.assets)) {
 		own, r := b.assets[id], found[id]
-		r.own = &own
+		if r.own, r.unnamed = &own, m.config.LacksSymbols; m.config.Symbol != nil {
+			r.symbol = m.config.Symbol(id)
+		}
 		if other, ok := first[own.Token]; !ok {
 			first[own.Token] = id
 		} else if other != id {

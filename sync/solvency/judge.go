@@ -13,6 +13,9 @@ import (
 type registries struct {
 	own     *state.Asset    // nil if the compared state does not have the asset
 	reserve *layer1.Reserve // nil if the contract does not list it
+	// symbol is the asset's. unnamed says that the rollup knows no symbols, so it cannot tell what they declare.
+	symbol  string
+	unnamed bool
 	// twin is another id under which the rollup or the contract has own's token; 0 for none.
 	twin uint32
 	// unregistered says that not even an unsealed transition has registered the asset.
@@ -83,19 +86,24 @@ func judgeListing(r registries, find findFunc) {
 		find(Unmatched, "the contract takes deposits of token 0x%x, and the rollup has not registered the asset",
 			x.Address)
 	}
-	if r.own != nil && (x.Open || r.own.Supply > 0) {
-		if why := contradiction(r.own, x); why != "" {
-			find(Mismatch, "%s", why)
-		}
+	if r.own == nil || !x.Open && r.own.Supply == 0 {
+		return
+	}
+	// Deposits and withdrawals have the same scale, so a larger unit loses nobody's money.
+	extra := int(r.own.Decimals) + int(x.Scale) - int(x.Decimals)
+	if r.unnamed && r.own.Token == x.Address && x.HasDecimals && extra > 0 && extra%3 == 0 {
+		find(Solvent, "one whole unit of the asset is 10^%d tokens", extra)
+	} else if why := contradiction(r.own, x, r.symbol); why != "" {
+		find(Mismatch, "%s", why)
 	}
 }
 
 // contradiction says how an asset contradicts the listing with its id; empty if it does not.
-func contradiction(own *state.Asset, x *layer1.Reserve) string {
+func contradiction(own *state.Asset, x *layer1.Reserve, symbol string) string {
 	switch sum := int(own.Decimals) + int(x.Scale); {
 	case own.Token != x.Address:
 		return fmt.Sprintf("the contract lists token 0x%x under this id, not 0x%x", x.Address, [20]byte(own.Token))
-	case x.HasDecimals && int(x.Decimals) != sum:
+	case x.HasDecimals && !UnitsFit(symbol, own.Decimals, x.Scale, x.Decimals):
 		return fmt.Sprintf("the token has %d decimals, but the asset's %d and the contract's scale of %d make %d",
 			x.Decimals, own.Decimals, x.Scale, sum)
 	}

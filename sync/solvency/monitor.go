@@ -38,6 +38,10 @@ type Config struct {
 	// Unregistered reports whether it is certain that the rollup has no such asset, not even in a batch that is still
 	// open. Without it, a listing that the sealed state lacks is not reported.
 	Unregistered func(ctx context.Context, asset uint32) bool
+	// Symbol returns an asset's symbol, which may declare its unit (UnitDigits). It may be nil. With LacksSymbols, as
+	// in a watcher, a unit that some symbol could declare is only remarked on.
+	Symbol       func(asset uint32) string
+	LacksSymbols bool
 	Logger       *slog.Logger // nil discards
 }
 

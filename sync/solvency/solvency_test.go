@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ethereum/go-ethereum/common"
+
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
@@ -516,5 +518,19 @@ func TestRunEndsWithItsContext(t *testing.T) {
 	w.monitor.Run(ctx, time.Hour)
 	if _, detail := w.monitor.Report().Verdict(); strings.Contains(detail, "canceled") {
 		t.Errorf("the end of a caller is published as a fault of L1: %s", detail)
+	}
+}
+
+// The token answers decimals() with 18, and every other call with a supply of 2^110, or 1.3 quadrillion tokens.
+func TestARegistrationReadsTheSupply(t *testing.T) {
+	w := newWorld(t, 1)
+	const code = "5f3560e01c63313ce567146016576001606e1b6019565b60125b5f5260205ff3"
+	r, err := layer1.Transact(t.Context(), w.client, w.owner, nil, nil, common.FromHex("7f"+code+"5f5260205ff3"))
+	w.check(err)
+	for decimals, want := range map[uint8]int{3: 0, 4: 1} {
+		problems, failed := w.monitor.CheckAsset(t.Context(), 9, state.Asset{Token: r.Contract, Decimals: decimals})
+		if failed != nil || len(problems) != want {
+			t.Errorf("%d decimals: %q, %v", decimals, problems, failed)
+		}
 	}
 }

@@ -55,6 +55,7 @@ func newMoney(
 		Solvency: solvency.NewMonitor(solvency.Config{
 			Rollup: machine, Client: l1.Client, Contract: l1.Contract, Unregistered: unregistered, Logger: log,
 			Followed: func() uint64 { return machine.Cursor().ReachedBlock() },
+			Symbol:   func(asset uint32) string { return machine.Cursor().Symbol(cursor.Listing{ID: asset}) },
 		}),
 	}
 }

@@ -147,6 +147,7 @@ func (w *watcher) open(ctx context.Context) error {
 			Changes: layer1.OpenChangeWatch(c.Contract, filepath.Join(w.Dir, changesFile)),
 			Solvency: solvency.NewMonitor(solvency.Config{
 				Rollup: w.follower.Machine(), Client: client, Contract: address, At: w.followed, Logger: w.Logger,
+				LacksSymbols: true,
 			}),
 		}
 	}

@@ -175,7 +175,7 @@ func (a *App) convert(
 	}
 	n, err := x.In(asset)
 	if err != nil {
-		return 0, exitcode.Usagef("%v", err)
+		return 0, exitcode.Usagef("%w", err)
 	}
 	if !x.IsBase() {
 		a.noteSymbol()

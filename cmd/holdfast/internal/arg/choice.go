@@ -24,11 +24,11 @@ func (c Choice[T]) String() string {
 // Type implements pflag.Value.
 func (c Choice[T]) Type() string { return "string" }
 
-// Set accepts the name of one of the values.
+// Set accepts the name of one of the values. JSON has underscores where the manual has hyphens, so both are accepted.
 func (c Choice[T]) Set(text string) error {
 	var names []string
 	for _, v := range c.All {
-		if v.String() == text {
+		if strings.ReplaceAll(v.String(), "_", "-") == strings.ReplaceAll(text, "_", "-") {
 			*c.Value = v
 			return nil
 		}

@@ -58,9 +58,11 @@ func (d *Document) Rows(w io.Writer) {
 	output.Row(w, "markets", d.Markets)
 	output.Row(w, "orders", d.Orders)
 	for _, x := range d.Assets {
-		whole := units.Asset{Symbol: x.Symbol, Decimals: x.Decimals}.Worth(x.Supply)
+		asset := units.Asset{Symbol: x.Symbol, Decimals: x.Decimals}
 		output.Row(w, fmt.Sprintf("asset %d", x.ID),
-			fmt.Sprintf("supply %d of token %s, which is %s", x.Supply, x.Token, whole))
+			fmt.Sprintf("supply %d of token %s, which is %s", x.Supply, x.Token, asset.Worth(x.Supply)))
+		output.Row(w, "", fmt.Sprintf("capacity %s, smallest amount and finest price %s",
+			asset.Capacity(), asset.Worth(1)))
 	}
 }
 
@@ -78,6 +80,11 @@ func Read(out *output.Printer, path string) (*fsm.Replayer, fsm.Imported, error)
 	}
 	for _, warning := range imported.Warnings {
 		out.Progress("warning: %s: %s", path, warning)
+	}
+	for _, x := range imported.Assets {
+		if why := (units.Asset{Symbol: x.Symbol, Decimals: x.Decimals}).Cramped(); why != "" {
+			out.Progress("warning: %s: asset %d: %s", path, x.ID, why)
+		}
 	}
 	return state, imported, err
 }

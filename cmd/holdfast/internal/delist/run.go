@@ -82,13 +82,12 @@ func checkLease(ctx context.Context, c *client.Client, g Goal, steps []Step) err
 	if g.EndLease || steps[0].Action == Name {
 		return nil
 	}
-	now, err := c.GetLease(ctx)
-	l := now.GetLease()
-	if l.GetState() == pb.LeaseState_LEASE_STATE_HELD && l.GetMode() == pb.CoreMode_CORE_MODE_CHECKED {
+	holder, err := remote.CheckedHolder(ctx, c)
+	if holder != "" {
 		if steps[0].Action != Halt { // an order may still come, and a halt would lock its funds
 			steps = slices.DeleteFunc(slices.Clone(steps), func(s Step) bool { return s.Action == Halt })
 		}
-		return &LeaseError{Holder: l.GetHolder(), Transitions: transitions(steps)}
+		return &LeaseError{Holder: holder, Transitions: transitions(steps)}
 	}
 	return err
 }

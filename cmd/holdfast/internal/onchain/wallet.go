@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/solvency"
 )
 
 // Wallet is an account on L1 that can sign, with the contract that it sends to.
@@ -106,9 +107,9 @@ func CheckAsset(ctx context.Context, a *app.App, x *Wallet, id uint32) error {
 			asset, output.TokenText(asset.Token), id, output.TokenText(token.Address))
 	}
 	decimals, stated, err := x.Client.TokenDecimals(ctx, token.Address, layer1.Latest)
-	if listed := int(decimals) - int(token.Scale); err == nil && stated && listed != int(asset.Decimals) {
+	if err == nil && stated && !solvency.UnitsFit(asset.Symbol, asset.Decimals, token.Scale, decimals) {
 		return exitcode.Inconsistentf("nothing was sent: %s has %d decimals in the rollup, but %d as the contract lists it; "+
-			"give its id and base units", asset, asset.Decimals, listed)
+			"give its id and base units", asset, asset.Decimals, int(decimals)-int(token.Scale))
 	}
 	return err
 }

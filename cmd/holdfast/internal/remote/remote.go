@@ -6,6 +6,7 @@ package remote
 import (
 	"cmp"
 	"context"
+	"log/slog"
 	"net"
 	"strings"
 	"time"
@@ -29,6 +30,8 @@ type Cluster struct {
 	Timeout time.Duration
 	// RefuseUsed is for how long the command's session refuses used client ids.
 	RefuseUsed time.Duration
+	// Logger gets what the client logs; nil for none.
+	Logger *slog.Logger
 	// l1 is the L1 against which the client verifies proofs. Most commands have none.
 	l1 client.AnchorReader
 	// Asked is set once the command has asked the endpoints. Only then does exit status 3 come with a diagnosis of the
@@ -63,7 +66,7 @@ func (rem *Cluster) NewClient() (*client.Client, error) {
 	}
 	c, err := client.New(client.Config{
 		Endpoints: rem.Endpoints, Credentials: rem.Credentials, DialOptions: dial, L1: rem.l1,
-		TryTimeout: max(rem.Timeout/3, time.Second), RefuseUsedIDs: rem.RefuseUsed,
+		TryTimeout: max(rem.Timeout/3, time.Second), RefuseUsedIDs: rem.RefuseUsed, Logger: rem.Logger,
 	})
 	if err != nil {
 		return nil, exitcode.Usagef("%v; give --endpoints host:port", err)

@@ -100,7 +100,6 @@ func TestExitStatus(t *testing.T) {
 		{"contract take-over --lineage x", exitcode.Usage, "--lineage"},
 		{"contract list-token --token eth --scale 9", exitcode.Usage, "--asset"},
 		{"contract list-token --asset 1 --scale 9", exitcode.Usage, "--token"},
-		{"contract list-token --asset 1 --token eth", exitcode.Usage, "--scale"},
 		{"contract list-token --asset 1 --token ether --scale 9", exitcode.Usage, "eth or the token's address"},
 		{"contract list-token --asset 1 --token eth --scale 37", exitcode.Usage, "0 to 36"},
 		{

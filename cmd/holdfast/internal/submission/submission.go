@@ -51,6 +51,9 @@ func (s *Request) Run(ctx context.Context, a *app.App, t command.Transition, sho
 	if err = s.checkBarePrice(ctx, a, &t); err != nil {
 		return err
 	}
+	if err = guardLease(ctx, a, t.Kind); err != nil {
+		return err
+	}
 	return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
 		r, err := s.submit(ctx, c, t, head)
 		if err != nil {

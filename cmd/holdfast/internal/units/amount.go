@@ -12,6 +12,7 @@ package units
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"regexp"
@@ -21,6 +22,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
+
+// ErrTooFine says that an amount is no whole number of base units.
+var ErrTooFine = errors.New("too many decimals")
 
 // Amount is an amount as it was typed. The zero value is 0.
 type Amount struct {
@@ -97,7 +101,7 @@ func (x Amount) needsSpace(symbol string) error {
 func (x Amount) scale(a Asset) (uint64, error) {
 	fraction := strings.TrimRight(x.fraction, "0")
 	if len(fraction) > int(a.Decimals) {
-		return 0, fmt.Errorf("%s has too many decimals: the smallest amount is %s", x, a.Worth(1))
+		return 0, fmt.Errorf("%s has %w: the smallest amount is %s", x, ErrTooFine, a.Worth(1))
 	}
 	n, err := strconv.ParseUint(x.whole+fraction+strings.Repeat("0", int(a.Decimals)-len(fraction)), 10, 64)
 	if err != nil {

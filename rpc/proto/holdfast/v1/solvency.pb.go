@@ -453,7 +453,9 @@ func (x *CheckAssetRequest) GetDecimals() uint32 {
 type CheckAssetResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Each problem in words; empty if none was found. A replica without an L1 checks only the rollup's own assets.
-	Problems      []string `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
+	Problems []string `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
+	// The token's own decimals. Not set if it states none, or if the replica has no L1 or is of release 0.4.0.
+	TokenDecimals *uint32 `protobuf:"varint,2,opt,name=token_decimals,json=tokenDecimals,proto3,oneof" json:"token_decimals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -493,6 +495,13 @@ func (x *CheckAssetResponse) GetProblems() []string {
 		return x.Problems
 	}
 	return nil
+}
+
+func (x *CheckAssetResponse) GetTokenDecimals() uint32 {
+	if x != nil && x.TokenDecimals != nil {
+		return *x.TokenDecimals
+	}
+	return 0
 }
 
 // ContractChanges lists recent changes of who and what controls the contract.
@@ -671,9 +680,11 @@ const file_holdfast_v1_solvency_proto_rawDesc = "" +
 	"\x11CheckAssetRequest\x12\x14\n" +
 	"\x05asset\x18\x01 \x01(\rR\x05asset\x12\x14\n" +
 	"\x05token\x18\x02 \x01(\fR\x05token\x12\x1a\n" +
-	"\bdecimals\x18\x03 \x01(\rR\bdecimals\"0\n" +
+	"\bdecimals\x18\x03 \x01(\rR\bdecimals\"o\n" +
 	"\x12CheckAssetResponse\x12\x1a\n" +
-	"\bproblems\x18\x01 \x03(\tR\bproblems\"\x86\x01\n" +
+	"\bproblems\x18\x01 \x03(\tR\bproblems\x12*\n" +
+	"\x0etoken_decimals\x18\x02 \x01(\rH\x00R\rtokenDecimals\x88\x01\x01B\x11\n" +
+	"\x0f_token_decimals\"\x86\x01\n" +
 	"\x0fContractChanges\x125\n" +
 	"\achanges\x18\x01 \x03(\v2\x1b.holdfast.v1.ContractChangeR\achanges\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12&\n" +
@@ -732,6 +743,7 @@ func file_holdfast_v1_solvency_proto_init() {
 		return
 	}
 	file_holdfast_v1_solvency_proto_msgTypes[1].OneofWrappers = []any{}
+	file_holdfast_v1_solvency_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -19,54 +19,57 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/solvency"
 )
 
 func newContractListToken(a *app.App) *cobra.Command {
 	var f onchain.OrderFlags
 	var named arg.Reference
 	var text string
-	var scale uint8
+	var l listing
 	c := &cobra.Command{
 		Use: "list-token", Short: "List an asset for deposits and withdrawals, for good (the owner)", Args: cli.NoArgs,
 		Long: `List-token lists a token under the id of an asset. This cannot be undone. Users can then
-deposit the token and claim it. The owner signs. One unit of the asset is 10^--scale of
-the token's smallest units, so --scale is the token's decimals less the asset's. The
-replicas of --endpoints must have the asset with this token (` + "`holdfast market asset register`" + `):
-a deposit that they cannot credit would hold up all later ones.`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			switch {
+deposit the token and claim it. The owner signs. The replicas of --endpoints must have the asset
+with this token (` + "`holdfast market asset register`" + `): a deposit that they cannot credit
+would hold up all later ones.
+
+One base unit of the asset is 10^--scale of the token's smallest units. The scale follows from the
+decimals of both and from the asset's symbol, so only a token that states no decimals needs the flag.
+
+If the contract could hold too little of the token, or the scale contradicts the symbol,
+list-token asks if it runs on a terminal. Elsewhere it warns, or with --strict refuses.`,
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			switch l.hasScale = cmd.Flags().Changed("scale"); {
 			case named == "":
 				return exitcode.Usagef("--asset must name the asset's id, above 0, or its symbol")
 			case text == "":
 				return exitcode.Usagef("--token must be eth or the token's address")
-			case !cmd.Flags().Changed("scale"):
-				return exitcode.Usagef("--scale must be the token's decimals less the asset's: 9 for ether with units of a gwei, 0 for the token's own units")
-			case scale > layer1.MaxScale:
-				return exitcode.Usagef("--scale is %d; must be 0 to %d", scale, layer1.MaxScale)
+			case l.scale > layer1.MaxScale:
+				return exitcode.Usagef("--scale is %d; must be 0 to %d", l.scale, layer1.MaxScale)
 			}
-			token, err := arg.Token(text)
-			if err != nil {
+			if l.token, err = arg.Token(text); err != nil {
 				return err
 			}
-			asset, err := a.AssetID(cmd.Context(), named)
-			if err != nil {
+			if l.asset, err = a.AssetID(cmd.Context(), named); err != nil {
 				return err
 			}
 			return f.Run(cmd.Context(), a, func(ctx context.Context, x *onchain.Wallet) (layer1.Order, error) {
-				if err := checkListing(ctx, a.Cluster, x, asset, token, scale); err != nil {
-					return layer1.Order{}, err
-				}
-				return x.Contract.ListTokenOrder(asset, token, scale), nil
+				failed := l.check(ctx, a, x)
+				return x.Contract.ListTokenOrder(l.asset, l.token, l.scale), failed
 			})
 		},
 	}
 	f.Add(c.Flags())
 	c.Flags().Var(&named, "asset", "the asset's id or symbol")
 	c.Flags().StringVar(&text, "token", "", "the token's address, or eth")
-	c.Flags().Uint8Var(&scale, "scale", 0, "a unit of the asset is 10^scale of the token's smallest units")
+	c.Flags().Uint8Var(&l.scale, "scale", 0,
+		"a unit of the asset is 10^scale of the token's smallest units (default: derived)")
+	c.Flags().BoolVar(&l.strict, "strict", false, "refuse if the units seem wrong, or cannot be checked")
 	return c
 }
 
@@ -100,10 +103,17 @@ func newContractOpenDeposits(a *app.App, use, short string, open bool) *cobra.Co
 	return c
 }
 
-// checkListing returns the reason why an asset cannot be listed with this token and scale, or nil.
-func checkListing(
-	ctx context.Context, rem *remote.Cluster, x *onchain.Wallet, id uint32, token [20]byte, scale uint8,
-) error {
+// listing has the flags of list-token.
+type listing struct {
+	asset            uint32
+	token            [20]byte
+	scale            uint8
+	hasScale, strict bool
+}
+
+// check returns the reason why the asset cannot be listed, or nil. It derives the scale if none is given.
+func (l *listing) check(ctx context.Context, a *app.App, x *onchain.Wallet) error {
+	id, token := l.asset, l.token
 	now, err := x.Contract.Token(ctx, id, layer1.Latest)
 	if err != nil {
 		return err
@@ -112,7 +122,7 @@ func checkListing(
 		return fmt.Errorf("asset %d is listed already, with token %s and units of %s: a listing cannot be changed; deposit, or register another asset",
 			id, output.TokenText(now.Address), now.Unit)
 	}
-	asset, err := registeredAsset(ctx, rem, id)
+	asset, err := registeredAsset(ctx, a.Cluster, id)
 	if err != nil {
 		return err
 	}
@@ -122,16 +132,43 @@ func checkListing(
 			id, output.TokenText(held), output.TokenText(token))
 	}
 	decimals, known, err := x.Client.TokenDecimals(ctx, token, layer1.Latest)
-	if err != nil || !known {
+	own := units.NewCatalog([]*pb.Asset{asset}, nil).Asset(id)
+	if err == nil {
+		err = l.fitScale(own, decimals, known)
+	}
+	if err != nil {
 		return err
 	}
-	switch want := int(decimals) - int(asset.GetDecimals()); {
+	a.Progress("with a scale of %d, the contract holds at most %s", l.scale, own.Capacity())
+	problems := remote.CheckAsset(ctx, a.Cluster, own).GetProblems()
+	if digits := solvency.UnitDigits(own.Symbol); digits > 0 && known && own.Decimals+l.scale == decimals {
+		problems = append(problems, fmt.Sprintf("with --scale %d one %s is a single token; the symbol declares 10^%d, "+
+			"for which the scale is %d", l.scale, own.Symbol, digits, int(l.scale)+digits))
+	}
+	return a.Pass(ctx, app.Guard{
+		Problems: problems, Strict: l.strict, Refusal: "nothing was listed",
+		Question: "A token is listed only once. List it anyway?",
+	})
+}
+
+func (l *listing) fitScale(own units.Asset, decimals uint8, known bool) error {
+	switch want := int(decimals) + solvency.UnitDigits(own.Symbol) - int(own.Decimals); {
+	case l.hasScale && (!known || solvency.UnitsFit(own.Symbol, own.Decimals, l.scale, decimals)):
+		return nil
+	case !known:
+		return exitcode.Usagef("the token states no decimals, so give --scale: its decimals less %d",
+			int(own.Decimals)-solvency.UnitDigits(own.Symbol))
 	case want < 0:
-		return exitcode.Usagef("asset %d has %d decimals and its token %d: an asset cannot have more than its token; register another asset", id, asset.GetDecimals(), decimals)
-	case want != int(scale):
+		return exitcode.Usagef("asset %d has %d decimals and its token %d: an asset cannot have more than its token; "+
+			"register another asset", own.ID, own.Decimals, decimals)
+	case want > layer1.MaxScale:
+		return exitcode.Usagef("asset %d needs a scale of %d, and the contract allows %d; register another asset",
+			own.ID, want, layer1.MaxScale)
+	case l.hasScale:
 		return exitcode.Usagef("--scale is %d; must be %d: the token has %d decimals, asset %d has %d",
-			scale, want, decimals, id, asset.GetDecimals())
+			l.scale, want, decimals, own.ID, own.Decimals)
 	default:
+		l.scale = uint8(want)
 		return nil
 	}
 }

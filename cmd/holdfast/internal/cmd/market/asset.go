@@ -10,8 +10,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
@@ -23,7 +21,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
@@ -31,69 +28,111 @@ func newAsset(a *app.App) *cobra.Command {
 	return cli.Group("asset", "Register, list or name assets", newAssetRegister(a), newAssetList(a), newName(a, false))
 }
 
+// registration has the flags of `holdfast market asset register`.
+type registration struct {
+	asset  units.Asset
+	token  string
+	price  string
+	strict bool
+	symbol newSymbol
+	submit submission.Request
+}
+
 func newAssetRegister(a *app.App) *cobra.Command {
-	var asset uint32
-	var text string
-	var decimals uint8
-	var strict bool
-	var s submission.Request
-	var symbol newSymbol
+	var r registration
 	c := &cobra.Command{
 		Use: "register", Short: "Register an asset and its L1 token, for good", Args: cli.NoArgs,
-		Long: `Register makes an L1 token known to the cluster as an asset. --decimals is the number of
-digits of one whole unit, at most the token's. For deposits and withdrawals the contract
-must list the asset too (` + "`holdfast contract list-token`" + `).
+		Long: `Register makes an L1 token known to the cluster as an asset. For deposits and withdrawals the
+contract must list the asset too (` + "`holdfast contract list-token`" + `).
+
+--price, roughly what one token costs in dollars, chooses the asset's units. A token below a cent
+is then traded in thousands or millions, and its symbol says so: 1000PEPE. Or give --decimals, the
+number of digits of one whole unit. The manual's page "Choosing units" explains both.
 
 A registration cannot be undone, so a replica first checks it: the token must have code and
-enough decimals, no other asset may have it, and a listing of the contract must agree. On a
-problem, register asks if it runs on a terminal. Elsewhere it warns, or with --strict refuses.`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+enough decimals, the contract must be able to hold its supply, no other asset may have it, and a
+listing of the contract must agree. On a problem, register asks if it runs on a terminal.
+Elsewhere it warns, or with --strict refuses.`,
+		Example: "  holdfast market asset register --asset 1 --token eth --symbol ETH --price 3000",
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			switch {
-			case asset == 0:
+			case r.asset.ID == 0:
 				return exitcode.Usagef("--asset must be the new asset's id, above 0")
-			case text == "":
+			case r.token == "":
 				return exitcode.Usagef("--token must be eth or the token's address")
-			case !cmd.Flags().Changed("decimals"):
-				return exitcode.Usagef(
-					"--decimals must be the digits of one whole unit: 9 for ether with units of a gwei")
+			case cmd.Flags().Changed("decimals") == (r.price != ""):
+				return exitcode.Usagef("give either --price, about what one token costs in dollars, " +
+					"or --decimals, the digits of one whole unit: 9 for ether with units of a gwei")
 			}
-			token, err := arg.Token(text)
+			if r.asset.Token, err = arg.Token(r.token); err == nil && r.price != "" {
+				err = r.chooseUnits(cmd.Context(), a)
+			}
 			if err != nil {
 				return err
 			}
-			if err = symbol.check(cmd.Context(), a); err != nil {
-				return err
-			}
-			req := &pb.CheckAssetRequest{Asset: asset, Token: token[:], Decimals: uint32(decimals)}
-			if err = checkAsset(cmd, a, req, strict); err != nil {
-				return err
-			}
-			s.What = "asset " + strconv.FormatUint(uint64(asset), 10)
-			t := command.Transition{Kind: command.RegisterAsset, Asset: asset, Decimals: decimals, Address: token}
-			return s.Run(cmd.Context(), a, t, func(*pb.Receipt) error {
-				if failed := symbol.give(cmd.Context(), a, cursor.Listing{ID: asset}); failed != nil {
-					return failed
-				}
-				doc := map[string]any{
-					"asset": asset, "symbol": symbol, "token": hex.EncodeToString(token[:]), "decimals": decimals,
-				}
-				return a.Print(doc, func(w io.Writer) {
-					output.Row(w, "asset", asset)
-					output.Row(w, "symbol", output.OrDash(string(symbol)))
-					output.Row(w, "token", output.TokenText(token))
-					output.Row(w, "decimals", decimals)
-					output.Row(w, "then", "for deposits, list it with `holdfast contract list-token`")
-				})
-			})
+			return r.run(cmd.Context(), a)
 		},
 	}
-	s.Add(c.Flags())
-	symbol.add(c, "ETH")
-	c.Flags().Uint32Var(&asset, "asset", 0, "the asset's id")
-	c.Flags().StringVar(&text, "token", "", "the token's address, or eth")
-	c.Flags().Uint8Var(&decimals, "decimals", 0, "digits of one whole unit")
-	c.Flags().BoolVar(&strict, "strict", false, "refuse if the check finds a problem, or cannot be made")
+	r.submit.Add(c.Flags())
+	r.symbol.add(c, "ETH")
+	c.Flags().Uint32Var(&r.asset.ID, "asset", 0, "the asset's id")
+	c.Flags().StringVar(&r.token, "token", "", "the token's address, or eth")
+	c.Flags().StringVar(&r.price, "price", "", "about what one token costs in dollars, to choose the units by")
+	c.Flags().Uint8Var(&r.asset.Decimals, "decimals", 0, "digits of one whole unit, in place of --price")
+	c.Flags().BoolVar(&r.strict, "strict", false, "refuse if the check finds a problem, or cannot be made")
 	return c
+}
+
+func (r *registration) chooseUnits(ctx context.Context, a *app.App) error {
+	price, err := strconv.ParseFloat(strings.TrimPrefix(r.price, "$"), 64)
+	if err != nil || !(price >= 1e-20 && price <= 1e12) {
+		return exitcode.Usagef("--price is %q; must be dollars for one token, such as 3000 or 0.00001234", r.price)
+	}
+	if r.symbol == "" {
+		return exitcode.Usagef("--price needs --symbol, which declares the asset's unit")
+	}
+	seen := remote.CheckAsset(ctx, a.Cluster, r.asset)
+	if seen.TokenDecimals == nil {
+		return errors.New(strings.Join(append(seen.GetProblems(),
+			"no replica knows the token's decimals, so give --decimals instead of --price"), "; "))
+	}
+	symbol, decimals := units.Choose(string(r.symbol), price, uint8(seen.GetTokenDecimals()))
+	r.symbol, r.asset.Decimals = newSymbol(symbol), decimals
+	return nil
+}
+
+func (r *registration) run(ctx context.Context, a *app.App) error {
+	if err := r.symbol.check(ctx, a); err != nil {
+		return err
+	}
+	x := r.asset
+	x.Symbol = string(r.symbol)
+	if err := a.Pass(ctx, app.Guard{
+		Problems: remote.CheckAsset(ctx, a.Cluster, x).GetProblems(), Strict: r.strict,
+		Refusal:  "nothing was registered",
+		Question: fmt.Sprintf("A registration cannot be undone. Register asset %d anyway?", x.ID),
+	}); err != nil {
+		return err
+	}
+	r.submit.What = fmt.Sprint("asset ", x.ID)
+	t := command.Transition{Kind: command.RegisterAsset, Asset: x.ID, Decimals: x.Decimals, Address: x.Token}
+	return r.submit.Run(ctx, a, t, func(*pb.Receipt) error {
+		if err := r.symbol.give(ctx, a, cursor.Listing{ID: x.ID}); err != nil {
+			return err
+		}
+		doc := map[string]any{
+			"asset": x.ID, "symbol": x.Symbol, "token": hex.EncodeToString(x.Token[:]), "decimals": x.Decimals,
+		}
+		return a.Print(doc, func(w io.Writer) {
+			output.Row(w, "asset", x.ID)
+			output.Row(w, "symbol", output.OrDash(x.Symbol))
+			output.Row(w, "token", output.TokenText(x.Token))
+			output.Row(w, "decimals", x.Decimals)
+			output.Row(w, "smallest amount", x.Worth(1)+", which is also the finest price in this asset")
+			output.Row(w, "capacity", x.Capacity()+" in the whole exchange")
+			output.Row(w, "then", "for deposits, list it with `holdfast contract list-token`")
+		})
+	})
 }
 
 func newAssetList(a *app.App) *cobra.Command {
@@ -116,39 +155,4 @@ func newAssetList(a *app.App) *cobra.Command {
 			})
 		},
 	}
-}
-
-// checkAsset has a replica check a registration, and returns an error unless it is to be submitted.
-func checkAsset(cmd *cobra.Command, a *app.App, req *pb.CheckAssetRequest, strict bool) error {
-	// The client would retry while L1 is down, and the registration needs no L1. So each replica is asked once.
-	var resp *pb.CheckAssetResponse
-	err := a.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) (failed error) {
-		for _, endpoint := range a.Endpoints {
-			resp, failed = client.AskAt(ctx, c, endpoint,
-				pb.NewVerifyServiceClient, pb.VerifyServiceClient.CheckAsset, req)
-			if failed == nil {
-				break
-			}
-		}
-		return failed
-	})
-	if status.Code(err) == codes.InvalidArgument {
-		return nil // the registration is refused for the same reason
-	}
-	problems := resp.GetProblems()
-	if err != nil {
-		problems = []string{"the asset could not be checked: " + status.Convert(err).Message()}
-	}
-	if len(problems) == 0 {
-		return nil
-	}
-	if strict {
-		return fmt.Errorf("nothing was registered: %s", strings.Join(problems, "; "))
-	}
-	a.PrintWarnings(problems)
-	question := fmt.Sprintf("A registration cannot be undone. Register asset %d anyway?", req.GetAsset())
-	if in := cmd.InOrStdin(); !a.Interactive(in) || a.Confirm(cmd.Context(), in, question) {
-		return nil
-	}
-	return errors.New("nothing was registered")
 }

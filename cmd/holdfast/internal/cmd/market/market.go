@@ -2,6 +2,7 @@
 package marketcmd
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -32,8 +33,10 @@ func New(a *app.App) *cobra.Command {
 }
 
 func marketFlags(c *cobra.Command, t *command.Transition) {
-	c.Flags().Uint16Var(&t.MakerFee, "maker-fee", 0, "fee of the resting side, in millionths of the quote amount")
-	c.Flags().Uint16Var(&t.TakerFee, "taker-fee", 0, "fee of the incoming side, in millionths of the quote amount")
+	c.Flags().Var((*arg.Fee)(&t.MakerFee), "maker-fee",
+		"fee of the resting side, in millionths of the quote amount, or as 0.1%")
+	c.Flags().Var((*arg.Fee)(&t.TakerFee), "taker-fee",
+		"fee of the incoming side, in millionths of the quote amount, or as 0.1%")
 }
 
 func newMarketCreate(a *app.App) *cobra.Command {
@@ -60,7 +63,10 @@ func newMarketCreate(a *app.App) *cobra.Command {
 			if t.Asset, t.Lot, err = a.AssetAmount(ctx, base, lot.Amount); err != nil {
 				return err
 			}
-			if t.Quote, t.Tick, err = a.AssetAmount(ctx, quote, tick.Amount); err != nil {
+			if t.Quote, t.Tick, err = a.AssetAmount(ctx, quote, tick.Amount); errors.Is(err, units.ErrTooFine) {
+				return fmt.Errorf("%w; a cheap token gets finer prices if it is traded in thousands, "+
+					"which `holdfast market asset register --price` arranges", err)
+			} else if err != nil {
 				return err
 			}
 			if err = symbol.check(ctx, a); err != nil {
@@ -71,7 +77,13 @@ func newMarketCreate(a *app.App) *cobra.Command {
 				if failed := symbol.give(ctx, a, cursor.Listing{Market: true, ID: t.Market}); failed != nil {
 					return failed
 				}
-				return a.Print(output.Document(r), func(w io.Writer) { output.Row(w, "created", s.What) })
+				return a.Print(output.Document(r), func(w io.Writer) {
+					names := a.Shown(ctx)
+					sold, paid := names.Asset(t.Asset), names.Asset(t.Quote)
+					output.Row(w, "created", s.What)
+					output.Row(w, "finest price", paid.Worth(t.Tick)+" for "+sold.WithSymbol("1"))
+					output.Row(w, "smallest size", sold.Worth(t.Lot))
+				})
 			})
 		},
 	}

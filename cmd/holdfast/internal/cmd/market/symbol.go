@@ -108,8 +108,8 @@ func (s *newSymbol) give(ctx context.Context, a *app.App, l cursor.Listing) erro
 		again = "`holdfast market name`"
 	}
 	if _, err := setSymbol(ctx, a.Cluster, l, string(*s)); err != nil {
-		return fmt.Errorf("%s exists now, but naming it failed: %s; %s tries again",
-			l, status.Convert(err).Message(), again)
+		return fmt.Errorf("%s exists now, but naming it failed: %s; %s tries again, with the symbol %s",
+			l, status.Convert(err).Message(), again, *s)
 	}
 	return nil
 }

@@ -1,0 +1,34 @@
+package submission
+
+import (
+	"context"
+	"fmt"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+)
+
+// guardLease says first if a transition would end a lease in checked mode. The kinds that need the lease are rejected
+// instead, which ends nothing.
+func guardLease(ctx context.Context, a *app.App, kind command.Kind) error {
+	if fsm.NeedsLease(kind) {
+		return nil
+	}
+	holder, err := remote.Obtain(ctx, a.Cluster, remote.CheckedHolder)
+	if err != nil && status.Code(err) != codes.Unimplemented { // a replica that is so old has no lease
+		return err
+	}
+	if holder == "" {
+		return nil
+	}
+	return a.Pass(ctx, app.Guard{
+		Problems: []string{fmt.Sprintf("%s holds the lease in checked mode, and this command ends it: all markets "+
+			"stop until a sequencer has reloaded. To avoid that, have the sequencer submit the %s", holder, kind)},
+		Question: "End the lease?", Refusal: "nothing was submitted",
+	})
+}
