@@ -11,3 +11,6 @@ func endWithParent(cmd *exec.Cmd) {
 	}
 	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
 }
+
+// OwnGroup gives a program a process group of its own, so that an interrupt at the terminal reaches only its parent.
+func OwnGroup(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} }

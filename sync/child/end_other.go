@@ -5,3 +5,6 @@ package child
 import "os/exec"
 
 func endWithParent(*exec.Cmd) {}
+
+// OwnGroup does nothing on this system.
+func OwnGroup(*exec.Cmd) {}

@@ -1,9 +1,10 @@
 package devnet
 
-// A devnet for the conformance kit has one replica, which executes no batch in the zkVM. So nothing is anchored, and
-// any batch can be rolled back.
+// A devnet for the conformance kit has three replicas, which execute no batch in the zkVM. So nothing is anchored,
+// and any batch can be rolled back.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,12 +15,17 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/conformance"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
-// Conformance starts a devnet, calls ready with the replica's addresses, and plays the file of rules against the core
-// that connects there. It sets the Client and the Queue of play. basePort is as in Options.
+// kitExitDeadline makes a deposit that does not fit wait only two seconds for its return. Exit requests pass the
+// deadline, but nobody freezes the contract.
+const kitExitDeadline = 40 * time.Second
+
+// Conformance starts a devnet, calls ready with the first replica's addresses, and plays the file of rules against the
+// core that connects there. It sets the Client, the Queue and the Failover of play. basePort is as in Options.
 func Conformance(
 	ctx context.Context, basePort int, play conformance.Options, ready func(Endpoint),
 ) (_ *conformance.Verdict, err error) {
@@ -30,8 +36,8 @@ func Conformance(
 	var parts closers
 	defer func() { _, err = removeOrKeep(dir, remove, false, errors.Join(err, parts.close())) }()
 	o := Options{
-		Replicas: 1, LogStore: "wal", BasePort: basePort, BlockTime: time.Second, Executor: config.ExecutorPaused,
-		ExitDeadline: 24 * time.Hour, quick: true, core: config.Core{Required: true, Name: play.Core},
+		Replicas: 3, LogStore: "wal", BasePort: basePort, BlockTime: time.Second, Executor: config.ExecutorPaused,
+		ExitDeadline: kitExitDeadline, quick: true, calm: true, core: config.Core{Required: true, Name: play.Core},
 	}
 	log := slog.New(slog.DiscardHandler)
 	chain, err := startL1(context.WithoutCancel(ctx), o, dir, log) // the L1 lives until the replica has stopped
@@ -60,11 +66,34 @@ func Conformance(
 	c := r.members[0].config
 	ready(Endpoint{ID: c.Node.ID, RPC: c.RPC.Bind, HTTP: c.HTTP.Bind})
 	play.Queue = chain.queue
+	play.Failover = func(ctx context.Context) error { return r.loseLeader(ctx, play.Client) }
 	verdict, err := conformance.Play(ctx, file, play)
 	if err != nil {
 		return nil, errors.Join(interrupted(ctx, err), r.failure())
 	}
 	return verdict, nil
+}
+
+// loseLeader has the last replica lead, stops it, and waits for its successor. The first one stays, because a core may
+// know no other.
+func (r *replicas) loseLeader(ctx context.Context, c *client.Client) error {
+	last := r.members[len(r.members)-1]
+	if err := until(ctx, startLimit, func(ctx context.Context) error {
+		id, _, err := c.FindLeader(ctx)
+		if err != nil || id == last.config.Node.ID {
+			return err
+		}
+		req := &pb.TransferLeadershipRequest{To: last.config.Node.ID}
+		_, err = client.Order(ctx, c, pb.NewAdminServiceClient, pb.AdminServiceClient.TransferLeadership, req)
+		return cmp.Or(err, fmt.Errorf("%s still leads", id))
+	}); err != nil {
+		return fmt.Errorf("prepare the failover: %w", err)
+	}
+	last.killed.Store(true)
+	last.cancel()
+	<-last.done
+	_, err := askUntilAnswered(ctx, c.GetLease)
+	return err
 }
 
 // stockRules lists a token for each asset that the rules deposit, and returns the rules with these tokens. Whoever
@@ -74,7 +103,8 @@ func (x *l1) stockRules(ctx context.Context) (*conformance.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	aliases, madeUp, keys := map[command.Address]command.Address{}, map[uint32]command.Address{}, traderKey
+	aliases := map[command.Address]command.Address{conformance.Contract: x.contract}
+	madeUp, keys := map[uint32]command.Address{}, traderKey
 	var listed []command.Transition
 	registered := map[uint32]command.Transition{}
 	for t := range file.Accepted() {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/sidecar"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
@@ -31,6 +32,7 @@ type DrillOptions struct {
 	Dir        string // directory for all files of the drill; empty for a temporary one that is removed
 	Executable string // the holdfast binary
 	Version    string
+	Engine     string        // as in Options, but no socket, because a drill runs several
 	BlockTime  time.Duration // of the L1
 	Speed      int           // transitions a second during the drill
 	// Settle bounds the wait until the layers agree again after a fault, and until everything is final at the end.
@@ -54,7 +56,10 @@ func (o *DrillOptions) Validate() error {
 	if o.Speed < 1 || o.Settle <= 0 || o.BlockTime <= 0 {
 		errs = append(errs, errors.New("speed, settle and block time must be positive"))
 	}
-	return errors.Join(errs...)
+	if sidecar.IsSocket(o.Engine) {
+		errs = append(errs, errors.New("--engine must name a program, because a drill starts several engines"))
+	}
+	return errors.Join(append(errs, checkEngine(o.Engine))...)
 }
 
 // DrillEvent is one entry of a drill's timeline.
@@ -111,6 +116,7 @@ func Drill(ctx context.Context, o DrillOptions) (rep *DrillReport, err error) {
 		Replicas: o.Replicas, LogStore: o.LogStore, Version: o.Version, BlockTime: o.BlockTime, DA: da.ProviderArchive.String(),
 		Flow: workload.FlowMarket, Seed: 1, Accounts: drillAccounts, Markets: 2, Speed: o.Speed, Drain: o.Settle,
 		Processes: true, Executable: o.Executable, Logger: o.Logger, relays: kind.relays, budget: kind.budget,
+		Engine: o.Engine,
 	})
 	d := &drill{run: r, kind: kind, o: o}
 	if kind.whole != nil {

@@ -15,42 +15,64 @@ import (
 	"sync/atomic"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/jepsen/engine"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // faultyCore is an engine with a bug that a drill can trigger: it charges one unit for the next limit order.
 type faultyCore struct {
-	*engine.Engine
+	client.GroupCore
 	bug atomic.Pointer[chan command.Transition] // gets the order that the bug strikes; nil while the core is correct
 }
 
-func (c *faultyCore) Apply(sequence uint64, t command.Transition) error {
-	defer c.strike(t)
-	return c.Engine.Apply(sequence, t)
-}
-
-func (c *faultyCore) Match(t command.Transition) bool {
-	accepted := c.Engine.Match(t)
-	if accepted {
-		c.strike(t)
+func (c *faultyCore) Apply(accepted []*pb.AcceptedTransition) error {
+	for ; len(accepted) > 0 && c.bug.Load() != nil; accepted = accepted[1:] {
+		t, err := wire.AcceptedTransition(accepted[0].GetTransition())
+		if err == nil {
+			err = c.GroupCore.Apply(accepted[:1])
+		}
+		if err == nil {
+			err = c.strike(t, &command.Claim{Accepted: true})
+		}
+		if err != nil {
+			return err
+		}
 	}
-	return accepted
+	return c.GroupCore.Apply(accepted)
 }
 
-func (c *faultyCore) strike(t command.Transition) {
+func (c *faultyCore) Match(claims []command.Claim, ts []command.Transition) (_ []command.Claim, err error) {
+	if c.bug.Load() == nil {
+		return c.GroupCore.Match(claims, ts)
+	}
+	for i := 0; i < len(ts) && err == nil; i++ {
+		if claims, err = c.GroupCore.Match(claims, ts[i:i+1]); err == nil {
+			err = c.strike(ts[i], &claims[len(claims)-1])
+		}
+	}
+	return claims, err
+}
+
+// strike triggers the bug after a transition that fits, and puts the wrong checksum into its claim.
+func (c *faultyCore) strike(t command.Transition, claim *command.Claim) error {
 	const quoteAsset = 1 // of the generator's markets
-	if t.Kind != command.Place || t.Type != command.Limit || t.TIF != command.GTC {
-		return // a payload has the client id only of an order that may rest
+	if !claim.Accepted || t.Kind != command.Place || t.Type != command.Limit || t.TIF != command.GTC {
+		return nil // a payload has the client id only of an order that may rest
 	}
-	if struck := c.bug.Swap(nil); struck != nil {
-		c.Engine.Match(command.Transition{
-			Kind: command.Withdraw, Account: t.Account, Asset: quoteAsset, Amount: 1, Address: command.Address{1},
-		})
+	struck := c.bug.Swap(nil)
+	if struck == nil {
+		return nil
+	}
+	after, err := c.GroupCore.Match(nil, []command.Transition{{
+		Kind: command.Withdraw, Account: t.Account, Asset: quoteAsset, Amount: 1, Address: command.Address{1},
+	}})
+	if err == nil {
+		claim.Funds = after[0].Funds
 		*struck <- t
 	}
+	return err
 }
 
 // dispute is an order whose result a core got wrong.

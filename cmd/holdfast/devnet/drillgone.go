@@ -104,7 +104,8 @@ func (g *goneDrill) startWatcher(ctx context.Context) error {
 	}
 	process := exec.Command(g.o.Executable, g.onL1("exit", "watcher", "--dir", dir,
 		"--beacon", g.chain.beacon, "--rpc", first.RPC.Bind, "--http", first.HTTP.Bind, "--poll", g.o.BlockTime.String())...)
-	process.Stdout, process.Stderr, process.SysProcAttr = log, log, ownGroup()
+	process.Stdout, process.Stderr = log, log
+	child.OwnGroup(process)
 	ended := make(chan error, 1)
 	ctx, stopWaiting := context.WithCancel(ctx)
 	defer stopWaiting()

@@ -23,7 +23,7 @@ func (d *drill) handOver(ctx context.Context, mode pb.CoreMode) error {
 	old := s.newest().holder
 	var pair []*sequencer
 	for range 2 {
-		q, err := s.start(mode)
+		q, err := s.start(ctx, mode)
 		if err != nil {
 			return err
 		}
@@ -78,7 +78,7 @@ func killSequencer(ctx context.Context, d *drill, _ *member) (heal func() error,
 		if err := d.writeLate(ctx, dead); err != nil {
 			return err
 		}
-		_, err := s.start(dead.granted.GetLease().GetMode())
+		_, err := s.start(ctx, dead.granted.GetLease().GetMode())
 		return err
 	})
 	return heal, fmt.Sprintf("%s killed; its lease of epoch %d lasts %v", dead.holder.name, dead.number(), drillLease), nil

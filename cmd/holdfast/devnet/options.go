@@ -70,6 +70,10 @@ type Options struct {
 	Profiles        bool          // replicas serve Go's profiles over HTTP
 	Origins         []string      // the value of http.allow_origins
 
+	// Engine is a matching engine to run as the trading core, as for `holdfast cluster core run --engine`. It is empty
+	// for the devnet's own.
+	Engine string
+
 	Logger *slog.Logger
 	// Ready is called once, before the flow begins; nil for none.
 	Ready func(*Opening)
@@ -86,6 +90,8 @@ type Options struct {
 	relays bool        // put relays between the replicas, so that links can be cut
 	budget bool        // give the replicas a budget for their disks
 	core   config.Core // the settings with which the cluster begins
+
+	calm bool // elect no other leader only because the machine is busy
 
 	keepBlobs bool // the chain in this process lets no blob expire by itself
 }
@@ -149,6 +155,7 @@ func (o *Options) Validate() error {
 	if o.KillLeaderEvery > 0 && (!o.Processes || o.Replicas == 1) {
 		bad("--kill-leader-every needs --processes and more than one replica")
 	}
+	errs = append(errs, checkEngine(o.Engine))
 	for _, origin := range o.Origins {
 		errs = append(errs, web.CheckOrigin(origin))
 	}

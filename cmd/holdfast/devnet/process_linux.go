@@ -3,14 +3,9 @@ package devnet
 import (
 	"errors"
 	"os"
-	"syscall"
 
 	"golang.org/x/sys/unix"
 )
-
-// ownGroup puts a replica into a process group of its own, so that an interrupt at the terminal reaches only this
-// process.
-func ownGroup() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
 const unlimited = unix.RLIM_INFINITY
 

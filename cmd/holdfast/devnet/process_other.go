@@ -5,10 +5,7 @@ package devnet
 import (
 	"errors"
 	"math"
-	"syscall"
 )
-
-func ownGroup() *syscall.SysProcAttr { return nil }
 
 const unlimited = math.MaxUint64
 

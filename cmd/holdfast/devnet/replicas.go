@@ -102,6 +102,9 @@ func newReplicas(ctx context.Context, o Options, dir string, chain *l1, log *slo
 			c.Raft.Advertise = peers[i].Address
 		}
 		c.Disk.HangLimit = time.Minute // the replicas share a busy disk, and no supervisor restarts one that exits
+		if o.calm {
+			c.Raft.HeartbeatTimeout, c.Raft.ElectionTimeout = 2*time.Second, 2*time.Second
+		}
 		if o.budget {
 			c.Disk.BudgetBytes, c.Disk.ReserveBytes = drillBudget, drillReserve
 		}
@@ -208,7 +211,7 @@ func (r *replicas) startProcess(m *member, out *os.File) error {
 	}
 	process := exec.Command(r.options.Executable, "node", "--config", m.path)
 	process.Stdout, process.Stderr = out, out
-	process.SysProcAttr = ownGroup()
+	child.OwnGroup(process)
 	m.process, m.done = process, make(chan struct{})
 	m.killed.Store(false)
 	m.stopped.Store(false)

@@ -152,7 +152,9 @@ func (r *run) start(ctx context.Context, dir string) error {
 		return err
 	}
 	r.atClose(r.client.Close)
-	r.atClose(r.startCore(context.WithoutCancel(ctx)))
+	if err = r.startCore(ctx); err != nil {
+		return err
+	}
 	if r.o.Proofs == config.ProofsDevelopment {
 		r.atClose(startProver(context.WithoutCancel(ctx), r.client, r.log))
 	}

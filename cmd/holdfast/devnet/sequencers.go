@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/jepsen/engine"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -72,22 +71,27 @@ func (s *sequencers) submit(ctx context.Context, ts []command.Transition, done f
 }
 
 // start starts a sequencer. Only the first one is a primary.
-func (s *sequencers) start(mode pb.CoreMode) (*sequencer, error) {
+func (s *sequencers) start(ctx context.Context, mode pb.CoreMode) (*sequencer, error) {
 	c, err := client.New(client.Config{Endpoints: s.replicas.endpoints(), Logger: s.log})
 	if err != nil {
 		return nil, err
 	}
+	core, closeCore, err := openCore(ctx, s.replicas.options.Engine)
+	if err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
 	s.started++
-	q := &sequencer{name: fmt.Sprint("sequencer", s.started), core: &faultyCore{Engine: engine.New()}, client: c}
+	q := &sequencer{name: fmt.Sprint("sequencer", s.started), core: &faultyCore{GroupCore: core}, client: c}
 	cfg := client.CoreConfig{
 		Name: q.name, Checked: mode == pb.CoreMode_CORE_MODE_CHECKED, Standby: s.started > 1, LeaseDuration: drillLease,
 		Trade: func(ctx context.Context, t *client.Tenure) error { return s.trade(ctx, q, t) },
 	}
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var running sync.WaitGroup
 	running.Go(func() {
-		if err := c.RunCore(ctx, q.core, cfg); ctx.Err() == nil && !q.killed.Load() {
-			s.replicas.fail(err)
+		defer closeCore()
+		if failed := c.RunGroupCore(ctx, q.core, cfg); ctx.Err() == nil && !q.killed.Load() {
+			s.replicas.fail(failed)
 		}
 		_ = c.Close() // it only closes connections
 	})

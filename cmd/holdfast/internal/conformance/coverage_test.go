@@ -37,6 +37,9 @@ func TestFileHasEveryKindAndCode(t *testing.T) {
 	f, store := mustRead(t), state.NewNative(1)
 	kinds, codes := map[command.Kind]bool{}, map[string]bool{}
 	for _, rule := range f.Rules {
+		for _, s := range rule.Refused {
+			codes[s.Code] = true
+		}
 		for _, s := range rule.Steps {
 			if s.Code == invalid {
 				codes[codeBehind(t, store, s).String()] = true

@@ -30,11 +30,19 @@ type File struct {
 
 // Rule is a named run of steps. It begins in the state in which the rule before it ended.
 type Rule struct {
-	Name  string `json:"rule"`
-	Text  string `json:"text"`
-	Flow  Flow   `json:"flow,omitempty"`
-	Steps []Step `json:"-"`
+	Name string `json:"rule"`
+	Text string `json:"text"`
+	Flow Flow   `json:"flow,omitempty"`
+	// Settings are those of a Policy rule, by their keys. Under them the cluster rejects the Refused steps, which come
+	// after the others and change nothing.
+	Settings map[string]string `json:"settings,omitempty"`
+	Refused  []Step            `json:"refused,omitempty"`
+	Line     int               `json:"-"`
+	Steps    []Step            `json:"-"`
 }
+
+// Contract stands for the contract's address in the file.
+var Contract = command.Address{0xc0} //nolint:gochecknoglobals // a constant
 
 // Flow says what Play does in addition to a rule's steps.
 type Flow string
@@ -45,6 +53,13 @@ const (
 	Standby Flow = "standby"
 	// Rollback rules are played, rolled back and played again.
 	Rollback Flow = "rollback"
+	// Queue rules have entries of the L1 queue that end a lease of the first protocol. For such a core they are
+	// Standby.
+	Queue Flow = "queue"
+	// Policy rules have settings, which only a core in checked mode under protocol 2 must apply.
+	Policy Flow = "policy"
+	// Failover rules lose the cluster's leader. A core of the first protocol gets them as Standby.
+	Failover Flow = "failover"
 )
 
 // Source says where a step comes from if it is not submitted.
@@ -94,7 +109,7 @@ func Read(aliases map[command.Address]command.Address) (*File, error) {
 		case n == 1:
 			err = json.Unmarshal([]byte(line), f)
 		case strings.HasPrefix(line, `{"rule"`):
-			f.Rules = append(f.Rules, Rule{})
+			f.Rules = append(f.Rules, Rule{Line: n})
 			err = json.Unmarshal([]byte(line), &f.Rules[len(f.Rules)-1])
 		default:
 			before, err = readStep(line, Step{Line: n}, &before)

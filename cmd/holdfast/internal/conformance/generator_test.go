@@ -22,20 +22,17 @@ import (
 var update = flag.Bool("update", false, "rewrite rules.jsonl")
 
 const (
-	fileVersion = 1
+	fileVersion = 2
 	shownFills  = 8
 	maxFileSize = 300 << 10
 )
 
 var notCovered = map[string]string{
 	"malformed":                "depends on the cluster's versions and the lease's mode",
-	"state_full":               "depends on a setting",
-	"withdrawal_limit":         "depends on a setting and the time",
 	"lease_required":           "depends on the session",
 	"rollback_unacknowledged":  "depends on the session",
 	"claim_differs":            "is what a wrong core gets",
 	"refused used ids":         "depends on an option of the session",
-	"the contract's address":   "is invalid_address, and differs between clusters",
 	"an order ends the import": "a history has one import, and endImport ends this one",
 }
 
@@ -46,7 +43,7 @@ func TestFileIsCurrent(t *testing.T) {
 	for _, part := range []func(*generator){
 		genesisRules, roundingRules, matchingRules, adminRules, amendRules, fundsRules, feeRules, cancelRules,
 		statusRules, marketBidRules, selfTradeRules, numberRules, invalidRules, queueRules, snapshotRules,
-		mixedRules, limitRules,
+		productionRules, mixedRules, limitRules,
 	} {
 		part(g)
 	}
@@ -85,6 +82,20 @@ func (g *generator) rule(name, text string) { g.flowRule("", name, text) }
 func (g *generator) flowRule(flow Flow, name, text string) {
 	g.name = name
 	g.write(Rule{Name: name, Text: text, Flow: flow})
+}
+
+// policyRule begins a rule whose settings refuse some transitions after its steps.
+func (g *generator) policyRule(name, text string, settings map[string]string, refused ...Step) {
+	g.name = name
+	g.write(Rule{Name: name, Text: text, Flow: Policy, Settings: settings, Refused: refused})
+}
+
+func (g *generator) refused(code state.Code, t tx) Step {
+	text, err := protojson.Marshal(g.message(t))
+	if err != nil {
+		g.t.Fatal(err)
+	}
+	return Step{JSON: text, Code: code.String()}
 }
 
 // book begins a rule in a new market. Nothing is cleared after a rule, so a core's mistake stays in its checksums.

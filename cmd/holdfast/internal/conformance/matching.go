@@ -5,6 +5,7 @@ package conformance
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -18,6 +19,39 @@ const shownAnswer = 200
 
 // match gives the core a rule's steps.
 func (p *player) match(ctx context.Context, rule *Rule) error {
+	if err := p.awaitLead(ctx, rule); err != nil {
+		return err
+	}
+	for i := range rule.Steps {
+		if s := &rule.Steps[i]; s.playable() {
+			if err := p.matchStep(ctx, s); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// matchDuringFailover stops the leader while the core submits. No lease ends by that, and no step runs twice.
+func (p *player) matchDuringFailover(ctx context.Context, rule *Rule) error {
+	if err := p.awaitLead(ctx, rule); err != nil {
+		return err
+	}
+	stopped := make(chan error, 1)
+	go func() { stopped <- p.Failover(ctx) }()
+	// Rejected steps keep a submission in flight for as long as the failover takes.
+	var err error
+	for probe := &rule.Steps[0]; err == nil && len(stopped) == 0; {
+		err = p.matchStep(ctx, probe)
+	}
+	if err = cmp.Or(<-stopped, err); err != nil {
+		return err
+	}
+	return p.match(ctx, rule)
+}
+
+// awaitLead has the core take the lease, unless it holds it.
+func (p *player) awaitLead(ctx context.Context, rule *Rule) error {
 	if p.epoch == 0 {
 		lease, err := p.handOver(ctx, p.Wait)
 		switch {
@@ -30,13 +64,6 @@ func (p *player) match(ctx context.Context, rule *Rule) error {
 				lease.GetHolder(), lease.GetMode(), p.Core)
 		}
 		p.epoch = lease.GetEpoch()
-	}
-	for i := range rule.Steps {
-		if s := &rule.Steps[i]; s.playable() {
-			if err := p.matchStep(ctx, s); err != nil {
-				return err
-			}
-		}
 	}
 	return nil
 }
@@ -89,7 +116,7 @@ func (p *player) enter(ctx context.Context, s *Step) (a answer, err error) {
 	return a, err
 }
 
-func (p *player) post(ctx context.Context, transition []byte) (answer, error) {
+func (p *player) postHTTP(ctx context.Context, transition []byte) (answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, p.Wait)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, p.Orders, bytes.NewReader(transition))

@@ -5,11 +5,13 @@ package conformance
 // (matching.go). Either way the cluster makes the comparison, and the player compares the cluster with the file.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/sidecar"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
@@ -24,6 +26,11 @@ type Options struct {
 	Core string
 	// Orders is the URL at which a core in checked mode takes transitions. It is empty for a core that follows.
 	Orders string
+	// Engine is a core for which Play runs the loop, in a Mode. It is nil for a core that connects by itself.
+	Engine client.GroupCore
+	Mode   sidecar.Mode
+	// Failover makes another replica the leader than the one that the core was told of, and stops it.
+	Failover func(context.Context) error
 	// Queue puts the entry for a deposit, a returned deposit or an exit into the L1 queue.
 	Queue func(context.Context, command.Transition) error
 	// Wait is how long the core may take to connect, and for any one answer.
@@ -37,12 +44,24 @@ type player struct {
 	own   *client.Lease // the player's lease; nil if it has none
 	epoch uint64        // of the lease under which the core matches; 0 if it has none
 	led   bool          // the core has taken the lease when it was offered
+	// protocol is that of the core's newest lease.
+	protocol uint32
+	// post gives a core in checked mode a transition. It is nil for a core that follows.
+	post func(context.Context, []byte) (answer, error)
 }
 
 // Play plays the rules until one differs. An error means that there is no verdict about the core.
 func Play(ctx context.Context, f *File, o Options) (*Verdict, error) {
 	p := &player{Options: o}
-	v := &Verdict{Version: f.Version, Core: o.Core, Matched: o.Orders != "", Rules: len(f.Rules)}
+	if o.Orders != "" {
+		p.post = p.postHTTP
+	}
+	if o.Engine != nil {
+		var stop func()
+		ctx, stop = p.runEngine(ctx)
+		defer stop()
+	}
+	v := &Verdict{Version: f.Version, Core: o.Core, Matched: p.post != nil, Rules: len(f.Rules)}
 	for i := range f.Rules {
 		rule := &f.Rules[i]
 		var err error
@@ -51,6 +70,9 @@ func Play(ctx context.Context, f *File, o Options) (*Verdict, error) {
 		}
 		if err == nil {
 			err = p.playFlow(ctx, rule)
+		}
+		if failed, ok := errors.AsType[*engineError](context.Cause(ctx)); ok && err != nil {
+			err = rule.Steps[0].difference("in this step or a later one of the rule: %v", failed)
 		}
 		if d, ok := errors.AsType[*Difference](err); ok && (i > 0 || !d.silent) {
 			d.Rule, d.Text, v.Difference = rule.Name, rule.Text, d
@@ -64,18 +86,43 @@ func Play(ctx context.Context, f *File, o Options) (*Verdict, error) {
 			o.Agreed(rule)
 		}
 	}
-	v.NotChecked = notChecked(f, v, p.led)
+	v.NotChecked = p.notChecked(f, v)
 	return v, nil
+}
+
+// cooperates reports whether the core leads in checked mode under protocol 2.
+func (p *player) cooperates() bool { return p.post != nil && p.protocol >= command.Protocol2 }
+
+// matches reports whether the core executes a rule's steps first.
+func (p *player) matches(rule *Rule) bool {
+	if rule.Flow == Queue || rule.Flow == Failover {
+		return p.cooperates()
+	}
+	return p.post != nil && rule.Flow != Standby
 }
 
 func (p *player) playFlow(ctx context.Context, rule *Rule) error {
 	play := p.follow
-	if p.Orders != "" && rule.Flow != Standby {
+	if p.matches(rule) {
 		play = p.match
 	}
-	if rule.Flow != Rollback {
-		return play(ctx, rule)
+	switch {
+	case rule.Flow == Rollback:
+		return p.playTwice(ctx, rule, play)
+	case rule.Flow == Policy && p.cooperates():
+		return p.matchUnderPolicy(ctx, rule)
+	case rule.Flow == Failover && p.cooperates():
+		return p.matchDuringFailover(ctx, rule)
+	case rule.Flow == Failover:
+		if err := cmp.Or(p.takeLease(ctx), p.Failover(ctx)); err != nil {
+			return err
+		}
 	}
+	return play(ctx, rule)
+}
+
+// playTwice plays a rule, rolls it back, and plays it again.
+func (p *player) playTwice(ctx context.Context, rule *Rule, play func(context.Context, *Rule) error) error {
 	before, err := p.seal(ctx)
 	if err == nil {
 		err = play(ctx, rule)

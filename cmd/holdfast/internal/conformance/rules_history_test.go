@@ -6,6 +6,7 @@ package conformance
 // rule, and the first after a handover or a rollback, shows nothing that another rule does not show too.
 
 import (
+	"fmt"
 	"math"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -107,20 +108,20 @@ func queueRules(g *generator) {
 	g.entry(state.Accepted, deposit(fresh, gold, 5*lot).to(owner(absent)))
 	g.ok(g.limit(fresh, ask, 1, 5))
 
-	g.flowRule(Standby, "return-deposit", "A returned deposit takes a sequence, and changes no balance.")
+	g.flowRule(Queue, "return-deposit", "A returned deposit takes a sequence, and changes no balance.")
 	g.entry(state.Accepted, returned)
 	g.ok(cancel(ann, g.ok(g.limit(ann, bid, -1, 1))))
 	exitRules(g)
 }
 
 func exitRules(g *generator) {
-	g.flowRule(Standby, "exit-by-stranger", "An exit request of another address than the account's changes nothing.")
+	g.flowRule(Queue, "exit-by-stranger", "An exit request of another address than the account's changes nothing.")
 	leaver := g.trader(usd, 500_000)
 	stranger := g.exit(leaver, usd).to(owner(absent))
 	stranger.Amount = 0
 	g.entry(state.Accepted, stranger)
 
-	g.flowRule(Standby, "exit", "An exit takes the whole balance of one asset. Cancels come first, and in a halted "+
+	g.flowRule(Queue, "exit", "An exit takes the whole balance of one asset. Cancels come first, and in a halted "+
 		"market an updateMarket before and after them.")
 	g.ok(transfer(bank, leaver, gold, 3*lot), g.limit(leaver, ask, 2, 1))
 	first := g.ok(g.limit(leaver, bid, -1, 2))
@@ -134,9 +135,13 @@ func exitRules(g *generator) {
 	g.entry(state.Accepted, g.exit(leaver, usd))
 }
 
+// pageRecords is how many records a page of a snapshot has.
+const pageRecords = 2048
+
 func snapshotRules(g *generator) {
-	g.book("before-snapshot", "These orders and markets must survive the snapshot.")
-	halted := g.market
+	g.book("before-snapshot", "These orders and markets must survive the snapshot, which has more than one page.")
+	halted, crowd := g.market, g.trader(gold, pageRecords*lot)
+	g.want(Step{Code: accepted, Times: pageRecords}, g.limit(crowd, ask, 0, 1))
 	g.ok(g.setStatus(command.Halted))
 	g.ok(g.newMarket().fees(100, 300))
 	buyer, client := g.trader(usd, 150_000), g.newClient()
@@ -162,4 +167,33 @@ func snapshotRules(g *generator) {
 	g.no(state.AccountExists, open(60))
 	g.no(state.AssetExists, register(orphan, 6))
 	g.ok(transfer(state.FeeAccount, 60, usd, 1))
+}
+
+// productionRules come after the snapshot, so they also show that it had the supplies.
+func productionRules(g *generator) {
+	g.flowRule(Queue, "snapshot-supply", "An asset from a snapshot keeps its supply, so a deposit beyond 64 bits is "+
+		"returned. The next entry of the L1 queue follows it.")
+	g.entry(state.Accepted, tx(command.NewReturn(0, vast, token(vast), owner(ben), 5)))
+	g.entry(state.Accepted, deposit(ann, usd, 13))
+
+	g.rule("supply", "A withdrawal lowers the supply, which makes space for a deposit.")
+	g.ok(withdraw(ben, vast, 5))
+	g.entry(state.Accepted, deposit(ben, vast, 5))
+
+	g.flowRule(Failover, "failover", "The cluster's leader stops. The lease continues, and every step runs once.")
+	g.no(state.InsufficientBalance, transfer(ben, ann, shares, 1e18))
+	g.ok(transfer(ben, ann, vast, 1), transfer(bank, ann, usd, 17))
+
+	g.policyRule("policy-withdrawals", "A core in checked mode rejects a withdrawal beyond the day's limit, and money "+
+		"for the contract.", map[string]string{fmt.Sprint("risk.daily_withdrawals.", shares): "1000"},
+		g.refused(state.WithdrawalLimit, withdraw(ann, shares, 401)),
+		g.refused(state.InvalidAddress, withdraw(ann, usd, 1).to(Contract)),
+		g.refused(state.InvalidAddress, open(absent).to(Contract)))
+	g.ok(withdraw(ann, shares, 600))
+
+	g.policyRule("policy-state-full", "While the state is full, a core in checked mode rejects what adds a record.",
+		map[string]string{"state.max_records": "1"},
+		g.refused(state.StateFull, g.limit(ann, bid, -9, 1)), g.refused(state.StateFull, open(absent)),
+		g.refused(state.StateFull, register(absent, 0)))
+	g.ok(transfer(bank, ann, usd, 19))
 }

@@ -48,15 +48,15 @@ func (s *Step) silence(format string, args ...any) *Difference {
 	return d
 }
 
-// notChecked lists what a run cannot have shown. led says whether the core has ever held the lease.
-func notChecked(f *File, v *Verdict, led bool) (all []string) {
+// notChecked lists what a run cannot have shown.
+func (p *player) notChecked(f *File, v *Verdict) (all []string) {
 	add := func(format string, args ...any) { all = append(all, fmt.Sprintf(format, args...)) }
 	if later := v.Rules - v.Agreed - 1; later > 0 {
 		add("the %d rules after the difference", later)
 	}
 	refused, unplayable, standby := 0, 0, 0
 	for _, rule := range f.Rules {
-		if rule.Flow == Standby {
+		if !p.matches(&rule) {
 			standby++
 		}
 		for _, s := range rule.Steps {
@@ -67,13 +67,21 @@ func notChecked(f *File, v *Verdict, led bool) (all []string) {
 			}
 		}
 	}
+	flag := "--orders"
+	if p.Engine != nil {
+		flag = "--mode checked"
+	}
 	if v.Matched {
-		add("following, except for %d rules: run again without --orders", standby)
+		add("following, except for %d rules: run again without %s", standby, flag)
 	} else {
-		add("%d rejected or invalid steps, which no stream shows: checked mode needs --orders", refused)
+		add("%d rejected or invalid steps, which no stream shows: checked mode needs %s", refused, flag)
+	}
+	if v.Matched && p.led && !p.cooperates() {
+		add("policies, exit requests and a failover under the core's lease, because it does not ask for protocol 2; " +
+			"in production any user can end its lease")
 	}
 	add("balances and fees, unless the core's checksums include funds: the kit cannot see whether they do")
-	if !led && v.Difference == nil {
+	if !p.led && v.Difference == nil {
 		add("leading, because the core did not take the lease when it was free")
 	}
 	add("%d rejected entries of the L1 queue, which a cluster never sends", unplayable)

@@ -44,6 +44,7 @@ func completions(a *app.App) map[string]cobra.CompletionFunc {
 	checkpoints := func(c *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		return completeCheckpoints(a, c, args)
 	}
+	modes := words("following", "attested", "checked")
 	targets := cobra.FixedCompletions([]string{"latest", "finalized", "batch ", "block ", "root 0x"}, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace)
 	out := map[string]cobra.CompletionFunc{
 		"--output": words("table", "json"), "--scope": words("intake", "anchoring", "all"),
@@ -59,6 +60,9 @@ func completions(a *app.App) map[string]cobra.CompletionFunc {
 		"--config":        cobra.FixedCompletions([]string{"yaml", "yml"}, cobra.ShellCompDirectiveFilterFileExt),
 		"recover l1 --to": targets, "recover checkpoint --to": targets,
 		"--store": words("boltdb", "wal"), "--member": members,
+		"cluster core run --mode": modes, "devnet conformance --mode": modes,
+		"--dead-mans-switch": words("none", "cancel-only", "cancel-all"),
+		"--engine":           cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
 	}
 	for _, flag := range []string{"--dir", "--data-dir", "--credentials", "--survivor", "--evidence", "--authority", "--cache", "--profile"} {
 		out[flag] = cobra.FixedCompletions(nil, cobra.ShellCompDirectiveFilterDirs)

@@ -55,4 +55,20 @@ func TestOperatorSeesAndReleasesTheLease(t *testing.T) {
 	expect("core release", exitcode.Usage, "--reason")
 	expect("core release --reason migration", 0, "free at epoch 1")
 	expect("audit", 0, `CoreService/Release reason="migration"`)
+
+	expect("asset register --asset 2 --token 0x"+strings.Repeat("02", 20)+" --decimals 18", 0, "more than 9 tokens")
+	expect("market create 1 --base 1 --quote 2 --lot 1000000000 --maker-fee 0.01% --taker-fee 400", 0, "finest price")
+	expect("market update 1 --maker-fee 0.00001%", exitcode.Usage, "at most four decimals")
+	expect("market update 1 --maker-fee 7%", exitcode.Usage, "at most 6.5535%")
+	if _, err = c.Lead(t.Context(), &pb.LeadRequest{
+		ExpectedEpoch: 1, Holder: "primary", DurationMs: command.MaxLeaseMs, Mode: pb.CoreMode_CORE_MODE_CHECKED,
+	}); err != nil {
+		t.Fatal(err)
+	}
+	expect("market update 1 --status cancel-only", 0,
+		"primary holds the lease in checked mode, and this command ends it")
+	expect("market list", 0, "0.01%      0.04%      cancel_only")
+	expect("cluster core run a --engine false", exitcode.Failed, "the engine has ended: exit status 1")
+	expect("cluster core run a --engine ./absent", exitcode.Usage, "--engine")
+	expect("cluster core run a --engine false --standby", exitcode.Usage, "needs --mode")
 }

@@ -21,7 +21,7 @@ import (
 
 func newCore(a *app.App) *cobra.Command {
 	return cli.Group("core", "Work with the sequencer's trading core and its lease",
-		newCoreStatus(a), newCoreDiff(a), newCoreRelease(a))
+		newCoreRun(a), newCoreStatus(a), newCoreDiff(a), newCoreRelease(a))
 }
 
 func newCoreStatus(a *app.App) *cobra.Command {

@@ -60,6 +60,8 @@ The exit status is 5 if an invariant broke.`,
 	f.DurationVar(&o.BlockTime, "block-time", time.Second, "time between blocks of the L1")
 	f.IntVar(&o.Speed, "speed", 500, "transitions per second during the drill")
 	f.DurationVar(&o.Settle, "settle", 2*time.Minute, "how long to wait after a fault until the layers agree again")
+	f.StringVar(&o.Engine, "engine", "",
+		"your matching engine's program and its arguments, to run as the trading cores")
 	f.BoolVar(&named, "named", false, "drill the running cluster of --endpoints")
 	f.StringVar(&logLevel, "log-level", "", "show log lines from this level on: debug, info, warn or error (default: none)")
 	return c

@@ -27,6 +27,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/seed"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/sidecar"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/sync/usercache"
 )
@@ -59,7 +60,7 @@ use. With --processes a replica that you kill stays down until you restart it. I
 majority runs at the end, the devnet restarts enough replicas for its audit.
 
 An independent trading core attests every batch before it is anchored. It takes no
-lease, so every client may trade.
+lease, so every client may trade. With --engine that core is your own matching engine.
 
 With --book the history begins with an order book, as with ` + "`holdfast init --book`" + `.
 The book must have the markets from 1 to --markets, with asset 1 as quote and asset
@@ -173,6 +174,7 @@ func addDevnetFlags(c *cobra.Command, o *devnet.Options) {
 	f.StringVar(&o.BookOut, "book-out", "", "with a recorded flow: CSV file for the final book, proved against L1's root")
 	f.BoolVar(&o.Processes, "processes", false, "run the replicas as processes, which you can kill and restart")
 	f.DurationVar(&o.KillLeaderEvery, "kill-leader-every", 0, "with --processes: kill the leader (SIGKILL) at this interval")
+	f.StringVar(&o.Engine, "engine", "", sidecar.Usage)
 }
 
 // parseSpeed reads --speed. It returns 0 for max.

@@ -1,0 +1,133 @@
+package sidecar
+
+// Each group of orders gets exactly one EngineReceipts while the engine lives, also after the lease has ended.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+)
+
+// Run keeps the engine in step with the cluster until ctx ends or the engine fails. Unless it only follows, it takes
+// the lease when it may, and submits the engine's orders. Run sets Checked, Trade and Diverged of cfg.
+func (e *Engine) Run(parent context.Context, c *client.Client, cfg client.CoreConfig, mode Mode) error {
+	ctx, stop := context.WithCancelCause(parent)
+	defer stop(nil)
+	defer context.AfterFunc(e.alive, func() { stop(context.Cause(e.alive)) })()
+	d := &desk{engine: e, results: make(chan *pb.EngineReceipts, maxPending)}
+	if cfg.Checked = mode == Checked; mode != Following {
+		cfg.Trade = d.trade
+	}
+	cfg.Diverged = func(batch uint64) {
+		_, _ = e.ask("diverged", &pb.ToEngine{Kind: &pb.ToEngine_Diverged{Diverged: batch}}) // a failure ends ctx
+	}
+	var workers sync.WaitGroup
+	ended := make(chan struct{})
+	workers.Go(func() { d.submitAll(ended) })
+	workers.Go(d.deliver)
+	err := c.RunGroupCore(ctx, e, cfg)
+	close(ended)
+	workers.Wait()
+	return err
+}
+
+// desk takes the engine's orders to the lease, and their receipts back.
+type desk struct {
+	engine  *Engine
+	tenure  atomic.Pointer[client.Tenure] // nil without the lease
+	results chan *pb.EngineReceipts       // has space for all pending groups, so the client never waits for the engine
+	valid   []command.Transition          // working memory of submit
+}
+
+func (d *desk) trade(ctx context.Context, t *client.Tenure) error {
+	d.tenure.Store(t)
+	d.engine.notify(&pb.ToEngine{Kind: &pb.ToEngine_Trading{Trading: true}})
+	<-ctx.Done()
+	d.tenure.Store(nil)
+	d.engine.notify(&pb.ToEngine{Kind: &pb.ToEngine_Trading{}})
+	return nil
+}
+
+// submitAll submits orders until the loop has ended, and then refuses those that still wait.
+func (d *desk) submitAll(ended <-chan struct{}) {
+	defer close(d.results)
+	for {
+		select {
+		case g := <-d.engine.orders:
+			d.submit(g)
+		case <-ended:
+			for range len(d.engine.orders) {
+				d.submit(<-d.engine.orders)
+			}
+			return
+		}
+	}
+}
+
+// submit answers a group's invalid transitions itself, so that one trader's mistake does not fail the others' orders.
+func (d *desk) submit(g *pb.EngineGroup) {
+	out := &pb.EngineReceipts{Id: g.GetId(), Receipts: make([]*pb.Receipt, len(g.GetTransitions()))}
+	d.valid = d.valid[:0]
+	for i, m := range g.GetTransitions() {
+		t, err := wire.Transition(m)
+		if err == nil && t.Kind.FromInbox() {
+			err = errors.New("deposits and exit requests come from L1")
+		}
+		if err == nil {
+			d.valid = append(d.valid, t)
+			continue
+		}
+		out.Receipts[i] = &pb.Receipt{
+			Status: pb.ReceiptStatus_RECEIPT_STATUS_EXECUTED,
+			Code:   uint32(state.Malformed), CodeName: state.Malformed.String(),
+		}
+		if out.GetProblem() == "" {
+			out.Problem = fmt.Sprintf("transition %d: %v", i, err)
+		}
+	}
+	finish := func(receipt func(valid int) *pb.Receipt) {
+		n := 0
+		for i := range out.Receipts {
+			if out.Receipts[i] == nil {
+				out.Receipts[i] = receipt(n)
+				n++
+			}
+		}
+		d.results <- out
+	}
+	done := func(r client.Result) { finish(func(i int) *pb.Receipt { return receiptOf(r, i) }) }
+	if t := d.tenure.Load(); t == nil || len(d.valid) == 0 || t.Submit(d.valid, done) != nil {
+		finish(func(int) *pb.Receipt { return fenced() })
+	}
+}
+
+func fenced() *pb.Receipt { return &pb.Receipt{Status: pb.ReceiptStatus_RECEIPT_STATUS_FENCED} }
+
+// receiptOf reduces the statuses to the three of the protocol. Those of retries and sessions are not the engine's
+// concern.
+func receiptOf(r client.Result, i int) *pb.Receipt {
+	switch receipt := r.Receipts[i]; receipt.GetStatus() {
+	case pb.ReceiptStatus_RECEIPT_STATUS_EXECUTED, pb.ReceiptStatus_RECEIPT_STATUS_DUPLICATE:
+		receipt.Status = pb.ReceiptStatus_RECEIPT_STATUS_EXECUTED
+		return receipt
+	case pb.ReceiptStatus_RECEIPT_STATUS_FENCED:
+		return fenced()
+	default: // REVERTED too: its batch may still reach L1, and a second submission would then run it twice
+		return &pb.Receipt{}
+	}
+}
+
+func (d *desk) deliver() {
+	for r := range d.results {
+		d.engine.pending.Add(-int64(len(r.GetReceipts()))) // first, because the engine may send more at once
+		d.engine.notify(&pb.ToEngine{Kind: &pb.ToEngine_Receipts{Receipts: r}})
+	}
+}
