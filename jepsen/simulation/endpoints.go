@@ -262,3 +262,14 @@ func (l *l1) spikeFees(ctx context.Context, long bool) {
 		}
 	})
 }
+
+// endSpikeForGovernor ends a long spike if a reorg has returned a transaction of the guardian or the owner to the pool.
+// Its command has exited, so nobody raises its fee. The cluster may be halted until it is mined, and then replaces no
+// commit either, so the spike would never end.
+func (l *l1) endSpikeForGovernor() {
+	l.with(func() {
+		if l.pricedOut && slices.ContainsFunc(l.chain.Pending(), governs) {
+			l.pricedOut, l.chain.BaseFee = false, params.GWei
+		}
+	})
+}

@@ -230,6 +230,7 @@ func (s *simulation) setPaused(paused bool) {
 func (s *simulation) awaitFinal() {
 	s.within(time.Minute, "finality", func() error {
 		if s.l1.governing() {
+			s.l1.endSpikeForGovernor()
 			return errors.New("a transaction of the guardian or the owner is not final")
 		}
 		return nil
