@@ -59,6 +59,10 @@ The exit status is 5 if a rule differs.`,
 			ready := func(e devnet.Endpoint) {
 				a.Progress("waiting for the core %s: gRPC %s, JSON http://%s", play.Core, e.RPC, e.HTTP)
 			}
+			if basePort > 65535-203 { // only the first replica's ports exist
+				a.Progress("--base-port %d leaves no room for three replicas; using free ports", basePort)
+				basePort = 0
+			}
 			v, err := devnet.Conformance(cmd.Context(), cmp.Or(basePort, devnet.FreePorts), play, ready)
 			if err != nil {
 				return err
@@ -90,8 +94,8 @@ func checkConformance(play *conformance.Options, basePort int) error {
 		return exitcode.Usagef("--orders is %q; must be a URL such as http://127.0.0.1:8001/orders", play.Orders)
 	case play.Wait <= 0:
 		return exitcode.Usagef("--wait is %v; must be positive", play.Wait)
-	case basePort < 0 || basePort > 65535-203:
-		return exitcode.Usagef("--base-port is %d; must be at most 65332, or 0 for free ports", basePort)
+	case basePort < 0 || basePort > 65535-201:
+		return exitcode.Usagef("--base-port is %d; must be at most 65334, or 0 for free ports", basePort)
 	}
 	return nil
 }
