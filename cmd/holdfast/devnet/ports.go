@@ -3,6 +3,7 @@ package devnet
 import (
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"strconv"
 	"syscall"
@@ -64,6 +65,9 @@ func (r *replicas) listenAt(base int) error {
 	for i := range sockets {
 		for s := range sockets[i] {
 			port := base + socketStride*s + i + 1
+			if port > math.MaxUint16 { // the conformance kit takes any base port with room for its first replica
+				port = 0
+			}
 			if sockets[i][s], err = net.Listen("tcp", localAddress(port)); err != nil {
 				return errors.Join(portError(port, err), opened.close())
 			}

@@ -64,3 +64,13 @@ func TestDefaultPortsGoToOneDevnet(t *testing.T) {
 		t.Errorf("a base port that was asked for and is busy: %v", err)
 	}
 }
+
+func TestTheHighestBasePortFixesTheFirstReplica(t *testing.T) {
+	r, err := listenThree(t, Options{BasePort: 65334}, DefaultBasePort)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := r.members[0].sockets[2].Addr().String(); got != localAddress(65535) {
+		t.Errorf("its HTTP address is %s", got)
+	}
+}

@@ -59,10 +59,6 @@ The exit status is 5 if a rule differs.`,
 			ready := func(e devnet.Endpoint) {
 				a.Progress("waiting for the core %s: gRPC %s, JSON http://%s", play.Core, e.RPC, e.HTTP)
 			}
-			if basePort > 65535-203 { // only the first replica's ports exist
-				a.Progress("--base-port %d leaves no room for three replicas; using free ports", basePort)
-				basePort = 0
-			}
 			v, err := devnet.Conformance(cmd.Context(), cmp.Or(basePort, devnet.FreePorts), play, ready)
 			if err != nil {
 				return err
