@@ -213,7 +213,7 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 	refusal := receipt.Code
 	if refusal == state.Accepted {
 		a.memory.lend(&receipt.Receipt)
-		t := r.withFees(&s.Transition)
+		t := r.withKeptValues(&s.Transition)
 		r.open.transitions = r.openRules().Apply(&r.recorder, t, &receipt.Receipt, r.open.transitions)
 		a.memory.takeBack(&receipt.Receipt)
 	}
@@ -282,16 +282,26 @@ func (r *replica) swallowsPayment(t *command.Transition) bool {
 	return t.Address == r.genesis.Contract || registered && t.Address == asset.Token && r.minVersion >= Cores
 }
 
-// withFees returns the transition to execute: for an UpdateMarket with command.KeepFees a copy with the market's fees.
-func (r *replica) withFees(t *command.Transition) *command.Transition {
-	if t.Kind != command.UpdateMarket || t.Status&command.KeepFees == 0 || r.minVersion < Cores {
-		return t
+// withKeptValues returns the transition to execute: for one with command.KeepFees or command.KeepSize, a copy with the
+// present values. Package state rejects an unknown market, and an order that is unknown or another account's.
+func (r *replica) withKeptValues(t *command.Transition) *command.Transition {
+	switch {
+	case t.Kind == command.UpdateMarket && t.Status&command.KeepFees != 0 && r.minVersion >= Cores:
+		m, _ := r.store.Market(t.Market)
+		return &command.Transition{
+			Kind: t.Kind, Market: t.Market, MakerFee: m.MakerFee, TakerFee: m.TakerFee,
+			Status: t.Status &^ command.KeepFees,
+		}
+	case t.KeepsSize() && r.minVersion >= KeptSizes:
+		id, moved := t.Order, *t
+		if id == 0 {
+			id, _ = r.store.ClientOrder(t.Account, t.ClientID)
+		}
+		_, o, _ := r.store.Order(id)
+		moved.Size, moved.STP = o.Remaining, t.STP&^command.KeepSize
+		return &moved
 	}
-	m, _ := r.store.Market(t.Market) // package state rejects an unknown market
-	return &command.Transition{
-		Kind: t.Kind, Market: t.Market, MakerFee: m.MakerFee, TakerFee: m.TakerFee,
-		Status: t.Status &^ command.KeepFees,
-	}
+	return t
 }
 
 // tookEffect reports whether the present command has accepted a submission. The receipts of a retry and of a disputed

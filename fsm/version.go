@@ -4,7 +4,7 @@ package fsm
 // version that it supports. If a release writes anything new into the log or a
 // snapshot, it has the next version. It does so only after the replicated
 // minimum says that every replica can read it.
-const Version uint32 = 4
+const Version uint32 = 5
 
 // SessionOwners is the minimum version from which sessions have owners.
 const SessionOwners uint32 = 2
@@ -46,6 +46,9 @@ const SecondProtocol uint32 = 4
 // HolderParks is the minimum version from which a parked deposit stops its asset's withdrawals also when the holder of
 // the lease submits it (uncreditable.go).
 const HolderParks uint32 = 4
+
+// KeptSizes is the minimum version from which an amend may have command.KeepSize.
+const KeptSizes uint32 = 5
 
 // MaxReceipts is how many unacknowledged receipts, and fills and reductions in them, all sessions keep together. It
 // holds from SessionOwners on.

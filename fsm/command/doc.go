@@ -41,7 +41,7 @@
 //	Cancel         Account, Order or (Order 0) ClientID               Order
 //	CancelAll      Account, Market (0 = all markets)                  one Cancel per order, by order id
 //	Amend          Account, Order or ClientID, Price (0 = unchanged), Order, Price (0 = unchanged), Size,
-//	               Size (the new remaining size), STP                 STP (0 when priority is kept)
+//	               Size (the new remaining size), STP (with KeepSize) STP (0 when priority is kept)
 //	Deposit        not by clients: Credit                             Account Asset Amount Inbox Address
 //	Withdraw       Account Asset Amount Address (Status FromFees)     the same, without Status
 //	RegisterAsset  Asset Decimals Address                             the same

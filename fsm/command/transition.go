@@ -79,6 +79,10 @@ const (
 	STPDecrement    STP = 4 // both shrink by the smaller size, without a fill
 )
 
+// KeepSize may be added to the STP of a submitted Amend that has no Size. From minimum version 5 on, the replicas then
+// put in the order's remaining size before they execute it. No payload has the flag, and package state rejects it.
+const KeepSize = 0x80
+
 // MarketStatus says which transitions a market accepts.
 type MarketStatus uint8
 
@@ -124,6 +128,9 @@ type Transition struct {
 	Inbox   uint64  // index in the L1 queue, from 0 (Kind.FromInbox)
 	Address Address // of the account, of the token (RegisterAsset), or of the destination (Withdraw)
 }
+
+// KeepsSize reports whether t is an Amend with KeepSize.
+func (t *Transition) KeepsSize() bool { return t.Kind == Amend && t.STP&KeepSize != 0 }
 
 // Submission is a transition with its place in a client's session.
 type Submission struct {

@@ -32,7 +32,7 @@ var mutants = []struct {
 	{
 		name: "a repeated submission is executed again", file: "../../fsm/commands.go",
 		edits: map[string]string{"a.stats.Duplicates.Add(1)": "r.open.transitions = r.openRules().Apply(" +
-			"&r.recorder, r.withFees(&s.Transition), new(state.Receipt), r.open.transitions)"},
+			"&r.recorder, r.withKeptValues(&s.Transition), new(state.Receipt), r.open.transitions)"},
 		faults: "loss,delay,pause,partition-leader,kill-all", finding: "of what clients know: another one is missing",
 	},
 }

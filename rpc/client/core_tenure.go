@@ -4,6 +4,7 @@ package client
 // it is sent or the round ends, and the core's state with it.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -81,15 +82,25 @@ func (t *Tenure) Submit(ts []command.Transition, done func(Result)) error {
 		return fmt.Errorf("submit: a group has 1 to %d transitions, this has %d", wire.MaxGroup, len(ts))
 	}
 	for i := range ts {
-		err := t.validate(&ts[i])
-		if ts[i].Kind.FromInbox() {
-			err = errors.New("deposits and exit requests come from L1")
-		}
-		if err != nil {
+		if err := cmp.Or(CheckTradable(&ts[i], t.checked), t.validate(&ts[i])); err != nil {
 			return fmt.Errorf("submit: transition %d: %w", i, err)
 		}
 	}
 	return t.send(ts, done)
+}
+
+// CheckTradable returns the error with which [Tenure.Submit] refuses a transition although it is well-formed, or nil.
+//
+// A core in checked mode is not given command.KeepSize. It may be older than that flag, and its wrong claim would then
+// let any trader end the lease.
+func CheckTradable(t *command.Transition, checked bool) error {
+	switch {
+	case t.Kind.FromInbox():
+		return errors.New("deposits and exit requests come from L1")
+	case checked && t.KeepsSize():
+		return errors.New("keep_size is not for checked mode: give the size that remains in the core")
+	}
+	return nil
 }
 
 // validate returns the error with which a replica would refuse a request that has the transition.

@@ -29,6 +29,7 @@ const validForms = `
 {"cancel":{"account":1,"orderId":1}}
 {"cancelAll":{"account":1}}
 {"amend":{"account":1,"clientOrderId":1,"size":1}}
+{"amend":{"account":1,"clientOrderId":1,"price":1,"keepSize":true}}
 {"withdraw":{"account":1,"asset":1,"amount":1,"address":"@"}}
 {"withdraw":{"fromFees":true,"asset":1,"amount":1,"address":"@"}}
 {"transfer":{"fromAccount":1,"toAccount":2,"asset":1,"amount":1}}

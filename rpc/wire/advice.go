@@ -27,6 +27,8 @@ type Rejection struct {
 func (r *Rejection) Advice() string {
 	t, m := &r.Transition, &r.Market
 	switch {
+	case r.Code == state.Malformed && t.KeepsSize():
+		return "an amend without a size needs minimum version 5: give the size, or have the operator activate it"
 	case r.Code == state.InvalidMarket:
 		return r.marketTerms()
 	case r.Code == state.InsufficientBalance && (t.Kind == command.Withdraw || t.Kind == command.Transfer):

@@ -46,7 +46,7 @@ func TransitionProto(t *command.Transition) (*pb.Transition, error) {
 	case command.Amend:
 		m.Kind = &pb.Transition_Amend{Amend: &pb.Amend{
 			Account: t.Account, OrderId: t.Order, ClientOrderId: t.ClientID, Price: t.Price, Size: t.Size,
-			SelfTradePrevention: stpProto(t.STP),
+			SelfTradePrevention: stpProto(t.STP &^ command.KeepSize), KeepSize: t.KeepsSize(),
 		}}
 	case command.ImportOrder:
 		m.Kind = &pb.Transition_ImportOrder{ImportOrder: &pb.ImportOrder{

@@ -229,6 +229,8 @@ func scanAmend(s *Scan, m *pb.Amend) {
 			m.Size = v
 		case 6:
 			m.SelfTradePrevention = pb.SelfTradePrevention(v)
+		case 7:
+			m.KeepSize = v != 0
 		default:
 			s.Fail()
 		}
@@ -311,7 +313,10 @@ func appendFrequent(dst []byte, t *command.Transition) (_ []byte, ok bool) {
 		dst = AppendUvarint(dst, 3<<3, t.ClientID)
 		dst = AppendUvarint(dst, 4<<3, t.Price)
 		dst = AppendUvarint(dst, 5<<3, t.Size)
-		dst = AppendUvarint(dst, 6<<3, uint64(t.STP)+1)
+		dst = AppendUvarint(dst, 6<<3, uint64(t.STP&^command.KeepSize)+1)
+		if t.KeepsSize() {
+			dst = AppendUvarint(dst, 7<<3, 1)
+		}
 	default:
 		return dst, false
 	}

@@ -223,11 +223,19 @@ func cancel(c *checker, m *pb.Cancel) command.Transition {
 func amend(c *checker, m *pb.Amend) command.Transition {
 	c.notZero("account", m.GetAccount())
 	c.orderID(m.GetOrderId(), m.GetClientOrderId())
-	c.notZero("size", m.GetSize())
-	return command.Transition{
+	if !m.GetKeepSize() {
+		c.notZero("size", m.GetSize())
+	}
+	t := command.Transition{
 		Kind: command.Amend, Account: m.GetAccount(), Order: m.GetOrderId(), ClientID: m.GetClientOrderId(),
 		Price: m.GetPrice(), Size: m.GetSize(), STP: c.stp("self_trade_prevention", m.GetSelfTradePrevention()),
 	}
+	if m.GetKeepSize() {
+		if t.STP |= command.KeepSize; t.Size != 0 {
+			c.fail("keep_size", "must not be set together with a size")
+		}
+	}
+	return t
 }
 
 func deposit(c *checker, m *pb.Deposit) command.Transition {

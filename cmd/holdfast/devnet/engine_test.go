@@ -193,14 +193,14 @@ func leaseOf(t *testing.T, c *client.Client) *pb.GetLeaseResponse {
 func TestAnEnginesOrdersGetTheirReceipts(t *testing.T) {
 	t.Parallel()
 	for mode, want := range map[sidecar.Mode][]string{
-		sidecar.Following: {"FENCED ", "EXECUTED malformed", "FENCED ", "EXECUTED malformed", "FENCED "},
+		sidecar.Following: {"FENCED ", "EXECUTED malformed", "FENCED ", "EXECUTED malformed", "FENCED ", "FENCED "},
 		sidecar.Attested: {
 			"EXECUTED accepted", "EXECUTED malformed", "EXECUTED insufficient_balance", "EXECUTED malformed",
-			"EXECUTED accepted",
+			"EXECUTED accepted", "EXECUTED accepted",
 		},
 		sidecar.Checked: {
 			"EXECUTED accepted", "EXECUTED malformed", "EXECUTED insufficient_balance", "EXECUTED malformed",
-			"EXECUTED accepted",
+			"EXECUTED accepted", "EXECUTED malformed",
 		},
 	} {
 		t.Run(string(mode), func(t *testing.T) {
@@ -211,8 +211,9 @@ func TestAnEnginesOrdersGetTheirReceipts(t *testing.T) {
 				t.Fatal("it does not trade")
 			}
 			deposit := command.Transition{Kind: command.Deposit, Account: 1, Asset: 1, Amount: 1}
-			s.order(7, limitOrder(2, command.Ask, 10, 5, 0), limitOrder(1, command.Bid, 10, 0, 0),
-				limitOrder(1, command.Ask, 10, 1, 0), deposit, limitOrder(1, command.Bid, 10, 2, 0))
+			move := command.Transition{Kind: command.Amend, Account: 2, ClientID: 9, Price: 11, STP: command.KeepSize}
+			s.order(7, limitOrder(2, command.Ask, 10, 5, 9), limitOrder(1, command.Bid, 10, 0, 0),
+				limitOrder(1, command.Ask, 10, 1, 0), deposit, limitOrder(1, command.Bid, 10, 2, 0), move)
 			r := next(t, s.receipts)
 			var got []string
 			for _, receipt := range r.GetReceipts() {

@@ -31,7 +31,8 @@ var additions = map[protoreflect.FullName]addition{
 	"holdfast.v1.UpdateMarket.keep_fees":             {3, "set the market's fees to 0"},
 	"holdfast.v1.ResumeRequest.cause":                {4, "end the halts of all causes"},
 
-	// An older replica refuses the request: it knows no such kind or head, or misses the account.
+	// An older replica refuses the request: it knows no such kind or head, or misses the account or the size.
+	"holdfast.v1.Amend.keep_size":           {version: 5},
 	"holdfast.v1.GetAccountRequest.address": {version: 2},
 	"holdfast.v1.HEAD_ATTESTED":             {version: 3},
 	"holdfast.v1.Transition.inbox_exit":     {version: 3},

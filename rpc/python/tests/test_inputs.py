@@ -45,6 +45,8 @@ def test_a_transition_is_malformed_exactly_if_a_replica_finds_it_so() -> None:
     for line in (CHECKOUT / "rpc/client/testdata/forms.txt").read_text().splitlines():
         verdict, text = line.split()
         assert (fault_of(json_format.Parse(text, pb.Transition())) is None) == (verdict == "valid"), line
+    move = pb.Transition(amend=pb.Amend(account=1, order_id=1, price=1, keep_size=True))
+    assert "not for checked mode" in str(fault_of(move, checked=True))
 
 
 def offer(gate: Gate, *transitions: pb.Transition) -> list[int]:

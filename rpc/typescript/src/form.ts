@@ -46,7 +46,11 @@ function faults({ case: kind, value: v }: Transition['kind']): Fault[] {
     case 'place': return place(v)
     case 'cancel': return [notZero(v, 'account'), oneOrder(v)]
     case 'cancelAll': return [notZero(v, 'account')]
-    case 'amend': return [notZero(v, 'account', 'size'), oneOrder(v), stp(v)]
+    case 'amend':
+      return [
+        notZero(v, 'account'), !v.keepSize && notZero(v, 'size'), oneOrder(v), stp(v),
+        v.keepSize && v.size > 0n && 'keepSize must not be set together with a size',
+      ]
     case 'withdraw':
       return [
         holder('account', v.account, 'fromFees', v.fromFees), notZero(v, 'asset', 'amount'),
@@ -82,7 +86,10 @@ function faults({ case: kind, value: v }: Transition['kind']): Fault[] {
   }
 }
 
-/** Says why a replica would refuse a transition from a sequencer's traders; undefined if it would not. */
-export function faultOf({ kind }: Transition): string | undefined {
+/** Says why a sequencer refuses a transition from its traders; undefined if it does not. */
+export function faultOf({ kind }: Transition, checked = false): string | undefined {
+  if (checked && kind.case === 'amend' && kind.value.keepSize) { // the core may be older than the field
+    return 'keepSize is not for checked mode: give the size that remains in the core'
+  }
   return faults(kind).find(fault => typeof fault === 'string')
 }

@@ -6,8 +6,8 @@ import { sleep } from './sleep.js'
 import type { Core, Sums } from './core.js'
 import { fieldOf, invalid, messageOf, NotExecuted, notExecuted } from './errors.js'
 import { faultOf } from './form.js'
-import type { CoreMode, DeadMansSwitch, Receipt } from './gen/index.js'
-import { TransitionSchema } from './gen/index.js'
+import type { DeadMansSwitch, Receipt } from './gen/index.js'
+import { CoreMode, TransitionSchema } from './gen/index.js'
 import { Run } from './run.js'
 import type { TransitionInit } from './session.js'
 import { frozen } from './transport.js'
@@ -92,7 +92,8 @@ export class Sequencer<C extends Core = Core> {
    */
   async submit(init: TransitionInit): Promise<Receipt> {
     if (!this.run) throw new NotExecuted('this sequencer has not started')
-    const transition = frozen(TransitionSchema, init), fault = faultOf(transition)
+    const transition = frozen(TransitionSchema, init)
+    const fault = faultOf(transition, this.options.mode === CoreMode.CHECKED)
     if (fault) throw notExecuted(invalid(fault))
     return this.run.submit(transition)
   }

@@ -71,6 +71,8 @@ test('a transition is malformed exactly if a replica finds it so', () => {
   const got = want.map(line => line.replace(/^\w+ /, ''))
     .map(json => `${faultOf(fromJsonString(TransitionSchema, json)) ? 'invalid' : 'valid'} ${json}`)
   expect(got).toEqual(want)
+  const move = fromJsonString(TransitionSchema, '{"amend":{"account":1,"orderId":1,"price":1,"keepSize":true}}')
+  expect(faultOf(move, true)).toContain('not for checked mode')
 })
 
 function read(content: string | Buffer) {

@@ -4,7 +4,6 @@ package sidecar
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -22,8 +21,8 @@ func (e *Engine) Run(parent context.Context, c *client.Client, cfg client.CoreCo
 	ctx, stop := context.WithCancelCause(parent)
 	defer stop(nil)
 	defer context.AfterFunc(e.alive, func() { stop(context.Cause(e.alive)) })()
-	d := &desk{engine: e, results: make(chan *pb.EngineReceipts, maxPending)}
-	if cfg.Checked = mode == Checked; mode != Following {
+	d := &desk{engine: e, checked: mode == Checked, results: make(chan *pb.EngineReceipts, maxPending)}
+	if cfg.Checked = d.checked; mode != Following {
 		cfg.Trade = d.trade
 	}
 	cfg.Diverged = func(batch uint64) {
@@ -42,6 +41,7 @@ func (e *Engine) Run(parent context.Context, c *client.Client, cfg client.CoreCo
 // desk takes the engine's orders to the lease, and their receipts back.
 type desk struct {
 	engine  *Engine
+	checked bool
 	tenure  atomic.Pointer[client.Tenure] // nil without the lease
 	results chan *pb.EngineReceipts       // has space for all pending groups, so the client never waits for the engine
 	valid   []command.Transition          // working memory of submit
@@ -78,8 +78,8 @@ func (d *desk) submit(g *pb.EngineGroup) {
 	d.valid = d.valid[:0]
 	for i, m := range g.GetTransitions() {
 		t, err := wire.Transition(m)
-		if err == nil && t.Kind.FromInbox() {
-			err = errors.New("deposits and exit requests come from L1")
+		if err == nil {
+			err = client.CheckTradable(&t, d.checked)
 		}
 		if err == nil {
 			d.valid = append(d.valid, t)

@@ -1354,12 +1354,15 @@ type Amend struct {
 	ClientOrderId uint64 `protobuf:"varint,3,opt,name=client_order_id,json=clientOrderId,proto3" json:"client_order_id,omitempty"`
 	// New price, a multiple of the market's tick; 0 leaves it as it is.
 	Price uint64 `protobuf:"varint,4,opt,name=price,proto3" json:"price,omitempty"`
-	// New remaining size, a multiple of the market's lot; not 0.
+	// New remaining size, a multiple of the market's lot; not 0, except with keep_size.
 	Size uint64 `protobuf:"varint,5,opt,name=size,proto3" json:"size,omitempty"`
 	// How to treat a match of the amended order with an order of the same account.
 	SelfTradePrevention SelfTradePrevention `protobuf:"varint,6,opt,name=self_trade_prevention,json=selfTradePrevention,proto3,enum=holdfast.v1.SelfTradePrevention" json:"self_trade_prevention,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// In place of size: the order keeps the size that remains when the amend is executed, so a fill that the caller has
+	// not seen is not offered again. Below minimum version 5, the amend is rejected as malformed.
+	KeepSize      bool `protobuf:"varint,7,opt,name=keep_size,json=keepSize,proto3" json:"keep_size,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Amend) Reset() {
@@ -1432,6 +1435,13 @@ func (x *Amend) GetSelfTradePrevention() SelfTradePrevention {
 		return x.SelfTradePrevention
 	}
 	return SelfTradePrevention_SELF_TRADE_PREVENTION_UNSPECIFIED
+}
+
+func (x *Amend) GetKeepSize() bool {
+	if x != nil {
+		return x.KeepSize
+	}
+	return false
 }
 
 // Deposit credits an account with an entry of the L1 inbox.
@@ -3538,14 +3548,15 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\x0fclient_order_id\x18\x03 \x01(\x04R\rclientOrderId\"=\n" +
 	"\tCancelAll\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x16\n" +
-	"\x06market\x18\x02 \x01(\rR\x06market\"\xe4\x01\n" +
+	"\x06market\x18\x02 \x01(\rR\x06market\"\x81\x02\n" +
 	"\x05Amend\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x19\n" +
 	"\border_id\x18\x02 \x01(\x04R\aorderId\x12&\n" +
 	"\x0fclient_order_id\x18\x03 \x01(\x04R\rclientOrderId\x12\x14\n" +
 	"\x05price\x18\x04 \x01(\x04R\x05price\x12\x12\n" +
 	"\x04size\x18\x05 \x01(\x04R\x04size\x12T\n" +
-	"\x15self_trade_prevention\x18\x06 \x01(\x0e2 .holdfast.v1.SelfTradePreventionR\x13selfTradePrevention\"\x81\x01\n" +
+	"\x15self_trade_prevention\x18\x06 \x01(\x0e2 .holdfast.v1.SelfTradePreventionR\x13selfTradePrevention\x12\x1b\n" +
+	"\tkeep_size\x18\a \x01(\bR\bkeepSize\"\x81\x01\n" +
 	"\aDeposit\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\fR\aaddress\x12\x14\n" +

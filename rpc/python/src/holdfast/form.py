@@ -16,7 +16,7 @@ REQUIRED = {
     "place": ("market", "account", "size", "side", "type", "time_in_force"),
     "cancel": ("account",),
     "cancel_all": ("account",),
-    "amend": ("account", "size"),
+    "amend": ("account",),
     "withdraw": ("asset", "amount"),
     "transfer": ("asset", "amount"),
     "register_asset": ("asset",),
@@ -30,7 +30,7 @@ REQUIRED = {
 }
 EXACTLY_ONE = {
     "cancel": [("order_id", "client_order_id")],
-    "amend": [("order_id", "client_order_id")],
+    "amend": [("order_id", "client_order_id"), ("size", "keep_size")],
     "withdraw": [("account", "from_fees")],
     "transfer": [("from_account", "from_fees"), ("to_account", "to_fees")],
 }
@@ -38,8 +38,10 @@ DIFFERENT = {"transfer": [("from_account", "to_account")], "create_market": [("b
 ADDRESS = {"withdraw": "address", "import_account": "address", "open_account": "address", "register_asset": "token"}
 
 
-def fault_of(transition: pb.Transition) -> str | None:
-    """Says why a replica would refuse a transition from a sequencer's traders; None if it would not."""
+def fault_of(transition: pb.Transition, checked: bool = False) -> str | None:
+    """Says why a sequencer refuses a transition from its traders; None if it does not."""
+    if checked and transition.amend.keep_size:  # the core may be older than the field
+        return "keep_size is not for checked mode: give the size that remains in the core"
     kind = transition.WhichOneof("kind")
     if kind is None or kind not in REQUIRED:
         return "kind must be given, and must not be one that comes from L1"

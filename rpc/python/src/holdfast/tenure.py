@@ -62,7 +62,7 @@ class Tenure:
         """Queues a transition, and returns the future of its receipt. That is done before the next lease begins."""
         if transition.WhichOneof("kind") in FROM_INBOX:
             raise ValueError("deposits and exit requests come from L1")
-        if fault := fault_of(transition):
+        if fault := fault_of(transition, checked=self._matcher is not None):
             refused: asyncio.Future[pb.Receipt] = asyncio.get_running_loop().create_future()
             refused.set_exception(CallError(StatusCode.INVALID_ARGUMENT, fault, "INVALID"))
             return refused

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/submission"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -117,9 +118,18 @@ func newOrderAmend(a *app.App) *cobra.Command {
 	var account arg.Account
 	var price arg.AmountFlag
 	c := &cobra.Command{
-		Use: "amend SIZE", Short: "Change the remaining size of an order, and its price", Args: cli.ExactArgs("SIZE"),
+		Use: "amend [SIZE]", Short: "Change the remaining size of an order, or its price",
 		Long: `Amend gives an order a new remaining SIZE. Only a smaller size at the same price keeps the
-order's place in the queue. Any other change gives it a new id.` + arg.AmountHelp + submission.PriceHelp,
+order's place in the queue. Any other change gives it a new id.
+
+To move an order, give only --price. It then keeps the size that remains at that moment, so a fill
+that you have not seen is not offered again. That needs minimum version 5.` + arg.AmountHelp + submission.PriceHelp,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 && !price.IsZero() {
+				return nil
+			}
+			return cli.ExactArgs("SIZE")(cmd, args)
+		},
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if t.Account, err = a.AccountID(cmd.Context(), account); err != nil {
 				return err
@@ -127,8 +137,10 @@ order's place in the queue. Any other change gives it a new id.` + arg.AmountHel
 			if err = checkOrderName(&t); err != nil {
 				return err
 			}
-			size, err := arg.Amount(args[0])
-			if err != nil {
+			var size units.Amount
+			if len(args) == 0 {
+				t.STP |= command.KeepSize
+			} else if size, err = arg.Amount(args[0]); err != nil {
 				return err
 			}
 			var market uint32
