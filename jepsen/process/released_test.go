@@ -31,21 +31,22 @@ func releasedBuild(t *testing.T, commit string) string {
 	return program
 }
 
-// A cluster that 0.2.0 made goes through 0.3.0 to this build by runbooks/rolling-upgrade.md, under the load of this
-// build's client. While the last two are mixed each of them leads and anchors, and a replica goes back. Then program
+// A cluster that 0.2.0 made goes through each release to this build by runbooks/rolling-upgrade.md, under the load of
+// this build's client. While the last two are mixed each of them leads and anchors, and a replica goes back. Then program
 // version 2 is activated and used. At last the cluster is lost, and recovered from a history that has both versions.
 // Nothing acknowledged is lost.
 func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	skipWithoutRunbooks(t)
-	oldest, old := releasedBuild(t, release020), releasedBuild(t, release030)
+	oldest, old := releasedBuild(t, release020), releasedBuild(t, release040)
 	page := rollingPage(t)
 	before, handOver, healthy, use, after := page[0], page[1], page[2], page[3], page[4]
 	c, l := underLoad(t, options{program: oldest, guarded: true})
 	c.awaitCommit()
-	c.restartEach(l, c.awaitLeader(), handOver, healthy, old) // replicas may be only one version apart
+	c.restartEach(l, c.awaitLeader(), handOver, healthy, releasedBuild(t, release030))
 	if out, err := c.runLine(c.commandLine("cluster upgrade activate")); err != nil {
 		t.Fatalf("activate the version of 0.3.0: %v\n%s", err, out)
 	}
+	c.restartEach(l, c.awaitLeader(), handOver, healthy, old) // replicas may be only one version apart
 	c.awaitCommit()
 	leader := c.awaitLeader()
 	c.runBlock(adapted(leader, before))
@@ -59,8 +60,8 @@ func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	first := c.followersOf(leader)[0]
 	c.restart(l, first, binary(t))
 	lead(first)
-	if out, err := c.runLine("holdfast cluster upgrade activate --minimum 4 --endpoints " + first.rpc); err == nil ||
-		!strings.Contains(out, "version 3") {
+	if out, err := c.runLine("holdfast cluster upgrade activate --minimum 5 --endpoints " + first.rpc); err == nil ||
+		!strings.Contains(out, "version 4") {
 		t.Errorf("a minimum that two members do not have: %v\n%s", err, out)
 	}
 	killed(c, l, first, 0)

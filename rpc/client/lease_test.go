@@ -328,3 +328,23 @@ func TestInvalidSubmissionOfALease(t *testing.T) {
 		}
 	}
 }
+
+// A leader of 0.4.0 sees an amend with keep_size as one of size 0. If its answer is lost, the next leader must take the
+// retry for the same submission.
+func TestAMoveIsRetriedAtANewerLeader(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, options{replicas: 1, minVersion: fsm.KeptSizes - 1})
+	ctx, c := within(t, time.Minute), g.client(nil)
+	lease := mustLead(t, c, &pb.LeadRequest{Holder: "adapter", Protocol: command.Protocol2})
+	for _, seen := range []bool{false, true} {
+		move := &pb.Transition_Amend{Amend: &pb.Amend{Account: 1, OrderId: 1, Price: 1, KeepSize: seen}}
+		r, err := client.AskAt(ctx, c, g.leader().rpc, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOne,
+			&pb.SubmitOneRequest{
+				Session:    lease.Granted.GetSession(),
+				Submission: &pb.Submission{Sequence: 1, Transition: &pb.Transition{Kind: move}},
+			})
+		if err != nil || r.GetReceipt().GetCodeName() != "malformed" {
+			t.Errorf("with the field seen %t: %v, %v", seen, r, err)
+		}
+	}
+}

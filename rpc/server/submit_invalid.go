@@ -29,6 +29,9 @@ func (q *sequencerService) declineInvalid(req *wire.Request, err error) error {
 	for i := range req.Submissions {
 		s := &req.Submissions[i]
 		kind := s.Transition.Kind
+		if s.Transition.KeepsSize() && status.MinVersion < fsm.KeptSizes {
+			kind = 0 // it is invalid for an older leader, which may have logged the first try
+		}
 		forged := kind.FromInbox() && (kind != command.Deposit || !s.Claim.Stated())
 		if state.Rules(status.ProgramVersion).Allows(kind) && !forged {
 			continue

@@ -46,11 +46,7 @@ function faults({ case: kind, value: v }: Transition['kind']): Fault[] {
     case 'place': return place(v)
     case 'cancel': return [notZero(v, 'account'), oneOrder(v)]
     case 'cancelAll': return [notZero(v, 'account')]
-    case 'amend':
-      return [
-        notZero(v, 'account'), !v.keepSize && notZero(v, 'size'), oneOrder(v), stp(v),
-        v.keepSize && v.size > 0n && 'keepSize must not be set together with a size',
-      ]
+    case 'amend': return [notZero(v, 'account'), !v.keepSize && notZero(v, 'size'), oneOrder(v), stp(v)]
     case 'withdraw':
       return [
         holder('account', v.account, 'fromFees', v.fromFees), notZero(v, 'asset', 'amount'),

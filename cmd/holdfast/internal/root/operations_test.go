@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/fsm"
 )
 
 // Synchronize, verify layers, verify recoverable, upgrade and reconcile work on a consistent replica, and refuse wrong flags.
@@ -30,18 +31,19 @@ func TestOperationsByCommand(t *testing.T) {
 	if doc, _ := do("verify recoverable"); len(doc["missing"].([]any)) != 0 || doc["start"] == "" {
 		t.Errorf("%v", doc)
 	}
+	const newest = float64(fsm.Version)
 	versions, _ := do("upgrade status")
-	if versions["version"] != 4.0 || versions["minimum_version"] != 4.0 || len(versions["programs"].([]any)) != 2 {
+	if versions["version"] != newest || versions["minimum_version"] != newest || len(versions["programs"].([]any)) != 2 {
 		t.Errorf("versions %v", versions)
 	}
-	if doc, _ := do("upgrade activate"); doc["activation"].(map[string]any)["minimum_version"] != 4.0 {
+	if doc, _ := do("upgrade activate"); doc["activation"].(map[string]any)["minimum_version"] != newest {
 		t.Errorf("activation %v", doc)
 	}
-	if doc, _ := do("upgrade status"); doc["minimum_version"] != 4.0 || len(doc["activations"].([]any)) != 1 {
+	if doc, _ := do("upgrade status"); doc["minimum_version"] != newest || len(doc["activations"].([]any)) != 1 {
 		t.Errorf("after the activation: %v", doc)
 	}
 	// A script of 0.3.0 names the versions with which that release began a cluster.
-	if doc, _ := do("upgrade activate --minimum 3"); doc["activation"].(map[string]any)["minimum_version"] != 4.0 {
+	if doc, _ := do("upgrade activate --minimum 3"); doc["activation"].(map[string]any)["minimum_version"] != newest {
 		t.Errorf("activation of an earlier minimum: %v", doc)
 	}
 	do("upgrade activate --program 2 --at-batch 5000")
@@ -51,7 +53,7 @@ func TestOperationsByCommand(t *testing.T) {
 	mustRefuse(t, exitcode.Failed, "no guest of this program version",
 		append(strings.Fields("upgrade activate --program 3"), at...)...)
 	mustRefuse(t, exitcode.Failed, "older or not heard of",
-		append(strings.Fields("upgrade activate --minimum 5"), at...)...)
+		append(strings.Fields("upgrade activate --minimum 99"), at...)...)
 	for _, args := range []string{"reconcile --dry-run", "reconcile"} {
 		if doc, _ := do(args); doc["verb"] != "nothing" || doc["action"] != "" {
 			t.Errorf("%s: %v", args, doc)

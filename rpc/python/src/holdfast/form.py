@@ -30,7 +30,7 @@ REQUIRED = {
 }
 EXACTLY_ONE = {
     "cancel": [("order_id", "client_order_id")],
-    "amend": [("order_id", "client_order_id"), ("size", "keep_size")],
+    "amend": [("order_id", "client_order_id")],
     "withdraw": [("account", "from_fees")],
     "transfer": [("from_account", "from_fees"), ("to_account", "to_fees")],
 }
@@ -68,6 +68,8 @@ def faults(kind: str, body: Any) -> Iterator[str]:
             yield "price must not be 0"
         case pb.Place(type=pb.ORDER_TYPE_MARKET) if body.price or body.time_in_force == pb.TIME_IN_FORCE_POST_ONLY:
             yield "a market order has no price, and cannot be post-only"
+        case pb.Amend(size=0, keep_size=False):
+            yield "size must not be 0"
         case pb.RegisterAsset() if body.decimals > MAX_DECIMALS:
             yield f"decimals is {body.decimals}; at most {MAX_DECIMALS}"
         case pb.CreateMarket() | pb.UpdateMarket() if max(body.maker_fee, body.taker_fee) > MAX_FEE:
