@@ -1358,8 +1358,8 @@ type Amend struct {
 	Size uint64 `protobuf:"varint,5,opt,name=size,proto3" json:"size,omitempty"`
 	// How to treat a match of the amended order with an order of the same account.
 	SelfTradePrevention SelfTradePrevention `protobuf:"varint,6,opt,name=self_trade_prevention,json=selfTradePrevention,proto3,enum=holdfast.v1.SelfTradePrevention" json:"self_trade_prevention,omitempty"`
-	// In place of size: the order keeps the size that remains when the amend is executed, so a fill that the caller has
-	// not seen is not offered again. Below minimum version 5, the amend is rejected as malformed.
+	// If size is 0: the order keeps the size that remains when the amend is executed, so a fill that the caller has not
+	// seen is not offered again. Below minimum version 5, such an amend is malformed or invalid.
 	KeepSize      bool `protobuf:"varint,7,opt,name=keep_size,json=keepSize,proto3" json:"keep_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
