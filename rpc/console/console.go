@@ -16,7 +16,9 @@ var dist embed.FS
 
 // policy lets the page run its own script and style, and ask the replicas and the L1 endpoint that its user names.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self' http: https:; " +
-	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
+	"base-uri 'none'; form-action 'self'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
+
+const searchPage = "/manual/search.html"
 
 // contentTypes do not depend on the host, whose own table package mime reads.
 var contentTypes = map[string]string{
@@ -40,7 +42,7 @@ func Handler() http.Handler {
 			w.WriteHeader(http.StatusFound)
 			return
 		}
-		content, err := read(name)
+		content, err := read(name, r.URL.Query().Get("q"))
 		if err != nil {
 			http.NotFound(w, r)
 			return
@@ -56,7 +58,10 @@ func Handler() http.Handler {
 	})
 }
 
-func read(name string) ([]byte, error) {
+func read(name, query string) ([]byte, error) {
+	if name == searchPage {
+		return page{Title: "Search", Anchor: "search", ToConsole: "../", Search: searchManual(query)}.render()
+	}
 	if strings.HasPrefix(name, "/manual/") || strings.HasPrefix(name, "/runbooks/") {
 		return readManual(name)
 	}

@@ -2,11 +2,13 @@ package console
 
 import (
 	"bytes"
+	_ "embed"
 	"fmt"
-	"html"
+	"html/template"
 	"net/url"
 	"path"
 	"strings"
+	"sync"
 
 	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/ast"
@@ -17,20 +19,39 @@ import (
 	"github.com/holdfast-rollup/holdfast/deploy/manual"
 )
 
-// pageHead begins a page of the manual. Its arguments are the title, and the relative path to the console.
-const pageHead = `<!doctype html>
-<html lang="en">
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<title>%[1]s</title>
-<link rel="icon" href="%[2]sicon.svg" type="image/svg+xml">
-<link rel="stylesheet" href="%[2]sconsole.css">
-<header>
-<a class="brand" href="%[2]s"><img src="%[2]sicon.svg" alt="" width="24" height="24">Holdfast</a>
-<nav><a href="%[2]s">Console</a><a href="%[2]smanual/">Manual</a><a href="%[2]smanual/repair/README.md">Repair</a></nav>
-</header>
-<main class="manual">
-`
+// leastContents is the number of sections from which a page has a table of contents. An alert's runbook has fewer.
+const leastContents = 5
+
+// layout is a page of the manual. All its links are relative, because a proxy may serve the console under any path.
+//
+//go:embed manual.html
+var layout string
+
+// page fills in the layout.
+type page struct {
+	Title     string
+	Anchor    string // of the title
+	ToConsole string // the relative path
+	Contents  []section
+	Body      template.HTML
+	Search    *search // in place of the two above
+}
+
+func (p page) render() ([]byte, error) {
+	var out bytes.Buffer
+	if err := parsedLayout().Execute(&out, p); err != nil {
+		return nil, fmt.Errorf("render %s: %w", p.Title, err)
+	}
+	return out.Bytes(), nil
+}
+
+var parsedLayout = sync.OnceValue(func() *template.Template { return template.Must(template.New("").Parse(layout)) })
+
+// newMarkdown aligns cells with an attribute. The default is an inline style, which the policy forbids.
+func newMarkdown() goldmark.Markdown {
+	tables := extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))
+	return goldmark.New(goldmark.WithExtensions(tables), goldmark.WithParserOptions(parser.WithAutoHeadingID()))
+}
 
 // readManual returns the manual's file for a URL's path: a page as HTML, a picture as it is. A runbook is served under
 // /manual/runbooks/ and under its released path, /runbooks/.
@@ -43,21 +64,20 @@ func readManual(urlPath string) ([]byte, error) {
 	if path.Ext(name) != ".md" {
 		return source, nil
 	}
-	// All links are relative, because a proxy may serve the console under any path.
-	toConsole := strings.Repeat("../", strings.Count(urlPath, "/")-1)
-	// By default cells are aligned with inline styles, which the policy forbids.
-	tables := extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))
-	markdown := goldmark.New(goldmark.WithExtensions(tables), goldmark.WithParserOptions(parser.WithAutoHeadingID()))
+	p, markdown := page{ToConsole: strings.Repeat("../", strings.Count(urlPath, "/")-1)}, newMarkdown()
 	document := markdown.Parser().Parse(text.NewReader(source))
-	rewriteLinks(document, path.Dir(name), toConsole)
-	title, _, _ := strings.Cut(strings.TrimPrefix(string(source), "# "), "\n")
-	var page bytes.Buffer
-	fmt.Fprintf(&page, pageHead, html.EscapeString(title), toConsole)
-	if err = markdown.Renderer().Render(&page, source, document); err != nil {
+	sections := sectionsOf(name, document, source)
+	if p.Title = sections[0].Heading; len(sections) > leastContents {
+		p.Contents = sections[1:]
+	}
+	document.RemoveChild(document, document.FirstChild()) // the layout has the title, above the contents
+	rewriteLinks(document, path.Dir(name), p.ToConsole)
+	var body strings.Builder
+	if err = markdown.Renderer().Render(&body, source, document); err != nil {
 		return nil, fmt.Errorf("render %s: %w", name, err)
 	}
-	page.WriteString("</main>\n")
-	return page.Bytes(), nil
+	p.Anchor, p.Body = sections[0].Anchor, template.HTML(body.String()) //nolint:gosec // goldmark escapes all text
+	return p.render()
 }
 
 // rewriteLinks points the links of a page in the manual's directory dir to /manual/. A file outside the manual is not

@@ -102,3 +102,31 @@ func TestManualOpensWithItsIndex(t *testing.T) {
 		}
 	}
 }
+
+func TestSearchLeadsToTheSection(t *testing.T) {
+	for query, want := range map[string]string{
+		"--KEEP-disputed":        "<mark>--keep-disputed</mark>",
+		"HoldfastDiskFull":       `<ol class="hits">` + "\n" + `<li><a href="runbooks/HoldfastDiskFull.md#`,
+		"order  amend":           `<a href="reference/commands.md#holdfast-order-amend">`,
+		"disk xyzzy":             "No section has all",
+		"the":                    "The best 30 of",
+		" ":                      "Type some words",
+		"\xff İ \x00":            "No section has all",
+		`"><script>`:             `value="&#34;&gt;&lt;script&gt;"`,
+		strings.Repeat("a", 501): "at most 500 bytes",
+	} {
+		w := get(t, searchPage+"?q="+url.QueryEscape(query), "")
+		if got := w.Body.String(); w.Code != http.StatusOK || !strings.Contains(got, want) {
+			t.Errorf("%q: status %d, and no %s in\n%s", query, w.Code, want, got)
+		}
+	}
+}
+
+func TestEverySectionThatASearchFindsIsServed(t *testing.T) {
+	served := servedManual(t)
+	for _, s := range index() {
+		if s.Anchor == "" || !strings.Contains(served["/manual/"+s.File], ` id="`+s.Anchor+`"`) {
+			t.Errorf("%s has no anchor %q", s.File, s.Anchor)
+		}
+	}
+}
