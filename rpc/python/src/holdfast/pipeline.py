@@ -2,6 +2,8 @@
 
 One group is in flight at a time, and takes all submissions that have queued up meanwhile. So the batching adapts to the
 load, and after any failure the recovery is the same: send the queue again from its head, under the same numbers.
+A second group in flight would be unsafe: a refusal renumbers the later submissions, and a late group with their old
+numbers could then run an order twice.
 """
 
 import asyncio
