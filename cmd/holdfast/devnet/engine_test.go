@@ -298,3 +298,28 @@ func TestAProgramThatIsNoEngineIsNamed(t *testing.T) {
 		}
 	}
 }
+
+// The groups queue up while the engine executes the first ones, so the sidecar submits several at once.
+func TestGroupsThatShareACallKeepTheirReceipts(t *testing.T) {
+	t.Parallel()
+	s := runSocketEngine(t, startExchange(t, 1), sidecar.Checked, time.Minute)
+	next(t, s.trading)
+	const groups, size = 40, 150 // more than fit into one call
+	for id := range uint64(groups) {
+		ts := slices.Repeat([]command.Transition{limitOrder(1, command.Bid, 10, id+1, 0)}, size)
+		ts[id].Size = 0
+		s.order(id, ts...)
+	}
+	for id := range uint64(groups) {
+		r := next(t, s.receipts)
+		if r.GetId() != id || len(r.GetReceipts()) != size {
+			t.Fatalf("group %d has %d receipts in the place of group %d", r.GetId(), len(r.GetReceipts()), id)
+		}
+		for i, receipt := range r.GetReceipts() {
+			if invalid := uint64(i) == id; invalid != (receipt.GetCodeName() == "malformed") ||
+				!invalid && receipt.GetRemaining() != id+1 {
+				t.Fatalf("group %d, transition %d: %v", id, i, receipt)
+			}
+		}
+	}
+}

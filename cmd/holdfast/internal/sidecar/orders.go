@@ -44,7 +44,8 @@ type desk struct {
 	checked bool
 	tenure  atomic.Pointer[client.Tenure] // nil without the lease
 	results chan *pb.EngineReceipts       // has space for all pending groups, so the client never waits for the engine
-	valid   []command.Transition          // working memory of submit
+	groups  []*pb.EngineReceipts          // of the groups that are added, and not yet submitted
+	valid   []command.Transition          // their valid transitions
 }
 
 func (d *desk) trade(ctx context.Context, t *client.Tenure) error {
@@ -56,26 +57,31 @@ func (d *desk) trade(ctx context.Context, t *client.Tenure) error {
 	return nil
 }
 
-// submitAll submits orders until the loop has ended, and then refuses those that still wait.
+// submitAll submits orders until the loop has ended, and then refuses those that still wait. The groups that have queued
+// up go together, so that in checked mode they share one call of the engine.
 func (d *desk) submitAll(ended <-chan struct{}) {
 	defer close(d.results)
-	for {
+	for last := false; !last; {
 		select {
 		case g := <-d.engine.orders:
-			d.submit(g)
+			d.add(g)
 		case <-ended:
-			for range len(d.engine.orders) {
-				d.submit(<-d.engine.orders)
-			}
-			return
+			last = true
 		}
+		for range len(d.engine.orders) {
+			d.add(<-d.engine.orders)
+		}
+		d.submit()
 	}
 }
 
-// submit answers a group's invalid transitions itself, so that one trader's mistake does not fail the others' orders.
-func (d *desk) submit(g *pb.EngineGroup) {
+// add answers a group's invalid transitions itself, so that one trader's mistake does not fail the others' orders.
+func (d *desk) add(g *pb.EngineGroup) {
+	if len(d.valid)+len(g.GetTransitions()) > wire.MaxGroup {
+		d.submit()
+	}
 	out := &pb.EngineReceipts{Id: g.GetId(), Receipts: make([]*pb.Receipt, len(g.GetTransitions()))}
-	d.valid = d.valid[:0]
+	d.groups = append(d.groups, out)
 	for i, m := range g.GetTransitions() {
 		t, err := wire.Transition(m)
 		if err == nil {
@@ -93,18 +99,26 @@ func (d *desk) submit(g *pb.EngineGroup) {
 			out.Problem = fmt.Sprintf("transition %d: %v", i, err)
 		}
 	}
+}
+
+// submit submits the valid transitions of the added groups. Their receipts go into the places that add has left empty.
+func (d *desk) submit() {
+	groups, valid := d.groups, d.valid
+	d.groups, d.valid = nil, d.valid[:0]
 	finish := func(receipt func(valid int) *pb.Receipt) {
 		n := 0
-		for i := range out.Receipts {
-			if out.Receipts[i] == nil {
-				out.Receipts[i] = receipt(n)
-				n++
+		for _, out := range groups {
+			for i := range out.Receipts {
+				if out.Receipts[i] == nil {
+					out.Receipts[i] = receipt(n)
+					n++
+				}
 			}
+			d.results <- out
 		}
-		d.results <- out
 	}
 	done := func(r client.Result) { finish(func(i int) *pb.Receipt { return receiptOf(r, i) }) }
-	if t := d.tenure.Load(); t == nil || len(d.valid) == 0 || t.Submit(d.valid, done) != nil {
+	if t := d.tenure.Load(); t == nil || len(valid) == 0 || t.Submit(valid, done) != nil {
 		finish(func(int) *pb.Receipt { return fenced() })
 	}
 }
