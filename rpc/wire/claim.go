@@ -70,7 +70,9 @@ func claimProto(c command.Claim) *pb.Claim {
 	return m
 }
 
-func scanClaim(b []byte, into *command.Claim) bool {
+// ScanClaim decodes a Claim with checksums, as Protobuf's libraries encode it. If it returns false, the generated code
+// must decide.
+func ScanClaim(b []byte, into *command.Claim) bool {
 	s := NewScan(b)
 	if !s.Is(tagChecksums) {
 		return false

@@ -143,33 +143,36 @@ func scanSubmission(b []byte, into *command.Submission) bool {
 	if !s.Is(tagTransition) {
 		return false
 	}
-	t := NewScan(s.Bytes())
+	if !ScanTransition(s.Bytes(), &into.Transition) || s.Is(tagClaim) && !ScanClaim(s.Bytes(), &into.Claim) {
+		return false
+	}
+	return s.Done() && into.Sequence != 0
+}
+
+// ScanTransition decodes a valid Transition of the three most frequent kinds. If it returns false, the generated code
+// and [Transition] must decide.
+func ScanTransition(b []byte, into *command.Transition) bool {
+	t := NewScan(b)
 	kind := t.Tag()
 	body := NewScan(t.Bytes())
-	if s.Is(tagClaim) && !scanClaim(s.Bytes(), &into.Claim) {
-		return false
-	}
-	if !s.Done() || !t.Done() || into.Sequence == 0 {
-		return false
-	}
 	var c checker
 	switch kind {
 	case tagPlace:
 		var m pb.Place
 		scanPlace(&body, &m)
-		into.Transition = place(&c, &m)
+		*into = place(&c, &m)
 	case tagCancel:
 		var m pb.Cancel
 		scanCancel(&body, &m)
-		into.Transition = cancel(&c, &m)
+		*into = cancel(&c, &m)
 	case tagAmend:
 		var m pb.Amend
 		scanAmend(&body, &m)
-		into.Transition = amend(&c, &m)
+		*into = amend(&c, &m)
 	default:
 		return false
 	}
-	return c.err == nil && body.Done()
+	return c.err == nil && body.Done() && t.Done()
 }
 
 func scanPlace(s *Scan, m *pb.Place) {

@@ -1,6 +1,8 @@
 package sidecar
 
 import (
+	"slices"
+
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -12,14 +14,9 @@ type Engine struct {
 	withReceipts bool
 }
 
-// Tags of ToEngine.execute and EngineGroup.transitions. That call is on every order's path, so it is encoded by hand.
-const (
-	tagExecute     = 4<<3 | 2
-	tagTransitions = 2<<3 | 2
-)
-
 func (e *Engine) ask(name string, m *pb.ToEngine) (*pb.EngineAnswer, error) {
-	return e.call(name, encode(m))
+	a, err := e.call(name, encode(m))
+	return a.EngineAnswer, err
 }
 
 // WantsReceipts reports what the engine has asked for in its greeting.
@@ -47,10 +44,10 @@ func (e *Engine) Checksums() (*pb.Checksums, error) {
 	return a.GetChecksums(), err
 }
 
-// Match has the engine execute transitions, and appends its claims.
+// Match has the engine execute transitions, and appends its claims. It is on every order's path, so it encodes by hand.
 func (e *Engine) Match(claims []command.Claim, ts []command.Transition) ([]command.Claim, error) {
 	a, err := e.call("execute", func(dst []byte) (_ []byte, err error) {
-		dst, group := wire.Open(dst, tagExecute)
+		dst, execute := wire.Open(dst, tagExecute)
 		for i := range ts {
 			var at int
 			dst, at = wire.Open(dst, tagTransitions)
@@ -59,21 +56,18 @@ func (e *Engine) Match(claims []command.Claim, ts []command.Transition) ([]comma
 			}
 			dst = wire.Close(dst, at)
 		}
-		return wire.Close(dst, group), nil
+		return wire.Close(dst, execute), nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	if n := len(a.GetClaims()); n != len(ts) {
+	if n := len(a.claims); n != len(ts) {
 		return nil, e.failf("has answered execute with %d claims for %d transitions", n, len(ts))
 	}
-	for _, c := range a.GetClaims() {
-		if c.GetChecksums() == nil {
-			return nil, e.failf("has answered execute with a claim that has no checksums")
-		}
-		claims = append(claims, wire.ClaimOf(c.GetAccepted(), c.GetChecksums()))
+	if slices.Contains(a.claims, command.Claim{}) {
+		return nil, e.failf("has answered execute with a claim that has no checksums")
 	}
-	return claims, nil
+	return append(claims, a.claims...), nil
 }
 
 // Account asks for the account of a deposit.

@@ -40,9 +40,9 @@ type link struct {
 	closed  chan struct{} // closed after conn
 
 	asked   atomic.Bool // a call waits for its answer
-	answers chan *pb.EngineAnswer
+	answers chan answer
 	pending atomic.Int64 // transitions of orders without receipts
-	orders  chan *pb.EngineGroup
+	orders  chan *group
 
 	writing sync.Mutex // guards frame, and is held during a write
 	frame   []byte
@@ -51,7 +51,7 @@ type link struct {
 func newLink(conn io.ReadWriteCloser, timeout time.Duration) *link {
 	l := &link{
 		conn: conn, timeout: timeout, closed: make(chan struct{}),
-		answers: make(chan *pb.EngineAnswer, 1), orders: make(chan *pb.EngineGroup, maxPending),
+		answers: make(chan answer, 1), orders: make(chan *group, maxPending),
 	}
 	l.alive, l.end = context.WithCancelCause(context.Background())
 	context.AfterFunc(l.alive, func() {
@@ -115,24 +115,29 @@ func (l *link) readFrame(in *bufio.Reader, buffer []byte) ([]byte, error) {
 }
 
 func (l *link) take(body []byte) error {
-	m := &pb.FromEngine{}
-	if err := proto.Unmarshal(body, m); err != nil || m.GetKind() == nil {
-		return l.failf("has sent %d bytes that are no FromEngine: %q", len(body), body[:min(len(body), shownBytes)])
-	}
-	switch a, n := m.GetAnswer(), len(m.GetOrders().GetTransitions()); {
-	case a.GetError() != "":
-		return l.failf("has failed: %.500q", a.GetError())
-	case a != nil && !l.asked.Swap(false):
-		return l.failf("has sent an answer without a call")
+	switch a, g := decode(body); {
 	case a != nil:
-		l.answers <- a
-	case n == 0 || n > wire.MaxGroup:
-		return l.failf("has sent a group of %d orders; a group has 1 to %d", n, wire.MaxGroup)
-	case l.pending.Add(int64(n)) > maxPending:
+		return l.takeAnswer(a)
+	case g == nil:
+		return l.failf("has sent %d bytes that are no FromEngine: %q", len(body), body[:min(len(body), shownBytes)])
+	case len(g.transitions) == 0 || len(g.transitions) > wire.MaxGroup:
+		return l.failf("has sent a group of %d orders; a group has 1 to %d", len(g.transitions), wire.MaxGroup)
+	case l.pending.Add(int64(len(g.transitions))) > maxPending:
 		return l.failf("has sent more than %d orders without waiting for their receipts", maxPending)
 	default:
-		l.orders <- m.GetOrders()
+		l.orders <- g
+		return nil
 	}
+}
+
+func (l *link) takeAnswer(a *answer) error {
+	if a.GetError() != "" {
+		return l.failf("has failed: %.500q", a.GetError())
+	}
+	if !l.asked.Swap(false) {
+		return l.failf("has sent an answer without a call")
+	}
+	l.answers <- *a
 	return nil
 }
 
@@ -155,17 +160,17 @@ func (l *link) notify(m *pb.ToEngine) {
 }
 
 // call sends a message and waits for its answer. Only one call may be pending.
-func (l *link) call(name string, message encoder) (*pb.EngineAnswer, error) {
+func (l *link) call(name string, message encoder) (answer, error) {
 	defer l.watch("answered " + name).Stop()
 	l.asked.Store(true)
 	if err := l.write(message); err != nil {
-		return nil, err
+		return answer{}, err
 	}
 	select {
 	case a := <-l.answers:
 		return a, nil
 	case <-l.alive.Done():
-		return nil, context.Cause(l.alive)
+		return answer{}, context.Cause(l.alive)
 	}
 }
 

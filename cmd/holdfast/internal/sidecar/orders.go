@@ -3,6 +3,7 @@ package sidecar
 // Each group of orders gets exactly one EngineReceipts while the engine lives, also after the lease has ended.
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -76,17 +77,14 @@ func (d *desk) submitAll(ended <-chan struct{}) {
 }
 
 // add answers a group's invalid transitions itself, so that one trader's mistake does not fail the others' orders.
-func (d *desk) add(g *pb.EngineGroup) {
-	if len(d.valid)+len(g.GetTransitions()) > wire.MaxGroup {
+func (d *desk) add(g *group) {
+	if len(d.valid)+len(g.transitions) > wire.MaxGroup {
 		d.submit()
 	}
-	out := &pb.EngineReceipts{Id: g.GetId(), Receipts: make([]*pb.Receipt, len(g.GetTransitions()))}
+	out := &pb.EngineReceipts{Id: g.id, Receipts: make([]*pb.Receipt, len(g.transitions))}
 	d.groups = append(d.groups, out)
-	for i, m := range g.GetTransitions() {
-		t, err := wire.Transition(m)
-		if err == nil {
-			err = client.CheckTradable(&t, d.checked)
-		}
+	for i, t := range g.transitions {
+		err := cmp.Or(g.faults[i], client.CheckTradable(&t, d.checked))
 		if err == nil {
 			d.valid = append(d.valid, t)
 			continue
