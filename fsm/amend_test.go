@@ -11,35 +11,37 @@ import (
 
 // The fill and the move are in one entry, so nobody could have read the size between them.
 func TestAMovedOrderKeepsWhatRemains(t *testing.T) {
+	type move = command.Transition
 	const ask = 6 // its client id
 	for name, c := range map[string]struct {
 		version   uint32
-		change    func(move *command.Transition, id uint64)
+		change    func(m *move, id uint64)
 		want      state.Code
 		remaining uint64
 	}{
-		"by client id":      {fsm.KeptSizes, func(*command.Transition, uint64) {}, state.Accepted, 60},
-		"by id":             {5, func(m *command.Transition, id uint64) { m.Order, m.ClientID = id, 0 }, state.Accepted, 60},
-		"of another":        {5, func(m *command.Transition, id uint64) { m.Order, m.Account = id, 2 }, state.UnknownOrder, 0},
-		"unknown":           {5, func(m *command.Transition, _ uint64) { m.ClientID++ }, state.UnknownOrder, 0},
-		"to the same price": {5, func(m *command.Transition, _ uint64) { m.Price = 0 }, state.NoChange, 0},
-		"into its own bid":  {5, func(m *command.Transition, _ uint64) { m.Price = 900 }, state.Accepted, 50},
-		"as 0.4.0 does":     {4, func(*command.Transition, uint64) {}, state.Malformed, 0},
+		"by client id":      {fsm.KeptSizes, func(*move, uint64) {}, state.Accepted, 60},
+		"by id":             {5, func(m *move, id uint64) { m.Order, m.ClientID = id, 0 }, state.Accepted, 60},
+		"of another":        {5, func(m *move, id uint64) { m.Order, m.Account = id, 2 }, state.UnknownOrder, 0},
+		"unknown":           {5, func(m *move, _ uint64) { m.ClientID++ }, state.UnknownOrder, 0},
+		"to the same price": {5, func(m *move, _ uint64) { m.Price = 0 }, state.NoChange, 0},
+		"into its own bid":  {5, func(m *move, _ uint64) { m.Price = 900 }, state.Accepted, 50},
+		"as 0.4.0 does":     {4, func(*move, uint64) {}, state.Malformed, 0},
 	} {
 		h := newHarness(t, testConfig())
 		h.minVersion = c.version
 		f := h.begin(batch.PayloadTransitions)
 		place := func(account uint64, side command.Side, price, size, client uint64) command.Submission {
 			return f.submission(command.Transition{
-				Kind: command.Place, Market: 1, Account: account, Side: side, Price: price, Size: size, ClientID: client,
+				Kind: command.Place, Market: 1, Account: account, Side: side, Price: price, Size: size,
+				ClientID: client,
 			})
 		}
 		id := h.submit(place(1, command.Ask, 1000, 100, ask), place(1, command.Bid, 900, 10, 0)).Receipts[0].Order
-		move := command.Transition{
+		m := move{
 			Kind: command.Amend, Account: 1, ClientID: ask, Price: 1010, STP: command.STPDecrement | command.KeepSize,
 		}
-		c.change(&move, id)
-		got := h.submit(place(2, command.Bid, 1000, 40, 0), f.submission(move)).Receipts[1]
+		c.change(&m, id)
+		got := h.submit(place(2, command.Bid, 1000, 40, 0), f.submission(m)).Receipts[1]
 		if got.Code != c.want || got.Remaining != c.remaining || got.Filled != 0 {
 			t.Errorf("%s: %v with %d remaining and %d filled", name, got.Code, got.Remaining, got.Filled)
 		}

@@ -32,8 +32,8 @@ func releasedBuild(t *testing.T, commit string) string {
 }
 
 // A cluster that 0.2.0 made goes through each release to this build by runbooks/rolling-upgrade.md, under the load of
-// this build's client. While the last two are mixed each of them leads and anchors, and a replica goes back. Then program
-// version 2 is activated and used. At last the cluster is lost, and recovered from a history that has both versions.
+// this build's client. While the last two are mixed each of them leads and anchors, and a replica goes back. Then
+// program version 2 is activated and used. At last the cluster is lost, and recovered from a history that has both versions.
 // Nothing acknowledged is lost.
 func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	skipWithoutRunbooks(t)

@@ -338,8 +338,8 @@ func TestAMoveIsRetriedAtANewerLeader(t *testing.T) {
 	lease := mustLead(t, c, &pb.LeadRequest{Holder: "adapter", Protocol: command.Protocol2})
 	for _, seen := range []bool{false, true} {
 		move := &pb.Transition_Amend{Amend: &pb.Amend{Account: 1, OrderId: 1, Price: 1, KeepSize: seen}}
-		r, err := client.AskAt(ctx, c, g.leader().rpc, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOne,
-			&pb.SubmitOneRequest{
+		r, err := client.AskAt(ctx, c, g.leader().rpc,
+			pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOne, &pb.SubmitOneRequest{
 				Session:    lease.Granted.GetSession(),
 				Submission: &pb.Submission{Sequence: 1, Transition: &pb.Transition{Kind: move}},
 			})

@@ -1,7 +1,7 @@
 package console
 
-// The manual has under a megabyte of text, so a search reads all of it. It looks for substrings, because operators paste
-// flags, keys and parts of log lines, which an index of words would split or stem.
+// The manual has under a megabyte of text, so a search reads all of it. It looks for substrings, because operators
+// paste flags, keys and parts of log lines, which an index of words would split or stem.
 
 import (
 	"cmp"

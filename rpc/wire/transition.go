@@ -230,7 +230,7 @@ func amend(c *checker, m *pb.Amend) command.Transition {
 		Kind: command.Amend, Account: m.GetAccount(), Order: m.GetOrderId(), ClientID: m.GetClientOrderId(),
 		Price: m.GetPrice(), Size: m.GetSize(), STP: c.stp("self_trade_prevention", m.GetSelfTradePrevention()),
 	}
-	// A size has precedence. A core of 0.4.0 may pass on a trader's unknown field, and claim that the amend is accepted.
+	// A size has precedence. A core of 0.4.0 may pass on a trader's unknown field, and claim acceptance.
 	if t.Size == 0 {
 		t.STP |= command.KeepSize
 	}

@@ -314,8 +314,8 @@ func (t *Guarded) AppendEntries(
 
 // AppendEntriesPipeline implements raft.Transport. There is no pipeline: a follower syncs each request on its own, so
 // entries commit sooner if all that arrived during one sync form the next request. A follower that merges requests is
-// no faster: an order still waits for the sync that has begun, and each request costs CPU time. Raft's pipeline can also
-// block its sender for ever (hashicorp/raft #612).
+// no faster: an order still waits for the sync that has begun, and each request costs CPU time. Raft's pipeline can
+// also block its sender for ever (hashicorp/raft #612).
 func (t *Guarded) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported
 }

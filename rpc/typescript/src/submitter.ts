@@ -84,7 +84,8 @@ export class Submitter {
 
   /**
    * Sends one group at a time. What is submitted meanwhile makes the next group. A second group in flight would be
-   * unsafe: a refusal renumbers the later submissions, and a late group with their old numbers could run an order twice.
+   * unsafe: a refusal renumbers the later submissions, and a late group with their old numbers could run an order
+   * twice.
    */
   private async run() {
     await Promise.resolve() // so that transitions of the same tick make one group

@@ -1,7 +1,7 @@
 package sidecar
 
-// Orders and claims are on every order's path, so their usual encodings are decoded by hand. Every other message goes to
-// the generated code, which alone decides whether it is valid.
+// Orders and claims are on every order's path, so their usual encodings are decoded by hand. Every other message goes
+// to the generated code, which alone decides whether it is valid.
 
 import (
 	"google.golang.org/protobuf/proto"

@@ -14,9 +14,13 @@ import (
 
 // An unknown field at the end sends a message to the generated code.
 func TestBothDecodersAgree(t *testing.T) {
-	move, _ := wire.TransitionProto(&command.Transition{Kind: command.Amend, Account: 1, Order: 2, STP: command.KeepSize})
+	move, _ := wire.TransitionProto(&command.Transition{
+		Kind: command.Amend, Account: 1, Order: 2, STP: command.KeepSize,
+	})
 	bid, _ := wire.TransitionProto(&command.Transition{Kind: command.Place, Market: 1, Account: 1, Price: 3, Size: 4})
-	claims := []*pb.Claim{{Checksums: &pb.Checksums{}}, {Accepted: true, Checksums: &pb.Checksums{Funds: new(uint64(7))}}}
+	claims := []*pb.Claim{
+		{Checksums: &pb.Checksums{}}, {Accepted: true, Checksums: &pb.Checksums{Funds: new(uint64(7))}},
+	}
 	for _, m := range []*pb.FromEngine{
 		{Kind: &pb.FromEngine_Orders{Orders: &pb.EngineGroup{Id: 300, Transitions: []*pb.Transition{move, bid}}}},
 		{Kind: &pb.FromEngine_Answer{Answer: &pb.EngineAnswer{Claims: claims}}},

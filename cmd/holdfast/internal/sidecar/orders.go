@@ -58,8 +58,8 @@ func (d *desk) trade(ctx context.Context, t *client.Tenure) error {
 	return nil
 }
 
-// submitAll submits orders until the loop has ended, and then refuses those that still wait. The groups that have queued
-// up go together, so that in checked mode they share one call of the engine.
+// submitAll submits orders until the loop has ended, and then refuses those that still wait. The groups that have
+// queued up go together, so that in checked mode they share one call of the engine.
 func (d *desk) submitAll(ended <-chan struct{}) {
 	defer close(d.results)
 	for last := false; !last; {
