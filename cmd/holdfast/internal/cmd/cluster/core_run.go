@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/sidecar"
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -51,9 +50,8 @@ lease, says why, and exits with status 1. Have a supervisor start it again.`,
 			"  holdfast cluster core run b --engine unix:/run/engine.sock --mode checked --standby",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cfg.Name, cfg.DeadMansSwitch = args[0], pb.DeadMansSwitch(dms)
-			if len(cfg.Name) > cursor.MaxCoreName || cfg.Name == "" || cfg.Name == cursor.NoCore {
-				return exitcode.Usagef("a core's name has 1 to %d bytes, and is not %q",
-					cursor.MaxCoreName, cursor.NoCore)
+			if err := arg.CheckCoreName(cfg.Name); err != nil {
+				return err
 			}
 			if err := sidecar.Check(engine); err != nil {
 				return exitcode.Usagef("--engine: %v", err)

@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/sidecar"
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 func newConformance(a *app.App) *cobra.Command {
@@ -82,10 +81,11 @@ The exit status is 5 if a rule differs.`,
 }
 
 func checkConformance(play *conformance.Options, basePort int) error {
+	if err := arg.CheckCoreName(play.Core); err != nil {
+		return err
+	}
 	u, err := url.Parse(play.Orders)
 	switch {
-	case play.Core == "" || len(play.Core) > cursor.MaxCoreName || play.Core == cursor.NoCore:
-		return exitcode.Usagef("a core's name has 1 to %d bytes, and is not %q", cursor.MaxCoreName, cursor.NoCore)
 	case play.Orders != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https"):
 		return exitcode.Usagef("--orders is %q; must be a URL such as http://127.0.0.1:8001/orders", play.Orders)
 	case play.Wait <= 0:
