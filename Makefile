@@ -25,7 +25,7 @@ export CGO_ENABLED ?= 0
 # Property tests draw the same cases in every run, so a red run is about the change. `make properties` draws new ones.
 export RAPID_SEED ?= 1
 
-.PHONY: build devnet test test-full test-web wheel npm-package test-ethrex prover test-prover prove-range prove-groth16 test-profiles release image test-deploy test-alerts soak-deploy runbooks properties simulate soak mutants jepsen jepsen-mutants bench bench-compare peers gas lint generate fuzz clean
+.PHONY: build devnet test test-full test-web wheel npm-package test-ethrex prover test-prover prove-range prove-local-key prove-groth16 test-profiles release image test-deploy test-alerts soak-deploy runbooks properties simulate soak mutants jepsen jepsen-mutants bench bench-compare peers gas lint generate fuzz clean
 
 build: ## bin/holdfast, a static binary
 	@.ci/compile bin/holdfast $(GO) build -v -ldflags "-s -w -X main.version=$(VERSION)" -o bin/holdfast ./cmd/holdfast
@@ -67,11 +67,16 @@ PROVER_FLAGS ?= --memory 20
 PROVE_RANGE   = HOLDFAST_PROVER_SP1=$(abspath bin/prover-sp1) HOLDFAST_PROOF_DIR=$(abspath $(PROOF_DIR)) \
 	HOLDFAST_PROVER_FLAGS='$(PROVER_FLAGS)' $(GO) test -count 1 -v -timeout 0 ./cmd/prover-sp1 -run
 
-prove-range: ## proves two batches with SP1 up to the Groth16 circuit's witness; takes hours, and resumes in PROOF_DIR; needs `make prover`
+prove-range: ## proves two batches with SP1 up to the Groth16 circuit's witness; takes an hour, and resumes in PROOF_DIR; needs `make prover`
 	$(PROVE_RANGE) '^TestProveRange$$'
 
-prove-groth16: ## the same, then the Groth16 proof, which the contract must accept; needs SP1's proving key
-	HOLDFAST_GROTH16=1 $(PROVE_RANGE) '^TestProveRange$$'
+prove-local-key: ## the Groth16 proof of that witness under a key that it generates; takes hours and 22 GiB; needs `make prover`
+	GOMEMLIMIT=$${GOMEMLIMIT:-20GiB} $(PROVE_RANGE) '^TestProveWithALocalKey$$'
+
+prove-groth16: ## the Groth16 proof of that witness under SP1's key, which must finalize the batches; needs that key and `make prover`
+	$(PROVE_RANGE) '^TestProveWithSP1sKey$$'
+	HOLDFAST_GROTH16_KEY=$(abspath bin/groth16_vk.bin) HOLDFAST_GROTH16_PROOF=$(abspath $(PROOF_DIR))/groth16.proof \
+		$(GO) test -count 1 -v ./sync/zkvm/proof -run '^TestProofUnderThePublishedKey$$'
 
 test-profiles: ## the suite of sync/layer1 through the profile of each L1 client and provider, or through PROFILES=
 	@.ci/test-profiles $(PROFILES)

@@ -2,10 +2,12 @@ package prover_test
 
 import (
 	"bytes"
+	"compress/gzip"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"math/big"
@@ -14,6 +16,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
@@ -58,6 +61,11 @@ func (s steps) run(name string, cmd *exec.Cmd) []byte {
 		must(s.t, err)
 		cmd.Stderr = io.MultiWriter(log, s.t.Output())
 		output, err := cmd.Output()
+		if p := cmd.ProcessState; p != nil {
+			_, failed := fmt.Fprintf(cmd.Stderr, "%s took %.0f s of CPU time, and at most %.1f GiB (on Linux)\n",
+				name, (p.UserTime() + p.SystemTime()).Seconds(), float64(p.SysUsage().(*syscall.Rusage).Maxrss)/(1<<20))
+			err = errors.Join(err, failed)
+		}
 		must(s.t, errors.Join(err, log.Close()))
 		return output
 	})
@@ -72,11 +80,24 @@ func (s steps) prover(name, mode string, input []byte) []byte {
 	return s.run(name, cmd)
 }
 
-// solver returns the command that checks a witness against the circuit.
-func (s steps) solver(witness string) *exec.Cmd {
-	cmd := exec.CommandContext(s.t.Context(), "go", "run", "-C", "circuit", ".", s.path("circuit.json"), s.path(witness))
+// gnark returns a command of the program in ./circuit. Arguments with a dot are files of the steps.
+func (s steps) gnark(args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(s.t.Context(), "go", "run", "-C", "circuit", ".")
+	for _, arg := range args {
+		if strings.Contains(arg, ".") {
+			arg = s.path(arg)
+		}
+		cmd.Args = append(cmd.Args, arg)
+	}
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=1")
 	return cmd
+}
+
+// proveWithALocalKey compiles circuit.json, generates keys for it, and proves witness.json.
+func (s steps) proveWithALocalKey() []byte {
+	s.t.Logf("%s", s.run("compiled.txt", s.gnark("compile", "circuit.json", "witness.json", "local.r1cs")))
+	s.run("setup.txt", s.gnark("setup", "local.r1cs", "local.pk", "local.vk"))
+	return s.run("local.proof", s.gnark("prove", "local.r1cs", "local.pk", "local.vk", "witness.json"))
 }
 
 // publicInputs are those of SP1's circuit, in decimal.
@@ -88,64 +109,115 @@ type publicInputs struct {
 	Nonce    string `json:"proof_nonce"`
 }
 
-// expectedInputs returns what Holdfast's verifiers put into the circuit for a statement.
-func expectedInputs(t *testing.T, key proof.Key, program [32]byte, journal []byte) publicInputs {
+// checkInputs checks that a witness has the public inputs that Holdfast's verifiers compute for the range.
+func checkInputs(t *testing.T, witness []byte) {
 	t.Helper()
-	versions, err := key.OnChain()
+	versions, err := proof.Key{System: proof.SP1, File: built(t, "groth16_vk.bin")}.OnChain()
 	must(t, err)
 	decimal := func(b [32]byte) string { return new(big.Int).SetBytes(b[:]).String() }
-	return publicInputs{decimal(program), decimal(proof.PublicDigest(journal)), "0", decimal(versions[0].Root), "0"}
+	want := publicInputs{decimal(sp1Key(t)), decimal(proof.PublicDigest(newTradeRange(t).journal)), "0", decimal(versions[0].Root), "0"}
+	var got publicInputs
+	must(t, json.Unmarshal(witness, &got))
+	if got != want {
+		t.Fatalf("the witness has the public inputs %+v, Holdfast's are %+v", got, want)
+	}
 }
 
-// TestProveRange is `make prove-range` and `make prove-groth16`.
-func TestProveRange(t *testing.T) {
+// rangeSteps returns the steps in PROOF_DIR, or skips a test that was not started by its target.
+func rangeSteps(t *testing.T, target string) steps {
+	t.Helper()
 	s := steps{t, os.Getenv("HOLDFAST_PROOF_DIR")}
 	if s.dir == "" {
-		t.Skip("takes hours; run `make prove-range`")
+		t.Skipf("run `make %s`", target)
 	}
 	must(t, os.MkdirAll(s.dir, 0o750))
-	x, program, key := newTradeRange(t), sp1Key(t), proof.Key{System: proof.SP1, File: built(t, "groth16_vk.bin")}
 	elf, _, err := zkvm.SP1Program(rangeProgram)
 	must(t, err)
 	s.given("sp1.elf", elf)
-	s.given("range.input", x.input)
-	t.Setenv("HOLDFAST_PROGRAM", hex.EncodeToString(program[:])) // prover-sp1 checks both before it proves
-	t.Setenv("HOLDFAST_PUBLIC_VALUES", hex.EncodeToString(x.journal))
-
-	compressed := s.prover("compressed.proof", "compressed", x.input)
-	witness := s.prover("witness.json", "witness", s.prover("wrap.proof", "wrap", compressed))
-	var got publicInputs
-	must(t, json.Unmarshal(witness, &got))
-	if want := expectedInputs(t, key, program, x.journal); got != want {
-		t.Fatalf("the witness has the public inputs %+v, Holdfast's are %+v", got, want)
-	}
-	t.Logf("the witness has Holdfast's public inputs: %+v", got)
-	s.prover("circuit.json", "circuit", built(t, "sp1-template.wrap"))
-	t.Logf("%s", s.run("satisfied.txt", s.solver("witness.json")))
-	if os.Getenv("HOLDFAST_GROTH16") == "" {
-		return
-	}
-
-	groth16 := s.prover("groth16.proof", "finish", witness)
-	registry, err := proof.NewRegistry(x.deployment.ChainID, key)
-	must(t, err)
-	must(t, registry.Verify(proof.SP1, proof.Statement{Program: program, Public: x.journal}, groth16))
-	must(t, x.commit(t, key, program)(groth16))
-	t.Logf("a replica's verifier and the contract accept %s", s.path("groth16.proof"))
+	s.given("range.input", newTradeRange(t).input)
+	return s
 }
 
-// The steps after the wrap proof, on the one that SP1 made its circuit from.
-func TestCircuitOnSP1sTemplate(t *testing.T) {
+// witness returns the witness that `make prove-range` has left in the directory, or else the one in the repository.
+func (s steps) witness() []byte {
+	s.t.Helper()
+	witness := s.result("witness.json", func() []byte {
+		packed, err := gzip.NewReader(bytes.NewReader(kept(s.t, "witness.json.gz")))
+		must(s.t, err)
+		text, err := io.ReadAll(packed)
+		must(s.t, err)
+		return text
+	})
+	checkInputs(s.t, witness)
+	return witness
+}
+
+// checkWitness has gnark check the witness against SP1's circuit.
+func (s steps) checkWitness() {
+	s.t.Helper()
+	s.witness()
+	s.prover("circuit.json", "circuit", built(s.t, "sp1-template.wrap"))
+	s.t.Logf("%s", s.run("satisfied.txt", s.gnark("circuit.json", "witness.json")))
+}
+
+func TestProveRange(t *testing.T) {
+	s, x, program := rangeSteps(t, "prove-range"), newTradeRange(t), sp1Key(t)
+	t.Setenv("HOLDFAST_PROGRAM", hex.EncodeToString(program[:])) // prover-sp1 checks both before it proves
+	t.Setenv("HOLDFAST_PUBLIC_VALUES", hex.EncodeToString(x.journal))
+	compressed := s.prover("compressed.proof", "compressed", x.input)
+	s.prover("witness.json", "witness", s.prover("wrap.proof", "wrap", compressed))
+	s.checkWitness()
+}
+
+func TestProveWithALocalKey(t *testing.T) {
+	s := rangeSteps(t, "prove-local-key")
+	s.checkWitness()
+	s.proveWithALocalKey()
+}
+
+// The target goes on with TestProofUnderThePublishedKey of package proof.
+func TestProveWithSP1sKey(t *testing.T) {
+	s := rangeSteps(t, "prove-groth16")
+	s.prover("groth16.proof", "finish", s.witness())
+}
+
+func TestKeptWitnessSatisfiesTheCircuit(t *testing.T) {
+	proverPath(t)
+	s := steps{t, t.TempDir()}
+	s.checkWitness()
+
+	const digest = `"committed_values_digest":"`
+	s.given("forged.json", bytes.Replace(s.witness(), []byte(digest), []byte(digest+"1"), 1))
+	if said, err := s.gnark("circuit.json", "forged.json").CombinedOutput(); err == nil || !bytes.Contains(said, []byte("not satisfied")) {
+		t.Errorf("a witness with another digest: %v\n%s", err, said)
+	}
+}
+
+// The steps of `make prove-local-key` take hours, so this tries them on a small circuit with SP1's five public inputs.
+func TestLocalKeyOnASmallCircuit(t *testing.T) {
+	proverPath(t)
+	s, circuit := steps{t, t.TempDir()}, "["
+	for i, input := range []string{"VkeyHash", "CommitedValuesDigest", "ExitCode", "VkRoot", "ProofNonce"} { //nolint:misspell // SP1's
+		circuit += fmt.Sprintf(`{"opcode":"WitnessV","args":[["v"],["%d"]]},{"opcode":"Commit%s","args":[["v"]]},`, i, input)
+	}
+	s.given("circuit.json", []byte(circuit+`{"opcode":"WitnessE","args":[["e"],["0"]]},{"opcode":"InvE","args":[["i"],["e"]]}]`))
+	s.given("witness.json", []byte(`{"vars":["1","2","0","3","4"],"felts":[],"exts":[["5","6","7","8"]],`+
+		`"vkey_hash":"1","committed_values_digest":"2","exit_code":"0","vk_root":"3","proof_nonce":"4"}`))
+	made := s.proveWithALocalKey()
+	hash := sha256.Sum256(s.result("local.vk", nil))
+	if want := slices.Concat(hash[:4], make([]byte, 63), []byte{3}, make([]byte, 31), []byte{4}); len(made) != 356 || !bytes.HasPrefix(made, want) {
+		t.Errorf("the proof is %x, want 356 bytes that begin with %x", made, want)
+	}
+}
+
+// The step after the wrap proof, on the one that SP1 made its circuit from.
+func TestWitnessOfSP1sTemplate(t *testing.T) {
 	template := built(t, "sp1-template.wrap")
 	s := steps{t, t.TempDir()}
 	s.prover("circuit.json", "circuit", template)
-	witness := s.prover("witness.json", "witness", template)
-	s.run("satisfied.txt", s.solver("witness.json"))
-
-	const digest = `"committed_values_digest":"`
-	s.given("forged.json", bytes.Replace(witness, []byte(digest), []byte(digest+"1"), 1))
-	if said, err := s.solver("forged.json").CombinedOutput(); err == nil || !bytes.Contains(said, []byte("not satisfied")) {
-		t.Errorf("a witness with another digest: %v\n%s", err, said)
+	s.prover("witness.json", "witness", template)
+	if said := s.run("satisfied.txt", s.gnark("circuit.json", "witness.json")); !bytes.Contains(said, []byte("satisfies")) {
+		t.Errorf("gnark says %q", said)
 	}
 }
 
