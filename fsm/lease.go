@@ -48,19 +48,35 @@ type EndCause string
 
 // The causes.
 const (
-	EndExpired            EndCause = "expired"
-	EndResigned           EndCause = "resigned"
-	EndReleased           EndCause = "released"
-	EndTakenOver          EndCause = "taken_over" // only in the audit trail: the next lease begins at once
-	EndRollback           EndCause = "rollback"
-	EndAdoption           EndCause = "adoption"
-	EndRecovery           EndCause = "recovery"
-	EndClaimDiffers       EndCause = "claim_differs"
+	// EndExpired: no renewal came.
+	EndExpired EndCause = "expired"
+	// EndResigned: the holder called Resign.
+	EndResigned EndCause = "resigned"
+	// EndReleased: an operator ran `holdfast cluster core release`.
+	EndReleased EndCause = "released"
+	// EndTakenOver: another sequencer took the lease. Only the audit trail shows this: the next lease begins at once.
+	EndTakenOver EndCause = "taken_over"
+	// EndRollback: the cluster rolled back.
+	EndRollback EndCause = "rollback"
+	// EndAdoption: the cluster adopted batches that it found on L1.
+	EndAdoption EndCause = "adoption"
+	// EndRecovery: the cluster was recovered. A recovery that finds no record of the decisions leaves the lease free.
+	EndRecovery EndCause = "recovery"
+	// EndClaimDiffers: the holder's claim differed from Holdfast's result; the detail has both.
+	EndClaimDiffers EndCause = "claim_differs"
+	// EndAttestationDiffers: the holder attested other checksums than Holdfast's; the detail has both.
 	EndAttestationDiffers EndCause = "attestation_differs"
-	EndOtherSession       EndCause = "other_session"
-	EndDepositIgnored     EndCause = "deposit_ignored"
-	EndInboxEntry         EndCause = "inbox_entry"
-	EndPolicy             EndCause = "policy"
+	// EndOtherSession: in checked mode, Holdfast accepted another session's transition, which the core had not executed.
+	// Commands warn before they cause this, and ask at a terminal.
+	EndOtherSession EndCause = "other_session"
+	// EndDepositIgnored: in checked mode, the holder left an entry of the L1 queue waiting for 10 to 20 seconds, so the
+	// leader credited it.
+	EndDepositIgnored EndCause = "deposit_ignored"
+	// EndInboxEntry: the lease had the first protocol, and somebody requested an exit or a deposit was returned.
+	EndInboxEntry EndCause = "inbox_entry"
+	// EndPolicy: the core accepted a transition that a policy rejects, such as a withdrawal that was in flight when an
+	// operator lowered the limit. The receipt has the policy's code.
+	EndPolicy EndCause = "policy"
 )
 
 // EndCauses lists the causes.

@@ -91,7 +91,7 @@ func (r *report) writeAlone(line func(string, ...any)) {
 		return
 	}
 	line("\n## Holdfast alone\n")
-	line("With its defaults, one run each. [Figures](../../deploy/manual/reference/figures.md#bottlenecks)")
+	line("With its defaults, one run each. [The profile](PROFILE.md#bottlenecks)")
 	line("says what limits these figures, and has")
 	line("the state of 60 million records.\n")
 	line("| what | figure |\n| --- | --: |")

@@ -91,3 +91,5 @@
 // to read. Each call in a message of SubmitShared counts as a message of the rate limit; the client repeats those beyond the
 // limit as SubmitOne.
 package server
+
+//go:generate go test -count=1 -run TestCodesPage . -write

@@ -24,11 +24,11 @@ type Role string
 // The roles. Every role includes the rights of a reader, and an operator has those of a
 // guardian too.
 const (
-	RoleReader    Role = "reader"    // read state, batches and status
-	RoleSequencer Role = "sequencer" // trade: open sessions, submit transitions, acknowledge rollbacks
-	RoleProver    Role = "prover"    // take proving work and hand in proofs
-	RoleGuardian  Role = "guardian"  // halt and resume, read the audit trail, list sessions
-	RoleOperator  Role = "operator"  // all administrative methods
+	RoleReader    Role = "reader"    // read, watch, and get proofs
+	RoleSequencer Role = "sequencer" // open sessions, take the lease, submit transitions, and acknowledge rollbacks
+	RoleProver    Role = "prover"    // lease batches and submit proofs
+	RoleGuardian  Role = "guardian"  // halt and resume, read the audit trail, and list sessions and settings
+	RoleOperator  Role = "operator"  // make every administrative call
 )
 
 const (

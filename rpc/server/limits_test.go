@@ -35,7 +35,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-var writePage = flag.Bool("write", false, "write api-limits.md anew")
+var writePage = flag.Bool("write", false, "write api-limits.md and codes.md anew")
 
 // limitRow is one row of api-limits.md.
 type limitRow struct {

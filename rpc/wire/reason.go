@@ -11,22 +11,22 @@ import (
 const Domain = "holdfast"
 
 // Reason says in one word why a call failed; it is the ErrorInfo's reason and
-// does not change between versions. deploy/manual/integrate/api.md lists each reason
-// with its status code.
+// does not change between versions. deploy/manual/reference/codes.md lists each reason
+// with its status code and its comment.
 type Reason string
 
 // The reasons. The first group is safe to repeat with the same session and sequence.
 const (
-	// ReasonNotLeader: definitely not applied; the metadata name the leader if one is known.
+	// ReasonNotLeader: definitely not applied; repeat at the leader, which the metadata name if one is known.
 	ReasonNotLeader Reason = "NOT_LEADER"
 	// ReasonOverloaded: definitely not applied; RetryInfo says when to try again.
 	ReasonOverloaded Reason = "OVERLOADED"
-	// ReasonDiskFull: definitely not applied, because disks lack room; RetryInfo says when to try again, and the message names
-	// the shortage.
+	// ReasonDiskFull: definitely not applied, because disks lack space; RetryInfo says when to try again, and the message
+	// names the shortage.
 	ReasonDiskFull Reason = "DISK_FULL"
 	// ReasonUnknownOutcome: perhaps applied; repeat with the same session and sequence to learn.
 	ReasonUnknownOutcome Reason = "UNKNOWN_OUTCOME"
-	// ReasonNotApplied: definitely not applied, for a temporary cause; the message says which.
+	// ReasonNotApplied: definitely not applied, for a temporary cause that the message names; repeat at the same replica.
 	ReasonNotApplied Reason = "NOT_APPLIED"
 	// ReasonShuttingDown: this replica is going away; ask another.
 	ReasonShuttingDown Reason = "SHUTTING_DOWN"
@@ -37,21 +37,21 @@ const (
 	ReasonInvalid Reason = "INVALID"
 	// ReasonNotFound: there is no such thing in the state that was read.
 	ReasonNotFound Reason = "NOT_FOUND"
-	// ReasonNotSealed: the batch does not exist yet.
+	// ReasonNotSealed: the batch does not exist yet; ask later.
 	ReasonNotSealed Reason = "NOT_SEALED"
 	// ReasonVersionReleased: the batch's state is no longer kept here.
 	ReasonVersionReleased Reason = "VERSION_RELEASED"
 	// ReasonProofNeedsBatch: proofs exist at sealed batches only; the metadata name the newest.
 	ReasonProofNeedsBatch Reason = "PROOF_NEEDS_BATCH"
-	// ReasonMarkReleased: fills before the mark are no longer kept here.
+	// ReasonMarkReleased: what follows the mark is no longer kept here.
 	ReasonMarkReleased Reason = "MARK_RELEASED"
 	// ReasonLineageChanged: the cluster began a new history; sessions and marks of the old one are void.
 	ReasonLineageChanged Reason = "LINEAGE_CHANGED"
-	// ReasonSessionLimit: no more sessions may be opened now.
+	// ReasonSessionLimit: no more sessions or idempotency keys fit; repeat after some were closed or have expired.
 	ReasonSessionLimit Reason = "SESSION_LIMIT"
 	// ReasonRefused: the cluster refused the command; the message says why.
 	ReasonRefused Reason = "REFUSED"
-	// ReasonUnavailableL1: L1 could not be asked.
+	// ReasonUnavailableL1: L1 could not be asked; ask later.
 	ReasonUnavailableL1 Reason = "L1_UNAVAILABLE"
 	// ReasonTooSlow: a watcher did not keep up; resume from its last mark.
 	ReasonTooSlow Reason = "TOO_SLOW"
@@ -59,18 +59,19 @@ const (
 	ReasonLeaseLost Reason = "LEASE_LOST"
 	// ReasonProofRefused: the proof does not hold, or is none; the metadata say which. The lease is lost.
 	ReasonProofRefused Reason = "PROOF_REFUSED"
-	// ReasonFenced: the caller does not hold the sequencer's lease, or may not take it now; the message has the lease's
-	// state.
+	// ReasonFenced: the caller does not hold the sequencer's lease, or may not take it now; catch up with the stream,
+	// and call Lead with the epoch that GetLease returns.
 	ReasonFenced Reason = "FENCED"
-	// ReasonStaleSequence: the session has acknowledged the sequence at which the caller would resume it.
+	// ReasonStaleSequence: the session has acknowledged the sequence at which the caller would resume it; bring the
+	// caller's saved state up to date.
 	ReasonStaleSequence Reason = "STALE_SEQUENCE"
-	// ReasonKeyReused: the idempotency key was used for another transition; this one was not executed.
+	// ReasonKeyReused: the idempotency key was used for another transition; this one was not executed, and needs a new key.
 	ReasonKeyReused Reason = "KEY_REUSED"
 	// ReasonUnauthenticated: the caller has no valid identity.
 	ReasonUnauthenticated Reason = "UNAUTHENTICATED"
 	// ReasonDenied: the caller's identity may not do this; the message says which role may.
 	ReasonDenied Reason = "DENIED"
-	// ReasonBroken: this replica stopped itself; see its log.
+	// ReasonBroken: this replica stopped itself, and its log says why; ask another.
 	ReasonBroken Reason = "BROKEN"
 )
 

@@ -1,5 +1,5 @@
-// The package's errors, and what the failure of one try says about the next. deploy/manual/integrate/api.md lists the
-// reasons.
+// The package's errors, and what the failure of one try says about the next. deploy/manual/reference/codes.md lists
+// the reasons.
 import { fromBinary } from '@bufbuild/protobuf'
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire'
 import { DurationSchema } from '@bufbuild/protobuf/wkt'

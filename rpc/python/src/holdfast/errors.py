@@ -13,7 +13,7 @@ class HoldfastError(Exception):
 
 
 class CallError(HoldfastError):
-    """A call failed. `reason` is one of those in deploy/manual/integrate/api.md, or empty if no replica gave one."""
+    """A call failed. `reason` is one of those in deploy/manual/reference/codes.md, or empty if none was given."""
 
     def __init__(self, code: grpc.StatusCode, message: str, reason: str = "") -> None:
         super().__init__(message)
