@@ -15,7 +15,7 @@ concurrency:
 jobs:
   gate:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 120 # an hour on two cores with warm caches, and longer without
     # The scripts install Debian's packages. The faults on hosts need namespaces and loop devices.
     container:
       image: golang:1.26-trixie

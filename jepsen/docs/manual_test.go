@@ -2,6 +2,7 @@ package docs
 
 import (
 	"path"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -22,6 +23,25 @@ func TestManualListsEveryPage(t *testing.T) {
 		}
 		if !strings.Contains(list, entry) {
 			t.Errorf("no table lists %s; deploy/manual/manual.go says where its row belongs", name)
+		}
+	}
+}
+
+// The simulation excuses a loss only by a sentence of the manual, which its README quotes.
+func TestPermitsQuoteTheManual(t *testing.T) {
+	var manual string
+	for _, page := range readBelow(t, checkout+"/deploy/manual", ".md") {
+		manual += strings.Join(strings.Fields(page), " ")
+	}
+	_, permits, _ := strings.Cut(readBelow(t, checkout+"/jepsen/simulation", ".md")["README.md"], "\n## Permits\n")
+	permits, _, _ = strings.Cut(permits, "\n## ")
+	quotes := find(regexp.MustCompile(`\| "([^"]+)"`), permits)
+	if rows := strings.Count(permits, "\n| ") - 2; len(quotes) != rows {
+		t.Errorf("%d permits have %d quotations", rows, len(quotes))
+	}
+	for _, quote := range quotes {
+		if !strings.Contains(manual, quote) {
+			t.Errorf("the manual does not say %q", quote)
 		}
 	}
 }

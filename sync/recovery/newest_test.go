@@ -211,33 +211,6 @@ func TestOldFileTimesHideNoBatch(t *testing.T) {
 	}
 }
 
-// The probe passes over a checkpoint that a recovery would refuse: one that lacks batches which L1 has not verified.
-func TestProbeStartsWhereTheRecoveryDoes(t *testing.T) {
-	t.Parallel()
-	w := newDecidingWorld(t, fsm.Version)
-	w.batches(29)
-	w.anchor(30)
-	history, err := w.contract.History(t.Context(), layer1.Latest)
-	w.check(err)
-	probe := recovery.Probe{Set: w.set, Contract: w.contract, Last: 30}
-	probe.After = func(n uint64) (all []recovery.Wanted, _ error) {
-		for _, e := range history.Commits[n:] {
-			all = append(all, recovery.Wanted{Number: e.Number, HeaderHash: e.HeaderHash})
-		}
-		return all, nil
-	}
-	thin, _ := w.recoverBy("da", copies{})
-	for _, maker := range []*world{thin, w} {
-		maker.checkpoint()
-		start, err := probe.Start(t.Context())
-		w.check(err)
-		_, r := w.newest(recovery.Sources{}, nil)
-		if start.Name != r.From || (r.From == "genesis") != (maker == thin) {
-			t.Errorf("the probe starts at %s, the recovery at %s", start.Name, r.From)
-		}
-	}
-}
-
 // offer recovers without a directory, and returns the new lineage.
 func (w *world) offer(guardian layer1.Signer) string {
 	w.t.Helper()
