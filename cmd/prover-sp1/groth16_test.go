@@ -197,7 +197,7 @@ func TestKeptWitnessSatisfiesTheCircuit(t *testing.T) {
 func TestLocalKeyOnASmallCircuit(t *testing.T) {
 	proverPath(t)
 	s, circuit := steps{t, t.TempDir()}, "["
-	for i, input := range []string{"VkeyHash", "CommitedValuesDigest", "ExitCode", "VkRoot", "ProofNonce"} { //nolint:misspell // SP1's
+	for i, input := range []string{"VkeyHash", "CommitedValuesDigest", "ExitCode", "VkRoot", "ProofNonce"} {
 		circuit += fmt.Sprintf(`{"opcode":"WitnessV","args":[["v"],["%d"]]},{"opcode":"Commit%s","args":[["v"]]},`, i, input)
 	}
 	s.given("circuit.json", []byte(circuit+`{"opcode":"WitnessE","args":[["e"],["0"]]},{"opcode":"InvE","args":[["i"],["e"]]}]`))
