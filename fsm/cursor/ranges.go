@@ -50,7 +50,8 @@ func (c *Cursor) ProofOf(n uint64) (Range, *Proof) {
 }
 
 // Urgent reports whether the L1 queue needs these batches verified without delay. It does if they consumed an exit
-// request, whose deadline runs until then, or if the record of the queue is half full and they consumed any of it.
+// request, whose deadline runs until then, or if the record of the queue is half full and they consumed any of it. An
+// entry stays in that record until its batch is finalized, so haste frees space.
 func (c *Cursor) Urgent(r Range) bool {
 	before, _ := c.Batch(r.First - 1)
 	last, _ := c.Batch(r.Last)
