@@ -67,10 +67,10 @@ PROVER_FLAGS ?= --memory 20
 PROVE_RANGE   = HOLDFAST_PROVER_SP1=$(abspath bin/prover-sp1) HOLDFAST_PROOF_DIR=$(abspath $(PROOF_DIR)) \
 	HOLDFAST_PROVER_FLAGS='$(PROVER_FLAGS)' $(GO) test -count 1 -v -timeout 0 ./cmd/prover-sp1 -run
 
-prove-range: ## proves two batches with SP1 up to the Groth16 circuit's witness; takes an hour, and resumes in PROOF_DIR; needs `make prover`
+prove-range: ## proves two batches with SP1 up to the Groth16 circuit's witness; takes hours, and resumes in PROOF_DIR; needs `make prover`
 	$(PROVE_RANGE) '^TestProveRange$$'
 
-prove-local-key: ## the Groth16 proof of that witness under a key that it generates; takes hours and 22 GiB; needs `make prover`
+prove-local-key: ## the Groth16 proof of that witness under a key that it generates; takes hours and a machine of 24 GiB; needs `make prover`
 	GOMEMLIMIT=$${GOMEMLIMIT:-20GiB} $(PROVE_RANGE) '^TestProveWithALocalKey$$'
 
 prove-groth16: ## the Groth16 proof of that witness under SP1's key, which must finalize the batches; needs that key and `make prover`

@@ -115,7 +115,8 @@ func checkInputs(t *testing.T, witness []byte) {
 	versions, err := proof.Key{System: proof.SP1, File: built(t, "groth16_vk.bin")}.OnChain()
 	must(t, err)
 	decimal := func(b [32]byte) string { return new(big.Int).SetBytes(b[:]).String() }
-	want := publicInputs{decimal(sp1Key(t)), decimal(proof.PublicDigest(newTradeRange(t).journal)), "0", decimal(versions[0].Root), "0"}
+	digest := proof.PublicDigest(newTradeRange(t).journal)
+	want := publicInputs{decimal(sp1Key(t)), decimal(digest), "0", decimal(versions[0].Root), "0"}
 	var got publicInputs
 	must(t, json.Unmarshal(witness, &got))
 	if got != want {
@@ -188,7 +189,8 @@ func TestKeptWitnessSatisfiesTheCircuit(t *testing.T) {
 
 	const digest = `"committed_values_digest":"`
 	s.given("forged.json", bytes.Replace(s.witness(), []byte(digest), []byte(digest+"1"), 1))
-	if said, err := s.gnark("circuit.json", "forged.json").CombinedOutput(); err == nil || !bytes.Contains(said, []byte("not satisfied")) {
+	said, err := s.gnark("circuit.json", "forged.json").CombinedOutput()
+	if err == nil || !bytes.Contains(said, []byte("not satisfied")) {
 		t.Errorf("a witness with another digest: %v\n%s", err, said)
 	}
 }
@@ -200,12 +202,14 @@ func TestLocalKeyOnASmallCircuit(t *testing.T) {
 	for i, input := range []string{"VkeyHash", "CommitedValuesDigest", "ExitCode", "VkRoot", "ProofNonce"} {
 		circuit += fmt.Sprintf(`{"opcode":"WitnessV","args":[["v"],["%d"]]},{"opcode":"Commit%s","args":[["v"]]},`, i, input)
 	}
-	s.given("circuit.json", []byte(circuit+`{"opcode":"WitnessE","args":[["e"],["0"]]},{"opcode":"InvE","args":[["i"],["e"]]}]`))
+	circuit += `{"opcode":"WitnessE","args":[["e"],["0"]]},{"opcode":"InvE","args":[["i"],["e"]]}]`
+	s.given("circuit.json", []byte(circuit))
 	s.given("witness.json", []byte(`{"vars":["1","2","0","3","4"],"felts":[],"exts":[["5","6","7","8"]],`+
 		`"vkey_hash":"1","committed_values_digest":"2","exit_code":"0","vk_root":"3","proof_nonce":"4"}`))
 	made := s.proveWithALocalKey()
 	hash := sha256.Sum256(s.result("local.vk", nil))
-	if want := slices.Concat(hash[:4], make([]byte, 63), []byte{3}, make([]byte, 31), []byte{4}); len(made) != 356 || !bytes.HasPrefix(made, want) {
+	want := slices.Concat(hash[:4], make([]byte, 63), []byte{3}, make([]byte, 31), []byte{4})
+	if len(made) != 356 || !bytes.HasPrefix(made, want) {
 		t.Errorf("the proof is %x, want 356 bytes that begin with %x", made, want)
 	}
 }

@@ -23,7 +23,8 @@ import (
 // The manual's codes.md equals what the code declares; -write writes the page.
 func TestCodesPage(t *testing.T) {
 	page := "# Codes and roles\n\n`go generate ./rpc/server` writes this page from the code.\n"
-	page += "\n## Rejection codes\n\nA [receipt](../integrate/api.md#receipts) has one of these codes if its transition was rejected.\n"
+	page += "\n## Rejection codes\n\n" +
+		"A [receipt](../integrate/api.md#receipts) has one of these codes if its transition was rejected.\n"
 	page += "\n| code | `codeName` | when |\n| --: | --- | --- |\n" + rejectionRows(t)
 
 	page += "\n## Errors\n\nA call that fails has one of these [reasons](../integrate/api.md#errors).\n"
@@ -32,13 +33,15 @@ func TestCodesPage(t *testing.T) {
 		page += fmt.Sprintf("| `%s` | `%s` | %s |\n", c.value, grpcCodeName(wire.Reason(c.value)), c.text)
 	}
 
-	page += "\n## Why a lease ends\n\nThe metric `holdfast_lease_ends_total` counts the ends of [the lease](../integrate/sequencer.md#the-lease) by cause.\n"
+	page += "\n## Why a lease ends\n\n" +
+		"The metric `holdfast_lease_ends_total` counts the ends of [the lease](../integrate/sequencer.md#the-lease) by cause.\n"
 	page += "\n| `endCause` | means |\n| --- | --- |\n"
 	for _, c := range documented(t, "../../fsm/lease.go", "EndCause") {
 		page += fmt.Sprintf("| `%s` | %s |\n", c.value, c.text)
 	}
 
-	page += "\n## Roles\n\nEvery [role](../integrate/api.md#roles) may call a reader's methods too, and an operator a guardian's.\n"
+	page += "\n## Roles\n\n" +
+		"Every [role](../integrate/api.md#roles) may call a reader's methods too, and an operator a guardian's.\n"
 	page += "\n| role | may | methods |\n| --- | --- | --- |\n"
 	for _, c := range documented(t, "guard_roles.go", "Role") {
 		page += fmt.Sprintf("| `%s` | %s | %s |\n", c.value, c.text, strings.Join(methodsOf(Role(c.value)), ", "))

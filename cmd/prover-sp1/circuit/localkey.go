@@ -46,7 +46,8 @@ func setup(systemPath, provingPath, verifyingPath string) error {
 	if err != nil {
 		return fmt.Errorf("generate the keys: %w", err)
 	}
-	if err = errors.Join(save(provingPath, proving.WriteDump), save(verifyingPath, uncounted(verifying.WriteTo))); err != nil {
+	err = errors.Join(save(provingPath, proving.WriteDump), save(verifyingPath, uncounted(verifying.WriteTo)))
+	if err != nil {
 		return err
 	}
 	_, err = fmt.Println("the keys are generated")
@@ -68,7 +69,8 @@ func prove(systemPath, provingPath, verifyingPath, witnessPath string) error {
 	if err != nil {
 		return err
 	}
-	system, proving, verifying := groth16.NewCS(ecc.BN254), groth16.NewProvingKey(ecc.BN254), groth16.NewVerifyingKey(ecc.BN254)
+	system := groth16.NewCS(ecc.BN254)
+	proving, verifying := groth16.NewProvingKey(ecc.BN254), groth16.NewVerifyingKey(ecc.BN254)
 	if _, err = verifying.ReadFrom(bytes.NewReader(keyFile)); err != nil {
 		return fmt.Errorf("read %s: %w", verifyingPath, err)
 	}

@@ -34,7 +34,8 @@ func main() {
 	case len(a) == 5 && a[0] == "prove":
 		err = prove(a[1], a[2], a[3], a[4])
 	default:
-		fmt.Fprintln(os.Stderr, "usage: circuit CIRCUIT WITNESS | compile CIRCUIT WITNESS R1CS | setup R1CS PK VK | prove R1CS PK VK WITNESS")
+		fmt.Fprintln(os.Stderr, "usage: circuit CIRCUIT WITNESS | compile CIRCUIT WITNESS R1CS | "+
+			"setup R1CS PK VK | prove R1CS PK VK WITNESS")
 		os.Exit(2)
 	}
 	if err != nil {

@@ -32,7 +32,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/queue"
 )
 
-var update = flag.Bool("update", false, "write the range's input anew, which must then be proved again") //nolint:gochecknoglobals // a flag
+//nolint:gochecknoglobals // a flag
+var update = flag.Bool("update", false, "write the range's input anew, which must then be proved again")
 
 // kept returns a file that `make prove-range` has made or begins with.
 func kept(t *testing.T, name string) []byte {
@@ -137,15 +138,16 @@ func (r *rollup) claim() error {
 	must(r.t, err)
 	path, err := batch.ProveWithdrawal(withdrawals, 0)
 	must(r.t, err)
-	_, err = r.contract.Claim(r.t.Context(), r.signer(alice), r.batches[1].Header, withdrawals[0], path, withdrawals[0].Address)
+	w := withdrawals[0]
+	_, err = r.contract.Claim(r.t.Context(), r.signer(alice), r.batches[1].Header, w, path, w.Address)
 	return err
 }
 
 // startCluster starts one replica with all duties, which begins with the rollup's state.
 func (r *rollup) startCluster(p proved) (*inprocess.Replica, *manager.Prover) {
 	t, ctx := r.t, r.t.Context()
-	providers, err := da.Open(ctx, da.Config{Primary: da.ProviderArchive, Codec: da.CodecZstd, ArchiveURL: "file://" + t.TempDir()},
-		r.contract, kzg.NewProver().Hash)
+	archive := da.Config{Primary: da.ProviderArchive, Codec: da.CodecZstd, ArchiveURL: "file://" + t.TempDir()}
+	providers, err := da.Open(ctx, archive, r.contract, kzg.NewProver().Hash)
 	must(t, err)
 	t.Cleanup(func() { must(t, providers.Close()) })
 	executor, err := zkvm.Open(ctx, zkvm.Config{CacheDir: zkvm.SharedCache(ctx)})
@@ -159,12 +161,15 @@ func (r *rollup) startCluster(p proved) (*inprocess.Replica, *manager.Prover) {
 		Logger: slog.New(slog.NewTextHandler(t.Output(), nil)),
 		Configure: func(c *cluster.Config) {
 			c.Cluster = "range"
-			seed := storage.SeedConfig{Cluster: c.Cluster, Lineage: r.batches[0].Header.Lineage, Peers: c.Peers, Index: r.index, Term: 1}
+			seed := storage.SeedConfig{
+				Cluster: c.Cluster, Lineage: r.batches[0].Header.Lineage, Peers: c.Peers, Index: r.index, Term: 1,
+			}
 			must(t, storage.Seed(c.DataDir, seed, r.writeSnapshot))
 		},
 		Attach: func(on *inprocess.Replica) (detach func(), err error) {
 			m, err = manager.New(manager.Config{
-				NodeID: on.ID, Interval: time.Second, Seal: manager.SealPolicy{MaxTransitions: 100, MaxBytes: 1 << 20, MaxAge: time.Hour},
+				NodeID: on.ID, Interval: time.Second,
+				Seal: manager.SealPolicy{MaxTransitions: 100, MaxBytes: 1 << 20, MaxAge: time.Hour},
 				Proofs: &manager.ProofsConfig{
 					System: p.system, Programs: map[uint32][32]byte{rangeProgram: p.program}, Verifier: p.registry, Inputs: store,
 					Lease: time.Hour, Ranges: manager.RangePolicy{MaxAge: 1<<63 - 1, MaxTransitions: rangeSize},

@@ -104,7 +104,9 @@ func (r *rollup) deploy(verifier proof.OnChain, program [32]byte) {
 	created, err := layer1.Transact(ctx, r.client, r.signer(bob), nil, nil, testdata.Code("TestToken"))
 	must(t, err)
 	r.token = created.Contract
-	for _, o := range []layer1.Order{r.contract.ListTokenOrder(ether, [20]byte{}, 9), r.contract.ListTokenOrder(coin, r.token, 0)} {
+	for _, o := range []layer1.Order{
+		r.contract.ListTokenOrder(ether, [20]byte{}, 9), r.contract.ListTokenOrder(coin, r.token, 0),
+	} {
 		_, err = r.contract.Send(ctx, r.signer(owner), o)
 		must(t, err)
 	}
@@ -138,29 +140,37 @@ func (r *rollup) sealRange(deposits []cursor.Deposit, final cursor.BlockRef) {
 		Lineage: [16]byte{1}, ChainID: r.at.ChainID, Contract: r.at.Contract, ProgramVersion: rangeProgram, MinVersion: 4,
 		PayloadKind: uint8(batch.PayloadTransitions), Limits: command.DefaultLimits(), TimeMs: 1000,
 	}.Append(nil))
-	r.session = r.apply(command.TypeSessionOpen, command.SessionOpen{Nonce: [16]byte{1}, Owner: "core", TimeMs: 1000}.Append(nil)).Session
+	open := command.SessionOpen{Nonce: [16]byte{1}, Owner: "core", TimeMs: 1000}
+	r.session = r.apply(command.TypeSessionOpen, open.Append(nil)).Session
 	r.submit(1000, command.Transition{Kind: command.RegisterAsset, Asset: ether, Decimals: 9})
 	r.submit(1000, command.Transition{Kind: command.RegisterAsset, Asset: coin, Decimals: 6, Address: r.token})
-	r.submit(1000, command.Transition{Kind: command.CreateMarket, Market: 1, Asset: ether, Quote: coin, Tick: 1000, Lot: bought, TakerFee: 500})
+	r.submit(1000, command.Transition{
+		Kind: command.CreateMarket, Market: 1, Asset: ether, Quote: coin, Tick: 1000, Lot: bought, TakerFee: 500,
+	})
 	observed := cursor.L1Observed{Latest: final, Safe: final, Finalized: final, Ring: []cursor.BlockRef{final}}
 	r.apply(command.TypeCursor, cursor.Append(nil, observed))
 	r.apply(command.TypeCursor, cursor.Append(nil, cursor.Deposited{Deposits: deposits}))
 	r.apply(command.TypeCredit, command.Credit{From: 0, To: 2, TimeMs: 1000}.Append(nil))
-	order := command.Transition{Kind: command.Place, Market: 1, Account: first, Side: command.Ask, Price: 3_000_000_000, Size: 2 * bought}
+	order := command.Transition{
+		Kind: command.Place, Market: 1, Account: first, Side: command.Ask, Price: 3_000_000_000, Size: 2 * bought,
+	}
 	r.submit(1000, order)
 	r.input = guest.AppendRangePrefix(nil, 2)
 	r.seal(2000)
 
 	order.Account, order.Side = second, command.Bid
 	r.submit(3000, order)
-	r.submit(3000, command.Transition{Kind: command.Withdraw, Account: second, Asset: ether, Amount: bought, Address: embedded.DevAddress(bob)})
+	r.submit(3000, command.Transition{
+		Kind: command.Withdraw, Account: second, Asset: ether, Amount: bought, Address: embedded.DevAddress(bob),
+	})
 	r.seal(4000)
 }
 
 func (r *rollup) apply(kind command.Type, body []byte) *fsm.Result {
 	r.t.Helper()
 	r.index++
-	result := r.machine.Apply(&raft.Log{Index: r.index, Term: 1, Type: raft.LogCommand, Data: command.EncodeFrame(nil, kind, body)}).(*fsm.Result)
+	entry := &raft.Log{Index: r.index, Term: 1, Type: raft.LogCommand, Data: command.EncodeFrame(nil, kind, body)}
+	result := r.machine.Apply(entry).(*fsm.Result)
 	must(r.t, result.Err)
 	return result
 }
@@ -168,7 +178,8 @@ func (r *rollup) apply(kind command.Type, body []byte) *fsm.Result {
 func (r *rollup) submit(timeMs int64, tr command.Transition) {
 	r.t.Helper()
 	r.sequence++
-	entry := command.Entry{TimeMs: timeMs, Submissions: []command.Submission{{Session: r.session, Sequence: r.sequence, Transition: tr}}}
+	submission := command.Submission{Session: r.session, Sequence: r.sequence, Transition: tr}
+	entry := command.Entry{TimeMs: timeMs, Submissions: []command.Submission{submission}}
 	if got := r.apply(command.TypeEntry, batch.EncodeEntry(nil, &entry)).Receipts[0]; got.Code != state.Accepted {
 		r.t.Fatalf("%s: %s", tr.Kind, got.Code)
 	}
