@@ -331,6 +331,9 @@ func (x *Exchange) amend(t *command.Transition) Outcome {
 		return Outcome{Reason: NoOrder}
 	}
 	b, order := r.book, r.Order
+	if t.KeepsSize() {
+		t = &command.Transition{Price: t.Price, Size: order.Remaining, STP: t.STP &^ command.KeepSize}
+	}
 	price := cmp.Or(t.Price, order.Price)
 	switch {
 	case b.status == command.Halted:

@@ -63,7 +63,7 @@ func deploymentOf(seed uint64) deployment {
 		d.engines = r.chance(40)
 		return d
 	}
-	d.minVersion = pick(r, 1, 2, 3, fsm.Version, fsm.Version)
+	d.minVersion = 1 + uint32(r.below(int(fsm.Version)))
 	if d.minVersion < fsm.Cores || r.chance(40) {
 		d.program = state.Version1
 	}

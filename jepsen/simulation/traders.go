@@ -120,11 +120,19 @@ func (s *simulation) nextTransitions() []command.Transition {
 	for i := range ts {
 		s.flow.Next(&ts[i])
 		s.withdrawal(&ts[i])
+		if t := &ts[i]; t.Kind == command.Amend && t.Price != 0 && s.takesKeptSizes() && s.random.chance(50) {
+			t.Size, t.STP = 0, t.STP|command.KeepSize
+		}
 	}
 	if s.random.chance(6) {
 		ts[0] = s.marketUpdate()
 	}
 	return ts
+}
+
+// takesKeptSizes reports whether a trader may move an order without restating its size. Checked mode does not allow it.
+func (d deployment) takesKeptSizes() bool {
+	return d.minVersion >= fsm.KeptSizes && (!d.leased || d.checked == 0)
 }
 
 // marketUpdate gives the first market other fees, and sometimes closes it until the next update.
