@@ -30,7 +30,7 @@ func TestCodesPage(t *testing.T) {
 	page += "\n## Errors\n\nA call that fails has one of these [reasons](../integrate/api.md#errors).\n"
 	page += "\n| reason | gRPC code | means |\n| --- | --- | --- |\n"
 	for _, c := range documented(t, "../wire/reason.go", "Reason") {
-		page += fmt.Sprintf("| `%s` | `%s` | %s |\n", c.value, grpcCodeName(wire.Reason(c.value)), c.text)
+		page += fmt.Sprintf("| `%s` | `%s` | %s |\n", c.value, code.Code(codeOf(wire.Reason(c.value))), c.text)
 	}
 
 	page += "\n## Why a lease ends\n\n" +
@@ -84,8 +84,6 @@ func documented(t *testing.T, file, typeName string) (all []constant) {
 	}
 	return all
 }
-
-func grpcCodeName(r wire.Reason) string { return code.Code(codeOf(r)).String() }
 
 func methodsOf(role Role) (names []string) {
 	table := rules()
