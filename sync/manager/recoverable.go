@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -33,9 +32,9 @@ const (
 	maxMissing = 1000
 )
 
-// RecoverStatus reads what a recovery of the newest batch on L1 would read: the newest intact checkpoint, and every
-// batch after it. Without an L1 it does so for the newest published batch. It also looks for the batch of every
-// unclaimed withdrawal.
+// RecoverStatus reads what a recovery of the newest batch on L1 would read: an intact checkpoint in the archive or on
+// L1, and every batch after it. Without an L1 it does so for the newest published batch. It also looks for the batch of
+// every unclaimed withdrawal.
 func (m *Manager) RecoverStatus(ctx context.Context, progress Progress) (Recoverable, error) {
 	cur := m.parts.Machine.Cursor()
 	heads := cur.ValidHeads()
@@ -49,26 +48,18 @@ func (m *Manager) RecoverStatus(ctx context.Context, progress Progress) (Recover
 	}
 	progress.tell("recover_status", 0, 0, "reading the newest checkpoint")
 	began := time.Now()
-	start, err := probe.Start(ctx)
+	found, err := probe.Check(ctx, func(w recovery.Wanted, done, needed uint64) {
+		if needed-done < aloneWindow || done%aloneWindow == 0 {
+			progress.tell("recover_status", done, needed, "batch %d", w.Number)
+		}
+	})
 	if err != nil {
 		return out, err
 	}
-	out.Start, out.Damaged = start.Name, start.Damaged
-	total, transitions := uint64(len(start.Needed)), uint64(0)
-	err = probe.Fetch(ctx, start.Needed, func(w recovery.Wanted, header *batch.Header) {
-		out.Checked++
-		if header != nil {
-			transitions += uint64(header.Transitions)
-		} else if len(out.Missing) < maxMissing {
-			out.Missing = append(out.Missing, w.Number)
-		}
-		if total-out.Checked < aloneWindow || out.Checked%aloneWindow == 0 {
-			progress.tell("recover_status", out.Checked, total, "batch %d", w.Number)
-		}
-	})
-	if out.Expected = start.Expected(transitions, time.Since(began)); err == nil {
-		out.Alone, err = m.alone(ctx, heads.Committed)
-	}
+	out.Start, out.Damaged, out.Checked = found.Name, found.Damaged, uint64(len(found.Needed))
+	out.Missing = found.Missing[:min(len(found.Missing), maxMissing)]
+	out.Expected = found.Expected(found.Transitions, time.Since(began))
+	out.Alone, err = m.alone(ctx, heads.Committed)
 	if err == nil && m.l1 != nil {
 		out.Unprovable, err = recovery.NewClaims(m.l1.contract, m.parts.DA.Archive()).Unprovable(ctx, m.parts.Machine)
 		out.Unprovable = out.Unprovable[:min(len(out.Unprovable), maxMissing)]

@@ -26,7 +26,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -373,11 +372,9 @@ func (a *aged) probe(c recovery.Config) time.Duration {
 		}
 		return all, nil
 	}}
-	start, err := probe.Start(ctx)
+	v, err := probe.Check(ctx, nil)
 	a.check(err)
-	var transitions uint64
-	a.check(probe.Fetch(ctx, start.Needed, func(_ recovery.Wanted, h *batch.Header) { transitions += uint64(h.Transitions) }))
-	return start.Expected(transitions, time.Since(began))
+	return v.Expected(v.Transitions, time.Since(began))
 }
 
 // replays are the ways to start from a checkpoint.

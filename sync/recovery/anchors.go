@@ -37,9 +37,6 @@ func (p *Plan) readAnchors(ctx context.Context) (committed uint64, err error) {
 	return committed, nil
 }
 
-// errUnreached marks a failure to read earlier commits, which says nothing against the start that needs them.
-var errUnreached = errors.New("recovery: read the anchors")
-
 // reach extends the history and the chain back to batch n, or for 0 to their beginning. It reads at the latest block,
 // because the endpoints may have dropped the state of the plan's.
 func (p *Plan) reach(ctx context.Context, n uint64) error {
@@ -53,7 +50,7 @@ func (p *Plan) reach(ctx context.Context, n uint64) error {
 		now, err = c.HistoryAfter(ctx, seen, want)
 	}
 	if err != nil {
-		return fmt.Errorf("%w from batch %d on: %w", errUnreached, want+1, err)
+		return fmt.Errorf("recovery: read the anchors from batch %d on: %w", want+1, err)
 	}
 	if now.State.LastCommitted <= have || now.Commit(have+1).HeaderHash != p.history.Commits[0].HeaderHash {
 		return fmt.Errorf("%w: it no longer holds batch %d", ErrMoved, have+1)

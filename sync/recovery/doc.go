@@ -25,7 +25,8 @@
 // A run keeps its progress in a work directory next to its target, and may be interrupted in any step:
 //
 //  1. The plan lists the header hashes from the nearest start to the target (anchors.go, chain.go), and the states at
-//     which the replay may begin (start.go): checkpoints of the history, the newest first, and then batch 0.
+//     which the replay may begin (start.go): checkpoints of the history, the newest first, and then batch 0. A [Probe]
+//     and a [Follower] choose their starts in the same way (starter.go).
 //     Only a checkpoint's newest sealed version is used,
 //     because L1 anchors its root; nothing proves its open batch and its sessions. The state at batch 0 is empty, or a book
 //     that the contract was created with. A book is a checkpoint of batch 0, and retention never removes it.

@@ -30,22 +30,28 @@ func TestNoReaderNeedsAnIndex(t *testing.T) {
 		w.batches(2)
 		w.anchor(2)
 		w.loseArchive()
-		w.dropTransactionIndex(t)
+		w.dropTransactionIndex()
 		if err := read(w); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
 
-func (w *world) dropTransactionIndex(t *testing.T) {
-	t.Helper()
-	proxy := quirk.Before(t, w.chain.URL())
-	proxy.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
+func (w *world) dropTransactionIndex() {
+	w.through(quirk.Instead(func(q quirk.Request) *quirk.Answer {
 		if q.Method != "eth_getTransactionByHash" {
 			return nil
 		}
 		return quirk.Result("null")
 	}))
+}
+
+// through reads L1 from now on at an endpoint with a quirk.
+func (w *world) through(q quirk.Quirk) {
+	t := w.t
+	t.Helper()
+	proxy := quirk.Before(t, w.chain.URL())
+	proxy.With(q)
 	var err error
 	w.client, err = layer1.NewClient(layer1.ClientConfig{
 		Endpoints: []string{proxy.URL}, ChainID: w.chain.ChainID(), Timeout: time.Minute,

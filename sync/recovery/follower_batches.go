@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/internal/batches"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 )
 
@@ -64,14 +65,11 @@ func (f *Follower) advance(ctx context.Context) (behind bool, err error) {
 		return false, err
 	}
 	if stop != nil && stop.Finding == cursor.Missing {
-		if skipped, failed := f.borrowCheckpoint(ctx, stop.Batch); skipped ||
-			failed != nil && !errors.Is(failed, errUnread) {
-			return skipped, failed
-		}
-		switch failed := f.loadPublished(ctx, stop.Batch, true); {
-		case failed == nil:
-			return true, nil
-		case !errors.Is(failed, errNonePublished):
+		t := f.othersStarts(ctx)
+		switch failed := t.first(ctx, decide.StartsFrom(t.facts, stop.Batch, true)); {
+		case failed == nil || aborted(failed):
+			return failed == nil, failed
+		case !errors.Is(failed, errNoStart):
 			stop.Detail += "; " + failed.Error()
 		}
 	}

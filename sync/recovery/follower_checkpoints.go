@@ -6,6 +6,7 @@ package recovery
 // proves a state but not that its batches were executed correctly.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
 
 const (
@@ -24,8 +26,7 @@ const (
 	savesKept = 2
 )
 
-// load loads the newest of the follower's checkpoints that L1 confirms, or else the book that it was given, a
-// published checkpoint, or the state at batch 0.
+// load loads the first usable start. The book that the follower was given counts as its oldest checkpoint.
 func (f *Follower) load(ctx context.Context) error {
 	genesis, err := f.config.Contract.GenesisRoot(ctx, f.seen.Block)
 	if err != nil {
@@ -35,42 +36,51 @@ func (f *Follower) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, l := range list {
-		if loaded, failed := f.loadCheckpoint(ctx, l); loaded || failed != nil {
-			return failed
+	others := f.othersStarts(ctx)
+	t := starter{facts: others.facts, open: func(s decide.Start) error {
+		switch {
+		case s.Kind == decide.Stored && s.Index < len(list):
+			return f.loadCheckpoint(ctx, list[s.Index])
+		case s.Kind == decide.Stored:
+			return abort(f.loadBook(ctx, genesis))
+		case s.Kind == decide.Empty:
+			state, failed := genesisState(f.config.Machine, genesis)
+			if failed == nil {
+				f.begin(ctx, state, "the empty state")
+			}
+			return abort(failed)
 		}
-	}
+		return others.open(s)
+	}}
+	t.facts.Stored, t.facts.Empty = batchesOf(list), !needsBook(genesis)
 	if needsBook(genesis) && f.config.Book != nil {
-		return f.loadBook(ctx, genesis)
+		t.facts.Stored = append(t.facts.Stored, 0)
 	}
-	unpublished := f.loadPublished(ctx, 0, false)
-	if unpublished == nil || ctx.Err() != nil {
-		return unpublished
+	if err = t.first(ctx, decide.Starts(t.facts)); errors.Is(err, errNoStart) && ctx.Err() == nil {
+		return fmt.Errorf("%w, of root %x: name its file (--book), or an archive that has it (--archive); %w",
+			ErrNoBook, genesis, err)
 	}
-	if !needsBook(genesis) {
-		state, failed := genesisState(f.config.Machine, genesis)
-		if failed == nil {
-			f.begin(ctx, state, "the empty state")
-		}
-		return failed
-	}
-	borrowed, err := f.borrowCheckpoint(ctx, 0)
-	if borrowed || err != nil && !errors.Is(err, errUnread) {
-		return err
-	}
-	if unpublished = f.loadPublished(ctx, 0, true); !errors.Is(unpublished, errNonePublished) { // waiting may help
-		return unpublished
-	}
-	if err != nil {
-		return err
-	}
-	return fmt.Errorf("%w, of root %x: name its file (--book), or an archive that has it (--archive); %w",
-		ErrNoBook, genesis, unpublished)
+	return err
 }
 
-// loadPublished loads the newest checkpoint on L1 of a finalized batch from n on, and keeps it in the archive.
-func (f *Follower) loadPublished(ctx context.Context, n uint64, lastResort bool) error {
-	found, err := f.published.newest(ctx, search{n, f.l1.Finalized, lastResort}, func(what string, err error) {
+// othersStarts returns a starter for the checkpoints on L1 and in the source.
+func (f *Follower) othersStarts(ctx context.Context) starter {
+	return starter{
+		facts: decide.StartFacts{
+			Published: true, Borrowed: f.config.Source != nil, Finalized: f.l1.Finalized, Audits: true,
+		},
+		open: func(s decide.Start) error {
+			if s.Kind == decide.Borrowed {
+				return f.borrowCheckpoint(ctx, s)
+			}
+			return f.loadPublished(ctx, s)
+		},
+	}
+}
+
+// loadPublished loads the newest checkpoint on L1 that a start admits, and keeps it in the archive.
+func (f *Follower) loadPublished(ctx context.Context, s decide.Start) error {
+	found, err := f.published.newest(ctx, s, func(what string, err error) {
 		f.log.WarnContext(ctx, "the replay cannot begin at this state, the next one is tried", "start", what, "error", err)
 	})
 	if err != nil {
@@ -127,11 +137,11 @@ func (f *Follower) chainAt(ctx context.Context, l Listed) (chain headerChain, er
 	return headerChain{unknown: n - 1, wanted: []Wanted{{Number: n, HeaderHash: held}}}, err
 }
 
-// loadCheckpoint loads one of the follower's checkpoints, if it is intact and L1 confirms it. An error is L1's.
-func (f *Follower) loadCheckpoint(ctx context.Context, l Listed) (loaded bool, _ error) {
+// loadCheckpoint loads one of the follower's checkpoints, if it is intact and L1 confirms it.
+func (f *Follower) loadCheckpoint(ctx context.Context, l Listed) error {
 	chain, err := f.chainAt(ctx, l)
 	if err != nil {
-		return false, err
+		return abort(err)
 	}
 	// A reorg, a revert or the freeze may have voided the newest batches. L1 must then confirm the finalized one.
 	m, final := l.Manifest, f.l1.Finalized
@@ -140,7 +150,7 @@ func (f *Follower) loadCheckpoint(ctx context.Context, l Listed) (loaded bool, _
 	if voided {
 		chain.wanted[0].HeaderHash = m.HeaderHash
 		if parent, err = f.heldHash(ctx, final); err != nil {
-			return false, err
+			return abort(err)
 		}
 	}
 	var state *fsm.Replayer
@@ -159,57 +169,54 @@ func (f *Follower) loadCheckpoint(ctx context.Context, l Listed) (loaded bool, _
 	if err != nil {
 		f.log.WarnContext(ctx, "the replay cannot begin at this state, the next one is tried",
 			"start", l.Name, "error", err)
-		return false, context.Cause(ctx)
+		return cmp.Or(context.Cause(ctx), errNoStart)
 	}
 	f.begin(ctx, state, "checkpoint "+l.Name)
-	return true, nil
+	return nil
 }
 
-// borrowCheckpoint copies and loads the source's oldest checkpoint of a finalized batch from n on, if it has one.
-// errUnread must not keep the caller from other ways, because a user cannot repair the source.
-func (f *Follower) borrowCheckpoint(ctx context.Context, n uint64) (loaded bool, _ error) {
-	if f.config.Source == nil {
-		return false, nil
-	}
+// borrowCheckpoint copies and loads the source's oldest checkpoint that a start admits. An unreadable manifest must not
+// keep the follower from other starts, because a user cannot repair the source.
+func (f *Follower) borrowCheckpoint(ctx context.Context, s decide.Start) error {
 	theirs := NewCheckpoints(f.config.Source)
 	list, err := theirs.List(ctx)
 	if err != nil {
-		return false, err
+		return abort(err)
 	}
 	for _, l := range slices.Backward(list) {
-		if m := l.Manifest; m == nil || m.Batch < n || m.Batch > f.l1.Finalized || f.unusable[l.Name] {
+		if m := l.Manifest; m == nil || m.Batch < s.First || m.Batch > s.Last || f.unusable[l.Name] {
 			continue
 		}
-		if loaded, err = f.borrow(ctx, theirs, l); loaded || err != nil {
-			return loaded, err
+		if err = f.borrow(ctx, theirs, l); !errors.Is(err, errNoStart) {
+			return abort(err)
 		}
 		f.unusable[l.Name] = true
 	}
-	return false, Unread(list, n, f.l1.Finalized)
+	return cmp.Or(Unread(list, s.First, s.Last), errNoStart)
 }
 
-func (f *Follower) borrow(ctx context.Context, theirs *Checkpoints, l Listed) (loaded bool, _ error) {
+func (f *Follower) borrow(ctx context.Context, theirs *Checkpoints, l Listed) error {
 	chain, err := f.chainAt(ctx, l)
 	if err != nil || chain.checkStart(l) != nil {
-		return false, err
+		return cmp.Or(err, errNoStart)
 	}
 	in, err := theirs.Open(ctx, l.Manifest)
 	if err != nil {
-		return false, err
+		return err
 	}
 	m, _, err := NewCheckpoints(f.Archive()).Create(ctx,
 		Source{Snapshot: in, Node: l.Manifest.Node, NowMs: l.Manifest.MadeMs})
 	if err = errors.Join(err, in.Close()); errors.Is(err, ErrDamaged) {
-		return false, nil
+		return errNoStart
 	}
 	if err != nil {
-		return false, err
+		return err
 	}
-	if loaded, err = f.loadCheckpoint(ctx, Listed{Name: m.Name(), Manifest: m}); !loaded || m.isBook() {
-		return loaded, err
+	if err = f.loadCheckpoint(ctx, Listed{Name: m.Name(), Manifest: m}); err != nil || m.isBook() {
+		return err
 	}
 	f.log.WarnContext(ctx, "payloads are missing, so the watcher continues at a checkpoint", "batch", m.Batch)
-	return true, f.pin(ctx, m)
+	return f.pin(ctx, m)
 }
 
 // loadBook imports the book, and archives it as the checkpoint of batch 0.

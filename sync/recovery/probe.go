@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
 
 // Probe reads what a recovery would read, and is meant for a running replica. Unlike [Plan.Check] it loads no state,
@@ -29,73 +31,186 @@ type ProbedStart struct {
 	Name    string   // as in [Report.From]; empty if the history needs its book and no checkpoint is intact
 	Needed  []Wanted // the batches after it
 	Damaged []string // the checkpoints that it would try first, each with the cause
-	Bytes   int64    // of the checkpoint
+	Bytes   int64    // of the checkpoint; one on L1 is compressed
 }
 
 // Expected estimates a recovery from this start, without its take-over. transitions are those of the needed batches, and
-// reading is the time that Start and Fetch have taken.
+// reading is the time that the probe has taken.
 func (s ProbedStart) Expected(transitions uint64, reading time.Duration) time.Duration {
 	return expected(s.Bytes, transitions, reading)
 }
 
-// Start finds the newest intact checkpoint of this history, or else the empty state.
-func (p Probe) Start(ctx context.Context) (s ProbedStart, err error) {
-	checkpoints := NewCheckpoints(p.Set.Archive())
-	list, err := checkpoints.List(ctx)
-	if err != nil {
-		return s, fmt.Errorf("recovery: list the checkpoints: %w", err)
-	}
-	keep, err := p.firstKept(ctx)
-	if err != nil {
-		return s, fmt.Errorf("recovery: read finality: %w", err)
-	}
-	for _, l := range list {
-		m := l.Manifest
-		if m == nil {
-			s.Damaged = append(s.Damaged, fmt.Sprintf("%s: %v", l.Name, l.Err))
-			continue
-		}
-		if m.Batch > p.Last {
-			continue
-		}
-		chain := headerChain{unknown: max(m.Batch, 1) - 1, genesis: p.Genesis}
-		if chain.wanted, err = p.After(chain.unknown); err != nil {
-			return s, err
-		}
-		if chain.checkStart(l) != nil {
-			continue // of another history
-		}
-		var content fsm.SnapshotSummary
-		switch content, err = checkpoints.inspect(ctx, m); {
-		case err == nil && checkKeeps(content.OldestBatch, keep, m.Batch) != nil: // a recovery passes over it
-		case err == nil:
-			s.Name, s.Needed, s.Bytes = "checkpoint "+l.Name, chain.after(m.Batch), m.Bytes
-			return s, nil
-		case errors.Is(err, ErrDamaged):
-			s.Damaged = append(s.Damaged, fmt.Sprintf("%s: %v", l.Name, err))
-		case !errors.Is(err, ErrNoCheckpoint): // unless it was pruned meanwhile
-			return s, err
-		}
-	}
-	if !startsAtGenesis(p.Genesis, p.Last) {
-		return s, nil
-	}
-	s.Name = "genesis"
-	s.Needed, err = p.After(0)
-	return s, err
+// ProbeVerdict is what a recovery would find.
+type ProbeVerdict struct {
+	ProbedStart
+	Missing     []uint64 // those of the needed batches that no source has
+	Transitions uint64   // of the others
 }
 
-// firstKept returns the batch from which a recovered cluster needs all; 0 without an L1.
-func (p Probe) firstKept(ctx context.Context) (uint64, error) {
-	if p.Contract == nil {
-		return 0, nil
+// Check finds the start, and fetches the batches after it. If one is missing, it continues at a later checkpoint on L1,
+// as a recovery does. It fails if the verdict depends on a source that does not answer. Unless progress is nil, it is
+// called after each batch, with how many of the needed ones are done.
+func (p Probe) Check(ctx context.Context, progress func(w Wanted, done, needed uint64)) (v ProbeVerdict, _ error) {
+	r := &probeRun{Probe: p}
+	if p.Contract != nil {
+		r.published = NewPublished(p.Contract, p.Set.Beacon())
+		r.published.discards = true
 	}
-	seen, err := p.Contract.Inspect(ctx, 0, layer1.Latest)
+	t, err := r.begin(ctx)
 	if err != nil {
-		return 0, err
+		return v, err
 	}
-	_, verified, err := finalized(ctx, p.Contract, seen)
-	return max(verified, 1), err
+	if r.opened.Name == "" {
+		return ProbeVerdict{ProbedStart: r.opened}, r.unreadFrom(0, t.facts)
+	}
+	_ = t.replay(ctx, func() (uint64, error) { // v and err have the result
+		v = ProbeVerdict{ProbedStart: r.opened}
+		from := p.Last - uint64(len(v.Needed))
+		reached := from
+		err = p.Fetch(ctx, v.Needed, func(w Wanted, header *batch.Header) {
+			if reached = w.Number; header == nil {
+				v.Missing = append(v.Missing, w.Number)
+			} else {
+				v.Transitions += uint64(header.Transitions)
+			}
+			if progress != nil {
+				progress(w, w.Number-from, p.Last-from)
+			}
+		})
+		if len(v.Missing) > 0 {
+			return v.Missing[0] - 1, da.ErrAbsent
+		}
+		return reached, err
+	})
+	if err == nil && len(v.Missing) > 0 {
+		last := slices.Max(v.Missing)
+		if err = r.unreadFrom(last, t.facts); err != nil {
+			err = fmt.Errorf("recovery: no provider has batch %d, and %w", last, err)
+		}
+	}
+	return v, err
+}
+
+// Start finds the archive's newest intact checkpoint of this history, or else the empty state. Unlike [Probe.Check], it
+// does not look at the checkpoints on L1.
+func (p Probe) Start(ctx context.Context) (ProbedStart, error) {
+	r := &probeRun{Probe: p}
+	_, err := r.begin(ctx)
+	return r.opened, err
+}
+
+// probeRun is what one call of a probe has read.
+type probeRun struct {
+	Probe
+	list      []Listed
+	published *Published // nil if the checkpoints on L1 are not read
+	keep      uint64     // a recovered cluster needs all batches from this one on; 0 without an L1
+	opened    ProbedStart
+	outage    error // that has ended the last search for a published checkpoint
+}
+
+// begin opens the first usable start, if there is one.
+func (r *probeRun) begin(ctx context.Context) (t starter, err error) {
+	if r.list, err = NewCheckpoints(r.Set.Archive()).List(ctx); err != nil {
+		return t, fmt.Errorf("recovery: list the checkpoints: %w", err)
+	}
+	var final uint64
+	if r.Contract != nil {
+		seen, failed := r.Contract.Inspect(ctx, 0, layer1.Latest)
+		if failed == nil {
+			_, final, failed = finalized(ctx, r.Contract, seen)
+		}
+		if failed != nil {
+			return t, fmt.Errorf("recovery: read finality: %w", failed)
+		}
+		r.keep = max(final, 1)
+	}
+	t.facts = publishedFacts(r.published, final, r.Last)
+	t.facts.Stored, t.facts.Empty = batchesOf(r.list), startsAtGenesis(r.Genesis, r.Last)
+	t.open = func(place decide.Start) error {
+		switch {
+		case place.Last > r.Last:
+			return errNoStart
+		case place.Kind == decide.Stored:
+			return r.openCheckpoint(ctx, r.list[place.Index])
+		case place.Kind == decide.Empty:
+			return abort(r.beginAt("genesis", 0, 0))
+		}
+		return r.openPublished(ctx, place)
+	}
+	if err = t.first(ctx, decide.Starts(t.facts)); errors.Is(err, errNoStart) {
+		err = context.Cause(ctx)
+	}
+	return t, err
+}
+
+// unreadFrom returns an error if a checkpoint of batch n or later may exist, so that an outage does not pass for a loss.
+func (r *probeRun) unreadFrom(n uint64, facts decide.StartFacts) error {
+	if r.outage != nil && n <= facts.Finalized {
+		return fmt.Errorf("%w: %w", errUnread, r.outage)
+	}
+	return Unread(r.list, n, r.Last)
+}
+
+func (r *probeRun) beginAt(name string, number uint64, size int64) error {
+	needed, err := r.After(number)
+	if err == nil {
+		r.opened.Name, r.opened.Needed, r.opened.Bytes = name, needed, size
+	}
+	return err
+}
+
+// openPublished checks the checkpoints on L1. A recovery from one also needs the event of every earlier commit
+// ([Plan.adoptPublished]). Nodes drop the oldest logs first, so the probe asks only for the first of those events.
+func (r *probeRun) openPublished(ctx context.Context, place decide.Start) error {
+	found, err := r.published.newest(ctx, place, func(string, error) {})
+	if err == nil {
+		if _, err = r.Contract.CommitOfBatch(ctx, 1); err != nil {
+			err = fmt.Errorf("%s needs the commits from batch 1 on: %w", found.name, err)
+		}
+	}
+	if err == nil {
+		err = r.beginAt(found.name, found.Header.Number, int64(found.size))
+	}
+	if r.outage = nil; err != nil && !errors.Is(err, errNoStart) {
+		r.outage, err = err, errNoStart
+	}
+	return err
+}
+
+// openCheckpoint checks a checkpoint of the archive.
+func (r *probeRun) openCheckpoint(ctx context.Context, l Listed) (err error) {
+	s := &r.opened
+	damaged := func(cause error) error {
+		s.Damaged = append(s.Damaged, fmt.Sprintf("%s: %v", l.Name, cause))
+		return errNoStart
+	}
+	m := l.Manifest
+	if m == nil {
+		return damaged(l.Err)
+	}
+	if m.Batch > r.Last {
+		return errNoStart
+	}
+	chain := headerChain{unknown: max(m.Batch, 1) - 1, genesis: r.Genesis}
+	if chain.wanted, err = r.After(chain.unknown); err != nil {
+		return abort(err)
+	}
+	if chain.checkStart(l) != nil {
+		return errNoStart // of another history
+	}
+	switch content, failed := NewCheckpoints(r.Set.Archive()).inspect(ctx, m); {
+	case errors.Is(failed, ErrDamaged):
+		return damaged(failed)
+	case errors.Is(failed, ErrNoCheckpoint): // it was pruned meanwhile
+		return errNoStart
+	case failed != nil:
+		return abort(failed)
+	case checkKeeps(content.OldestBatch, r.keep, m.Batch) != nil:
+		return errNoStart
+	}
+	s.Name, s.Needed, s.Bytes = "checkpoint "+l.Name, chain.after(m.Batch), m.Bytes
+	return nil
 }
 
 // inspect checks every chunk of a checkpoint against its hash, and describes the content without building its state.

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/published"
 )
 
@@ -31,7 +32,7 @@ const (
 )
 
 var (
-	errNonePublished = errors.New("no usable checkpoint is published on L1")
+	errNonePublished = fmt.Errorf("%w is published on L1", errNoStart)
 	errIncomplete    = errors.New("it leaves out unclaimed withdrawals")
 )
 
@@ -39,6 +40,7 @@ var (
 type Published struct {
 	contract *layer1.Contract
 	beacon   *da.Beacon // nil without one
+	discards bool       // it only checks states, which then cannot be loaded
 	refused  map[layer1.Notice]refusedNotice
 	complete map[layer1.Notice]bool // those that were found true and complete
 	scanned  map[uint64]commitScan  // by the batch at which a rebuild begins
@@ -62,6 +64,7 @@ func NewPublished(contract *layer1.Contract, beacon *da.Beacon) *Published {
 type publishedState struct {
 	published.Head
 	name   string
+	size   int
 	packed bytes.Buffer
 }
 
@@ -91,31 +94,27 @@ func (p *Published) notices(ctx context.Context, first, last uint64) ([]layer1.N
 	return all, err
 }
 
-// search says which checkpoints a reader can use.
-type search struct {
-	first, last uint64 // their batches
-	// lastResort also admits one that leaves out an unclaimed withdrawal, if no other may be had. A stranger could hide
-	// that withdrawal with it, so it is only for a reader that has no other way.
-	lastResort bool
-}
-
-// newest returns the newest true checkpoint that a search admits. Without one the error wraps errNonePublished, unless a
+// newest returns the newest true checkpoint that a start admits. Without one the error wraps errNonePublished, unless a
 // source has failed that may answer later.
-func (p *Published) newest(ctx context.Context, q search, refuse func(string, error)) (*publishedState, error) {
-	notices, err := p.notices(ctx, q.first, q.last)
+func (p *Published) newest(ctx context.Context, q decide.Start, refuse func(string, error)) (*publishedState, error) {
+	notices, err := p.notices(ctx, q.First, q.Last)
 	if err != nil {
 		return nil, err
 	}
 	var incomplete *publishedState
 	err = errNonePublished
 	for _, n := range notices {
-		s := &publishedState{name: nameOf(n)}
+		s := &publishedState{name: nameOf(n), size: n.Size}
+		keep := io.Writer(&s.packed)
+		if p.discards {
+			keep = io.Discard
+		}
 		known := p.refused[n]
 		var failed error
-		switch s.Head, failed = p.check(ctx, n, &s.packed); {
+		switch s.Head, failed = p.check(ctx, n, keep); {
 		case failed == nil && p.complete[n]:
 			return s, nil
-		case failed == nil && q.lastResort:
+		case failed == nil && q.Kind == decide.AnyPublished:
 			incomplete = cmp.Or(incomplete, s)
 		case failed == nil:
 			failed = errIncomplete

@@ -17,7 +17,7 @@ func (p *Plan) rebuild(ctx context.Context) (*fsm.Replayer, error) {
 		if p.way != "range" {
 			err = p.inheritAfterReplay(ctx, s, state)
 		}
-		if err == nil && s.published {
+		if err == nil && s.published() {
 			err = p.adoptPublished(ctx, s)
 		}
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/published"
 )
@@ -23,9 +24,12 @@ type start struct {
 	in        *Checkpoints // that have the manifest; nil for the cluster's
 	directory string       // of a replica
 
-	published  bool             // it is on L1; until it is loaded, batch is only what its publisher says
-	lastResort bool             // it may then leave out unclaimed withdrawals
-	spans      []published.Span // of such a checkpoint
+	place decide.Start     // for one on L1, batch is only what its publisher says, until it is loaded
+	spans []published.Span // of a checkpoint on L1
+}
+
+func (s start) published() bool {
+	return s.place.Kind == decide.Published || s.place.Kind == decide.AnyPublished
 }
 
 // open streams the start's snapshot.
@@ -91,19 +95,52 @@ func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 			p.starts = append(p.starts, start{name: "checkpoint " + l.Name, batch: l.Manifest.Batch, manifest: l.Manifest})
 		}
 	}
-	if !named && startsAtGenesis(p.chain.genesis, p.chain.last()) {
-		p.starts = append(p.starts, start{name: "genesis"})
-	}
-	slices.SortStableFunc(p.starts, func(a, b start) int { return cmp.Compare(b.batch, a.batch) }) // a checkpoint may be nearer than the saved state
-	p.addPublishedStart(ctx)
+	unlisted := p.orderStarts(ctx, !named && startsAtGenesis(p.chain.genesis, p.chain.last()))
 	switch {
 	case len(p.starts) > 0:
 		return p.reach(ctx, p.starts[0].batch)
 	case named:
 		return fmt.Errorf("%w: %s", ErrNoCheckpoint, from)
+	case unlisted != nil:
+		return fmt.Errorf("recovery: the archive has no usable checkpoint, and %w: %w", errUnread, unlisted)
 	default:
 		return p.noBook()
 	}
+}
+
+// orderStarts adds the empty state and the published checkpoints to the stored starts, in the order of package decide.
+// If those on L1 cannot be listed, it continues without them, and returns the cause.
+func (p *Plan) orderStarts(ctx context.Context, empty bool) (unlisted error) {
+	stored, facts := p.starts, p.startFacts()
+	for _, s := range stored {
+		facts.Stored = append(facts.Stored, s.batch)
+	}
+	p.starts, facts.Empty = nil, empty
+	var notices []layer1.Notice
+	if facts.Published {
+		if notices, unlisted = p.published.notices(ctx, 0, facts.Finalized); unlisted != nil {
+			p.Report.refuse("published checkpoints", unlisted)
+		}
+	}
+	for _, place := range decide.Starts(facts) {
+		i := slices.IndexFunc(notices, func(n layer1.Notice) bool {
+			return place.First <= n.Batch && n.Batch <= place.Last
+		})
+		var s start
+		switch {
+		case place.Kind == decide.Stored:
+			s = stored[place.Index]
+		case place.Kind == decide.Empty:
+			s.name = "genesis"
+		case i >= 0:
+			s.name, s.batch = nameOf(notices[i]), notices[i].Batch
+		default:
+			continue
+		}
+		s.place = place
+		p.starts = append(p.starts, s)
+	}
+	return unlisted
 }
 
 // checkLazily is checkStart, but passes a state from before the commits that were read. That is compared with L1 if it
@@ -120,37 +157,54 @@ func (p *Plan) noBook() error {
 		"`holdfast market book archive FILE --config CONFIG`", ErrNoBook, p.chain.genesis)
 }
 
-// firstIntact tries the starts in order, and returns the first whose state it can load.
-func (p *Plan) firstIntact(ctx context.Context) (start, *fsm.Replayer, error) {
-	var failed error
-	for _, s := range p.starts {
-		var state *fsm.Replayer
-		var err error
-		if s.published {
-			s, state, err = p.loadPublished(ctx, 0, s.lastResort)
-		} else {
-			state, err = p.loadStart(ctx, s)
-		}
-		if err != nil {
-			if ctx.Err() != nil || errors.Is(err, ErrMoved) || errors.Is(err, errUnreached) {
-				return s, nil, err
-			}
-			p.Report.refuse(s.name, err)
-			p.config.Logger.Warn("the replay cannot begin at this state, the next one is tried", "start", s.name, "error", err)
-			if !errors.Is(err, errNonePublished) { // a stranger's false checkpoint explains nothing
-				failed = err
-			}
-			continue
-		}
-		return s, state, nil
+// fromIntact calls run with the first start that is intact, and returns that state. If run fails, and a later
+// checkpoint is published, it calls run again with that one.
+func (p *Plan) fromIntact(ctx context.Context, run func(start, *fsm.Replayer) error) (state *fsm.Replayer, _ error) {
+	places := make([]decide.Start, len(p.starts))
+	for i := range p.starts {
+		places[i] = p.starts[i].place
 	}
-	return start{}, nil, cmp.Or(failed, p.noBook())
+	var opened start
+	t := starter{facts: p.startFacts(), open: func(place decide.Start) (err error) {
+		planned := slices.Index(places, place)
+		if opened = (start{place: place}); opened.published() {
+			opened, state, err = p.loadPublished(ctx, place)
+		} else {
+			opened = p.starts[planned]
+			state, err = p.loadStart(ctx, opened)
+		}
+		if err != nil && ctx.Err() == nil && !aborted(err) && (planned >= 0 || !errors.Is(err, errNoStart)) {
+			p.Report.refuse(opened.name, err)
+			p.config.Logger.Warn("the replay cannot begin at this state, the next one is tried",
+				"start", opened.name, "error", err)
+		}
+		return err
+	}}
+	if err := t.first(ctx, places); errors.Is(err, errNoStart) {
+		return nil, p.noBook()
+	} else if err != nil {
+		return nil, err
+	}
+	var tried string
+	var failed error
+	err := t.replay(ctx, func() (uint64, error) {
+		if failed != nil {
+			p.Report.refuse(tried, failed)
+		}
+		tried, failed = opened.name, run(opened, state)
+		if gap, dry := errors.AsType[gapError](failed); dry {
+			return gap.first - 1, failed
+		}
+		reached, _ := state.Newest()
+		return reached, failed
+	})
+	return state, err
 }
 
 // loadStart loads the state at which a replay begins, and compares it with L1.
 func (p *Plan) loadStart(ctx context.Context, s start) (*fsm.Replayer, error) {
 	if err := p.reach(ctx, s.batch); err != nil {
-		return nil, err
+		return nil, abort(err)
 	}
 	if s.batch > 0 || s.manifest != nil || s.directory != "" {
 		p.config.Progress(Progress{Stage: StageCheckpoint})

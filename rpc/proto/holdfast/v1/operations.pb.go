@@ -989,7 +989,8 @@ type RecoverStatusResult struct {
 	// Its last step, or why it stopped.
 	Detail string `protobuf:"bytes,8,opt,name=detail,proto3" json:"detail,omitempty"`
 	// Where a recovery would begin: "genesis", or "checkpoint" and its name. The checkpoint was read and is intact.
-	// It is "none" if the history began with a book and the archive has no intact checkpoint.
+	// A checkpoint on L1 is named "published checkpoint of batch N by ADDRESS".
+	// It is "none" if the history began with a book and neither the archive nor L1 has an intact checkpoint.
 	Start string `protobuf:"bytes,9,opt,name=start,proto3" json:"start,omitempty"`
 	// Newer checkpoints that cannot be used because they are damaged, each with the cause.
 	Damaged []string `protobuf:"bytes,10,rep,name=damaged,proto3" json:"damaged,omitempty"`

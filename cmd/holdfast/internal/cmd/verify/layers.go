@@ -72,9 +72,10 @@ func newVerifyRecoverable(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "recoverable", Short: "Check whether this history could be recovered now", Args: cli.NoArgs,
 		Annotations: cli.Traits(cli.OnlyReads),
-		Long: "Recoverable has a replica read what `recover l1` would read: the newest intact checkpoint that L1 anchors, and every\n" +
-			"batch that L1 holds after it. Without an L1 it reads up to the newest published batch. " +
-			"It executes no batch.\n" +
+		Long: "Recoverable has a replica read what `recover l1` would read: the newest intact checkpoint that L1 " +
+			"anchors, and every\nbatch that L1 holds after it. It takes a checkpoint that is published on L1 " +
+			"where the archive lacks one, or a batch.\n" +
+			"Without an L1 it reads up to the newest published batch. It executes no batch.\n" +
 			"It also looks in the archive for the batch of every unclaimed withdrawal.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			result, err := app.AwaitResult(cmd.Context(), a, wait, (*client.Client).RecoverStatus)
@@ -111,8 +112,8 @@ func newVerifyRecoverable(a *app.App) *cobra.Command {
 			case err != nil:
 				return err
 			case result.GetStart() == "none":
-				return exitcode.Inconsistentf("the archive has neither the history's book nor an intact checkpoint: %s",
-					remedy)
+				return exitcode.Inconsistentf("the archive has neither the history's book nor an intact checkpoint, "+
+					"and L1 has no usable one: %s", remedy)
 			case len(result.GetMissing()) > 0:
 				return exitcode.Inconsistentf("no provider has batches %s: %s",
 					batchesText(result.GetMissing()), remedy)
