@@ -54,7 +54,10 @@ func (k Key) Words() ([][32]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	var out [][32]byte
+	return p.words(), nil
+}
+
+func (p *points) words() (out [][32]byte) {
 	g1 := func(q *bn254.G1Affine) { out = append(out, q.X.Bytes(), q.Y.Bytes()) }
 	g1(&p.alpha)
 	for _, q := range []*bn254.G2Affine{&p.beta, &p.gamma, &p.delta} {
@@ -63,7 +66,7 @@ func (k Key) Words() ([][32]byte, error) {
 	for i := range p.inputs {
 		g1(&p.inputs[i])
 	}
-	return out, nil
+	return out
 }
 
 // read returns the key's points and the releases that it is the key of, at least one.

@@ -11,20 +11,21 @@ type OnChain struct {
 
 // OnChain lists the versions that the key is of, oldest first. The key must be a published one.
 func (k Key) OnChain() ([]OnChain, error) {
-	_, of, err := k.read()
-	if err != nil {
-		return nil, err
-	}
-	words, err := k.Words()
+	p, of, err := k.read()
 	if err != nil {
 		return nil, err
 	}
 	out := make([]OnChain, len(of))
-	for i, r := range of {
-		out[i] = OnChain{Version: r.Version, Words: words, Root: r.root}
-		if r.layout == layoutRISC0 {
-			out[i].ControlID = bn254ControlID()
-		}
+	for i := range of {
+		out[i] = of[i].onChain(&p)
 	}
 	return out, nil
+}
+
+func (r *release) onChain(key *points) OnChain {
+	v := OnChain{Version: r.Version, Words: key.words(), Root: r.root}
+	if r.layout == layoutRISC0 {
+		v.ControlID = bn254ControlID()
+	}
+	return v
 }

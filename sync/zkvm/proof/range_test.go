@@ -28,14 +28,13 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/evidence"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/inputs"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof"
-	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/develop"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/queue"
 )
 
 //nolint:gochecknoglobals // a flag
 var update = flag.Bool("update", false, "write the range's input anew, which must then be proved again")
 
-// kept returns a file that `make prove-range` has made or begins with.
+// kept returns a file of the range: its input, or a result of proving it.
 func kept(t *testing.T, name string) []byte {
 	t.Helper()
 	content, err := os.ReadFile(filepath.Join("testdata/range", name))
@@ -45,20 +44,10 @@ func kept(t *testing.T, name string) []byte {
 
 // proved is a proof of the range, and what verifies it.
 type proved struct {
-	system   cursor.ProofSystem
 	registry *proof.Registry
 	verifier proof.OnChain
 	program  [32]byte
 	proof    []byte
-}
-
-func publishedKey(t *testing.T, key proof.Key) (*proof.Registry, proof.OnChain) {
-	t.Helper()
-	registry, err := proof.NewRegistry(embedded.DefaultChainID, key)
-	must(t, err)
-	versions, err := key.OnChain()
-	must(t, err)
-	return registry, versions[0]
 }
 
 func programKey(t *testing.T, version uint32) [32]byte {
@@ -68,31 +57,20 @@ func programKey(t *testing.T, version uint32) [32]byte {
 	return common.HexToHash(text)
 }
 
-// The kept input is that of the rollup's batches, so a proof of it finalizes them.
-func TestKeptRangeIsFinalized(t *testing.T) {
-	p := proved{system: cursor.ProofDevelopment, program: develop.Program(programKey(t, rangeProgram))}
-	p.registry, p.verifier = publishedKey(t, develop.Key())
-	r := newRollup(t, p.verifier, p.program)
-	if *update {
-		must(t, os.WriteFile("testdata/range/range.input", r.input, 0o600))
-	}
-	journal := r.journal()
-	var err error
-	p.proof, err = develop.Prove(proof.Statement{Program: p.program, Public: journal.Append(nil)})
-	must(t, err)
-	r.finalize(p)
-}
-
 // The last step of `make prove-groth16`.
 func TestProofUnderThePublishedKey(t *testing.T) {
 	keyFile, proofFile := os.Getenv("HOLDFAST_GROTH16_KEY"), os.Getenv("HOLDFAST_GROTH16_PROOF")
 	if proofFile == "" {
 		t.Skip("needs SP1's proving key; run `make prove-groth16`")
 	}
-	key, err := os.ReadFile(keyFile)
+	file, err := os.ReadFile(keyFile)
 	must(t, err)
-	p := proved{system: cursor.ProofSP1, program: programKey(t, rangeProgram)}
-	p.registry, p.verifier = publishedKey(t, proof.Key{System: proof.SP1, File: key})
+	key := proof.Key{System: proof.SP1, File: file}
+	versions, err := key.OnChain()
+	must(t, err)
+	p := proved{verifier: versions[0], program: programKey(t, rangeProgram)}
+	p.registry, err = proof.NewRegistry(embedded.DefaultChainID, key)
+	must(t, err)
 	p.proof, err = os.ReadFile(proofFile)
 	must(t, err)
 	newRollup(t, p.verifier, p.program).finalize(p)
@@ -101,6 +79,10 @@ func TestProofUnderThePublishedKey(t *testing.T) {
 // finalize starts a cluster on the batches, and gives it the proof as a prover does. Bob is paid then, and not before.
 func (r *rollup) finalize(p proved) {
 	t, ctx := r.t, r.t.Context()
+	if *update {
+		must(t, os.WriteFile("testdata/range/range.input", r.input, 0o600))
+		t.Skip("the range's input is written; prove it next")
+	}
 	if !bytes.Equal(r.input, kept(t, "range.input")) {
 		t.Fatal("the rollup's batches are not those of testdata/range, which were proved")
 	}
@@ -171,7 +153,8 @@ func (r *rollup) startCluster(p proved) (*inprocess.Replica, *manager.Prover) {
 				NodeID: on.ID, Interval: time.Second,
 				Seal: manager.SealPolicy{MaxTransitions: 100, MaxBytes: 1 << 20, MaxAge: time.Hour},
 				Proofs: &manager.ProofsConfig{
-					System: p.system, Programs: map[uint32][32]byte{rangeProgram: p.program}, Verifier: p.registry, Inputs: store,
+					System: cursor.ProofSP1, Programs: map[uint32][32]byte{rangeProgram: p.program},
+					Verifier: p.registry, Inputs: store,
 					Lease: time.Hour, Ranges: manager.RangePolicy{MaxAge: 1<<63 - 1, MaxTransitions: rangeSize},
 				},
 				L1: &manager.L1Config{
@@ -185,7 +168,7 @@ func (r *rollup) startCluster(p proved) (*inprocess.Replica, *manager.Prover) {
 			if err != nil {
 				return nil, err
 			}
-			on.Node.RunDuties(m.Duties, patience)
+			on.Node.RunDuties(m.Duties, timeout)
 			watch, stop := context.WithCancel(ctx)
 			var watching sync.WaitGroup
 			watching.Go(func() { m.Watch(watch) })

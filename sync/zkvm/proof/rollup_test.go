@@ -43,7 +43,7 @@ const (
 	bought       = 1_000_000 // what bob buys of alice's ether, and withdraws
 	rangeProgram = 2
 	rangeSize    = 8               // transitions
-	patience     = 4 * time.Minute // much longer than a busy machine takes
+	timeout      = 4 * time.Minute // much longer than a busy machine takes
 )
 
 // rollup is contract 2 on an L1 of its own, and its first two batches. Alice deposits ether and offers it. Bob deposits a
@@ -74,7 +74,7 @@ func newRollup(t *testing.T, verifier proof.OnChain, program [32]byte) *rollup {
 	must(t, err)
 	t.Cleanup(func() { must(t, r.chain.Close()) })
 	r.client, err = layer1.NewClient(layer1.ClientConfig{
-		Endpoints: []string{r.chain.URL()}, ChainID: r.chain.ChainID(), Timeout: patience,
+		Endpoints: []string{r.chain.URL()}, ChainID: r.chain.ChainID(), Timeout: timeout,
 	})
 	must(t, err)
 	t.Cleanup(r.client.Close)
@@ -227,7 +227,7 @@ func (s sink) Write(p []byte) (int, error) { return s.to.Write(p) }
 
 func (r *rollup) eventually(what string, holds func() bool) {
 	r.t.Helper()
-	ctx, cancel := context.WithTimeout(r.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(r.t.Context(), timeout)
 	defer cancel()
 	for ; !holds(); time.Sleep(20 * time.Millisecond) {
 		if ctx.Err() != nil {

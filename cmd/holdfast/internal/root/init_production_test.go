@@ -48,6 +48,7 @@ func TestInitForProduction(t *testing.T) {
 	}
 	roles := []string{"--owner", devAddress(2), "--guardian", devAddress(3)}
 	safe := func(args ...string) []string { return plain(slices.Concat(flags, roles, args)...) }
+	const localKey = "../../../../sync/zkvm/proof/testdata/range/local.vk" // of SP1's circuit, but not of SP1's setup
 	for says, args := range map[string][]string{
 		"one of --rollup and --off-chain-data": safe(),
 		"keeps that choice":                    safe("--rollup", "--off-chain-data"),
@@ -61,6 +62,7 @@ func TestInitForProduction(t *testing.T) {
 		"da.beacon[0]":                         safe("--rollup", "--beacon", "ftp://127.0.0.1"),
 		"with each name once":                  safe("--rollup", "--prover-key", "keystore=a,password=b"),
 		"need each other":                      safe("--rollup", "--prover-key", "web3signer=http://127.0.0.1:1"),
+		"which nobody published":               safe("--rollup", "--proof-key", localKey),
 		"with --production":                    plain("--off-chain-data"),
 	} {
 		mustRefuse(t, exitcode.Usage, says, args...)
