@@ -20,35 +20,21 @@ func (p *Plan) Check(ctx context.Context) error {
 		return nil // it needs no payload
 	}
 	next := p.Report.Next
-	_, err := p.fromIntact(ctx, func(s start, state *fsm.Replayer) error {
-		if p.Report.Missing, p.Report.Next = nil, next; p.way != "range" {
-			if err := p.inheritAfterReplay(ctx, s, state); err != nil {
-				return err
-			}
-		}
-		if s.published() { // as adoptPublished does
-			if err := p.reach(ctx, 0); err != nil {
-				return err
-			}
+	_, err := p.fromIntact(ctx, func(s start, state *fsm.Replayer) (uint64, error) {
+		p.Report.Missing, p.Report.Next = nil, next
+		if err := p.prepare(ctx, s, state); err != nil {
+			return s.batch, err
 		}
 		p.measure(s)
 		gaps, err := p.gaps(ctx, s.batch)
 		if err != nil || len(gaps) == 0 {
-			return err
+			return s.batch, err
 		}
 		p.Report.Missing, p.Report.Next = gaps, p.waysBack(ctx, gaps)
-		return gapError{fmt.Errorf("recovery: %s: %w", describeGaps(gaps), gaps[0].err), gaps[0].First}
+		return gaps[0].First - 1, fmt.Errorf("recovery: %s: %w", describeGaps(gaps), gaps[0].err)
 	})
 	return err
 }
-
-// gapError names the batch at which a run would stop. A check cannot show that by its state, which stays at the start.
-type gapError struct {
-	error
-	first uint64
-}
-
-func (e gapError) Unwrap() error { return e.error }
 
 // withWaysBack returns the error of a replay that could not fetch its next batch, with the ways back.
 func (p *Plan) withWaysBack(ctx context.Context, cause error, state *fsm.Replayer) error {

@@ -32,14 +32,15 @@ func PackFinalized(ctx context.Context, c Config) (_ *layer1.Posting, unprovable
 		return nil, nil, err
 	}
 	claims := NewClaims(c.Contract, c.Set.Archive())
-	rebuilt, err := p.fromIntact(ctx, func(s start, state *fsm.Replayer) error {
+	rebuilt, err := p.fromIntact(ctx, func(s start, state *fsm.Replayer) (uint64, error) {
 		spans := s.spans
 		failed := p.execute(ctx, state, s.batch, func(got Fetched) (unread error) {
 			spans, unread = appendSpan(spans, state, got.Header)
 			return unread
 		})
 		claims.list(spans)
-		return failed
+		reached, _ := state.Newest()
+		return reached, failed
 	})
 	if err != nil {
 		return nil, nil, err

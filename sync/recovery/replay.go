@@ -13,19 +13,33 @@ import (
 
 // rebuild replays from the first start that is intact.
 func (p *Plan) rebuild(ctx context.Context) (*fsm.Replayer, error) {
-	return p.fromIntact(ctx, func(s start, state *fsm.Replayer) (err error) {
-		if p.way != "range" {
-			err = p.inheritAfterReplay(ctx, s, state)
-		}
+	return p.fromIntact(ctx, func(s start, state *fsm.Replayer) (uint64, error) {
+		err := p.prepare(ctx, s, state)
 		if err == nil && s.published() {
 			err = p.adoptPublished(ctx, s)
 		}
 		if err != nil {
-			return err
+			return s.batch, err
 		}
 		p.Report.From, p.Report.FromBatch, p.Report.Batches = s.name, s.batch, p.chain.last()-s.batch
-		return p.replay(ctx, state, s.batch)
+		err = p.replay(ctx, state, s.batch)
+		reached, _ := state.Newest()
+		return reached, err
 	})
+}
+
+// prepare reads what a run from a start needs besides payloads: the decisions, and all commits before a published
+// checkpoint. It writes nothing.
+func (p *Plan) prepare(ctx context.Context, s start, state *fsm.Replayer) error {
+	if p.way != "range" {
+		if err := p.inheritAfterReplay(ctx, s, state); err != nil {
+			return err
+		}
+	}
+	if s.published() {
+		return p.reach(ctx, 0)
+	}
+	return nil
 }
 
 // replay executes every batch after the given one, archives those that came from elsewhere, and saves the state

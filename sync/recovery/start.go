@@ -157,9 +157,11 @@ func (p *Plan) noBook() error {
 		"`holdfast market book archive FILE --config CONFIG`", ErrNoBook, p.chain.genesis)
 }
 
-// fromIntact calls run with the first start that is intact, and returns that state. If run fails, and a later
-// checkpoint is published, it calls run again with that one.
-func (p *Plan) fromIntact(ctx context.Context, run func(start, *fsm.Replayer) error) (state *fsm.Replayer, _ error) {
+// fromIntact calls run with the first start that is intact, and returns that state. If run fails, and a checkpoint is
+// published after the batch that it reached, it calls run again with that one.
+func (p *Plan) fromIntact(
+	ctx context.Context, run func(start, *fsm.Replayer) (reached uint64, _ error),
+) (state *fsm.Replayer, _ error) {
 	places := make([]decide.Start, len(p.starts))
 	for i := range p.starts {
 		places[i] = p.starts[i].place
@@ -187,15 +189,12 @@ func (p *Plan) fromIntact(ctx context.Context, run func(start, *fsm.Replayer) er
 	}
 	var tried string
 	var failed error
-	err := t.replay(ctx, func() (uint64, error) {
+	err := t.replay(ctx, func() (reached uint64, _ error) {
 		if failed != nil {
 			p.Report.refuse(tried, failed)
 		}
-		tried, failed = opened.name, run(opened, state)
-		if gap, dry := errors.AsType[gapError](failed); dry {
-			return gap.first - 1, failed
-		}
-		reached, _ := state.Newest()
+		tried = opened.name
+		reached, failed = run(opened, state)
 		return reached, failed
 	})
 	return state, err

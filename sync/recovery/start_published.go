@@ -44,9 +44,6 @@ func (p *Plan) loadPublished(ctx context.Context, place decide.Start) (start, *f
 // of the earlier payloads that no source has. Blobs expire in order, so a bisection finds those. It leaves out call
 // data, which never expires and would hide the losses after it. The leader refills the payloads after the mark.
 func (p *Plan) adoptPublished(ctx context.Context, s start) error {
-	if err := p.reach(ctx, 0); err != nil {
-		return err
-	}
 	archive := p.config.Set.Archive()
 	perishable := slices.DeleteFunc(slices.Clone(p.chain.wanted[:s.batch]), func(w Wanted) bool {
 		return da.ProviderID(w.Ref.Provider) == da.ProviderCalldata
