@@ -78,10 +78,14 @@ func (p *Plan) planFromArchive(ctx context.Context, all map[[32]byte]batch.Heade
 	if broken == nil {
 		return err
 	}
-	if p.starts = slices.DeleteFunc(p.starts, func(s start) bool { return s.batch == 0 }); len(p.starts) == 0 {
-		return fmt.Errorf("%w; no checkpoint comes after it: put it back from a copy of the archive, or run `holdfast recover l1`, which asks the other providers", broken)
+	if p.starts = slices.DeleteFunc(p.starts, func(s start) bool { return s.batch == 0 }); len(p.starts) > 0 {
+		return nil
 	}
-	return nil
+	if p.hidden != nil {
+		return fmt.Errorf("%v, and %w", broken, p.hidden)
+	}
+	return fmt.Errorf("%w; no checkpoint comes after it: put it back from a copy of the archive, "+
+		"or run `holdfast recover l1`, which asks the other providers", broken)
 }
 
 // headerConcurrency is how many headers are read concurrently, because an object store needs a round trip for each.

@@ -122,6 +122,18 @@ func TestAFailedReadLosesNoCheckpoint(t *testing.T) {
 		v, err := recovery.NewCheckpoints(set.Archive()).Verify(ctx, newest, fsm.Config{})
 		return fmt.Sprint("damaged: ", v.Damaged), err
 	})
+	for _, from := range []string{"", "genesis", newest.Name()} {
+		w.failEachRead(func(set *da.Set) (string, error) { // a recovery finds a start
+			config := w.config(filepath.Join(t.TempDir(), "data"))
+			config.Set = set
+			plan, err := recovery.PlanL1(ctx, config, recovery.Target{Kind: recovery.ToLatest}, from)
+			if err != nil {
+				return "", err
+			}
+			defer plan.Close()
+			return "", plan.Check(ctx)
+		})
+	}
 	w.failEachRead(func(set *da.Set) (string, error) { // a watcher finds the book
 		f, err := recovery.OpenFollower(ctx, recovery.FollowerConfig{
 			Client: w.client, Contract: w.contract, Source: set.Archive(),

@@ -197,13 +197,9 @@ func (p *Plan) planReplay(ctx context.Context) error {
 	if p.way == wayNewest && p.config.Contract != nil {
 		p.published = NewPublished(p.config.Contract, p.config.Set.Beacon())
 	}
-	var err error
-	if p.config.Contract != nil { // the archive may have a nearer checkpoint
-		err = p.chooseStarts(ctx, "")
-	} else {
-		err = p.orderStarts(ctx, false)
-	}
-	if err != nil {
+	if p.config.Contract == nil {
+		p.orderStarts(ctx, false)
+	} else if err := p.chooseStarts(ctx, ""); err != nil { // the archive may have a nearer checkpoint
 		return err
 	}
 	if p.learned.newest.Decisions == nil { // the start may name further lineages

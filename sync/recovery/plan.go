@@ -94,6 +94,7 @@ type Plan struct {
 	history layer1.History // zero without an L1
 	chain   headerChain
 	starts  []start  // to be tried in order
+	hidden  error    // an outage that may hide a further start
 	keep    uint64   // from this batch on, the state keeps every batch's version
 	lineage [16]byte // lineage that the history has come to
 	// holders have had the contract since its last commit, the present one first; nil until readHolders. If nothing was

@@ -67,50 +67,60 @@ func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 			}
 		}
 	}
-	if from != "genesis" || book {
-		list, err := NewCheckpoints(p.config.Set.Archive()).List(ctx)
-		if err != nil {
-			p.Report.refuse("checkpoints", err)
-			if named && !slices.ContainsFunc(list, func(l Listed) bool { return l.Name == from }) {
-				return fmt.Errorf("%w among those that could be listed: %s: %w", ErrNoCheckpoint, from, err)
-			}
-		}
-		for _, l := range list {
-			if named && l.Name != from || from == "genesis" && (l.Manifest == nil || l.Manifest.Batch != 0) {
-				continue
-			}
-			if len(p.starts) == 0 && l.Manifest != nil && l.Manifest.Batch > 0 {
-				if err := p.reach(ctx, l.Manifest.Batch); err != nil {
-					return err
-				}
-			}
-			if err := p.checkLazily(l); err != nil {
-				if named {
-					return fmt.Errorf("%w on the way to batch %d: %s: %v; without a name, `holdfast recover l1` "+
-						"takes the nearest checkpoint that fits", ErrNoCheckpoint, p.chain.last(), from, err)
-				}
-				p.Report.refuse("checkpoint "+l.Name, err)
-				continue
-			}
-			p.starts = append(p.starts, start{name: "checkpoint " + l.Name, batch: l.Manifest.Batch, manifest: l.Manifest})
+	if p.hidden = nil; from != "genesis" || book {
+		if err := p.addCheckpoints(ctx, from, named); err != nil {
+			return err
 		}
 	}
-	unlisted := p.orderStarts(ctx, !named && startsAtGenesis(p.chain.genesis, p.chain.last()))
+	p.orderStarts(ctx, !named && startsAtGenesis(p.chain.genesis, p.chain.last()))
 	switch {
 	case len(p.starts) > 0:
 		return p.reach(ctx, p.starts[0].batch)
-	case named:
+	case named && p.hidden == nil:
 		return fmt.Errorf("%w: %s", ErrNoCheckpoint, from)
-	case unlisted != nil:
-		return fmt.Errorf("recovery: the archive has no usable checkpoint, and %w: %w", errUnread, unlisted)
 	default:
-		return p.noBook()
+		return p.noStart()
+	}
+}
+
+// addCheckpoints adds the archive's checkpoints that lie on the chain to the starts: the named one, the books, or all.
+func (p *Plan) addCheckpoints(ctx context.Context, from string, named bool) error {
+	list, unlisted := NewCheckpoints(p.config.Set.Archive()).List(ctx)
+	list = slices.DeleteFunc(list, func(l Listed) bool {
+		n, _ := parseCheckpointName(l.Name)
+		return named && l.Name != from || from == "genesis" && n.batch != 0
+	})
+	p.hidden = Unread(list, 0, p.chain.last())
+	p.noteUnlisted("checkpoints", unlisted)
+	for _, l := range list {
+		if len(p.starts) == 0 && l.Manifest != nil && l.Manifest.Batch > 0 {
+			if err := p.reach(ctx, l.Manifest.Batch); err != nil {
+				return err
+			}
+		}
+		switch err := p.checkLazily(l); {
+		case err == nil:
+			p.starts = append(p.starts, start{name: "checkpoint " + l.Name, batch: l.Manifest.Batch, manifest: l.Manifest})
+		case named && !mayPass(l.Err):
+			return fmt.Errorf("%w on the way to batch %d: %s: %v; without a name, `holdfast recover l1` "+
+				"takes the nearest checkpoint that fits", ErrNoCheckpoint, p.chain.last(), from, err)
+		default:
+			p.Report.refuse("checkpoint "+l.Name, err)
+		}
+	}
+	return nil
+}
+
+// noteUnlisted records why a list of checkpoints may be incomplete, unless err is nil. The plan continues with the others.
+func (p *Plan) noteUnlisted(what string, err error) {
+	if err != nil {
+		p.Report.refuse(what, err)
+		p.hidden = fmt.Errorf("%w: %w", errUnread, err)
 	}
 }
 
 // orderStarts adds the empty state and the published checkpoints to the stored starts, in the order of package decide.
-// If those on L1 cannot be listed, it continues without them, and returns the cause.
-func (p *Plan) orderStarts(ctx context.Context, empty bool) (unlisted error) {
+func (p *Plan) orderStarts(ctx context.Context, empty bool) {
 	stored, facts := p.starts, p.startFacts()
 	for _, s := range stored {
 		facts.Stored = append(facts.Stored, s.batch)
@@ -118,9 +128,9 @@ func (p *Plan) orderStarts(ctx context.Context, empty bool) (unlisted error) {
 	p.starts, facts.Empty = nil, empty
 	var notices []layer1.Notice
 	if facts.Published {
-		if notices, unlisted = p.published.notices(ctx, 0, facts.Finalized); unlisted != nil {
-			p.Report.refuse("published checkpoints", unlisted)
-		}
+		var unlisted error
+		notices, unlisted = p.published.notices(ctx, 0, facts.Finalized)
+		p.noteUnlisted("published checkpoints", unlisted)
 	}
 	for _, place := range decide.Starts(facts) {
 		i := slices.IndexFunc(notices, func(n layer1.Notice) bool {
@@ -140,7 +150,6 @@ func (p *Plan) orderStarts(ctx context.Context, empty bool) (unlisted error) {
 		s.place = place
 		p.starts = append(p.starts, s)
 	}
-	return unlisted
 }
 
 // checkLazily is checkStart, but passes a state from before the commits that were read. That is compared with L1 if it
@@ -152,7 +161,11 @@ func (p *Plan) checkLazily(l Listed) error {
 	return p.chain.checkStart(l)
 }
 
-func (p *Plan) noBook() error {
+// noStart is the error of a plan without a usable start. The book counts as lost only if every source has answered.
+func (p *Plan) noStart() error {
+	if p.hidden != nil {
+		return fmt.Errorf("recovery: no usable checkpoint was found, and %w", p.hidden)
+	}
 	return fmt.Errorf("%w, of root %x: if you have its file, put it there with "+
 		"`holdfast market book archive FILE --config CONFIG`", ErrNoBook, p.chain.genesis)
 }
@@ -183,7 +196,7 @@ func (p *Plan) fromIntact(
 		return err
 	}}
 	if err := t.first(ctx, places); errors.Is(err, errNoStart) {
-		return nil, p.noBook()
+		return nil, p.noStart()
 	} else if err != nil {
 		return nil, err
 	}
