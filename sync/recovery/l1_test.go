@@ -453,6 +453,9 @@ func TestLossIsStated(t *testing.T) {
 	if l := r.Lost; l.Basis != "mark" || l.Batches != 1 || l.FirstSequence != standing+1 || l.LastSequence != mark.Sequence || l.Transitions != mark.Sequence-standing {
 		t.Errorf("lost %+v; recovered to %d, mark at %d", l, standing, mark.Sequence)
 	}
+	if !strings.HasPrefix(r.Lost.Text, fmt.Sprintf("all that was accepted after sequence %d;", standing)) {
+		t.Errorf("the text does not begin with where the loss does: %s", r.Lost.Text)
+	}
 	if len(r.Refused) != 1 || !strings.Contains(r.Refused[0].Why, "submitter") {
 		t.Errorf("the forged mark: %+v", r.Refused)
 	}

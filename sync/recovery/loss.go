@@ -124,9 +124,10 @@ func (r *Report) settleLoss(sequence uint64) {
 	if r.Way == "da" { // without an L1
 		by = "a mark signed by " + l.By + " (without L1, nothing shows that this is the submitter)"
 	}
-	l.Text = fmt.Sprintf("%d transitions up to sequence %d and %d sealed batches as of %s by %s, "+
-		"and the transitions that were accepted in the second after it (30 s if the archive is a bucket)",
-		l.Transitions, max(l.LastSequence, sequence), l.Batches, at, by)
+	// The count does not come first, because it can be 0 although acknowledged transitions are lost.
+	l.Text = fmt.Sprintf("all that was accepted after sequence %d; %s of %s counts %d transitions and %d sealed "+
+		"batches, but not those of the second after it (30 s if the archive is a bucket)",
+		sequence, by, at, l.Transitions, l.Batches)
 }
 
 // warnOfReplacedEnd warns if sequence numbers cannot count the loss, because two leaders may have used them.

@@ -18,7 +18,8 @@ func (p *Plan) DryRun() *Report {
 	r.DryRun = true
 	r.settleLoss(p.sequence)
 	if p.sequence == 0 && r.Lost.Basis != "none" { // the state's newest transition is not known before it is rebuilt
-		r.Lost.Text = fmt.Sprintf("by %s: the transitions accepted after batch %d, up to sequence %d; %d sealed batches", r.Lost.Basis, r.Batch, r.Lost.LastSequence, r.Lost.Batches)
+		r.Lost.Text = fmt.Sprintf("all that was accepted after batch %d; by the %s, the lost cluster had at least "+
+			"sequence %d, and %d more sealed batches", r.Batch, r.Lost.Basis, r.Lost.LastSequence, r.Lost.Batches)
 		r.Lost.FirstSequence, r.Lost.Transitions = 0, 0
 	}
 	return &r
