@@ -1,19 +1,31 @@
 """A core in checked mode serves the L1 queue and applies the policy, all under one lease."""
 
 import asyncio
+from typing import Any
 
 import pytest
 
 import rig
-from holdfast import Client, Tenure, accepted, pb, run_core
+from holdfast import Client, Fenced, Tenure, accepted, pb, run_core
 from holdfast.core_loop import Round
-from rig import Devnet, bid, order, until
+from rig import Devnet, bid, order, running, until
 
 
 async def on_l1(devnet: Devnet, *command: str) -> None:
     (devnet.directory / "key").write_text(devnet.funded_key)
     (devnet.directory / "key").chmod(0o600)
     await devnet.operate(*command, "--key-file", "key", "--l1", devnet.l1.url, "--contract", devnet.l1.contract)
+
+
+async def test_the_order_entry_of_the_readme(client: Client) -> None:
+    names: dict[str, Any] = {}
+    exec((rig.CHECKOUT / "rpc/python/README.md").read_text().split("```")[3].removeprefix("python"), names)  # noqa: S102
+    entry = names["OrderEntry"]()
+    async with running(entry.run(client, rig.Mirror())):
+        await until(lambda: entry.tenure is not None)
+        assert accepted(await entry.place(bid().place))
+    with pytest.raises(Fenced):
+        await entry.place(bid().place)
 
 
 async def test_a_checked_core_credits_a_deposit(devnet: Devnet, client: Client) -> None:

@@ -54,7 +54,10 @@ class Tenure:
 
         The core never sees what Holdfast's policy rejects, nor a malformed transition, which raises a CallError.
         After Fenced the transition has not run. After UnknownOutcome or another SessionLost it may have,
-        and the state in which the next lease begins then has it.
+        and the state in which the next lease begins then has it. A deposit or an exit request raises ValueError.
+
+        `trade` is cancelled when the lease ends, so a call in its task may never learn the outcome. Call from
+        another task, or use `send`.
         """
         return await (await self.send(transition))
 
