@@ -147,6 +147,29 @@ func TestAFailedReadLosesNoCheckpoint(t *testing.T) {
 	})
 }
 
+// Without L1, only the checkpoint makes up for the batch that the archive has lost.
+func TestAFailedReadLosesNoCheckpointAfterAGap(t *testing.T) {
+	t.Parallel()
+	w, _ := newBookWorld(t, da.ProviderArchive, batch.PayloadTransitions)
+	w.batch(5)
+	w.anchor(1)
+	before := w.checkpoint()
+	w.batch(5)
+	last, err := w.m.Sealed(2)
+	w.check(err)
+	w.check(os.Remove(filepath.Join(w.archive, da.ObjectName([32]byte(before.HeaderHash)))))
+	w.failEachRead(func(set *da.Set) (string, error) {
+		config := w.config(filepath.Join(t.TempDir(), "data"))
+		config.Set = set
+		plan, failed := recovery.PlanDA(t.Context(), config, last.Header.PostRoot)
+		if failed != nil {
+			return "", failed
+		}
+		defer plan.Close()
+		return plan.Report.From, nil
+	})
+}
+
 // A manifest that stays unreadable blocks neither a restore nor a watcher that can do without it.
 func TestAnUnreadableManifestBlocksNoOtherWay(t *testing.T) {
 	t.Parallel()

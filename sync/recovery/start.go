@@ -111,7 +111,7 @@ func (p *Plan) addCheckpoints(ctx context.Context, from string, named bool) erro
 	return nil
 }
 
-// noteUnlisted records why a list of checkpoints may be incomplete, unless err is nil. The plan continues with the others.
+// noteUnlisted records why a list of checkpoints may be incomplete, unless err is nil. The plan still continues.
 func (p *Plan) noteUnlisted(what string, err error) {
 	if err != nil {
 		p.Report.refuse(what, err)
