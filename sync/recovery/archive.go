@@ -82,7 +82,7 @@ func (p *Plan) planFromArchive(ctx context.Context, all map[[32]byte]batch.Heade
 		return nil
 	}
 	if p.hidden != nil {
-		return fmt.Errorf("%v, and %w", broken, p.hidden)
+		return fmt.Errorf("%s, and %w", broken.Error(), p.hidden) // not ErrAbsent: the loss is not certain
 	}
 	return fmt.Errorf("%w; no checkpoint comes after it: put it back from a copy of the archive, "+
 		"or run `holdfast recover l1`, which asks the other providers", broken)
