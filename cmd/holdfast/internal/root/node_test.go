@@ -44,7 +44,7 @@ func TestEmptyReplicasDoNotBeginAnew(t *testing.T) {
 		t.Errorf("recovered %+v, was %+v", after, before)
 	}
 	stop()
-	if !regexp.MustCompile(`"the state is recovered".* lost="(\d+ transitions|unknown)`).Match(log.Bytes()) {
+	if !regexp.MustCompile(`"the state is recovered".* lost="(all .* counts \d+ transitions|unknown)`).Match(log.Bytes()) {
 		t.Errorf("the log does not state the loss:\n%s", &log)
 	}
 }
