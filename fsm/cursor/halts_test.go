@@ -188,6 +188,18 @@ func TestRemedyRevertsWhatIsStillUnverified(t *testing.T) {
 	})
 }
 
+// Batches that are held back are often right, and removing them loses acknowledged orders.
+func TestRemovalOfHeldBackBatchesNamesItsCondition(t *testing.T) {
+	underBothForms(t, func(_ *testing.T, w *world) {
+		w.ready(5)
+		w.halt(cursor.HeldBack(3))
+		const want = "check the batches from 3 on, and if one is wrong, remove batch 3 and everything after it: "
+		if exit := w.c.Halts()[0].Exit; !strings.HasPrefix(exit, want) {
+			w.t.Errorf("the exit is %q, want it to begin with %q", exit, want)
+		}
+	})
+}
+
 // A rollback sends the reverted batches that it keeps to L1 again, so the remedy of another halt must not keep any.
 func TestRemedyKeepsNoRevertedBatch(t *testing.T) {
 	underBothForms(t, func(_ *testing.T, w *world) {

@@ -326,8 +326,12 @@ func (f remedyFacts) heldBack() []Remedy {
 	if h := f.c.heads; h.Proven < h.Sealed { // a verification in flight may have taken only the first ones
 		f.Batch = max(f.Batch, h.Proven+1)
 	}
+	remedies := f.removal(f.Batch - 1)
+	for i, r := range remedies {
+		remedies[i].Text = fmt.Sprintf("check the batches from %d on, and if one is wrong, %s", f.Batch, r.Text)
+	}
 	text := fmt.Sprintf("if batch %d and the later ones are right, anchor them", f.Batch)
-	return append(f.removal(f.Batch-1), remedy(text, f.resume))
+	return append(remedies, remedy(text, f.resume))
 }
 
 func (f remedyFacts) unknownDecisions() []Remedy {
