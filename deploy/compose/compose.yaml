@@ -24,6 +24,8 @@ services:
   l1:
     image: ${L1_IMAGE:-ghcr.io/foundry-rs/foundry:v1.7.1}
     restart: unless-stopped
+    # anvil saves its chain once a minute and when it stops. If it is killed, it loses final blocks, and anchoring halts.
+    stop_grace_period: 60s
     entrypoint: [anvil]
     command: [--host, 0.0.0.0, --block-time, "1", --slots-in-an-epoch, "3", --state, /state/l1.json]
     user: "0"
