@@ -5,10 +5,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
+	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
 )
 
@@ -100,4 +103,49 @@ func TestAVerifiedBatchDoesNotVouchForTheNext(t *testing.T) {
 	r.awaitRevertRemedy(n + 2)
 	r.guardianReverts(n+2, &proven.Header)
 	r.awaitAdopted(n+1, proven.Hash)
+}
+
+// The block at depth can be older than a revert: the revert is new, or a reorg of later blocks has set the follower
+// back. A batch that only that block has stops no orders, unless another foreign batch has taken its place.
+func TestBatchThatOnlyTheBlockAtDepthHas(t *testing.T) {
+	t.Parallel()
+	for name, replaced := range map[string]bool{"reverted": false, "replaced": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := startRig(&rig{t: t, strategy: consistency.Halt, anchorDepth: 2}) // under which every halt stays
+			r.submitAndCommit(50)
+			parent := r.sealedHeader(r.heads().Sealed).Header
+			commit := func(transitions int) {
+				h := r.rival(parent.Number).seal(transitions).Header
+				r.check(r.sender(cursor.Commit, submitterKey).Commit(t.Context(), r.cursor().Epoch().Counter,
+					[]batch.Header{h}, da.Cargo{Refs: []cursor.Ref{da.ArchiveRef(h)}}))
+				r.mineFor(submitterKey)
+			}
+			r.awaitFinal()
+			r.chain.Stall(true)
+			commit(10)
+			committed := r.chain.Head().Number
+			r.awaitHalt(command.ScopeAnchoring)
+			c, guardian := r.l1Contract(), r.signer(guardianKey)
+			r.mineAlone(guardianKey, func() error {
+				_, err := c.Send(t.Context(), guardian, c.RevertOrder(parent.Number+1, &parent))
+				return err
+			})
+			if replaced {
+				commit(20)
+			} else {
+				_, err := r.chain.Mine(1)
+				r.check(err)
+			}
+			r.eventually("the first commit is at depth", func() bool { return r.cursor().Follow().Latest.Number == committed+2 })
+			if replaced {
+				r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
+				return
+			}
+			time.Sleep(2 * time.Second) // the duty decides many times
+			if c := r.cursor(); c.Halted(command.ScopeIntake) || !c.Halted(command.ScopeAnchoring) {
+				t.Errorf("the halts are %+v, want only that of anchoring", c.Halts())
+			}
+		})
+	}
 }

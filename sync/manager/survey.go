@@ -144,6 +144,8 @@ func (s *survey) readL1(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, 
 		}
 		view.Above = append(view.Above, held)
 	}
+	tip, kept := cur.Batch(newest.State.LastCommitted) // its hash covers the batches before it
+	view.Gone = newest.State.LastCommitted == 0 || kept && tip.HeaderHash == newest.State.LastHash
 	view.Verifies, err = s.checksProofs(ctx, view.Above)
 	return view, err
 }

@@ -22,6 +22,12 @@ func (in *Input) adopt(heads cursor.Heads) Decision {
 		d.Finding = cursor.Divergent
 	}
 	where := fmt.Sprintf("L1 holds batches %d to %d that this history does not", first, above[len(above)-1].Number)
+	// A reorg of later blocks can set the block at depth back to before a revert that was settled. An order halts nothing,
+	// and is not kept waiting: the revert could be undone meanwhile, and the order would then accept that.
+	if in.L1.Gone && in.Order == nil {
+		d.Halts = 0
+		return d.unsettled(where)
+	}
 	refused := slices.IndexFunc(above, func(h Held) bool { return h.Refused != nil })
 	unvouched := slices.IndexFunc(above, func(h Held) bool { return !in.vouched(h) })
 	// The halt names one batch. The guardian reverts from there, and a recovery holds the batches back from there. So

@@ -37,6 +37,8 @@ type L1 struct {
 	Same bool
 	// Above are L1's batches from the first one on that the local history lacks, in order; none if it lacks none.
 	Above []Held
+	// Gone says that the newest block holds only batches of the local history, so those of Above have been removed since.
+	Gone bool
 	// Verifies says that the contract's verifier checks proofs.
 	Verifies bool
 	// Passed says that this history's batches above Last belong to the lineage before this one, from which the contract

@@ -230,6 +230,20 @@ func TestGuardianReverts(t *testing.T) {
 	}
 }
 
+// For batches that the newest block no longer has, the duty neither begins a halt nor ends one. An order is not kept
+// waiting for them.
+func TestBatchesThatAreGoneSinceTheBlockAtDepth(t *testing.T) {
+	in := unattended(world(t, 4, 1), 6, above(5, 6, func(h *reconcile.Held) { h.Verified = false }))
+	in.L1.Same, in.L1.Gone = false, true
+	if d := reconcile.Decide(in); d.Verb != reconcile.Wait || d.Halts != 0 || d.L1Agrees {
+		t.Errorf("the duty: %+v", d)
+	}
+	in.Order = &reconcile.Order{Who: "x"}
+	if d := reconcile.Decide(in); d.Verb != reconcile.Stop {
+		t.Errorf("an order: %+v", d)
+	}
+}
+
 // A commit that landed after the block at depth, and was taken back before the newest, is in neither: the guardian's halt
 // must not end because both show the same.
 func TestRevertsAboveTheBlockAtDepth(t *testing.T) {
