@@ -10,10 +10,7 @@ func decisionMutants() []quarry {
 	production := func(seed uint64) bool { p := planOf(seed); return p.leased && p.limited && p.quorum > 1 }
 	newest := func(seed uint64) bool { return planOf(seed).minVersion == fsm.Version }
 	older := func(seed uint64) bool { return !newest(seed) }
-	lagging := func(seed uint64) bool {
-		return planOf(seed).lag != nil &&
-			(plays(loseCluster)(seed) || plays(loseQuorum)(seed) || plays(restoreBackup)(seed))
-	}
+	lagging := func(seed uint64) bool { return planOf(seed).lag != nil && recoversAny(seed) }
 	logs := named("quorum-skips-logs", "L1 contract holds|is consumed as", production,
 		"one endpoint's logs are believed",
 		"sync/layer1/queue.go", "!linked || hash != after.Hash", "false && linked && hash != after.Hash")
@@ -39,7 +36,8 @@ func decisionMutants() []quarry {
 		named("recovery-activates-version", "the minimum version", allOf(older, plays(loseCluster)),
 			"a recovery raises the minimum version", "fsm/inherit.go", "= d.MinVersion, d.Genesis",
 			"= Version, d.Genesis"),
-		named("lag-as-reorg", "behind a recovery", lagging, "a recovered cluster follows an endpoint that is behind",
+		named("lag-as-reorg", "behind a recovery|halts for finality_reorg", lagging,
+			"a recovered cluster follows an endpoint that is behind",
 			"sync/layer1/inherited.go", "head.Number >= reached", "true"),
 		named("lag-as-revert", "cause the verdict reverted", lagging, "it compares its batches with that endpoint's",
 			"sync/consistency/l1.go", "cur.ReachedBlock()", "cur.Follow().Latest.Number"),
@@ -50,7 +48,7 @@ func decisionMutants() []quarry {
 		named("loss-of-idle-lineage", "a repeated recovery|rule 6: the sources", plays(loseRecovery),
 			"a lineage that has the contract is taken to have run", "sync/recovery/holders.go",
 			"slices.Compact(holders)", "holders[:1]"),
-		named("key-twice-after-recovery", "a used key", allOf(newest, plays(loseCluster)),
+		named("key-twice-after-recovery", "a used key", allOf(newest, recoversAny),
 			"a request's lineage is ignored", "rpc/server/submit_once.go", "case len(named) == 0:", "case true:"),
 		named("halt-hidden", "no halt says", allOf(newest, plays(rootsDiffer)), "a scope has one halt",
 			"fsm/cursor/halts.go", "h.Kind == e.Kind && !c.outdates", "h.Kind != e.Kind || !c.outdates"),

@@ -110,8 +110,18 @@ func drawn(names ...string) func(uint64) bool {
 	}
 }
 
-// plays returns a test whether a seed has a scene, a fault or an incident.
-func plays(function any) func(uint64) bool { return drawn(nameOf(function)) }
+// plays returns a test whether a seed has one of some scenes, faults or incidents.
+func plays(functions ...any) func(uint64) bool {
+	return func(seed uint64) bool {
+		return slices.ContainsFunc(functions, func(f any) bool { return drawn(nameOf(f))(seed) })
+	}
+}
+
+// recoversAny reports whether a seed loses its cluster, and recovers it with L1 and the archive intact.
+func recoversAny(seed uint64) bool {
+	return plays(loseAnything, startEmpty, loseQuorum, loseCluster, useCheckpoint, restoreBackup, loseClusterTwice,
+		loseRecovery)(seed)
+}
 
 // overlayOfMutants returns the overlay in which the environment selects a mutant.
 func overlayOfMutants(t *testing.T) string {

@@ -13,7 +13,7 @@ func promiseMutants() []quarry {
 			"fsm/deposits.go", "consumed <= recorded {",
 			"consumed <= recorded && "+
 				"!(r.genesis.DepositDepth > 0 && len(r.open.transitions) > 0 && r.newestBatch() > 5) {"),
-		named("client-forgets-unknown-outcome", "rule 3", drawn("leased:false", "loseCluster"),
+		named("client-forgets-unknown-outcome", "rule 3", allOf(drawn("leased:false"), recoversAny),
 			"the Go client reports only its last try", "rpc/client/client.go",
 			"if applied && !refusedForContent", "if write && perhapsApplied(err) && !refusedForContent"),
 		named("cancels-refused", "rule 4", drawn(), "cancels are rejected", "fsm/commands.go",
