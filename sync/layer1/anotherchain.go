@@ -33,19 +33,25 @@ func (f *Follower) asAnotherChain(ctx context.Context, head Block, err error) er
 	if !contradicted || cur.Heads().Committed == 0 && cur.Inbox().To == 0 {
 		return err
 	}
-	if !f.lacksContract(ctx, head) {
+	head, lacks := f.lacksContract(ctx, head)
+	if !lacks {
 		return err
 	}
 	return &AnotherChainError{Head: head.Number, Followed: followed, What: fmt.Sprintf("has no contract at %x", f.cfg.Contract), Err: err}
 }
 
-// lacksContract reports whether a block is known to have no contract. It repeats a failed request, because without an
-// answer the caller must assume a reorganization below finality, which stops intake until an operator has looked.
-func (f *Follower) lacksContract(ctx context.Context, head Block) bool {
+// lacksContract returns the head of the chain that is served now, and reports whether it is known to have no contract.
+// The poll's head may be of the chain that was served before. A failed request is repeated, because without an answer
+// the caller must assume a reorganization below finality, which stops intake until an operator has looked.
+func (f *Follower) lacksContract(ctx context.Context, head Block) (Block, bool) {
 	for range 3 {
+		// A block that is lower and no later may be from an endpoint that lags, and has not reached the deployment.
+		if now, err := f.client.Block(ctx, Latest); err == nil && (now.Number >= head.Number || now.TimeMs > head.TimeMs) {
+			head = now
+		}
 		if _, err := f.contract.Inspect(ctx, 0, head.View()); err == nil || errors.Is(err, ErrNoContract) {
-			return err != nil
+			return head, err != nil
 		}
 	}
-	return false
+	return head, false
 }

@@ -305,3 +305,44 @@ func TestAnotherChain(t *testing.T) {
 	mend()
 	r.poll()
 }
+
+// Whenever in a poll the endpoints begin to serve another chain, that is no reorganization below finality, although the
+// poll's head may be of the followed chain, and have the contract.
+func TestAnotherChainInTheMiddleOfAPoll(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	r.rep.seal(t, 1)
+	r.mustCommit(1, 1)
+	r.settle("final", func(h cursor.Heads) bool { return h.Committed == 1 })
+	r.mine(finalizedDepth)
+	r.poll()
+	other := startChain(t, embedded.Config{})
+	if _, err := other.Mine(int(r.chain.Head().Number) + 2*finalizedDepth); err != nil {
+		t.Fatal(err)
+	}
+	before, after := quirk.Before(t, r.chain.URL()), quirk.Before(t, other.URL())
+	var left atomic.Int64 // requests until the switch
+	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+		if left.Add(-1) < 0 {
+			after.ServeHTTP(w, q)
+		} else {
+			before.ServeHTTP(w, q)
+		}
+	}))
+	t.Cleanup(endpoint.Close)
+	r.mine(2)
+	found := 0
+	for requests := int64(0); left.Load() <= 0; requests++ {
+		left.Store(requests)
+		r.client = newClient(t, r.chain.ChainID(), endpoint.URL)
+		err := r.newFollower().Poll(t.Context())
+		if _, another := errors.AsType[*layer1.AnotherChainError](err); another {
+			found++
+		} else if errors.Is(err, layer1.ErrFinalityReorg) {
+			t.Errorf("after %d requests: %v", requests, err)
+		}
+	}
+	if found == 0 {
+		t.Error("no poll has reported another chain")
+	}
+}
