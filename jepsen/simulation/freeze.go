@@ -26,7 +26,7 @@ const pastDeadline = 3 * runLimit
 // lastDay ends the exchange by a freeze.
 func (s *simulation) lastDay(ctx context.Context) error {
 	s.trace.note("incident", "lastDay")
-	s.permitHalts(cursor.HaltOperator, cursor.HaltFrozen)
+	s.permitHalts(cursor.HaltFrozen)
 	s.day.meddled.Store(true)
 	s.missDeadline(ctx)
 	s.insist("exit freeze" + asGuardian) // any account may sign
@@ -65,7 +65,7 @@ func (s *simulation) missDeadline(ctx context.Context) {
 	clients.Go(func() { s.makeDeposits(busy) })
 	clients.Go(func() { _ = s.trade(busy, busy, 400*time.Millisecond) }) // it ends with an order in flight
 	time.Sleep(s.schedule.upTo(6 * time.Second))
-	s.insist("cluster halt --scope anchoring --drain none --reason %s", maintenance)
+	s.haltScope("anchoring")
 	s.l1.with(func() { s.l1.chain.Impersonate(stranger, &s.l1.address, holdfast2.PackRequestExit(1, 1)) })
 	time.Sleep(3 * blockTime)
 	s.l1.with(func() { s.l1.chain.Ahead = pastDeadline })

@@ -103,7 +103,7 @@ func changeSetting(s *simulation) {
 	case version >= fsm.Settings:
 		key := pick(s.schedule, "l1.max_fee_gwei", "l1.max_blob_fee_gwei", "sessions.max_sessions")
 		typed := time.Now()
-		s.archiveDown.Store(s.schedule.chance(40))
+		s.archiveDown.Store(s.schedule.chance(75))
 		s.insist("config set %s %d", key, 500+s.schedule.below(500))
 		if s.archiveDown.Load() {
 			outageOfArchive(s, nil)
@@ -134,15 +134,19 @@ func takeBackup(s *simulation) {
 	s.insist("backup --out %s"+withConfig, s.day.backup)
 }
 
-func haltByHand(s *simulation) {
+func (s *simulation) haltScope(scope string) {
 	s.permitHalts(cursor.HaltOperator)
-	scope := pick(s.schedule, "intake", "anchoring", "all", "all")
 	s.insist("cluster halt --scope %s --drain none --reason %s", scope, maintenance)
+}
+
+func haltByHand(s *simulation) {
+	scope := pick(s.schedule, "intake", "anchoring", "all", "all")
+	s.haltScope(scope)
 	if scope != "anchoring" && s.newest().Status().MinVersion >= cursor.TypedHalts { // below, a scope has one halt
 		s.current().StopIntake(true)
-		if scope == "all" && s.schedule.chance(50) { // intake must stay halted; after a failure, mend resumes both
+		if scope == "all" && s.schedule.chance(75) { // intake must stay halted; after a failure, mend resumes both
 			_, _ = s.command("cluster resume --scope anchoring --cause operator --reason %s", maintenance)
-			time.Sleep(probeLimit)
+			time.Sleep(time.Second) // every client tries again
 		}
 	}
 }

@@ -78,9 +78,15 @@ func useCheckpoint(s *simulation) {
 	}
 }
 
+// restoreBackup sometimes halts the cluster just after the backup. The archive then ends with the batch that is open in
+// the backup, and is the only source of that batch's end.
 func restoreBackup(s *simulation) {
 	if s.day.backup == "" {
 		takeBackup(s)
+		if s.schedule.chance(60) {
+			s.haltScope("all")
+			time.Sleep(2 * time.Second) // the batch is sealed and archived
+		}
 	}
 	s.loseAndRecover("backup restore backup")
 }
@@ -106,8 +112,7 @@ func loseClusterAndDecisions(s *simulation) {
 
 // restoreWithoutDecisions leaves a backup that has every transition, but not the last decision.
 func restoreWithoutDecisions(s *simulation) {
-	s.permitHalts(cursor.HaltOperator)
-	s.insist("cluster halt --scope intake --drain none --reason %s", maintenance)
+	s.haltScope("intake")
 	takeBackup(s)
 	changeSetting(s)
 	s.loseDecisions("backup restore backup", func() { s.deleteObjects("decisions/", "marks/") })
@@ -166,8 +171,7 @@ const markInterval = 30 * time.Second
 // meanwhile. The cluster must halt before it accepts anything.
 func restoreVolumes(s *simulation) {
 	if s.minVersion >= cursor.TypedHalts && s.schedule.chance(50) { // then L1 cannot tell
-		s.permitHalts(cursor.HaltOperator)
-		s.insist("cluster halt --scope anchoring --drain none --reason %s", maintenance)
+		s.haltScope("anchoring")
 	}
 	older := map[*replica]volume.Image{}
 	var applied uint64
@@ -204,7 +208,7 @@ func (s *simulation) takeOver() string { return pick(s.schedule, "", asGuardian,
 // which failed before the last election.
 func (s *simulation) loseAndRecover(line string) {
 	var failed *process
-	if s.schedule.chance(60) {
+	if s.schedule.chance(60) || !s.leased { // without a lease, clients use keys, which only the evidence has
 		line += " --evidence " + oldDirectory
 		if cast := s.leaderFirst(); s.schedule.chance(40) {
 			failed = cast[1].current()

@@ -48,6 +48,12 @@ func layerSlips() []quarry {
 	newest := named("recovery-ends-halt-of-newest-batch", "", nil, "a recovery ends a halt about its newest batch",
 		"sync/recovery/internal/decide/begin.go", "o.Batch <= r.Newest", "o.Batch < r.Newest")
 	newest.pkg, newest.test = "sync/recovery/internal/decide", "TestBegin" // few recoveries end at a disputed batch
+	openBatch := named("restore-ignores-rest-of-open-batch", "recovery keeps", plays(restoreBackup),
+		"a restore drops the rest of the backup's open batch", "sync/recovery/internal/decide/restore.go",
+		"&& h.LastSequence <= f.Backup.Sequence", "&& h.FirstSequence <= f.Backup.Sequence")
+	openBatch.also = []mutant{{file: "../sync/recovery/newest.go", edits: map[string]string{
+		"; same || err != nil {": "; true || same {", // it would find that the backup lacks those transitions
+	}}}
 	return []quarry{
 		named("decisions-noted-before-written", "decision",
 			drawn("changeSetting", "leased:false", "earlyCredit:false"),
@@ -62,12 +68,10 @@ func layerSlips() []quarry {
 			"L1 is compared only up to the committed head", "sync/consistency/l1.go",
 			"firstDifference(ctx, l1, cur, min(last, cur.Heads().Sealed))",
 			"firstDifference(ctx, l1, cur, min(last, cur.Heads().Committed))"),
-		named("recovery-drops-last-batch-keys", "used key", allOf(drawn("leased:false"), recoversAny),
+		named("recovery-drops-last-batch-keys", "used key", allOf(drawn("leased:false"), plays(loseCluster)),
 			"a recovery drops the keys of the last shared batch", "sync/recovery/decisions.go",
 			"return h.LastSequence, nil", "return h.FirstSequence, nil"),
-		named("restore-ignores-rest-of-open-batch", "recovery keeps", plays(restoreBackup, loseAnything),
-			"a restore drops the rest of the backup's open batch", "sync/recovery/internal/decide/restore.go",
-			"&& h.LastSequence <= f.Backup.Sequence", "&& h.FirstSequence <= f.Backup.Sequence"),
+		openBatch,
 		named("evidence-hides-later-mark", "rule 6", plays(loseCluster),
 			"the loss report prefers old evidence to a newer mark", "sync/recovery/loss.go",
 			"m.Sequence > r.Lost.LastSequence {", "m.Sequence > 0 && r.Lost.Basis == \"none\" {"),
