@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -190,5 +191,22 @@ func TestAnUnreadableManifestBlocksNoOtherWay(t *testing.T) {
 	w.check(err)
 	if !slices.ContainsFunc(report.Refused, func(r recovery.Refusal) bool { return r.What == "the backup's book" }) {
 		t.Errorf("the report does not name the manifest: %+v", report.Refused)
+	}
+}
+
+func TestAProbeCallsNoUnreadableManifestDamaged(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
+	w.finalize(2)
+	dir := filepath.Join(w.archive, "checkpoints")
+	name := func(index int) string { return fmt.Sprintf("%032x-%016x-%016x", 1, 1, index) }
+	loop := filepath.Join(dir, name(1)+".json")
+	w.check(os.MkdirAll(dir, 0o750))
+	w.check(os.Symlink(loop, loop))
+	w.check(os.WriteFile(filepath.Join(dir, name(2)+".json"), []byte("{"), 0o600))
+	found, err := w.probe().Check(t.Context(), nil)
+	w.check(err)
+	if found.Name != "genesis" || len(found.Damaged) != 1 || !strings.HasPrefix(found.Damaged[0], name(2)) {
+		t.Errorf("the probe starts at %q, and calls these damaged: %q", found.Name, found.Damaged)
 	}
 }

@@ -186,10 +186,12 @@ func (r *probeRun) openCheckpoint(ctx context.Context, l Listed) (err error) {
 		return errNoStart
 	}
 	m := l.Manifest
-	if m == nil {
+	switch {
+	case mayPass(l.Err): // unreadFrom reports it, if the verdict depends on it
+		return errNoStart
+	case m == nil:
 		return damaged(l.Err)
-	}
-	if m.Batch > r.Last {
+	case m.Batch > r.Last:
 		return errNoStart
 	}
 	chain := headerChain{unknown: max(m.Batch, 1) - 1, genesis: r.Genesis}

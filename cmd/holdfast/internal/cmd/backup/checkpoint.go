@@ -2,6 +2,7 @@ package backupcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -95,7 +96,7 @@ batch now, and is "unknown" if L1 does not answer.`,
 						output.Row(w, "NAME", "BATCH", "BYTES", "MADE", "BY", "ON L1")
 						for _, l := range list {
 							if l.Err != nil {
-								output.Row(w, l.Name, "damaged", l.Err)
+								output.Row(w, l.Name, whyUnlisted(l.Err), l.Err)
 								continue
 							}
 							m := l.Manifest
@@ -108,6 +109,14 @@ batch now, and is "unknown" if L1 does not answer.`,
 	}
 	c.Flags().StringVar(&file, "config", "", "a replica's configuration, whose archive and L1 are read")
 	return c
+}
+
+// whyUnlisted tells a damaged manifest from one that the store did not give.
+func whyUnlisted(err error) string {
+	if errors.Is(err, recovery.ErrDamaged) {
+		return "damaged"
+	}
+	return "unreadable"
 }
 
 // onL1Timeout is short, because the list is also needed while L1 is down.
