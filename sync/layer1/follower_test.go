@@ -1,8 +1,11 @@
 package layer1_test
 
 import (
+	"context"
+	"encoding/json"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -368,6 +371,37 @@ func TestReorgBelowFinality(t *testing.T) {
 	}
 	if r.rep.reorgs != 0 {
 		t.Error("recorded a reorg below finality")
+	}
+}
+
+// After such a reorganization the follower asks for the head again, to rule out another chain. If a backend that is
+// before the deployment answers, that must not pass for a chain without the contract, which would stop no orders.
+func TestReorgBelowFinalityAndALaggingBackend(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	r.rep.seal(t, 1)
+	r.mustCommit(1, 1)
+	r.settle("committed", func(h cursor.Heads) bool { return h.Committed == 1 })
+	r.mine(10)
+	r.poll()
+	if _, err := r.chain.Reorg(finalizedDepth+2, finalizedDepth+4); err != nil {
+		t.Fatal(err)
+	}
+	var heads atomic.Int64
+	r.proxy.With(func(next quirk.Ask) quirk.Ask {
+		return func(ctx context.Context, q quirk.Request) *quirk.Answer {
+			if q.Method == "eth_getBlockByNumber" && q.Param(0) == "latest" && heads.Add(1) > 1 {
+				q.Params = []json.RawMessage{[]byte(`"0x0"`), q.Params[1]}
+			}
+			return next(ctx, q)
+		}
+	})
+	err := r.follower.Poll(t.Context())
+	if _, another := errors.AsType[*layer1.AnotherChainError](err); another || !errors.Is(err, layer1.ErrFinalityReorg) {
+		t.Errorf("poll: %v", err)
+	}
+	if heads.Load() < 2 {
+		t.Error("the lagging backend was not asked")
 	}
 }
 
