@@ -69,6 +69,7 @@ type Config struct {
 type Report struct {
 	Verdicts []cursor.Verdict // sorted by pair, one each
 	Heads    cursor.Heads     // that the verdicts are about
+	Began    time.Time        // the check has seen all that the replica had applied by then
 	Took     time.Duration
 }
 
@@ -126,7 +127,7 @@ func (c *Checker) Check(ctx context.Context) Report {
 	start := time.Now()
 	cur := c.config.Local.Cursor()
 	c.blocks = c.count(cur, start)
-	report := Report{Heads: cur.ValidHeads()}
+	report := Report{Heads: cur.ValidHeads(), Began: start}
 	report.Verdicts = append(report.Verdicts, c.checkZKVM(cur))
 	if c.config.DA != nil {
 		c.forget(cur)

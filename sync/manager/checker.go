@@ -24,22 +24,26 @@ type Checker struct {
 	report   atomic.Pointer[consistency.Report]
 	checks   atomic.Uint64
 	audits   audits
+	due      chan struct{} // notified to have a check begin before the interval is over
 	reported chan struct{} // notified when there is a new report
+}
+
+func newChecker(r *replica) *Checker {
+	return &Checker{replica: r, due: make(chan struct{}, 1), reported: make(chan struct{}, 1)}
 }
 
 // watch compares at each interval and after each event that matters, until ctx ends.
 func (c *Checker) watch(ctx context.Context) {
-	events := make(chan struct{}, 1)
 	var beside sync.WaitGroup
 	defer beside.Wait()
-	beside.Go(func() { c.listen(ctx, events) })
+	beside.Go(func() { c.listen(ctx) })
 	var auditor *consistency.Auditor
 	var audited time.Time
 	if c.l1 != nil {
 		auditor = consistency.NewAuditor(c.parts.Machine, &auditedL1{l1Reader: *c.l1, recorded: c.parts.Machine.Cursor})
 	}
 	pprof.Do(ctx, pprof.Labels(duty.ProfileLabel, "verify"), func(ctx context.Context) {
-		consistency.Watch(ctx, consistency.New(c.comparisons()), c.config.Interval, events, func(report consistency.Report) {
+		consistency.Watch(ctx, consistency.New(c.comparisons()), c.config.Interval, c.due, func(report consistency.Report) {
 			c.report.Store(&report)
 			c.checks.Add(1)
 			notify(c.reported)
@@ -105,8 +109,8 @@ func (c *Checker) readBatch(ctx context.Context, n uint64) error {
 const eventBuffer = 1024
 
 // listen notifies the checker after an event that it should look at, and after it has missed events.
-func (c *Checker) listen(ctx context.Context, events chan<- struct{}) {
-	err := fsm.Follow(ctx, c.parts.Machine.Subscribe, eventBuffer, func() { notify(events) }, func(ev fsm.Event) {
+func (c *Checker) listen(ctx context.Context) {
+	err := fsm.Follow(ctx, c.parts.Machine.Subscribe, eventBuffer, func() { notify(c.due) }, func(ev fsm.Event) {
 		switch ev.(type) {
 		case fsm.Halted, fsm.RolledBack, fsm.Restored: // perhaps for a revert that this replica has not seen on L1
 			if c.l1 != nil && c.l1.config.Client.HasSlots() {
@@ -114,7 +118,7 @@ func (c *Checker) listen(ctx context.Context, events chan<- struct{}) {
 			}
 		}
 		if affectsVerdicts(ev) {
-			notify(events)
+			notify(c.due)
 		}
 	})
 	if err != nil { // a poisoned replica: its process is about to end

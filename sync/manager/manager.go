@@ -137,7 +137,7 @@ type Manager struct {
 func New(config Config, parts Parts) (*Manager, error) {
 	r := &replica{config: config, parts: parts, log: parts.Logger}
 	m := &Manager{
-		replica: r, Checker: &Checker{replica: r, reported: make(chan struct{}, 1)}, Keeper: newKeeper(r),
+		replica: r, Checker: newChecker(r), Keeper: newKeeper(r),
 		runner: duty.NewRunner(r.log), probeInterval: defaultProbeInterval,
 		sealer: &sealer{replica: r}, publisher: &publisher{r}, reconciler: &reconciler{replica: r, mailbox: make(mailbox)},
 	}

@@ -18,14 +18,14 @@ import (
 // verdicts is the verdict duty: it records the checker's findings, and halts on them.
 type verdicts struct {
 	*Checker
-	ofTerm uint64              // term of the leadership that the fields below are of
-	halts  []cursor.HaltRecord // at the last step
-	planAt uint64              // the index at which a reconciliation had last advanced by then
-	fresh  uint64              // the first check that certainly began in this leadership, and after the last halt ended
-	since  map[cursor.Pair]findingSince
+	ofTerm   uint64 // of the leadership that the fields below are of
+	since    map[cursor.Pair]findingSince
+	outdated time.Time // only a check that began after this counts
 
+	// At the last step:
+	halts    []cursor.HaltRecord
+	planAt   uint64 // the index at which a reconciliation had last advanced
 	revertAt uint64 // the index of the last verdict that reported a revert
-	freshL1  uint64 // the first check that certainly began after it
 }
 
 // findingSince is a pair's current finding, with the time when it began.
@@ -36,34 +36,16 @@ type findingSince struct {
 
 // verdictStep records the verdicts that changed and halts anchoring on those that forbid it.
 func (d *verdicts) verdictStep(ctx context.Context) (bool, error) {
-	checks := d.checks.Load() // before the report, which is then at least as new
-	report, ok := d.Report()
-	if !ok {
-		return false, nil
-	}
 	cur := d.parts.Machine.Cursor()
-	// A replica that was behind may have compared batches that a rollback removed. As leader it has applied everything.
-	if term := d.term.Load(); term != d.ofTerm {
-		*d = verdicts{Checker: d.Checker, ofTerm: term, fresh: d.checks.Load() + 2}
+	if d.noteChanges(cur) {
+		d.outdated = time.Now()
 	}
-	// An operator who ended a halt may have removed its cause since the last check: an older report must not halt again.
-	// The check under way may have begun before the end; the one after it has not.
-	ended := func(h cursor.HaltRecord) bool { return h.Scope&^cur.HaltedFor(h.Kind) == command.ScopeAnchoring }
-	plan, _ := cur.Reconciliation() // it too removes a cause, and its halts can begin and end between two steps
-	if slices.ContainsFunc(d.halts, ended) || plan.Index != d.planAt {
-		d.fresh = d.checks.Load() + 2
-	}
-	d.halts, d.planAt = cur.Halts(), plan.Index
-	if checks < d.fresh {
+	report, ok := d.Report()
+	if !ok || !report.Began.After(d.outdated) {
+		notify(d.due)
 		return false, nil
 	}
 	all := slices.Clone(report.Verdicts)
-	if v, _ := cur.LastVerdict(cursor.LocalL1); v.Finding == cursor.Reverted && v.Index != d.revertAt {
-		d.revertAt, d.freshL1 = v.Index, d.checks.Load()+2
-	}
-	if checks < d.freshL1 { // the follower sees a revert first, and an older report must not deny it
-		all = slices.DeleteFunc(all, func(v cursor.Verdict) bool { return v.Pair == cursor.LocalL1 })
-	}
 	if v, audited := auditVerdict(d.config.NodeID, d.parts.Cluster.Audits(d.term.Load()), d.parts.Cluster.Replicas()); audited {
 		all = append(all, v)
 	}
@@ -73,6 +55,27 @@ func (d *verdicts) verdictStep(ctx context.Context) (bool, error) {
 		}
 	}
 	return false, d.haltOn(ctx, cur, report)
+}
+
+// noteChanges reports whether something has happened since the last step that the checks so far may have missed, and
+// that their reports would undo:
+//
+//   - This replica has become the leader. While it was behind, it may have compared batches that a rollback removed.
+//   - A halt of anchoring has ended, perhaps because the operator has removed its cause.
+//   - A reconciliation has advanced. It too removes a cause, and its halts can begin and end between two steps.
+//   - The follower has reported a revert, which it sees before the checker does.
+func (d *verdicts) noteChanges(cur *cursor.Cursor) (changed bool) {
+	if term := d.term.Load(); term != d.ofTerm {
+		*d, changed = verdicts{Checker: d.Checker, ofTerm: term}, true
+	}
+	if v, _ := cur.LastVerdict(cursor.LocalL1); v.Finding == cursor.Reverted && v.Index != d.revertAt {
+		d.revertAt, changed = v.Index, true
+	}
+	ended := func(h cursor.HaltRecord) bool { return h.Scope&^cur.HaltedFor(h.Kind) == command.ScopeAnchoring }
+	plan, _ := cur.Reconciliation()
+	changed = changed || slices.ContainsFunc(d.halts, ended) || plan.Index != d.planAt
+	d.halts, d.planAt = cur.Halts(), plan.Index
+	return changed
 }
 
 // recordVerdict records a verdict that differs from the last one of its pair. A finding that may go by itself is logged when it

@@ -15,9 +15,29 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 )
 
-// setReport makes these verdicts the newest result of the checker.
+// setReport makes these verdicts the result of a check that begins now.
 func setReport(m *Manager, verdicts ...cursor.Verdict) {
-	m.Checker.report.Store(&consistency.Report{Verdicts: verdicts})
+	for before := time.Now(); !time.Now().After(before); {
+		time.Sleep(time.Nanosecond)
+	}
+	m.Checker.report.Store(&consistency.Report{Verdicts: verdicts, Began: time.Now()})
+}
+
+// needsANewCheck checks that a finding halts anchoring only once a check has begun after the duty's next step, and
+// that the duty asks for that check.
+func needsANewCheck(t *testing.T, a *fakeReplica, m *Manager) {
+	t.Helper()
+	v := cursor.Verdict{Pair: cursor.LocalL1, Batch: 1, Finding: cursor.Foreign, Cause: cursor.CauseContradiction}
+	setReport(m, v)
+	runVerdictStep(t, m)
+	runVerdictStep(t, m)
+	if a.cursor.Halted(command.ScopeAnchoring) || len(m.Checker.due) == 0 {
+		t.Errorf("after the old report: halts %+v, and %d checks are due", a.cursor.Halts(), len(m.Checker.due))
+	}
+	setReport(m, v)
+	if runVerdictStep(t, m); !a.cursor.Halted(command.ScopeAnchoring) {
+		t.Error("a new report halts nothing")
+	}
 }
 
 func runVerdictStep(t *testing.T, m *Manager) {
@@ -142,9 +162,7 @@ func TestReportFromBeforeAResumeDoesNotHaltAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	step("the report from before", false)
-	m.Checker.checks.Add(1)
-	step("the check that was under way", false)
-	m.Checker.checks.Add(1)
+	step("the same report again", false)
 	say(1, cursor.Consistent)
 	step("the cause is gone", false)
 	say(2, cursor.Foreign)
@@ -162,31 +180,38 @@ func TestReportFromBeforeAReconciliationDoesNotHalt(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	setReport(m,
-		cursor.Verdict{Pair: cursor.LocalL1, Batch: 1, Finding: cursor.Foreign, Cause: cursor.CauseContradiction})
-	for checks, halted := range []bool{false, false, true} {
-		runVerdictStep(t, m)
-		if a.cursor.Halted(command.ScopeAnchoring) != halted {
-			t.Errorf("after %d checks: halts %+v", checks, a.cursor.Halts())
-		}
-		m.Checker.checks.Add(1)
-	}
+	needsANewCheck(t, a, m)
 }
 
 // A report from before the leadership halts nothing: the replica may have been behind, and compared batches that a rollback
 // removed.
 func TestReportFromBeforeALeadershipDoesNotHalt(t *testing.T) {
 	a, m := newFakeReplica(t)
-	m.Checker.checks.Store(7)
 	m.term.Store(3)
-	setReport(m, cursor.Verdict{Pair: cursor.LocalL1, Batch: 1, Finding: cursor.Divergent, Cause: cursor.CauseContradiction})
-	for checks, halted := range []bool{false, false, true} {
+	needsANewCheck(t, a, m)
+}
+
+// A report from before a revert does not deny it. But one new check is enough for a new leader to end its verdict.
+func TestARevertEndsWithTheFirstNewCheck(t *testing.T) {
+	a, m := newFakeReplica(t)
+	agrees := cursor.Verdict{Pair: cursor.LocalL1, Finding: cursor.Consistent, Cause: cursor.CauseNone}
+	step := func(what string, want cursor.Finding) {
+		t.Helper()
 		runVerdictStep(t, m)
-		if a.cursor.Halted(command.ScopeAnchoring) != halted {
-			t.Errorf("after %d checks: halts %+v", checks, a.cursor.Halts())
+		if v, _ := a.cursor.LastVerdict(cursor.LocalL1); v.Finding != want {
+			t.Errorf("%s: the verdict is %s, want %s", what, v.Finding, want)
 		}
-		m.Checker.checks.Add(1)
 	}
+	setReport(m, agrees)
+	revert := cursor.Verdict{Pair: cursor.LocalL1, Batch: 1, Finding: cursor.Reverted, Cause: cursor.CauseWithdrawn}
+	if err := a.cursor.Apply(revert, cursor.Context{Index: 7}); err != nil {
+		t.Fatal(err)
+	}
+	step("the report from before the revert", cursor.Reverted)
+	m.term.Store(3)
+	step("a new leader", cursor.Reverted)
+	setReport(m, agrees)
+	step("its first check", cursor.Consistent)
 }
 
 // A transient finding is recorded once it has lasted for an interval. A fatal finding, and the end of a finding, are recorded at
