@@ -178,7 +178,7 @@ func (a *Anchorer) followStep(ctx context.Context) (bool, error) {
 // The cursor lacks their blocks, so no rollback follows an ordinary reorg that removes them.
 func inheritedEarly(cur *cursor.Cursor, genesisDepth uint32) bool {
 	depth, _ := cur.Setting(cursor.SettingDepositDepth, uint64(genesisDepth))
-	final, _ := cur.Batch(cur.Heads().Finalized)
+	final, _ := cur.Batch(cur.ValidHeads().Finalized) // none after a recovery without L1
 	return depth > 0 && cur.Inbox().From > final.InboxTo
 }
 

@@ -23,3 +23,25 @@ func TestInheritedEarly(t *testing.T) {
 		}
 	}
 }
+
+// A recovery without L1 records all its batches as final, but L1 may not have finalized their deposits.
+func TestInheritedEarlyWithoutL1(t *testing.T) {
+	var cur cursor.Cursor
+	recovered := cursor.Standing{
+		Lineage: [16]byte{1}, Batches: []cursor.Batch{{Number: 1, InboxTo: 1}},
+		Committed: 1, Proven: 1, Finalized: 1, InboxNext: 1,
+	}
+	if err := cur.Renew(recovered, cursor.Context{}); err != nil {
+		t.Fatal(err)
+	}
+	if inheritedEarly(&cur, 1) {
+		t.Error("a deposit of a final batch may be gone")
+	}
+	halt := halting(bothScopes, cursor.HaltRecoveredWithoutL1, "test")
+	if err := cur.Apply(halt, cursor.Context{MinVersion: cursor.TypedHalts}); err != nil {
+		t.Fatal(err)
+	}
+	if !inheritedEarly(&cur, 1) {
+		t.Error("the deposit counts as final, although L1 was not asked")
+	}
+}
