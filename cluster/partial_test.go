@@ -50,6 +50,22 @@ func TestALeaderThatLosesLargePacketsStepsDown(t *testing.T) {
 	}
 }
 
+// The leader must not take a snapshot that it cannot deliver for the cause of its stall.
+func TestALeaderThatCannotSendItsSnapshotStepsDown(t *testing.T) {
+	g, n := newFaultyGroup(t, 3, shortTail)
+	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
+	g.crash(c)
+	commitBulk(t, a, 20, 4000)
+	succeeds(t, a.node.raft.Snapshot().Error())
+	n.set(linkFault{mtu: 1400}, a, b, c)
+	g.open(c)
+	eventually(t, "the snapshot to begin", c.node.stores.Config.Installing)
+	succeeds(t, a.node.SubmitAsync(t.Context(), bulk(1), nil, func(Outcome) {}))
+	if !acknowledged(a.node.cfg.StallLimit+progressLimit, b, c) {
+		t.Error("the others take no write")
+	}
+}
+
 func TestALostSnapshotSenderDelaysNoElection(t *testing.T) {
 	g, n := newFaultyGroup(t, 3, shortTail)
 	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]

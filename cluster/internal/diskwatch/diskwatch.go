@@ -32,6 +32,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
+	peerv1 "github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
@@ -259,8 +260,12 @@ func (w *Watch) bestSuccessor() (best string) {
 // CouldLead reports whether another replica has free space, a disk that is not slow, and no snapshot to install.
 func (w *Watch) CouldLead(id string) bool {
 	s, ok := w.cfg.Peers.Recent(id)
+	return ok && w.hasGoodDisk(s) && !s.GetInstalling()
+}
+
+func (w *Watch) hasGoodDisk(s *peerv1.NodeStatus) bool {
 	slow := time.Duration(s.GetSlowestWriteUs())*time.Microsecond >= w.cfg.SlowLimit/2
-	return ok && s.GetDiskRefuses() == "" && !slow && !s.GetInstalling()
+	return s.GetDiskRefuses() == "" && !slow
 }
 
 // Yield transfers leadership to the best successor, and logs why. If the transfer fails, it tries to step down.
@@ -278,11 +283,12 @@ func (w *Watch) Yield(ctx context.Context, why string) error {
 	return nil
 }
 
-// stepDown counts on a voter whose status is missing, because the fault of this replica may keep that from arriving.
+// stepDown counts on a voter whose status is missing, or whose snapshot does not arrive, because the fault of this
+// replica may be the cause of either.
 func (w *Watch) stepDown(why string) bool {
 	done := w.cfg.StepDown(w.Stalled() >= w.cfg.StallLimit, func(id string) bool {
-		_, known := w.cfg.Peers.Recent(id)
-		return !known || w.CouldLead(id)
+		s, known := w.cfg.Peers.Recent(id)
+		return !known || w.hasGoodDisk(s) && (!s.GetInstalling() || s.GetSnapshotStalled())
 	})
 	if done {
 		w.cfg.Logger.Error("this leader steps down, and leaves the election to the others", slog.String("why", why))
