@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
@@ -18,7 +19,9 @@ func (s *simulation) runWatcher(ctx, faulty context.Context) (err error) {
 		Config: s.configOf(s.replicas[0], "", s.outside), Dir: s.place(nil), Poll: 2 * blockTime,
 		Logger: s.log.With("node", "watcher"),
 	}
-	if s.primary != inArchive { // the provider that L1 names must do
+	// The provider that L1 names must do. For the batch of an accepted submitter, that is the archive.
+	adopts := s.trusting && s.proved && slices.Contains(s.names(), nameOf(foreignCommit))
+	if s.primary != inArchive && !adopts {
 		o.Config.DA.Archive = ""
 	}
 	for ctx.Err() == nil && err == nil {
