@@ -66,6 +66,48 @@ func TestALeaderThatCannotSendItsSnapshotStepsDown(t *testing.T) {
 	}
 }
 
+// A follower that catches up explains no stall if the leader has a majority without it.
+func TestAStalledLeaderStepsDownWhileAFollowerCatchesUp(t *testing.T) {
+	g, n := newFaultyGroup(t, 3)
+	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
+	g.crash(c)
+	commitBulk(t, a, 600, 0)
+	n.set(linkFault{rate: 5e6 / 8}, a, c)
+	n.set(linkFault{mtu: 1400}, a, b)
+	g.open(c)
+	succeeds(t, a.node.SubmitAsync(t.Context(), bulk(1), nil, func(Outcome) {}))
+	if !acknowledged(a.node.cfg.StallLimit+progressLimit, b, c) {
+		t.Errorf("the others take no write; c is at entry %d of %d", c.node.raft.LastIndex(), a.node.raft.LastIndex())
+	}
+}
+
+func TestWhenALeaderMayStepDown(t *testing.T) {
+	able, unfit := answering{end: 10}, answering{end: 10, unfit: true}
+	behind, ahead := answering{end: 5, catchesUp: true}, answering{end: 11, catchesUp: true}
+	for name, c := range map[string]struct {
+		voters           int
+		others           []answering
+		working, stalled bool // whether a leader in that state may
+	}{
+		"both others are able":                 {3, []answering{able, able}, true, true},
+		"one is silent":                        {3, []answering{able}, false, true},
+		"both are silent":                      {3, nil, false, false},
+		"one is unfit":                         {3, []answering{able, unfit}, false, false},
+		"one catches up, and is not needed":    {3, []answering{able, behind}, false, true},
+		"one catches up, and is needed":        {3, []answering{behind}, false, false},
+		"both only lack uncommitted entries":   {3, []answering{ahead, ahead}, true, true},
+		"three of five are able":               {5, []answering{able, able, able, unfit}, true, true},
+		"one of five is able, and one is near": {5, []answering{able, behind}, false, false},
+	} {
+		if got := mayStepDown(c.voters, c.others, 10, false); got != c.working {
+			t.Errorf("%s: a leader that commits: %t", name, got)
+		}
+		if got := mayStepDown(c.voters, c.others, 10, true); got != c.stalled {
+			t.Errorf("%s: a stalled leader: %t", name, got)
+		}
+	}
+}
+
 func TestALostSnapshotSenderDelaysNoElection(t *testing.T) {
 	g, n := newFaultyGroup(t, 3, shortTail)
 	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]

@@ -116,42 +116,6 @@ func (ho *handover) transfer(ctx context.Context, to string) error {
 	return &TransferError{Why: strings.Join(why, "; ")}
 }
 
-// asideElections is for how many election timeouts a leader that has stepped down does not campaign.
-const asideElections = 5
-
-// stepDown gives up leadership without a successor that has the whole log, so the writes in flight get an unknown
-// outcome. It does so if the other voters can do without this one: a majority answers, is fit, and is not catching up,
-// which an election would interrupt. A stalled leader has nothing to lose, so it also counts on the voters that it does
-// not reach, unless an unfit one explains the stall.
-func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
-	term, voters, since := ho.raft.CurrentTerm(), ho.raft.Voters(), time.Now()
-	committed := ho.raft.CommitIndex()
-	task.Sleep(ho.tasks.Context(), ho.electionTimeout/2) // for a few heartbeats
-	able, unfit, best, longest := 0, false, "", uint64(0)
-	// Among equal logs the next voter in the ring wins, so that two faulty ones do not keep choosing each other.
-	next := slices.Index(voters, ho.self.ID) + 1
-	for _, id := range slices.Concat(voters[next:], voters[:next]) {
-		switch end, catchesUp := ho.replication.LogEnd(id); {
-		case id == ho.self.ID || !ho.replication.AnsweredSince(raft.ServerID(id), since):
-		case catchesUp || !fit(id):
-			unfit = true
-		default:
-			if able++; best == "" || end > longest {
-				best, longest = id, end
-			}
-		}
-	}
-	if stalled && ho.raft.CommitIndex() == committed && !unfit && able > 0 {
-		able = len(voters) - 1
-	}
-	if able < peers.Quorum(len(voters)) || !ho.raft.LeadsIn(term) {
-		return false
-	}
-	ho.replication.StandAside(term, asideElections*ho.electionTimeout)
-	_ = transport.TimeoutNow(ho.replication, ho.self, ho.raft.Servers()[best]) // otherwise their timers run out
-	return true
-}
-
 // successors asks all other voters for their status. It returns those that could lead now, the longest log first.
 // unable says of each voter why it could not lead; the text is empty if it could.
 func (ho *handover) successors(ctx context.Context) (able []string, unable map[string]string) {

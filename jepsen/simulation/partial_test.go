@@ -5,7 +5,7 @@ func partialMutants() []quarry {
 	const transport, stuck = "cluster/internal/transport/", "acknowledges no write"
 	return []quarry{
 		named("stalled-leader-stays", stuck, plays(heartbeatsOnly), "a stalled leader only tries a transfer",
-			"cluster/transfer.go", "if able < peers", "if true || able < peers"),
+			"cluster/stepdown.go", "if !mayStepDown(", "if true || !mayStepDown("),
 		named("returned-follower-waits", stuck, plays(returnedFollower), "Raft's backoff ignores heartbeats",
 			transport+"retry.go", "f.count > reportedFailures", "false"),
 		named("snapshot-sender-lost", stuck, drawn("lostSnapshotSender", "shortLog:true"),

@@ -91,12 +91,13 @@ type Watch struct {
 	compacting atomic.Bool            // a snapshot with a shorter tail is in progress
 
 	// Used by Run only.
-	peaks     []time.Duration // the slowest write of each recent poll
-	slow      int             // consecutive polls with a slow write
-	full      int             // consecutive polls without free space
-	yielded   time.Time       // of the last attempt to transfer leadership
-	compacted time.Time
-	stalled   stall
+	peaks       []time.Duration // the slowest write of each recent poll
+	slow        int             // consecutive polls with a slow write
+	full        int             // consecutive polls without free space
+	yielded     time.Time       // of the last attempt to transfer leadership
+	steppedDown time.Time
+	compacted   time.Time
+	stalled     stall
 }
 
 // New returns a watch that has not polled yet.
@@ -145,12 +146,13 @@ func (w *Watch) poll(now time.Time) {
 	w.measure()
 	w.compact(d, now)
 	w.refusal.Store(new(cmp.Or(d.Refuses, w.quorumShortage())))
-	if why := w.whyYield(d, now); why != "" && now.Sub(w.yielded) >= yieldPause {
-		// A transfer waits until a follower has the whole log, and a stalled leader may be unable to send it.
-		if w.Stalled() >= w.cfg.StallLimit && w.stepDown(why) {
-			w.yielded = now
-			return
-		}
+	switch why := w.whyYield(d, now); {
+	case why == "" || now.Sub(w.steppedDown) < yieldPause:
+	// A transfer waits until a follower has the whole log, and a stalled leader may be unable to send it. A refused
+	// attempt to step down holds no write back, so it needs no pause.
+	case w.Stalled() >= w.cfg.StallLimit && w.stepDown(why):
+		w.steppedDown = now
+	case now.Sub(w.yielded) >= yieldPause:
 		err := w.Yield(w.cfg.Tasks.Context(), why)
 		if errors.Is(err, errNoSuccessor) {
 			return

@@ -1,0 +1,71 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
+)
+
+// asideElections is for how many election timeouts a leader that has stepped down does not campaign.
+const asideElections = 5
+
+// answering is what a leader knows of another voter that has just answered it.
+type answering struct {
+	id        string
+	end       uint64 // of its log
+	catchesUp bool   // its log is behind the leader's, and grows
+	unfit     bool   // to lead
+}
+
+// stepDown gives up leadership without a successor that has the whole log, so the writes in flight get an unknown
+// outcome. It reports whether it has done so.
+func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
+	term, voters, since := ho.raft.CurrentTerm(), ho.raft.Voters(), time.Now()
+	committed := ho.raft.CommitIndex()
+	task.Sleep(ho.tasks.Context(), ho.electionTimeout/2) // for a few heartbeats
+	var others []answering
+	// Among equal logs the next voter in the ring wins, so that two faulty ones do not keep choosing each other.
+	next := slices.Index(voters, ho.self.ID) + 1
+	for _, id := range slices.Concat(voters[next:], voters[:next]) {
+		if id != ho.self.ID && ho.replication.AnsweredSince(raft.ServerID(id), since) {
+			end, catchesUp := ho.replication.LogEnd(id)
+			others = append(others, answering{id: id, end: end, catchesUp: catchesUp, unfit: !fit(id)})
+		}
+	}
+	now := ho.raft.CommitIndex()
+	if !mayStepDown(len(voters), others, now, stalled && now == committed) || !ho.raft.LeadsIn(term) {
+		return false
+	}
+	fitOnes := slices.DeleteFunc(others, func(v answering) bool { return v.unfit })
+	best := slices.MaxFunc(fitOnes, func(a, b answering) int { return cmp.Compare(a.end, b.end) })
+	ho.replication.StandAside(term, asideElections*ho.electionTimeout)
+	_ = transport.TimeoutNow(ho.replication, ho.self, ho.raft.Servers()[best.id]) // otherwise their timers run out
+	return true
+}
+
+// mayStepDown reports whether the other voters can do without their leader: a majority answers, is fit, and is not
+// catching up on committed entries, which an election would interrupt.
+//
+// A stalled leader has nothing to lose, so one such voter is enough, unless another explains the stall. An unfit one
+// may. One that catches up does so only if the leader has no majority without it.
+func mayStepDown(voters int, others []answering, committed uint64, stalled bool) bool {
+	able, behind, unfit := 0, false, false
+	for _, v := range others {
+		switch {
+		case v.unfit:
+			unfit = true
+		case v.catchesUp && v.end <= committed:
+			behind = true
+		default:
+			able++
+		}
+	}
+	explained := unfit || behind && able+1 < peers.Quorum(voters)
+	return able >= peers.Quorum(voters) || stalled && able > 0 && !explained
+}
