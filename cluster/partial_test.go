@@ -89,15 +89,16 @@ func TestWhenALeaderMayStepDown(t *testing.T) {
 		others           []answering
 		working, stalled bool // whether a leader in that state may
 	}{
-		"both others are able":                 {3, []answering{able, able}, true, true},
-		"one is silent":                        {3, []answering{able}, false, true},
-		"both are silent":                      {3, nil, false, false},
-		"one is unfit":                         {3, []answering{able, unfit}, false, false},
-		"one catches up, and is not needed":    {3, []answering{able, behind}, false, true},
-		"one catches up, and is needed":        {3, []answering{behind}, false, false},
-		"both only lack uncommitted entries":   {3, []answering{ahead, ahead}, true, true},
-		"three of five are able":               {5, []answering{able, able, able, unfit}, true, true},
-		"one of five is able, and one is near": {5, []answering{able, behind}, false, false},
+		"both others are able":                {3, []answering{able, able}, true, true},
+		"one is silent":                       {3, []answering{able}, false, true},
+		"both are silent":                     {3, nil, false, false},
+		"one is unfit":                        {3, []answering{able, unfit}, false, false},
+		"one catches up, and is not needed":   {3, []answering{able, behind}, false, true},
+		"one catches up, and is needed":       {3, []answering{behind}, false, false},
+		"both only lack uncommitted entries":  {3, []answering{ahead, ahead}, true, true},
+		"the other of two cannot win":         {2, []answering{able}, false, false},
+		"three of five are able":              {5, []answering{able, able, able, unfit}, true, true},
+		"one of five is able, one catches up": {5, []answering{able, behind}, false, false},
 	} {
 		if got := mayStepDown(c.voters, c.others, 10, false); got != c.working {
 			t.Errorf("%s: a leader that commits: %t", name, got)
@@ -145,6 +146,23 @@ func TestAFollowerCatchesUpOverASlowLink(t *testing.T) {
 	term := a.node.Term()
 	if g.crash(b); !acknowledged(time.Minute, a, c) || a.node.Term() != term {
 		t.Errorf("c is at entry %d of %d, in term %d after %d", c.node.raft.LastIndex(), a.node.raft.LastIndex(), a.node.Term(), term)
+	}
+}
+
+// A restarted leader's commit index is 0 until the follower that it needs has caught up.
+func TestARestartedLeaderWaitsForItsFollower(t *testing.T) {
+	g, n := newFaultyGroup(t, 3)
+	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
+	g.crash(c)
+	commitBulk(t, a, 400, 0)
+	n.set(linkFault{rate: 5e6 / 8}, a, c)
+	g.crash(b)
+	g.restart(a)
+	g.open(c)
+	eventually(t, "a to be elected", a.node.raft.Leads)
+	term := a.node.Term()
+	if !acknowledged(2*time.Minute, a, c) || a.node.Term() != term {
+		t.Errorf("c is at entry %d, in term %d after %d", c.node.raft.LastIndex(), a.node.Term(), term)
 	}
 }
 

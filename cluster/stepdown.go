@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -38,8 +39,11 @@ func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
 			others = append(others, answering{id: id, end: end, catchesUp: catchesUp, unfit: !fit(id)})
 		}
 	}
-	now := ho.raft.CommitIndex()
-	if !mayStepDown(len(voters), others, now, stalled && now == committed) || !ho.raft.LeadsIn(term) {
+	stalled = stalled && ho.raft.CommitIndex() == committed
+	if ho.writes.ReadyTerm() != term { // before a term's first commit, the index may be far too low
+		committed = math.MaxUint64
+	}
+	if !mayStepDown(len(voters), others, committed, stalled) || !ho.raft.LeadsIn(term) {
 		return false
 	}
 	fitOnes := slices.DeleteFunc(others, func(v answering) bool { return v.unfit })
@@ -52,8 +56,8 @@ func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
 // mayStepDown reports whether the other voters can do without their leader: a majority answers, is fit, and is not
 // catching up on committed entries, which an election would interrupt.
 //
-// A stalled leader has nothing to lose, so one such voter is enough, unless another explains the stall. An unfit one
-// may. One that catches up does so only if the leader has no majority without it.
+// A stalled leader has nothing to lose, so if one voter is able it counts on all, unless another explains the stall. An
+// unfit one may. One that catches up does so only if the leader has no majority without it.
 func mayStepDown(voters int, others []answering, committed uint64, stalled bool) bool {
 	able, behind, unfit := 0, false, false
 	for _, v := range others {
@@ -66,6 +70,9 @@ func mayStepDown(voters int, others []answering, committed uint64, stalled bool)
 			able++
 		}
 	}
-	explained := unfit || behind && able+1 < peers.Quorum(voters)
-	return able >= peers.Quorum(voters) || stalled && able > 0 && !explained
+	quorum := peers.Quorum(voters)
+	if explained := unfit || behind && able+1 < quorum; stalled && able > 0 && !explained {
+		able = voters - 1
+	}
+	return able >= quorum
 }

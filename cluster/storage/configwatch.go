@@ -19,7 +19,7 @@ type ConfigWatch struct {
 	logged []configAt // the configurations in the log after that snapshot, ascending
 
 	snapshot atomic.Uint64             // index of the snapshot that is being written or was written last
-	written  atomic.Pointer[time.Time] // when it last grew; zero before its first byte, and nil once it is whole
+	written  atomic.Pointer[time.Time] // since when it waits for bytes; zero for its first, nil for none
 	newest   atomic.Pointer[LogPoint]  // end of the newest whole snapshot, nil if there is none
 	last     atomic.Pointer[LogPoint]  // last entry of the log, nil if there is none
 	raft     atomic.Pointer[raft.Raft] // nil until it has started
@@ -137,7 +137,8 @@ type watchedSink struct {
 
 // Write implements raft.SnapshotSink.
 func (s *watchedSink) Write(p []byte) (int, error) {
-	s.watch.written.Store(new(time.Now()))
+	s.watch.written.Store(nil) // a slow disk is not the sender's fault
+	defer func() { s.watch.written.Store(new(time.Now())) }()
 	return s.SnapshotSink.Write(p)
 }
 
