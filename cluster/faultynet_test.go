@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -87,10 +88,18 @@ func (c *faultyConn) Write(p []byte) (int, error) {
 		c.stuck.Store(true)
 		return len(p), nil
 	}
-	if r.rate > 0 {
-		time.Sleep(time.Duration(len(p)) * time.Second / time.Duration(r.rate))
+	if r.rate == 0 {
+		return c.Conn.Write(p)
 	}
-	return c.Conn.Write(p)
+	written := 0
+	for part := range slices.Chunk(p, r.rate/10) {
+		time.Sleep(time.Duration(len(part)) * time.Second / time.Duration(r.rate))
+		n, err := c.Conn.Write(part)
+		if written += n; err != nil {
+			return written, err
+		}
+	}
+	return written, nil
 }
 
 func (c *faultyConn) Close() error {

@@ -52,17 +52,39 @@ func TestALeaderThatLosesLargePacketsStepsDown(t *testing.T) {
 
 // The leader must not take a snapshot that it cannot deliver for the cause of its stall.
 func TestALeaderThatCannotSendItsSnapshotStepsDown(t *testing.T) {
+	for _, fault := range []linkFault{{mtu: 1400}, {rate: 2048}, {rate: 32 << 10}} {
+		g, n := newFaultyGroup(t, 3, shortTail)
+		a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
+		g.crash(c)
+		commitBulk(t, a, 20, 4000)
+		succeeds(t, a.node.raft.Snapshot().Error())
+		n.set(linkFault{mtu: 1400}, a, b)
+		n.set(fault, a, c)
+		g.open(c)
+		eventually(t, "the snapshot to begin", c.node.stores.Config.Installing)
+		succeeds(t, a.node.SubmitAsync(t.Context(), bulk(1), nil, func(Outcome) {}))
+		if !acknowledged(a.node.cfg.StallLimit+progressLimit, b, c) {
+			t.Errorf("%+v: the others take no write", fault)
+		}
+	}
+}
+
+// However slowly a snapshot arrives, its sender stays if it needs the receiver.
+func TestAFollowerGetsASnapshotOverASlowLink(t *testing.T) {
 	g, n := newFaultyGroup(t, 3, shortTail)
 	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
 	g.crash(c)
 	commitBulk(t, a, 20, 4000)
 	succeeds(t, a.node.raft.Snapshot().Error())
-	n.set(linkFault{mtu: 1400}, a, b, c)
+	n.set(linkFault{rate: 16 << 10}, a, c)
 	g.open(c)
 	eventually(t, "the snapshot to begin", c.node.stores.Config.Installing)
-	succeeds(t, a.node.SubmitAsync(t.Context(), bulk(1), nil, func(Outcome) {}))
-	if !acknowledged(a.node.cfg.StallLimit+progressLimit, b, c) {
-		t.Error("the others take no write")
+	term, began := a.node.Term(), time.Now()
+	if g.crash(b); !acknowledged(5*time.Minute, a, c) || a.node.Term() != term {
+		t.Errorf("c is at entry %d, in term %d after %d", c.node.raft.LastIndex(), a.node.Term(), term)
+	}
+	if took := time.Since(began); took < a.node.cfg.StallLimit+progressLimit {
+		t.Errorf("the snapshot took only %v, so the leader has not stalled", took)
 	}
 }
 
@@ -94,6 +116,8 @@ func TestWhenALeaderMayStepDown(t *testing.T) {
 		"both are silent":                     {3, nil, false, false},
 		"one is unfit":                        {3, []answering{able, unfit}, false, false},
 		"one catches up, and is not needed":   {3, []answering{able, behind}, false, true},
+		"one installs, and is not needed":     {3, []answering{able, {installing: true}}, false, true},
+		"one installs, and is needed":         {3, []answering{{installing: true}}, false, false},
 		"one catches up, and is needed":       {3, []answering{behind}, false, false},
 		"both only lack uncommitted entries":  {3, []answering{ahead, ahead}, true, true},
 		"the other of two cannot win":         {2, []answering{able}, false, false},

@@ -37,7 +37,7 @@ func (n *Node) ownStatus() *peerv1.NodeStatus {
 		MemoryBytes:    n.cfg.MemoryBytes,
 		WallClockMs:    n.clock.WallMs(),
 	}
-	s.SnapshotStalled = n.stores.Config.SnapshotStalled()
+	s.SnapshotStalled = s.GetInstalling() && n.mux != nil && n.mux.Trickles()
 	n.gate.Describe(s)
 	n.peers.Describe(s)
 	return s

@@ -18,10 +18,11 @@ const asideElections = 5
 
 // answering is what a leader knows of another voter that has just answered it.
 type answering struct {
-	id        string
-	end       uint64 // of its log
-	catchesUp bool   // its log is behind the leader's, and grows
-	unfit     bool   // to lead
+	id         string
+	end        uint64 // of its log
+	catchesUp  bool   // its log is behind the leader's, and grows
+	installing bool   // a snapshot
+	unfit      bool   // to lead
 }
 
 // stepDown gives up leadership without a successor that has the whole log, so the writes in flight get an unknown
@@ -36,7 +37,8 @@ func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
 	for _, id := range slices.Concat(voters[next:], voters[:next]) {
 		if id != ho.self.ID && ho.replication.AnsweredSince(raft.ServerID(id), since) {
 			end, catchesUp := ho.replication.LogEnd(id)
-			others = append(others, answering{id: id, end: end, catchesUp: catchesUp, unfit: !fit(id)})
+			s, _ := ho.peers.Recent(id)
+			others = append(others, answering{id, end, catchesUp, s.GetInstalling(), !fit(id)})
 		}
 	}
 	stalled = stalled && ho.raft.CommitIndex() == committed
@@ -46,7 +48,7 @@ func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
 	if !mayStepDown(len(voters), others, committed, stalled) || !ho.raft.LeadsIn(term) {
 		return false
 	}
-	fitOnes := slices.DeleteFunc(others, func(v answering) bool { return v.unfit })
+	fitOnes := slices.DeleteFunc(others, func(v answering) bool { return v.unfit || v.installing })
 	best := slices.MaxFunc(fitOnes, func(a, b answering) int { return cmp.Compare(a.end, b.end) })
 	ho.replication.StandAside(term, asideElections*ho.electionTimeout)
 	_ = transport.TimeoutNow(ho.replication, ho.self, ho.raft.Servers()[best.id]) // otherwise their timers run out
@@ -64,7 +66,7 @@ func mayStepDown(voters int, others []answering, committed uint64, stalled bool)
 		switch {
 		case v.unfit:
 			unfit = true
-		case v.catchesUp && v.end <= committed:
+		case v.installing, v.catchesUp && v.end <= committed:
 			behind = true
 		default:
 			able++

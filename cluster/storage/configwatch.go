@@ -4,7 +4,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -19,7 +18,6 @@ type ConfigWatch struct {
 	logged []configAt // the configurations in the log after that snapshot, ascending
 
 	snapshot atomic.Uint64             // index of the snapshot that is being written or was written last
-	written  atomic.Pointer[time.Time] // since when it waits for bytes; zero for its first, nil for none
 	newest   atomic.Pointer[LogPoint]  // end of the newest whole snapshot, nil if there is none
 	last     atomic.Pointer[LogPoint]  // last entry of the log, nil if there is none
 	raft     atomic.Pointer[raft.Raft] // nil until it has started
@@ -119,7 +117,6 @@ func (s *watchedSnapshots) Create(version raft.SnapshotVersion, index, term uint
 	if err != nil {
 		return nil, err
 	}
-	s.watch.written.Store(&time.Time{})
 	s.watch.snapshot.Store(index)
 	return &watchedSink{
 		SnapshotSink: sink, watch: s.watch, end: &LogPoint{Index: index, Term: term},
@@ -135,16 +132,8 @@ type watchedSink struct {
 	configurationIndex uint64
 }
 
-// Write implements raft.SnapshotSink.
-func (s *watchedSink) Write(p []byte) (int, error) {
-	s.watch.written.Store(nil) // a slow disk is not the sender's fault
-	defer func() { s.watch.written.Store(new(time.Now())) }()
-	return s.SnapshotSink.Write(p)
-}
-
 // Close implements raft.SnapshotSink.
 func (s *watchedSink) Close() error {
-	s.watch.written.Store(nil)
 	err := s.SnapshotSink.Close()
 	if err == nil {
 		s.watch.noteSnapshot(s.end.Index, s.configurationIndex, s.configuration)
@@ -162,13 +151,3 @@ func (s *watchedSink) Cancel() error {
 // Installing reports whether this node is receiving or restoring a snapshot of the leader. A
 // snapshot that the node takes itself never goes beyond the index that it has applied.
 func (w *ConfigWatch) Installing() bool { return w.raft.Load().AppliedIndex() < w.snapshot.Load() }
-
-// snapshotSilence is the time without a byte after which a snapshot counts as stalled.
-const snapshotSilence = 2 * time.Second
-
-// SnapshotStalled reports whether this node is receiving a snapshot of which nothing arrives. That includes one that has
-// not begun to arrive, because a leader that cannot deliver it begins again after each timeout.
-func (w *ConfigWatch) SnapshotStalled() bool {
-	at := w.written.Load()
-	return at != nil && time.Since(*at) >= snapshotSilence && w.Installing()
-}

@@ -285,7 +285,7 @@ func (w *Watch) Yield(ctx context.Context, why string) error {
 	return nil
 }
 
-// stepDown counts on a voter whose status is missing, or whose snapshot does not arrive, because the fault of this
+// stepDown counts on a voter whose status is missing, or whose snapshot has stalled, because the fault of this
 // replica may be the cause of either.
 func (w *Watch) stepDown(why string) bool {
 	done := w.cfg.StepDown(w.Stalled() >= w.cfg.StallLimit, func(id string) bool {

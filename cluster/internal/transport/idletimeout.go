@@ -75,38 +75,87 @@ func (c *endingConn) Close() error {
 // incomingConn is a connection from a peer. It waits for the beginning of a message without a limit, and for each
 // further part for limit. Raft answers each message before it reads the next one, and sets no deadlines.
 //
-// While Raft waits for the rest of a snapshot, its replica does not vote. So the wait ends early if the peer's
-// heartbeats have stopped too, and another peer calls, which only a candidate or a new leader does.
+// While Raft waits for the rest of a snapshot, its replica does not vote. So the wait ends early if another peer calls,
+// which only a candidate or a new leader does, and either the sender's heartbeats have stopped too or the message
+// trickles.
 type incomingConn struct {
 	net.Conn
 	limit, heartbeat time.Duration
-	reads, allReads  *atomic.Uint64 // on the Raft connections from this peer, and from any
+	reads            *atomic.Uint64 // on the Raft connections from this peer
+	allReads         *sync.Map      // that counter of each peer
+	trickle          *trickle       // of all incoming connections
 	begun            atomic.Bool    // a part of a message has arrived that is not answered yet
+
+	late   time.Duration // by how much that message is behind slowestRate
+	others uint64        // the reads from other peers before it began to trickle
 }
 
-// silentBeats is the number of heartbeat timeouts without a byte after which a peer counts as gone. One may pass while
-// this process is paused.
-const silentBeats = 2
+const (
+	// silentBeats is the number of heartbeat timeouts without a byte after which a peer counts as gone. One may pass
+	// while this process is paused.
+	silentBeats = 2
+	// A message trickles while it is trickleAfter behind slowestRate. That is in bytes a second, and a fifth of the
+	// link that a replica needs to catch up.
+	slowestRate  = 128 << 10
+	trickleAfter = 2 * time.Second
+)
+
+// trickle has the time until which a message counts as trickling.
+type trickle struct{ until atomic.Pointer[time.Time] }
+
+func (t *trickle) lasts() bool {
+	until := t.until.Load()
+	return until != nil && time.Now().Before(*until)
+}
 
 // Read implements net.Conn.
 func (c *incomingConn) Read(p []byte) (int, error) {
 	if !c.begun.Load() {
+		c.late = 0
 		return c.readUntil(p, time.Time{})
 	}
-	for end, silent, others := time.Now().Add(c.limit), 0, c.allReads.Load()-c.reads.Load(); ; {
-		before := c.reads.Load()
-		n, err := c.readUntil(p, time.Now().Add(min(c.heartbeat, time.Until(end))))
+	for end, silent, others := time.Now().Add(c.limit), 0, c.readsOfOthers(); ; {
+		before, began := c.reads.Load(), time.Now()
+		n, err := c.readUntil(p, began.Add(min(c.heartbeat, time.Until(end))))
+		if c.trickles(n, time.Since(began)) && c.readsOfOthers() != c.others {
+			return 0, c.giveUp()
+		}
 		if n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
 			return n, err
 		}
 		if silent++; c.reads.Load() != before {
 			silent = 0
 		}
-		if silent >= silentBeats && c.allReads.Load()-c.reads.Load() != others || time.Until(end) <= 0 {
-			c.limit = 0 // Raft reads again, to discard the rest
-			return 0, err
+		if silent >= silentBeats && c.readsOfOthers() != others || time.Until(end) <= 0 {
+			return 0, c.giveUp()
 		}
 	}
+}
+
+func (c *incomingConn) readsOfOthers() (sum uint64) {
+	for _, reads := range c.allReads.Range {
+		if reads != c.reads {
+			sum += reads.(*atomic.Uint64).Load()
+		}
+	}
+	return sum
+}
+
+// trickles counts a wait that has brought n bytes of a message, and reports whether the message trickles.
+func (c *incomingConn) trickles(n int, waited time.Duration) bool {
+	c.late = max(0, c.late+waited-time.Duration(n)*time.Second/slowestRate)
+	if c.late < trickleAfter {
+		c.others = c.readsOfOthers()
+		return false
+	}
+	c.trickle.until.Store(new(time.Now().Add(silentBeats * c.heartbeat)))
+	return true
+}
+
+// giveUp closes the connection, or Raft would wait for the rest of the message again, or take it for the next one.
+func (c *incomingConn) giveUp() error {
+	_ = c.Close() // the timeout is the error
+	return os.ErrDeadlineExceeded
 }
 
 func (c *incomingConn) readUntil(p []byte, deadline time.Time) (int, error) {
@@ -117,7 +166,6 @@ func (c *incomingConn) readUntil(p []byte, deadline time.Time) (int, error) {
 	if n > 0 {
 		c.begun.Store(true)
 		c.reads.Add(1)
-		c.allReads.Add(1)
 	}
 	return n, err
 }

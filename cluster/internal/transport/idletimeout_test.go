@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -57,7 +58,10 @@ func TestReceiverWaitsForNoHalfMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
 		defer func() { _ = errors.Join(near.Close(), far.Close()) }()
-		c := &incomingConn{Conn: near, limit: testIdleLimit, heartbeat: time.Hour, reads: new(atomic.Uint64), allReads: new(atomic.Uint64)}
+		c := &incomingConn{
+			Conn: near, limit: testIdleLimit, heartbeat: time.Hour,
+			reads: new(atomic.Uint64), allReads: new(sync.Map), trickle: new(trickle),
+		}
 		message := make([]byte, 4)
 		for range 3 {
 			go func() {

@@ -31,7 +31,11 @@ type Listener struct {
 	life       context.Context //nolint:containedctx // cancelled by Close
 	end        context.CancelFunc
 	wg         sync.WaitGroup
+	trickle    trickle
 }
+
+// Trickles reports whether a Raft message is arriving too slowly to wait for, or has stopped halfway.
+func (m *Listener) Trickles() bool { return m.trickle.lasts() }
 
 // Listen accepts connections from inner until Close. It calls refuse with the reason for each that it turns away.
 func Listen(inner net.Listener, id *Identity, refuse func(remote string, err error)) *Listener {
@@ -222,8 +226,7 @@ type streamLayer struct {
 	advertise string
 	idleLimit time.Duration
 	heartbeat time.Duration
-	reads     sync.Map // *atomic.Uint64 by node; see incomingConn
-	allReads  atomic.Uint64
+	reads     sync.Map        // *atomic.Uint64 by node; see incomingConn
 	leaving   context.Context //nolint:containedctx // cancelled when Raft begins to shut down
 }
 
@@ -235,7 +238,8 @@ func (s *streamLayer) Accept() (net.Conn, error) {
 	}
 	reads, _ := s.reads.LoadOrStore(conn.(*namedConn).hello.node, new(atomic.Uint64))
 	return &incomingConn{
-		Conn: conn, limit: s.idleLimit, heartbeat: s.heartbeat, reads: reads.(*atomic.Uint64), allReads: &s.allReads,
+		Conn: conn, limit: s.idleLimit, heartbeat: s.heartbeat, reads: reads.(*atomic.Uint64), allReads: &s.reads,
+		trickle: &s.port.trickle,
 	}, nil
 }
 

@@ -60,7 +60,7 @@ func NewReplication(wire Wire, lastIndex func() uint64, resolve Resolver, timeou
 // Attach tells the replication of the Raft that has started on it.
 func (r *Replication) Attach(started *raft.Raft) { r.raft.Store(started) }
 
-// StandAside stops the heartbeats and entries of a term, and all pre-votes, so that the others elect one of themselves.
+// StandAside stops all requests of a term, and all pre-votes, so that the others elect one of themselves.
 func (r *Replication) StandAside(term uint64, d time.Duration) {
 	r.aside.Store(&pause{term, time.Now().Add(d)})
 }
@@ -75,6 +75,10 @@ var errAside = errors.New("cluster: this replica has given up leadership, and le
 func (r *Replication) standsAside() bool {
 	p := r.aside.Load()
 	return p != nil && time.Now().Before(p.until)
+}
+
+func (r *Replication) standsAsideIn(term uint64) bool {
+	return r.standsAside() && r.aside.Load().term == term
 }
 
 // Mute stops all heartbeats and entries for good, so that the followers elect another leader.
@@ -92,7 +96,7 @@ func (r *Replication) AppendEntries(
 		if r.muted.Load() {
 			return errMuted
 		}
-		if r.standsAside() && args.Term == r.aside.Load().term {
+		if r.standsAsideIn(args.Term) {
 			return errAside
 		}
 		err := r.Wire.AppendEntries(id, r.resolve(id, target), args, resp)
@@ -181,6 +185,9 @@ func (r *Replication) InstallSnapshot(
 	id raft.ServerID, target raft.ServerAddress,
 	args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader,
 ) error {
+	if r.standsAsideIn(args.Term) {
+		return errAside
+	}
 	err := r.Wire.InstallSnapshot(id, r.resolve(id, target), args, resp, data)
 	if r.keepsFailing(id, args.Term, err != nil) {
 		r.awaitHeartbeat(id, target, args.Term)

@@ -608,7 +608,7 @@ type NodeStatus struct {
 	PossibleVoters []string `protobuf:"bytes,42,rep,name=possible_voters,json=possibleVoters,proto3" json:"possible_voters,omitempty"`
 	// Address that its HTTP listener is bound to; empty if it has none.
 	HttpAddress string `protobuf:"bytes,50,opt,name=http_address,json=httpAddress,proto3" json:"http_address,omitempty"`
-	// Whether no bytes arrive of the snapshot that it is receiving.
+	// Whether the snapshot that it is receiving arrives too slowly to wait for, or not at all.
 	SnapshotStalled bool `protobuf:"varint,51,opt,name=snapshot_stalled,json=snapshotStalled,proto3" json:"snapshot_stalled,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
