@@ -69,7 +69,7 @@ func TestALeaderThatCannotSendItsSnapshotStepsDown(t *testing.T) {
 	}
 }
 
-// However slowly a snapshot arrives, its sender stays if it needs the receiver.
+// However slowly a snapshot arrives, its sender stays if it needs the receiver, and a candidate does not interrupt it.
 func TestAFollowerGetsASnapshotOverASlowLink(t *testing.T) {
 	g, n := newFaultyGroup(t, 3, shortTail)
 	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
@@ -80,7 +80,7 @@ func TestAFollowerGetsASnapshotOverASlowLink(t *testing.T) {
 	g.open(c)
 	eventually(t, "the snapshot to begin", c.node.stores.Config.Installing)
 	term, began := a.node.Term(), time.Now()
-	if g.crash(b); !acknowledged(5*time.Minute, a, c) || a.node.Term() != term {
+	if n.part(true, a, b); !acknowledged(5*time.Minute, a, c) || a.node.Term() != term {
 		t.Errorf("c is at entry %d, in term %d after %d", c.node.raft.LastIndex(), a.node.Term(), term)
 	}
 	if took := time.Since(began); took < a.node.cfg.StallLimit+progressLimit {
@@ -88,24 +88,31 @@ func TestAFollowerGetsASnapshotOverASlowLink(t *testing.T) {
 	}
 }
 
-// A follower that catches up explains no stall if the leader has a majority without it.
-func TestAStalledLeaderStepsDownWhileAFollowerCatchesUp(t *testing.T) {
-	g, n := newFaultyGroup(t, 3)
-	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
-	g.crash(c)
-	commitBulk(t, a, 600, 0)
-	n.set(linkFault{rate: 5e6 / 8}, a, c)
-	n.set(linkFault{mtu: 1400}, a, b)
-	g.open(c)
-	succeeds(t, a.node.SubmitAsync(t.Context(), bulk(1), nil, func(Outcome) {}))
-	if !acknowledged(a.node.cfg.StallLimit+progressLimit, b, c) {
-		t.Errorf("the others take no write; c is at entry %d of %d", c.node.raft.LastIndex(), a.node.raft.LastIndex())
+// b gets no large entry, and c catches up. If c's link is fast enough, the fault may be b's, and the leader stays.
+func TestAStalledLeaderWhileAFollowerCatchesUp(t *testing.T) {
+	for rate, stays := range map[int]bool{5e6 / 8: true, 5e5 / 8: false} {
+		g, n := newFaultyGroup(t, 3)
+		a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
+		g.crash(c)
+		commitBulk(t, a, 300, 0)
+		n.set(linkFault{rate: rate}, a, c)
+		n.set(linkFault{mtu: 1400}, a, b)
+		g.open(c)
+		term, limit := a.node.Term(), a.node.cfg.StallLimit+progressLimit
+		if stays {
+			limit = time.Minute
+		}
+		succeeds(t, a.node.SubmitAsync(t.Context(), bulk(1), nil, func(Outcome) {}))
+		if !acknowledged(limit, a, b, c) || stays != (a.node.Term() == term) {
+			t.Errorf("at %d bytes/s: c is at entry %d, in term %d after %d", rate, c.node.raft.LastIndex(), a.node.Term(), term)
+		}
 	}
 }
 
 func TestWhenALeaderMayStepDown(t *testing.T) {
 	able, unfit := answering{end: 10}, answering{end: 10, unfit: true}
 	behind, ahead := answering{end: 5, catchesUp: true}, answering{end: 11, catchesUp: true}
+	starved, starvedOfSnapshot := answering{catchesUp: true, starved: true}, answering{installing: true, starved: true}
 	for name, c := range map[string]struct {
 		voters           int
 		others           []answering
@@ -115,14 +122,15 @@ func TestWhenALeaderMayStepDown(t *testing.T) {
 		"one is silent":                       {3, []answering{able}, false, true},
 		"both are silent":                     {3, nil, false, false},
 		"one is unfit":                        {3, []answering{able, unfit}, false, false},
-		"one catches up, and is not needed":   {3, []answering{able, behind}, false, true},
-		"one installs, and is not needed":     {3, []answering{able, {installing: true}}, false, true},
-		"one installs, and is needed":         {3, []answering{{installing: true}}, false, false},
-		"one catches up, and is needed":       {3, []answering{behind}, false, false},
+		"one catches up":                      {3, []answering{able, behind}, false, false},
+		"one installs":                        {3, []answering{able, {installing: true}}, false, false},
+		"one is starved of entries":           {3, []answering{able, starved}, false, true},
+		"one is starved of a snapshot":        {3, []answering{able, starvedOfSnapshot}, false, true},
+		"one is starved, and is needed":       {3, []answering{starved}, false, false},
 		"both only lack uncommitted entries":  {3, []answering{ahead, ahead}, true, true},
 		"the other of two cannot win":         {2, []answering{able}, false, false},
 		"three of five are able":              {5, []answering{able, able, able, unfit}, true, true},
-		"one of five is able, one catches up": {5, []answering{able, behind}, false, false},
+		"one of five is able, one is starved": {5, []answering{able, starved}, false, false},
 	} {
 		if got := mayStepDown(c.voters, c.others, 10, false); got != c.working {
 			t.Errorf("%s: a leader that commits: %t", name, got)

@@ -31,13 +31,13 @@ func (n *Node) ownStatus() *peerv1.NodeStatus {
 		RpcAddress:     n.self().RPCAddr,
 		HttpAddress:    n.cfg.HTTPAddr,
 		Installing:     n.stores.Config.Installing(),
+		Starved:        n.mux != nil && n.mux.Trickles(),
 		Version:        n.cfg.Seams.Version,
 		DiskRefuses:    n.disk.Refuses(),
 		SlowestWriteUs: uint64(n.diskWatch.SlowestWrite().Microseconds()),
 		MemoryBytes:    n.cfg.MemoryBytes,
 		WallClockMs:    n.clock.WallMs(),
 	}
-	s.SnapshotStalled = s.GetInstalling() && n.mux != nil && n.mux.Trickles()
 	n.gate.Describe(s)
 	n.peers.Describe(s)
 	return s

@@ -22,7 +22,8 @@ type answering struct {
 	end        uint64 // of its log
 	catchesUp  bool   // its log is behind the leader's, and grows
 	installing bool   // a snapshot
-	unfit      bool   // to lead
+	starved    bool   // what it is sent only trickles in, or its status does not arrive
+	unfit      bool   // its disk is full or slow
 }
 
 // stepDown gives up leadership without a successor that has the whole log, so the writes in flight get an unknown
@@ -37,8 +38,8 @@ func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
 	for _, id := range slices.Concat(voters[next:], voters[:next]) {
 		if id != ho.self.ID && ho.replication.AnsweredSince(raft.ServerID(id), since) {
 			end, catchesUp := ho.replication.LogEnd(id)
-			s, _ := ho.peers.Recent(id)
-			others = append(others, answering{id, end, catchesUp, s.GetInstalling(), !fit(id)})
+			s, known := ho.peers.Recent(id)
+			others = append(others, answering{id, end, catchesUp, s.GetInstalling(), !known || s.GetStarved(), !fit(id)})
 		}
 	}
 	stalled = stalled && ho.raft.CommitIndex() == committed
@@ -58,22 +59,23 @@ func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
 // mayStepDown reports whether the other voters can do without their leader: a majority answers, is fit, and is not
 // catching up on committed entries, which an election would interrupt.
 //
-// A stalled leader has nothing to lose, so if one voter is able it counts on all, unless another explains the stall. An
-// unfit one may. One that catches up does so only if the leader has no majority without it.
+// A stalled leader has nothing to lose, so if one voter is able it counts on all, unless another explains the stall by
+// being unfit or catching up. One that is starved meanwhile points to the leader's own links instead, and explains the
+// stall only if the leader has no majority without it.
 func mayStepDown(voters int, others []answering, committed uint64, stalled bool) bool {
-	able, behind, unfit := 0, false, false
+	able, explained, starved := 0, false, false
 	for _, v := range others {
-		switch {
-		case v.unfit:
-			unfit = true
-		case v.installing, v.catchesUp && v.end <= committed:
-			behind = true
+		switch behind := v.installing || v.catchesUp && v.end <= committed; {
+		case v.unfit, behind && !v.starved:
+			explained = true
+		case behind:
+			starved = true
 		default:
 			able++
 		}
 	}
 	quorum := peers.Quorum(voters)
-	if explained := unfit || behind && able+1 < quorum; stalled && able > 0 && !explained {
+	if stalled && able > 0 && !explained && (!starved || able+1 >= quorum) {
 		able = voters - 1
 	}
 	return able >= quorum

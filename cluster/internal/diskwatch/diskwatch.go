@@ -76,7 +76,7 @@ type Config struct {
 	Raft                  Raft
 	Peers                 *peers.Set
 	Transfer              func(ctx context.Context, to string) error // of leadership
-	// StepDown gives up leadership without a transfer, if a majority of other voters is fit.
+	// StepDown gives up leadership without a transfer, if the other voters can do without it. fit judges their disks.
 	StepDown func(stalled bool, fit func(id string) bool) bool
 	Tasks    *task.Group
 	Logger   *slog.Logger
@@ -285,12 +285,11 @@ func (w *Watch) Yield(ctx context.Context, why string) error {
 	return nil
 }
 
-// stepDown counts on a voter whose status is missing, or whose snapshot has stalled, because the fault of this
-// replica may be the cause of either.
+// stepDown counts on a voter whose status is missing, because the fault of this replica may keep that from arriving.
 func (w *Watch) stepDown(why string) bool {
 	done := w.cfg.StepDown(w.Stalled() >= w.cfg.StallLimit, func(id string) bool {
 		s, known := w.cfg.Peers.Recent(id)
-		return !known || w.hasGoodDisk(s) && (!s.GetInstalling() || s.GetSnapshotStalled())
+		return !known || w.hasGoodDisk(s)
 	})
 	if done {
 		w.cfg.Logger.Error("this leader steps down, and leaves the election to the others", slog.String("why", why))

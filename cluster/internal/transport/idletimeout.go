@@ -75,19 +75,25 @@ func (c *endingConn) Close() error {
 // incomingConn is a connection from a peer. It waits for the beginning of a message without a limit, and for each
 // further part for limit. Raft answers each message before it reads the next one, and sets no deadlines.
 //
-// While Raft waits for the rest of a snapshot, its replica does not vote. So the wait ends early if another peer calls,
-// which only a candidate or a new leader does, and either the sender's heartbeats have stopped too or the message
-// trickles.
+// While Raft waits for the rest of a snapshot, its replica does not vote. So the wait ends early if the message has
+// stopped or trickles, the sender's heartbeats have stopped too, and another peer calls, which only a candidate or a
+// new leader does.
 type incomingConn struct {
 	net.Conn
 	limit, heartbeat time.Duration
-	reads            *atomic.Uint64 // on the Raft connections from this peer
-	allReads         *sync.Map      // that counter of each peer
-	trickle          *trickle       // of all incoming connections
-	begun            atomic.Bool    // a part of a message has arrived that is not answered yet
+	peer             *caller
+	callers          *sync.Map   // *caller by node
+	trickle          *trickle    // of all incoming connections
+	begun            atomic.Bool // a part of a message has arrived that is not answered yet
 
 	late   time.Duration // by how much that message is behind slowestRate
-	others uint64        // the reads from other peers before it began to trickle
+	others uint64        // the reads from other peers when it began
+}
+
+// caller is what all Raft connections from one peer have seen.
+type caller struct {
+	reads    atomic.Uint64
+	answered atomic.Pointer[time.Time] // its last whole message; nil before the first
 }
 
 const (
@@ -111,19 +117,20 @@ func (t *trickle) lasts() bool {
 // Read implements net.Conn.
 func (c *incomingConn) Read(p []byte) (int, error) {
 	if !c.begun.Load() {
-		c.late = 0
-		return c.readUntil(p, time.Time{})
+		n, err := c.readUntil(p, time.Time{})
+		c.late, c.others = 0, c.readsOfOthers()
+		return n, err
 	}
 	for end, silent, others := time.Now().Add(c.limit), 0, c.readsOfOthers(); ; {
-		before, began := c.reads.Load(), time.Now()
+		before, began := c.peer.reads.Load(), time.Now()
 		n, err := c.readUntil(p, began.Add(min(c.heartbeat, time.Until(end))))
-		if c.trickles(n, time.Since(began)) && c.readsOfOthers() != c.others {
+		if c.trickles(n, time.Since(began)) && c.heartbeatsHaveStopped() && c.readsOfOthers() != c.others {
 			return 0, c.giveUp()
 		}
 		if n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
 			return n, err
 		}
-		if silent++; c.reads.Load() != before {
+		if silent++; c.peer.reads.Load() != before {
 			silent = 0
 		}
 		if silent >= silentBeats && c.readsOfOthers() != others || time.Until(end) <= 0 {
@@ -133,22 +140,25 @@ func (c *incomingConn) Read(p []byte) (int, error) {
 }
 
 func (c *incomingConn) readsOfOthers() (sum uint64) {
-	for _, reads := range c.allReads.Range {
-		if reads != c.reads {
-			sum += reads.(*atomic.Uint64).Load()
+	for _, other := range c.callers.Range {
+		if other != c.peer {
+			sum += other.(*caller).reads.Load()
 		}
 	}
 	return sum
 }
 
+func (c *incomingConn) heartbeatsHaveStopped() bool {
+	last := c.peer.answered.Load()
+	return last == nil || time.Since(*last) >= silentBeats*c.heartbeat
+}
+
 // trickles counts a wait that has brought n bytes of a message, and reports whether the message trickles.
 func (c *incomingConn) trickles(n int, waited time.Duration) bool {
-	c.late = max(0, c.late+waited-time.Duration(n)*time.Second/slowestRate)
-	if c.late < trickleAfter {
-		c.others = c.readsOfOthers()
+	if c.late = max(0, c.late+waited-time.Duration(n)*time.Second/slowestRate); c.late < trickleAfter {
 		return false
 	}
-	c.trickle.until.Store(new(time.Now().Add(silentBeats * c.heartbeat)))
+	c.trickle.until.Store(new(time.Now().Add(c.heartbeat + trickleAfter))) // the next message takes that long to tell
 	return true
 }
 
@@ -165,7 +175,7 @@ func (c *incomingConn) readUntil(p []byte, deadline time.Time) (int, error) {
 	n, err := c.Conn.Read(p)
 	if n > 0 {
 		c.begun.Store(true)
-		c.reads.Add(1)
+		c.peer.reads.Add(1)
 	}
 	return n, err
 }
@@ -173,6 +183,7 @@ func (c *incomingConn) readUntil(p []byte, deadline time.Time) (int, error) {
 // Write implements net.Conn.
 func (c *incomingConn) Write(p []byte) (int, error) {
 	c.begun.Store(false)
+	c.peer.answered.Store(new(time.Now()))
 	if err := c.SetWriteDeadline(time.Now().Add(c.limit)); err != nil {
 		return 0, err
 	}

@@ -6,7 +6,6 @@ import (
 	"net"
 	"os"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -60,7 +59,7 @@ func TestReceiverWaitsForNoHalfMessage(t *testing.T) {
 		defer func() { _ = errors.Join(near.Close(), far.Close()) }()
 		c := &incomingConn{
 			Conn: near, limit: testIdleLimit, heartbeat: time.Hour,
-			reads: new(atomic.Uint64), allReads: new(sync.Map), trickle: new(trickle),
+			peer: new(caller), callers: new(sync.Map), trickle: new(trickle),
 		}
 		message := make([]byte, 4)
 		for range 3 {

@@ -8,7 +8,6 @@ import (
 	"io"
 	"net"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -226,7 +225,7 @@ type streamLayer struct {
 	advertise string
 	idleLimit time.Duration
 	heartbeat time.Duration
-	reads     sync.Map        // *atomic.Uint64 by node; see incomingConn
+	callers   sync.Map        // *caller by node
 	leaving   context.Context //nolint:containedctx // cancelled when Raft begins to shut down
 }
 
@@ -236,10 +235,10 @@ func (s *streamLayer) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	reads, _ := s.reads.LoadOrStore(conn.(*namedConn).hello.node, new(atomic.Uint64))
+	peer, _ := s.callers.LoadOrStore(conn.(*namedConn).hello.node, new(caller))
 	return &incomingConn{
-		Conn: conn, limit: s.idleLimit, heartbeat: s.heartbeat, reads: reads.(*atomic.Uint64), allReads: &s.reads,
-		trickle: &s.port.trickle,
+		Conn: conn, limit: s.idleLimit, heartbeat: s.heartbeat,
+		peer: peer.(*caller), callers: &s.callers, trickle: &s.port.trickle,
 	}, nil
 }
 

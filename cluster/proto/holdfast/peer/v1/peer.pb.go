@@ -608,10 +608,10 @@ type NodeStatus struct {
 	PossibleVoters []string `protobuf:"bytes,42,rep,name=possible_voters,json=possibleVoters,proto3" json:"possible_voters,omitempty"`
 	// Address that its HTTP listener is bound to; empty if it has none.
 	HttpAddress string `protobuf:"bytes,50,opt,name=http_address,json=httpAddress,proto3" json:"http_address,omitempty"`
-	// Whether the snapshot that it is receiving arrives too slowly to wait for, or not at all.
-	SnapshotStalled bool `protobuf:"varint,51,opt,name=snapshot_stalled,json=snapshotStalled,proto3" json:"snapshot_stalled,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Whether entries or a snapshot are arriving too slowly to wait for, or have stopped halfway.
+	Starved       bool `protobuf:"varint,51,opt,name=starved,proto3" json:"starved,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NodeStatus) Reset() {
@@ -868,9 +868,9 @@ func (x *NodeStatus) GetHttpAddress() string {
 	return ""
 }
 
-func (x *NodeStatus) GetSnapshotStalled() bool {
+func (x *NodeStatus) GetStarved() bool {
 	if x != nil {
-		return x.SnapshotStalled
+		return x.Starved
 	}
 	return false
 }
@@ -2018,7 +2018,7 @@ const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
 	"\x12LeaderGoneResponse\x12\x12\n" +
 	"\x04gone\x18\x01 \x01(\bR\x04gone\x12\x1d\n" +
 	"\n" +
-	"last_index\x18\x02 \x01(\x04R\tlastIndex\"\xc0\t\n" +
+	"last_index\x18\x02 \x01(\x04R\tlastIndex\"\xaf\t\n" +
 	"\n" +
 	"NodeStatus\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
@@ -2058,8 +2058,8 @@ const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
 	"\tlast_term\x18( \x01(\x04R\blastTerm\x122\n" +
 	"\amembers\x18) \x03(\v2\x18.holdfast.peer.v1.MemberR\amembers\x12'\n" +
 	"\x0fpossible_voters\x18* \x03(\tR\x0epossibleVoters\x12!\n" +
-	"\fhttp_address\x182 \x01(\tR\vhttpAddress\x12)\n" +
-	"\x10snapshot_stalled\x183 \x01(\bR\x0fsnapshotStalled\"4\n" +
+	"\fhttp_address\x182 \x01(\tR\vhttpAddress\x12\x18\n" +
+	"\astarved\x183 \x01(\bR\astarved\"4\n" +
 	"\bLogPoint\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\"I\n" +
