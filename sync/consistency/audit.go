@@ -55,13 +55,21 @@ type Auditor struct {
 
 // suspicion is a record that differs, perhaps only because one side is slower.
 type suspicion struct {
-	tip    uint64 // own tip when it was first found
-	audits int    // in a row that found it
+	tip    uint64          // own tip when it was first found
+	audits int             // in a row that found it
+	block  cursor.BlockRef // that it was about, as the leader had recorded it; zero if there is none
+}
+
+// withdrawn reports whether the leader has followed a reorganization that removed the block. The replica was then only
+// faster, and a new difference is about another reorganization.
+func (s suspicion) withdrawn(cur *cursor.Cursor) bool {
+	now, kept := cur.Block(s.block.Number)
+	return s.block != cursor.BlockRef{} && (kept && now != s.block || cur.Follow().Latest.Number < s.block.Number)
 }
 
 // grace returns how long a difference must last before the replica reports it: for how many blocks of its own L1, and in
 // how many audits in a row. The leader follows within a block, and needs another one to compare the contract. A new
-// leader compares twice before it records a finding.
+// leader compares anew before it records a finding.
 func grace(r Record) (blocks uint64, audits int) {
 	if r == RecordContract {
 		return 2, 4
@@ -106,8 +114,9 @@ func (a *Auditor) Audit(ctx context.Context, own Report) (*Disagreement, error) 
 			continue
 		}
 		s, known := a.since[record]
-		if !known {
-			s.tip = tip.Number
+		if !known || s.withdrawn(cur) {
+			s = suspicion{tip: tip.Number}
+			s.block, _ = cur.Block(d.Block)
 		}
 		s.audits++
 		a.since[record] = s

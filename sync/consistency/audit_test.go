@@ -147,6 +147,31 @@ func TestAuditAllowsForTime(t *testing.T) {
 	}
 }
 
+// Two audits in a row each come just after a reorganization, which the leader then follows. Neither difference has
+// lasted.
+func TestAuditCountsEachReorgByItself(t *testing.T) {
+	w := newWorld(1)
+	w.observe(t, 12)
+	auditor := consistency.NewAuditor(w, w)
+	w.block, w.hashes = 12, map[uint64][32]byte{12: digest("mine", 12)}
+	if d := audits(t, auditor); d != nil {
+		t.Fatalf("the first reorganization: %+v", d)
+	}
+	ancestor, _ := w.cursor.Block(11)
+	head := cursor.BlockRef{Number: 12, Hash: w.hashes[12]}
+	w.apply(t, cursor.L1Reorg{Ancestor: ancestor, Head: head})
+	w.apply(t, cursor.L1Observed{Latest: head, Ring: []cursor.BlockRef{head}})
+	w.observe(t, 14)
+	w.block, w.hashes[14] = 14, digest("mine", 14)
+	if d := audits(t, auditor); d != nil {
+		t.Errorf("the second reorganization: %+v", d)
+	}
+	w.block++
+	if audits(t, auditor) == nil {
+		t.Error("the leader does not follow the second one, and the audit agrees")
+	}
+}
+
 // finalizeBlock has the leader record a block as finalized.
 func (w *world) finalizeBlock(t *testing.T, n uint64) {
 	t.Helper()
