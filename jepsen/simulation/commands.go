@@ -53,6 +53,9 @@ func (s *simulation) command(format string, args ...any) ([]byte, error) {
 		s.current().PermitRollback(kept)
 		s.permitHalts(cursor.HaltL1Differs) // a reconciliation halts the cluster while it runs
 	}
+	if strings.HasPrefix(line, "contract revert ") { // a remedy may ask for it, whatever the incident was
+		s.permitHalts(cursor.HaltL1Differs)
+	}
 	if resumesOwnHalt.MatchString(line) {
 		s.current().StopIntake(false)
 	}
