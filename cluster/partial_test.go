@@ -37,6 +37,20 @@ func commitBulk(t *testing.T, r *replica, entries, stride uint64) {
 
 func shortTail(c *Config) { c.TrailingLogs, c.LogStore = 2, "boltdb" }
 
+// beginSnapshot returns a group of three whose leader a has begun to send c a snapshot over a faulty link.
+func beginSnapshot(t *testing.T, link linkFault) (n *faultyNet, a, b, c *replica) {
+	t.Helper()
+	g, n := newFaultyGroup(t, 3, shortTail)
+	a, b, c = g.replicas[0], g.replicas[1], g.replicas[2]
+	g.crash(c)
+	commitBulk(t, a, 20, 4000)
+	succeeds(t, a.node.raft.Snapshot().Error())
+	n.set(link, a, c)
+	g.open(c)
+	eventually(t, "the snapshot to begin", c.node.stores.Config.Installing)
+	return n, a, b, c
+}
+
 func TestALeaderThatLosesLargePacketsStepsDown(t *testing.T) {
 	for _, c := range []struct{ size, unreached int }{{3, 0}, {3, 1}, {5, 0}} {
 		g, n := newFaultyGroup(t, c.size)
@@ -53,15 +67,8 @@ func TestALeaderThatLosesLargePacketsStepsDown(t *testing.T) {
 // The leader must not take a snapshot that it cannot deliver for the cause of its stall.
 func TestALeaderThatCannotSendItsSnapshotStepsDown(t *testing.T) {
 	for _, fault := range []linkFault{{mtu: 1400}, {rate: 2048}, {rate: 32 << 10}} {
-		g, n := newFaultyGroup(t, 3, shortTail)
-		a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
-		g.crash(c)
-		commitBulk(t, a, 20, 4000)
-		succeeds(t, a.node.raft.Snapshot().Error())
+		n, a, b, c := beginSnapshot(t, fault)
 		n.set(linkFault{mtu: 1400}, a, b)
-		n.set(fault, a, c)
-		g.open(c)
-		eventually(t, "the snapshot to begin", c.node.stores.Config.Installing)
 		succeeds(t, a.node.SubmitAsync(t.Context(), bulk(1), nil, func(Outcome) {}))
 		if !acknowledged(a.node.cfg.StallLimit+progressLimit, b, c) {
 			t.Errorf("%+v: the others take no write", fault)
@@ -71,14 +78,7 @@ func TestALeaderThatCannotSendItsSnapshotStepsDown(t *testing.T) {
 
 // However slowly a snapshot arrives, its sender stays if it needs the receiver, and a candidate does not interrupt it.
 func TestAFollowerGetsASnapshotOverASlowLink(t *testing.T) {
-	g, n := newFaultyGroup(t, 3, shortTail)
-	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
-	g.crash(c)
-	commitBulk(t, a, 20, 4000)
-	succeeds(t, a.node.raft.Snapshot().Error())
-	n.set(linkFault{rate: 16 << 10}, a, c)
-	g.open(c)
-	eventually(t, "the snapshot to begin", c.node.stores.Config.Installing)
+	n, a, b, c := beginSnapshot(t, linkFault{rate: 16 << 10})
 	term, began := a.node.Term(), time.Now()
 	if n.part(true, a, b); !acknowledged(5*time.Minute, a, c) || a.node.Term() != term {
 		t.Errorf("c is at entry %d, in term %d after %d", c.node.raft.LastIndex(), a.node.Term(), term)
@@ -142,14 +142,7 @@ func TestWhenALeaderMayStepDown(t *testing.T) {
 }
 
 func TestALostSnapshotSenderDelaysNoElection(t *testing.T) {
-	g, n := newFaultyGroup(t, 3, shortTail)
-	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
-	g.crash(c)
-	commitBulk(t, a, 20, 4000)
-	succeeds(t, a.node.raft.Snapshot().Error())
-	n.set(linkFault{rate: 1 << 20}, a, c)
-	g.open(c)
-	eventually(t, "the snapshot to begin", c.node.stores.Config.Installing)
+	n, a, b, c := beginSnapshot(t, linkFault{rate: 1 << 20})
 	if n.part(true, a, b, c); !acknowledged(progressLimit, b, c) {
 		t.Error("the other two take no write")
 	}
