@@ -88,21 +88,26 @@ func (s *simulation) breakMinority() {
 }
 
 // expectSteadyProgress checks the time between two acknowledged writes. The manual allows one stall for each faulty
-// replica that leads meanwhile and still sends heartbeats.
+// replica that leads meanwhile and still sends heartbeats. It also lets a healthy replica catch up first, so one that
+// installs a snapshot meanwhile adds progressLimit.
 func (s *simulation) expectSteadyProgress(span time.Duration, heartbeats map[*replica]bool) {
 	stall := cluster.Config{}.WithDefaults().StallLimit + progressLimit
 	var written atomic.Bool
-	led := map[*replica]bool{}
+	led, catchUp := map[*replica]bool{}, time.Duration(0)
 	for began, last := time.Now(), time.Now(); last.Sub(began) < span && s.checks.err() == nil; {
 		go func() { written.CompareAndSwap(false, s.write(stall) == nil) }()
-		for r, sends := range heartbeats {
-			if sends && !r.current().isOff() && r.current().node.Status().State == "Leader" {
+		for _, r := range s.replicas {
+			switch sends, faulty := heartbeats[r]; {
+			case r.current().isOff():
+			case sends && r.current().node.Status().State == "Leader":
 				led[r] = true
+			case !faulty && r.current().member(r).Installing:
+				catchUp = progressLimit
 			}
 		}
 		time.Sleep(100 * time.Millisecond)
-		if limit := max(progressLimit, time.Duration(len(led))*stall); written.Swap(false) {
-			last, led = time.Now(), map[*replica]bool{}
+		if limit := max(progressLimit, time.Duration(len(led))*stall) + catchUp; written.Swap(false) {
+			last, led, catchUp = time.Now(), map[*replica]bool{}, 0
 		} else if time.Since(last) >= limit {
 			s.checks.fail("a healthy majority acknowledges no write within %v", limit)
 		}
