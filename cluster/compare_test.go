@@ -64,18 +64,10 @@ func (c *filteredConn) Write(p []byte) (int, error) {
 
 func peerService(r route) bool { return r.kind == transport.KindGRPC }
 
-// askPreVote returns nil if a request of one replica reaches the other's Raft. A failed call drops a pooled connection
-// to an earlier process, so it tries more often than the pool is large.
-func askPreVote(via raft.WithPreVote, from, to *replica) (err error) {
+// askPreVote returns nil if a request of one replica reaches the other's Raft.
+func askPreVote(via raft.WithPreVote, from, to *replica) error {
 	q := &raft.RequestPreVoteRequest{RPCHeader: (&fakePeer{r: from}).header()}
-	for range 4 {
-		var p raft.RequestPreVoteResponse
-		err = via.RequestPreVote(raft.ServerID(to.id), raft.ServerAddress(to.cfg.Bind), q, &p)
-		if err == nil {
-			break
-		}
-	}
-	return err
+	return via.RequestPreVote(raft.ServerID(to.id), raft.ServerAddress(to.cfg.Bind), q, new(raft.RequestPreVoteResponse))
 }
 
 // Invariants 6 and 11: a restored volume cannot ask the replica that remembers its later run, but Raft's connections

@@ -111,7 +111,7 @@ type Config struct {
 	// TransferIdleLimit is how long the transfer of a snapshot, or of any other message of Raft's, may stall;
 	// default 30 s.
 	TransferIdleLimit time.Duration
-	StallLimit        time.Duration // default 10 s; a leader that commits none of the waiting entries for so long hands over
+	StallLimit        time.Duration // default 10 s; a leader that cannot commit, or confirm its leadership, for so long hands over
 	DiskSlowLimit     time.Duration // default 1 s; a leader whose writes to the log take so long again and again hands over
 
 	// DiskReserve is the free space in bytes below which no transitions are taken; default 256 MiB.

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 )
@@ -20,6 +21,7 @@ type linkFault struct {
 	rate    int    // bytes a second on each connection; 0 for any
 	mtu     int    // a larger write silences its connection; 0 for none
 	leadsTo string // the address that answers instead
+	noCalls bool   // silences only the connections to the peer service
 }
 
 // faultyNet is a network with faults below the real transport.
@@ -77,6 +79,7 @@ type faultyConn struct {
 	net.Conn
 	linkFault     func() linkFault
 	stuck, closed atomic.Bool
+	kind          transport.Kind // from the hello
 }
 
 func (c *faultyConn) Write(p []byte) (int, error) {
@@ -84,7 +87,10 @@ func (c *faultyConn) Write(p []byte) (int, error) {
 	if c.closed.Load() {
 		return 0, net.ErrClosed
 	}
-	if r.silent || r.mtu > 0 && len(p) > r.mtu || c.stuck.Load() {
+	if c.kind == 0 {
+		c.kind = transport.Kind(p[0])
+	}
+	if r.silent || r.noCalls && c.kind == transport.KindGRPC || r.mtu > 0 && len(p) > r.mtu || c.stuck.Load() {
 		c.stuck.Store(true)
 		return len(p), nil
 	}

@@ -125,7 +125,7 @@ func (n *Node) openNetwork(ctx context.Context, raftLog *raftLogger) error {
 	})
 	calls, abort := context.WithCancel(n.tasks.Context())
 	n.abortCalls = abort
-	var wire Wire = n.mux.RaftWire(calls, transport.WireConfig{
+	wire := n.mux.RaftWire(calls, transport.WireConfig{
 		Advertise: n.self().Addr, Timeout: n.cfg.TransportTimeout, IdleTimeout: n.cfg.TransferIdleLimit,
 		Heartbeat: n.cfg.HeartbeatTimeout, Logger: raftLog,
 	})

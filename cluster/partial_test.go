@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -60,6 +61,34 @@ func TestALeaderThatLosesLargePacketsStepsDown(t *testing.T) {
 		succeeds(t, a.node.SubmitAsync(t.Context(), bulk(1), nil, func(Outcome) {}))
 		if !acknowledged(a.node.cfg.StallLimit+progressLimit, others...) {
 			t.Errorf("%+v: the others take no write", c)
+		}
+	}
+}
+
+// The leader still commits, but it can neither anchor nor serve a read. A fault that ends before the limit deposes nobody.
+func TestALeaderThatCannotConfirmStepsDown(t *testing.T) {
+	confirms := func(r *replica) bool { _, err := r.node.ConfirmLeadership(t.Context()); return err == nil }
+	for _, c := range []struct {
+		size, unreached int
+		ends            bool
+	}{{3, 0, false}, {3, 1, false}, {5, 2, false}, {3, 0, true}} {
+		g, n := newFaultyGroup(t, c.size)
+		a, others := g.replicas[0], g.replicas[1:]
+		term, limit := a.node.Term(), a.node.cfg.StallLimit
+		n.set(linkFault{noCalls: true}, a, others...)
+		n.part(true, a, others[:c.unreached]...)
+		if confirms(a) {
+			t.Fatalf("%+v: confirmed without an answer", c)
+		}
+		if time.Sleep(limit / 2); !acknowledged(progressLimit/2, a) {
+			t.Fatalf("%+v: the leader takes no write", c)
+		}
+		if c.ends {
+			n.part(false, a, others...)
+		}
+		time.Sleep(limit/2 + progressLimit)
+		if !slices.ContainsFunc(g.replicas, confirms) || c.ends != (a.node.Term() == term) {
+			t.Errorf("%+v: a is a %s in term %d after %d", c, a.node.Status().State, a.node.Term(), term)
 		}
 	}
 }
@@ -157,6 +186,26 @@ func TestAReturnedFollowerCountsAtOnce(t *testing.T) {
 	g.healthyLeader(t)
 	if g.crash(b); !acknowledged(progressLimit, a, c) {
 		t.Error("two of three take no write")
+	}
+}
+
+// A former leader still has connections to the processes that it led.
+func TestACandidateReachesARestartedVoter(t *testing.T) {
+	g, _ := newFaultyGroup(t, 3)
+	b, c := g.replicas[1], g.replicas[2]
+	askVote := func() error {
+		q := &raft.RequestVoteRequest{RPCHeader: (&fakePeer{r: b}).header()}
+		return b.node.network.RequestVote(raft.ServerID(c.id), raft.ServerAddress(c.cfg.Bind), q, new(raft.RequestVoteResponse))
+	}
+	for _, ask := range []func() error{func() error { return askPreVote(b.node.network, b, c) }, askVote} {
+		var pooled sync.WaitGroup
+		for range 8 {
+			pooled.Go(func() { _ = ask() })
+		}
+		pooled.Wait()
+		g.restart(c)
+		g.healthyLeader(t)
+		succeeds(t, ask())
 	}
 }
 

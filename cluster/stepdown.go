@@ -28,7 +28,7 @@ type answering struct {
 
 // stepDown gives up leadership without a successor that has the whole log, so the writes in flight get an unknown
 // outcome. It reports whether it has done so.
-func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
+func (ho *handover) stepDown(stalled func() bool, fit func(id string) bool) bool {
 	term, voters, since := ho.raft.CurrentTerm(), ho.raft.Voters(), time.Now()
 	committed := ho.raft.CommitIndex()
 	task.Sleep(ho.tasks.Context(), ho.electionTimeout/2) // for a few heartbeats
@@ -42,11 +42,10 @@ func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
 			others = append(others, answering{id, end, catchesUp, s.GetInstalling(), !known || s.GetStarved(), !fit(id)})
 		}
 	}
-	stalled = stalled && ho.raft.CommitIndex() == committed
 	if ho.writes.ReadyTerm() != term { // before a term's first commit, the index may be far too low
 		committed = math.MaxUint64
 	}
-	if !mayStepDown(len(voters), others, committed, stalled) || !ho.raft.LeadsIn(term) {
+	if !mayStepDown(len(voters), others, committed, stalled()) || !ho.raft.LeadsIn(term) {
 		return false
 	}
 	fitOnes := slices.DeleteFunc(others, func(v answering) bool { return v.unfit || v.installing })
@@ -59,7 +58,7 @@ func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
 // mayStepDown reports whether the other voters can do without their leader: a majority answers, is fit, and is not
 // catching up on committed entries, which an election would interrupt.
 //
-// A stalled leader has nothing to lose, so if one voter is able it counts on all, unless another explains the stall by
+// A stalled leader has little to lose, so if one voter is able it counts on all, unless another explains the stall by
 // being unfit or catching up. One that is starved meanwhile points to the leader's own links instead, and explains the
 // stall only if the leader has no majority without it.
 func mayStepDown(voters int, others []answering, committed uint64, stalled bool) bool {

@@ -35,10 +35,11 @@ func (n *Node) wire() {
 		health: n.health, replication: n.replication, ownStatus: n.ownStatus, receiveStatus: n.receiveStatus,
 		durable: n.stores.End, tasks: n.tasks,
 	}
+	n.reads = readindex.New(cfg.NodeID, n.raft, n.writes, n.gate, n.peers, n.tasks)
 	n.diskWatch = diskwatch.New(diskwatch.Config{
 		Self: cfg.NodeID, SlowLimit: cfg.DiskSlowLimit, StallLimit: cfg.StallLimit, Disk: n.disk,
 		Writes: n.stores.Writes, Raft: n.raft, Peers: n.peers, Transfer: n.TransferLeadership,
-		StepDown: n.handover.stepDown, Tasks: n.tasks, Logger: n.logger,
+		Unanswered: n.reads.Unanswered, StepDown: n.handover.stepDown, Tasks: n.tasks, Logger: n.logger,
 	})
 	n.wireLeader()
 }
@@ -53,7 +54,6 @@ func (n *Node) wireLeader() {
 		handedOver: make(chan *pendingEntry, maxPendingEntries),
 	}
 	n.noteMemory()
-	n.reads = readindex.New(cfg.NodeID, n.raft, n.writes, n.gate, n.peers, n.tasks)
 	n.members = &membership.Manager{
 		Self: cfg.NodeID, Version: cfg.Seams.Version, Interval: cfg.ExchangeInterval,
 		CleanUpAfter: cfg.CleanUpAfter, CleanUpVoters: cfg.CleanUpVoters,

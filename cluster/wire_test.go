@@ -26,7 +26,7 @@ type fakePeer struct {
 	t  *testing.T
 	r  *replica
 	to *replica
-	*raft.NetworkTransport
+	Wire
 }
 
 var errFakePeer = errors.New("a fake peer answers nothing")
@@ -73,7 +73,7 @@ func newFakePeer(t *testing.T, r, to *replica) *fakePeer {
 			t.Error(err)
 		}
 	})
-	return &fakePeer{t: t, r: r, to: to, NetworkTransport: tr}
+	return &fakePeer{t: t, r: r, to: to, Wire: tr}
 }
 
 func (a *fakePeer) header() raft.RPCHeader {

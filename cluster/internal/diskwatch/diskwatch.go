@@ -7,7 +7,8 @@
 //
 // A leader refuses transitions while its own disk is short of space, or while the voters that have space are no
 // majority: its new entries would not be committed. It transfers leadership when its disk stays full or slow, or when
-// it commits nothing. At half of the log's budget, any replica takes a snapshot and keeps a shorter tail.
+// it stalls: it commits nothing, or no majority replies when it confirms its leadership. At half of the log's budget, any
+// replica takes a snapshot and keeps a shorter tail.
 //
 // # Why it is safe
 //
@@ -76,8 +77,10 @@ type Config struct {
 	Raft                  Raft
 	Peers                 *peers.Set
 	Transfer              func(ctx context.Context, to string) error // of leadership
-	// StepDown gives up leadership without a transfer, if the other voters can do without it. fit judges their disks.
-	StepDown func(stalled bool, fit func(id string) bool) bool
+	Unanswered            func() time.Duration                       // for how long this leader's confirmations have had no reply from a majority
+	// StepDown gives up leadership without a transfer, if the other voters can do without it. It listens to them for a
+	// moment, and then asks whether this leader is still stalled. fit judges their disks.
+	StepDown func(stalled func() bool, fit func(id string) bool) bool
 	Tasks    *task.Group
 	Logger   *slog.Logger
 }
@@ -150,7 +153,7 @@ func (w *Watch) poll(now time.Time) {
 	case why == "" || now.Sub(w.steppedDown) < yieldPause:
 	// A transfer waits until a follower has the whole log, and a stalled leader may be unable to send it. A refused
 	// attempt to step down holds no write back, so it needs no pause.
-	case w.Stalled() >= w.cfg.StallLimit && w.stepDown(why):
+	case w.whyStalled(w.Stalled()) != "" && w.stepDown(why):
 		w.steppedDown = now
 	case now.Sub(w.yielded) >= yieldPause:
 		err := w.Yield(w.cfg.Tasks.Context(), why)
@@ -194,8 +197,17 @@ func (w *Watch) whyYield(d storage.Disk, now time.Time) string {
 		return d.Refuses
 	case w.slow >= slowPolls:
 		return fmt.Sprintf("writes to its log take %v", slices.Max(w.peaks))
+	}
+	return w.whyStalled(idle)
+}
+
+// whyStalled says what this leader has been unable to do for StallLimit, given for how long it has committed nothing.
+func (w *Watch) whyStalled(idle time.Duration) string {
+	switch unanswered := w.cfg.Unanswered(); {
 	case idle >= w.cfg.StallLimit:
 		return fmt.Sprintf("nothing was committed for %v", idle)
+	case unanswered >= w.cfg.StallLimit:
+		return fmt.Sprintf("no majority has confirmed its leadership for %v", unanswered.Round(time.Second))
 	}
 	return ""
 }
@@ -287,7 +299,14 @@ func (w *Watch) Yield(ctx context.Context, why string) error {
 
 // stepDown counts on a voter whose status is missing, because the fault of this replica may keep that from arriving.
 func (w *Watch) stepDown(why string) bool {
-	done := w.cfg.StepDown(w.Stalled() >= w.cfg.StallLimit, func(id string) bool {
+	idle, committed := w.Stalled(), w.cfg.Raft.CommitIndex()
+	stalled := func() bool {
+		if w.cfg.Raft.CommitIndex() != committed {
+			idle = 0
+		}
+		return w.whyStalled(idle) != ""
+	}
+	done := w.cfg.StepDown(stalled, func(id string) bool {
 		s, known := w.cfg.Peers.Recent(id)
 		return !known || w.hasGoodDisk(s)
 	})

@@ -55,8 +55,9 @@ func TestDecisionsOfALeader(t *testing.T) {
 				Self: "a", SlowLimit: time.Second, StallLimit: 10 * time.Second, Raft: leader{waiting: c.waiting},
 				Disk: storage.NewDiskGuard(disk), Writes: &storage.WriteWatch{}, Peers: set,
 				Tasks: task.NewGroup(t.Context()), Logger: slog.New(slog.DiscardHandler),
-				StepDown: func(bool, func(string) bool) bool { return false },
-				Transfer: func(_ context.Context, to string) error { transfers += to; return nil },
+				StepDown:   func(func() bool, func(string) bool) bool { return false },
+				Unanswered: func() time.Duration { return 0 },
+				Transfer:   func(_ context.Context, to string) error { transfers += to; return nil },
 			})
 			for range 30 {
 				for id, reported := range map[string]*peerv1.NodeStatus{"b": c.b, "c": c.c} {

@@ -24,11 +24,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
@@ -71,6 +75,12 @@ type connection struct {
 	since time.Time // of the first answer
 }
 
+// silence is a row of confirmations to which too few voters have replied.
+type silence struct {
+	term  uint64
+	since time.Time // the end of the first
+}
+
 // Reader obtains read indexes. It is safe for concurrent use.
 type Reader struct {
 	self    string
@@ -79,8 +89,9 @@ type Reader struct {
 	gate    Gate
 	peers   *peers.Set
 	tasks   *task.Group
-	confirm *rounds[Index] // of this replica as the leader
-	remote  *rounds[Index] // asked of the leader
+	confirm *rounds[Index]          // of this replica as the leader
+	remote  *rounds[Index]          // asked of the leader
+	silence atomic.Pointer[silence] // nil unless the last confirmation is part of one
 
 	mu    sync.Mutex            // guards conns; nothing blocks under it
 	conns map[string]connection // by voter
@@ -98,6 +109,17 @@ func New(self string, r Raft, leader Leader, gate Gate, set *peers.Set, tasks *t
 
 // Confirm has a quorum confirm that this replica was the leader after the call began.
 func (rd *Reader) Confirm(ctx context.Context) (Index, error) { return rd.confirm.do(ctx) }
+
+// Unanswered returns for how long too few voters have replied to this leader's confirmations. While that lasts, each
+// call asks them again in the background, so the result does not depend on who else wants a confirmation.
+func (rd *Reader) Unanswered() time.Duration {
+	s := rd.silence.Load()
+	if s == nil || !rd.raft.LeadsIn(s.term) {
+		return 0
+	}
+	rd.confirm.join()
+	return time.Since(s.since)
+}
 
 // Index makes one attempt to get a read index, from this replica or from the leader.
 func (rd *Reader) Index(ctx context.Context) (Index, error) {
@@ -133,6 +155,23 @@ func (rd *Reader) runConfirm(ctx context.Context) (Index, error) {
 	// The index is taken before the question. So it covers every entry that was
 	// committed, and could be seen, before this round began.
 	r := Index{Commit: rd.raft.CommitIndex(), Term: term}
+	errs := rd.askVoters(ctx, term)
+	if errs == nil || slices.ContainsFunc(errs, isRefusal) { // one that refuses would elect no other leader either
+		rd.silence.Store(nil)
+	} else if s := rd.silence.Load(); s == nil || s.term != term {
+		rd.silence.Store(&silence{term, time.Now()})
+	}
+	if errs != nil {
+		return Index{}, fmt.Errorf("cluster: leadership not confirmed: %w", errors.Join(errs...))
+	}
+	if rd.raft.CurrentTerm() != term {
+		return Index{}, rd.leader.NotLeader()
+	}
+	return r, nil
+}
+
+// askVoters returns nil once a majority is at most at a term, and otherwise the causes.
+func (rd *Reader) askVoters(ctx context.Context, term uint64) []error {
 	voters := rd.raft.Voters()
 	need, left := peers.Quorum(len(voters)), len(voters)
 	answers := make(chan error, len(voters))
@@ -146,7 +185,7 @@ func (rd *Reader) runConfirm(ctx context.Context) (Index, error) {
 	var errs []error
 	for need > 0 {
 		if left < need {
-			return Index{}, notConfirmed(append(errs, rd.leader.NotLeader()))
+			return append(errs, rd.leader.NotLeader())
 		}
 		select {
 		case err := <-answers:
@@ -157,13 +196,10 @@ func (rd *Reader) runConfirm(ctx context.Context) (Index, error) {
 				errs = append(errs, err)
 			}
 		case <-ctx.Done():
-			return Index{}, notConfirmed(append(errs, context.Cause(ctx)))
+			return append(errs, context.Cause(ctx))
 		}
 	}
-	if rd.raft.CurrentTerm() != term {
-		return Index{}, rd.leader.NotLeader()
-	}
-	return r, nil
+	return nil
 }
 
 // askTerm asks a voter for its term, and returns nil if that is at most term.
@@ -197,6 +233,5 @@ func (rd *Reader) connectedSince(id, local string) time.Time {
 	return rd.conns[id].since
 }
 
-func notConfirmed(causes []error) error {
-	return fmt.Errorf("cluster: leadership not confirmed: %w", errors.Join(causes...))
-}
+// isRefusal reports whether a voter has replied that it does not tell its term.
+func isRefusal(err error) bool { return status.Code(err) == codes.FailedPrecondition }

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
@@ -33,7 +35,7 @@ func (*leader) NotLeader() error         { return errNotLeader }
 func (l *leader) CommitIndex() uint64    { return l.commit.Load() }
 func (l *leader) ReadyTerm() uint64      { return l.ready }
 
-// voter reports a term, or is silent if that is a dash. The leader commits another entry meanwhile.
+// voter reports a term, is silent if that is a dash, and refuses if it is an x. The leader commits another entry meanwhile.
 type voter struct {
 	peerv1.PeerServiceClient
 	term   byte
@@ -52,24 +54,28 @@ func (v voter) ConfirmTerm(
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
+	if v.term == 'x' {
+		return nil, status.Error(codes.FailedPrecondition, "it may have lost its vote")
+	}
 	return &peerv1.ConfirmTermResponse{Term: uint64(v.term - '0')}, nil
 }
 
 // A leader is confirmed only if it has taken over, and a majority has reached no later term. The index is from before
-// the question.
+// the question. Only a lack of replies counts as unanswered.
 func TestConfirmationNeedsAMajority(t *testing.T) {
 	for _, c := range []struct {
-		terms     string // of b to e
-		ready     uint64
-		confirmed bool
+		terms                 string // of b to e
+		ready                 uint64
+		confirmed, unanswered bool
 	}{
-		{"5555", 5, true},
-		{"45--", 5, true},
-		{"5566", 5, true},
-		{"5---", 5, false},
-		{"5666", 5, false},
-		{"5555", 0, false},
-		{"4444", 4, false},
+		{"5555", 5, true, false},
+		{"45--", 5, true, false},
+		{"5566", 5, true, false},
+		{"5---", 5, false, true},
+		{"5x--", 5, false, false},
+		{"5666", 5, false, true}, // Raft deposes it long before that matters
+		{"5555", 0, false, false},
+		{"4444", 4, false, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l, tasks := &leader{ready: c.ready}, task.NewGroup(t.Context())
@@ -78,9 +84,14 @@ func TestConfirmationNeedsAMajority(t *testing.T) {
 			set := peers.NewSet(book, time.Second, func(id, _ string) (peers.Conn, error) {
 				return peers.Conn{PeerServiceClient: voter{term: c.terms[id[0]-'b'], leader: l}}, nil
 			})
-			got, err := New("a", l, l, comparedAt(time.Now()), set, tasks).Confirm(t.Context())
+			reader := New("a", l, l, comparedAt(time.Now()), set, tasks)
+			got, err := reader.Confirm(t.Context())
 			if (err == nil) != c.confirmed || err == nil && got != (Index{Commit: 70, Term: 5}) {
 				t.Errorf("%+v: %+v, %v", c, got, err)
+			}
+			time.Sleep(time.Minute)
+			if d := reader.Unanswered(); (d == time.Minute) != c.unanswered {
+				t.Errorf("%+v: unanswered for %v", c, d)
 			}
 			<-tasks.Wait()
 		})

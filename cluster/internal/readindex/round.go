@@ -27,18 +27,23 @@ type round[T any] struct {
 	err   error
 }
 
-// do waits for a round that begins now or later.
-func (r *rounds[T]) do(ctx context.Context) (T, error) {
+// join returns a round that begins now or later.
+func (r *rounds[T]) join() *round[T] {
 	r.mu.Lock()
+	defer r.mu.Unlock()
 	if r.next == nil {
 		r.next = &round[T]{done: make(chan struct{})}
 	}
-	mine := r.next
 	if !r.running {
 		r.running = true
 		r.spawn(r.loop)
 	}
-	r.mu.Unlock()
+	return r.next
+}
+
+// do waits for a round that begins now or later.
+func (r *rounds[T]) do(ctx context.Context) (T, error) {
+	mine := r.join()
 	select {
 	case <-mine.done:
 		return mine.value, mine.err

@@ -206,17 +206,17 @@ const restoreScale = 64
 
 // RaftWire returns Raft's network over this listener. Cancel ctx when Raft begins to shut down: that aborts the calls
 // in flight, for which the shutdown would wait.
-func (m *Listener) RaftWire(ctx context.Context, cfg WireConfig) *raft.NetworkTransport {
+func (m *Listener) RaftWire(ctx context.Context, cfg WireConfig) Wire {
 	stream := &streamLayer{
 		kindListener: newKindListener(m, m.raft), advertise: cfg.Advertise, idleLimit: cfg.IdleTimeout, leaving: ctx,
 		heartbeat: cfg.Heartbeat,
 	}
 	wire := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: stream, MaxPool: 3, Timeout: cfg.Timeout, Logger: cfg.Logger,
+		Stream: stream, MaxPool: poolSize, Timeout: cfg.Timeout, Logger: cfg.Logger,
 		MsgpackUseNewTimeFormat: true, // fixed for the life of a cluster
 	})
 	wire.TimeoutScale = restoreScale
-	return wire
+	return pooledWire{wire, cfg.Heartbeat}
 }
 
 // streamLayer implements raft.StreamLayer.
