@@ -93,6 +93,24 @@ func TestALeaderThatCannotConfirmStepsDown(t *testing.T) {
 	}
 }
 
+// Only a can be elected, so each further step down costs writes and mends nothing.
+func TestALeaderThatIsElectedAgainInVainBacksOff(t *testing.T) {
+	g, n := newFaultyGroup(t, 3)
+	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
+	g.crash(c)
+	n.set(linkFault{noCalls: true}, a, b)
+	n.set(linkFault{silent: true}, b, a)
+	terms := map[uint64]bool{}
+	for began := time.Now(); time.Since(began) < 12*a.node.cfg.StallLimit; time.Sleep(time.Second) {
+		if _, _ = a.node.ConfirmLeadership(t.Context()); a.node.raft.Leads() {
+			terms[a.node.Term()] = true
+		}
+	}
+	if len(terms) != 4 { // it steps down after 1, 2 and 4 limits
+		t.Errorf("a has led in the terms %v", terms)
+	}
+}
+
 // The leader must not take a snapshot that it cannot deliver for the cause of its stall.
 func TestALeaderThatCannotSendItsSnapshotStepsDown(t *testing.T) {
 	for _, fault := range []linkFault{{mtu: 1400}, {rate: 2048}, {rate: 32 << 10}} {
@@ -204,7 +222,7 @@ func TestACandidateReachesARestartedVoter(t *testing.T) {
 		}
 		pooled.Wait()
 		g.restart(c)
-		g.healthyLeader(t)
+		eventually(t, "c to take part", c.node.gate.Whole)
 		succeeds(t, ask())
 	}
 }

@@ -77,7 +77,7 @@ type Config struct {
 	Raft                  Raft
 	Peers                 *peers.Set
 	Transfer              func(ctx context.Context, to string) error // of leadership
-	Unanswered            func() time.Duration                       // for how long this leader's confirmations have had no reply from a majority
+	Unanswered            func(limit time.Duration) bool             // this leader's confirmations, for so long
 	// StepDown gives up leadership without a transfer, if the other voters can do without it. It listens to them for a
 	// moment, and then asks whether this leader is still stalled. fit judges their disks.
 	StepDown func(stalled func() bool, fit func(id string) bool) bool
@@ -203,11 +203,11 @@ func (w *Watch) whyYield(d storage.Disk, now time.Time) string {
 
 // whyStalled says what this leader has been unable to do for StallLimit, given for how long it has committed nothing.
 func (w *Watch) whyStalled(idle time.Duration) string {
-	switch unanswered := w.cfg.Unanswered(); {
+	switch {
 	case idle >= w.cfg.StallLimit:
 		return fmt.Sprintf("nothing was committed for %v", idle)
-	case unanswered >= w.cfg.StallLimit:
-		return fmt.Sprintf("no majority has confirmed its leadership for %v", unanswered.Round(time.Second))
+	case w.cfg.Unanswered(w.cfg.StallLimit):
+		return "no majority replies when it confirms its leadership"
 	}
 	return ""
 }

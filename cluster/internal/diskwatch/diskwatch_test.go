@@ -56,7 +56,7 @@ func TestDecisionsOfALeader(t *testing.T) {
 				Disk: storage.NewDiskGuard(disk), Writes: &storage.WriteWatch{}, Peers: set,
 				Tasks: task.NewGroup(t.Context()), Logger: slog.New(slog.DiscardHandler),
 				StepDown:   func(func() bool, func(string) bool) bool { return false },
-				Unanswered: func() time.Duration { return 0 },
+				Unanswered: func(time.Duration) bool { return false },
 				Transfer:   func(_ context.Context, to string) error { transfers += to; return nil },
 			})
 			for range 30 {

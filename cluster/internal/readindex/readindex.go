@@ -77,9 +77,13 @@ type connection struct {
 
 // silence is a row of confirmations to which too few voters have replied.
 type silence struct {
-	term  uint64
-	since time.Time // the end of the first
+	term    uint64    // of the latest
+	since   time.Time // the end of the first in that term
+	earlier int       // the number of terms before it in which this replica has led, up to maxDoublings
 }
+
+// maxDoublings limits how often Unanswered doubles its limit.
+const maxDoublings = 6
 
 // Reader obtains read indexes. It is safe for concurrent use.
 type Reader struct {
@@ -110,15 +114,18 @@ func New(self string, r Raft, leader Leader, gate Gate, set *peers.Set, tasks *t
 // Confirm has a quorum confirm that this replica was the leader after the call began.
 func (rd *Reader) Confirm(ctx context.Context) (Index, error) { return rd.confirm.do(ctx) }
 
-// Unanswered returns for how long too few voters have replied to this leader's confirmations. While that lasts, each
-// call asks them again in the background, so the result does not depend on who else wants a confirmation.
-func (rd *Reader) Unanswered() time.Duration {
+// Unanswered reports whether too few voters have replied to this leader's confirmations for a time. That limit doubles
+// whenever the silence continues into another term: the fault may be a follower's, and then elections only cost writes.
+//
+// During a silence each call asks the voters again in the background, so the result does not depend on who else wants a
+// confirmation.
+func (rd *Reader) Unanswered(limit time.Duration) bool {
 	s := rd.silence.Load()
 	if s == nil || !rd.raft.LeadsIn(s.term) {
-		return 0
+		return false
 	}
 	rd.confirm.join()
-	return time.Since(s.since)
+	return time.Since(s.since) >= limit<<s.earlier
 }
 
 // Index makes one attempt to get a read index, from this replica or from the leader.
@@ -156,10 +163,13 @@ func (rd *Reader) runConfirm(ctx context.Context) (Index, error) {
 	// committed, and could be seen, before this round began.
 	r := Index{Commit: rd.raft.CommitIndex(), Term: term}
 	errs := rd.askVoters(ctx, term)
-	if errs == nil || slices.ContainsFunc(errs, isRefusal) { // one that refuses would elect no other leader either
+	switch s := rd.silence.Load(); {
+	case errs == nil || slices.ContainsFunc(errs, isRefusal): // one that refuses would elect no other leader either
 		rd.silence.Store(nil)
-	} else if s := rd.silence.Load(); s == nil || s.term != term {
-		rd.silence.Store(&silence{term, time.Now()})
+	case s == nil:
+		rd.silence.Store(&silence{term, time.Now(), 0})
+	case s.term != term:
+		rd.silence.Store(&silence{term, time.Now(), min(s.earlier+1, maxDoublings)})
 	}
 	if errs != nil {
 		return Index{}, fmt.Errorf("cluster: leadership not confirmed: %w", errors.Join(errs...))

@@ -90,8 +90,8 @@ func TestConfirmationNeedsAMajority(t *testing.T) {
 				t.Errorf("%+v: %+v, %v", c, got, err)
 			}
 			time.Sleep(time.Minute)
-			if d := reader.Unanswered(); (d == time.Minute) != c.unanswered {
-				t.Errorf("%+v: unanswered for %v", c, d)
+			if got := reader.Unanswered(time.Minute); got != c.unanswered {
+				t.Errorf("%+v: unanswered: %t", c, got)
 			}
 			<-tasks.Wait()
 		})

@@ -243,7 +243,7 @@ func (s *streamLayer) Accept() (net.Conn, error) {
 }
 
 func (s *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(s.port.life, min(timeout, helloDeadline))
+	ctx, cancel := context.WithTimeout(s.leaving, min(timeout, helloDeadline))
 	defer cancel()
 	conn, err := s.port.id.Dial(ctx, KindRaft, string(address))
 	if err != nil {

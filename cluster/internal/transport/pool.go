@@ -9,7 +9,7 @@ import (
 // poolSize is the number of idle connections that Raft keeps to each member.
 const poolSize = 3
 
-// pooledWire is Raft's network, with requests for votes that get past broken connections.
+// pooledWire is Raft's network, with requests for votes that get past closed connections.
 //
 // Raft finds out that a connection in its pool has broken only when a request on it fails, and it asks for a vote once in
 // each election. A former leader has a full pool, so it would lose three elections for the sake of a voter that has
@@ -33,7 +33,7 @@ func (w pooledWire) RequestVote(
 	return w.repeat(func() error { return w.NetworkTransport.RequestVote(id, target, q, p) })
 }
 
-// repeat sends a request until it succeeds or has had a new connection.
+// repeat sends a request again after any quick failure, often enough to reach a new connection.
 func (w pooledWire) repeat(send func() error) error {
 	began, err := time.Now(), send()
 	for left := poolSize; err != nil && left > 0 && time.Since(began) < w.patience; left-- {
