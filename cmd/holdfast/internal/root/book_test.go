@@ -94,6 +94,7 @@ func TestBeginWithABook(t *testing.T) {
 		t.Errorf("another book: status %d", code)
 	}
 	mustRun(t, "book", "archive", book, "--config", file)
+	listsBadManifests(t, filepath.Join(dir, "archive", "checkpoints"), file)
 	if plan := mustRun(t, command...); plan["from_batch"].(float64) != 0 || plan["batches"].(float64) < 1 {
 		t.Errorf("plan %v", plan)
 	}
@@ -103,6 +104,24 @@ func TestBeginWithABook(t *testing.T) {
 		t.Errorf("%+v after the recovery, was %+v", after, before)
 	}
 	mustRun(t, "prove", best, "--at", "finalized", "--endpoints", endpoint)
+}
+
+// listsBadManifests checks that the list of checkpoints does not take a failed read for damage.
+func listsBadManifests(t *testing.T, checkpoints, config string) {
+	t.Helper()
+	torn, loop := filepath.Join(checkpoints, "torn.json"), filepath.Join(checkpoints, "loop.json")
+	if err := errors.Join(os.WriteFile(torn, []byte("{"), 0o600), os.Symlink(loop, loop)); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	run(t.Context(), []string{"checkpoint", "list", "--config", config}, &out, &out)
+	if words := strings.Join(strings.Fields(out.String()), " "); !strings.Contains(words, "torn damaged") ||
+		!strings.Contains(words, "loop unreadable") {
+		t.Errorf("checkpoint list: %s", &out)
+	}
+	if err := errors.Join(os.Remove(torn), os.Remove(loop)); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // A cluster that begins from the archived book takes the contract's program version, like one that begins empty.
