@@ -28,6 +28,7 @@ func forgedFinality(s *simulation) {
 		other = s.l1.chain.Fork(s.l1.chain.Head().Number - final + 1)
 		outgrow(other, s.l1.chain)
 	})
+	s.permitHalts(cursor.HaltL1Differs) // the branch also lacks the batches that were committed since that block
 	s.mislead(other, cursor.HaltFinalityReorg)
 }
 

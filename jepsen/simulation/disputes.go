@@ -16,10 +16,12 @@ func rootsDiffer(s *simulation) {
 		return
 	}
 	s.permitHalts(cursor.HaltDisputedRoots)
-	next := s.newest().Position().Batch + 1
+	at := s.newest().Position()
+	next := at.Batch + 1
 	if !s.day.splitSeal.CompareAndSwap(0, next) {
 		return
 	}
+	s.day.splitAfter.Store(at.Index)
 	if s.schedule.chance(50) { // the operator has noticed something, and the open batch is sealed after the halt
 		haltByHand(s)
 	}
@@ -49,9 +51,11 @@ func (s *simulation) replaceForWrongRoots(p *process) {
 	s.replace(p.replica)
 }
 
-// misreport is cluster.Seams.MutateRoot.
+// misreport is cluster.Seams.MutateRoot. A split spares the earlier seals that a restart replays: before a rollback,
+// they may have had the same numbers.
 func (p *process) misreport(r *cluster.Root) {
-	if from := p.sim.day.splitSeal.Load(); from != 0 && r.Batch >= from || p.wrongRoots.Load() {
+	from, after := p.sim.day.splitSeal.Load(), p.sim.day.splitAfter.Load()
+	if from != 0 && r.Batch >= from && r.Index > after || p.wrongRoots.Load() {
 		r.Root[0] ^= p.replica.id[0]
 	}
 }

@@ -44,6 +44,7 @@ type day struct {
 
 	otherChain    atomic.Pointer[chain.Chain] // that the endpoints serve
 	splitSeal     atomic.Uint64               // the first batch of which replicas report different roots, or 0
+	splitAfter    atomic.Uint64               // the applied index when that began
 	wrongExecutor atomic.Bool                 // every execution gives a wrong root
 	wrongCore     atomic.Bool                 // the core attests wrong checksums
 	coreLiedMs    atomic.Int64                // when it last did
