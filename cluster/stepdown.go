@@ -30,7 +30,7 @@ type answering struct {
 // outcome. It reports whether it has done so.
 func (ho *handover) stepDown(stalled func() bool, fit func(id string) bool) bool {
 	term, voters, since := ho.raft.CurrentTerm(), ho.raft.Voters(), time.Now()
-	committed := ho.raft.CommitIndex()
+	committed, wasStalled := ho.raft.CommitIndex(), stalled()
 	task.Sleep(ho.tasks.Context(), ho.electionTimeout/2) // for a few heartbeats
 	var others []answering
 	// Among equal logs the next voter in the ring wins, so that two faulty ones do not keep choosing each other.
@@ -45,7 +45,7 @@ func (ho *handover) stepDown(stalled func() bool, fit func(id string) bool) bool
 	if ho.writes.ReadyTerm() != term { // before a term's first commit, the index may be far too low
 		committed = math.MaxUint64
 	}
-	if !mayStepDown(len(voters), others, committed, stalled()) || !ho.raft.LeadsIn(term) {
+	if !mayStepDown(len(voters), others, committed, wasStalled) || wasStalled && !stalled() || !ho.raft.LeadsIn(term) {
 		return false
 	}
 	fitOnes := slices.DeleteFunc(others, func(v answering) bool { return v.unfit || v.installing })

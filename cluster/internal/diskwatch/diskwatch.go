@@ -60,7 +60,6 @@ var errNoSuccessor = errors.New("cluster: no other voter reports a disk that has
 type Raft interface {
 	Leads() bool
 	Voters() []string
-	CurrentTerm() uint64
 	CommitIndex() uint64
 	LastIndex() uint64
 	Snapshot() raft.SnapshotFuture
@@ -79,7 +78,7 @@ type Config struct {
 	Transfer              func(ctx context.Context, to string) error // of leadership
 	Unanswered            func(limit time.Duration) bool             // this leader's confirmations, for so long
 	// StepDown gives up leadership without a transfer, if the other voters can do without it. It listens to them for a
-	// moment, and then asks whether this leader is still stalled. fit judges their disks.
+	// moment, and stays if a stall ends meanwhile. fit judges their disks.
 	StepDown func(stalled func() bool, fit func(id string) bool) bool
 	Tasks    *task.Group
 	Logger   *slog.Logger
@@ -155,7 +154,7 @@ func (w *Watch) poll(now time.Time) {
 	// attempt to step down holds no write back, so it needs no pause.
 	case w.whyStalled(w.Stalled()) != "" && w.stepDown(why):
 		w.steppedDown = now
-	case now.Sub(w.yielded) >= yieldPause:
+	case now.Sub(w.yielded) >= yieldPause && w.whyYield(d, now) != "": // a stall may have ended during that attempt
 		err := w.Yield(w.cfg.Tasks.Context(), why)
 		if errors.Is(err, errNoSuccessor) {
 			return
@@ -186,11 +185,10 @@ func (w *Watch) measure() {
 func (w *Watch) whyYield(d storage.Disk, now time.Time) string {
 	r := w.cfg.Raft
 	if !r.Leads() {
-		w.stalled = stall{}
 		w.stalledFor.Store(0)
 		return ""
 	}
-	idle := w.stalled.look(r.CurrentTerm(), r.CommitIndex(), r.LastIndex(), now)
+	idle := w.stalled.look(r.CommitIndex(), r.LastIndex(), now, w.cfg.StallLimit)
 	w.stalledFor.Store(int64(idle))
 	switch {
 	case w.full >= fullPolls:
@@ -212,20 +210,24 @@ func (w *Watch) whyStalled(idle time.Duration) string {
 	return ""
 }
 
-// stall measures for how long a leader has held entries without committing any of them.
+// stall measures for how long a leader has held entries without committing any of them. It continues into that leader's
+// next term: one whose links are slow loses its lease now and then, and its long log wins the election again.
 type stall struct {
-	term, commit uint64
-	since        time.Time // zero if no entry waits
+	commit uint64
+	since  time.Time // zero if no entry waits
+	looked time.Time
 }
 
-func (s *stall) look(term, commit, last uint64, now time.Time) time.Duration {
+// look is called only while the replica leads. It forgets a stall after a pause that is longer than memory.
+func (s *stall) look(commit, last uint64, now time.Time, memory time.Duration) time.Duration {
 	if last <= commit {
-		*s = stall{term: term, commit: commit}
+		*s = stall{}
 		return 0
 	}
-	if s.since.IsZero() || s.term != term || s.commit != commit {
-		*s = stall{term: term, commit: commit, since: now}
+	if s.since.IsZero() || s.commit != commit || now.Sub(s.looked) > memory {
+		s.commit, s.since = commit, now
 	}
+	s.looked = now
 	return now.Sub(s.since)
 }
 

@@ -23,7 +23,6 @@ type leader struct {
 
 func (leader) Leads() bool         { return true }
 func (leader) Voters() []string    { return []string{"a", "b", "c"} }
-func (leader) CurrentTerm() uint64 { return 1 }
 func (leader) CommitIndex() uint64 { return 0 }
 func (l leader) LastIndex() uint64 { return l.waiting }
 
@@ -70,6 +69,33 @@ func TestDecisionsOfALeader(t *testing.T) {
 			}
 			if (w.Refusal() != "") != c.refuses || transfers != c.transfers {
 				t.Errorf("%s: refusal %q, transfers to %q", name, w.Refusal(), transfers)
+			}
+		})
+	}
+}
+
+// stumbler is a leader with a waiting entry that does not lead during a pause.
+type stumbler struct {
+	leader
+	from, until time.Time
+}
+
+func (s stumbler) Leads() bool { return time.Now().Before(s.from) || time.Now().After(s.until) }
+
+func TestAStallOutlastsAnElection(t *testing.T) {
+	for pause, want := range map[time.Duration]time.Duration{2 * time.Second: 20 * time.Second, 14 * time.Second: time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			from := time.Now().Add(4 * time.Second)
+			w := New(Config{
+				StallLimit: 10 * time.Second, Raft: stumbler{leader{waiting: 1}, from, from.Add(pause)},
+				Unanswered: func(time.Duration) bool { return false },
+			})
+			for range 21 {
+				w.whyYield(storage.Disk{}, time.Now())
+				time.Sleep(time.Second)
+			}
+			if w.Stalled() != want {
+				t.Errorf("after a pause of %v: stalled for %v", pause, w.Stalled())
 			}
 		})
 	}
