@@ -231,6 +231,19 @@ func TestTheStepsOfAResync(t *testing.T) {
 	})
 }
 
+// The replica has lost its disk again, and nothing was committed between its two invitations.
+func TestASecondInvitationVoidsTheFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, first := newReplica(AwaitIfCopied), &peerv1.Promise{Invited: 20, Runs: 1, Run: &peerv1.Run{Id: 2}}
+		r.answer = &peerv1.ExchangeResponse{Remembered: first, Invited: true, Status: &peerv1.NodeStatus{CommitIndex: 20}}
+		r.start()
+		defer r.stop()
+		if time.Sleep(time.Second); r.lost(first) != "" {
+			t.Errorf("it has lost %s", r.lost(first))
+		}
+	})
+}
+
 // Invariant 11: a leader of an earlier term may have stalled, and still count this replica as a voter. It gets no ack,
 // even if it calls before the inviting leader does.
 func TestAnInvitedReplicaRefusesFormerLeaders(t *testing.T) {

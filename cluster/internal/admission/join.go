@@ -63,7 +63,7 @@ func (g *Gate) joinRound(collect *doubleCollect) (done bool, err error) {
 	}
 	if inviter != "" {
 		g.cfg.Logger.Info("invited", slog.String("leader", inviter))
-		return true, g.acceptInvitation(heard[inviter])
+		return true, g.acceptInvitation(answers[inviter])
 	}
 	if voter && (!g.cfg.Join || g.resync.Load() != nil) { // with Join, the operator replaces the member
 		if err = g.requestDemotion(); err != nil {

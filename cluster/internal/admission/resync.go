@@ -69,11 +69,13 @@ func (g *Gate) requestDemotion() error {
 	return nil
 }
 
-// acceptInvitation lets this replica take part. leader is the status that came with the invitation.
-func (g *Gate) acceptInvitation(leader *peerv1.NodeStatus) error {
-	r := g.currentResync("empty")
+// acceptInvitation lets this replica take part.
+func (g *Gate) acceptInvitation(invitation *peerv1.ExchangeResponse) error {
+	r, leader := g.currentResync("empty"), invitation.GetStatus()
 	r.Since, r.Lost = leader.GetCommitIndex(), nil
-	if err := g.record.resetRuns(r.Since, &peerv1.Floor{Term: leader.GetTerm()}); err != nil {
+	// It must rank above the last invitation that this leader remembers, even if nothing was committed since.
+	rank := max(r.Since, invitation.GetRemembered().GetInvited()+1)
+	if err := g.record.resetRuns(rank, &peerv1.Floor{Term: leader.GetTerm()}); err != nil {
 		return err // REFILL must not admit a replica without its floor
 	}
 	if err := g.persistResync(r); err != nil {
