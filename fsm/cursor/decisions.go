@@ -27,14 +27,16 @@ func (c *Cursor) Decisions() *Cursor {
 
 // Inherit replaces the decisions of a recovered cursor by those of another, before [Cursor.Renew]. It leaves out the
 // halts of the ended kinds, and a dispute about a batch above newest. The decisions come from another log with another
-// clock, so their indices and times are moved back to at, if they are later. A record that halts share stays.
+// clock, so their indices and times are moved back to at, if they are later. A record that halts share stays, but no
+// longer names a recovery without L1: this recovery adds that halt itself if it applies.
 func (c *Cursor) Inherit(from *Cursor, ended []HaltKind, newest uint64, at Context) {
 	d := from.Decisions()
 	c.unshare()
 	c.haltSet, c.settings, c.symbols = d.haltSet, d.settings, d.symbols
 	c.removeHalts(func(h HaltRecord) bool { return slices.Contains(ended, h.Kind) && !h.NamesOthers() })
 	for i, h := range c.halts {
-		c.halts[i].Index, c.halts[i].TimeMs = min(h.Index, at.Index), min(h.TimeMs, at.TimeMs)
+		h.Index, h.TimeMs = min(h.Index, at.Index), min(h.TimeMs, at.TimeMs)
+		c.halts[i] = h.confirmedByL1()
 	}
 	for _, r := range d.rollbacks[min(len(c.rollbacks), len(d.rollbacks)):] {
 		r.Index, r.TimeMs = min(r.Index, at.Index), min(r.TimeMs, at.TimeMs)

@@ -312,6 +312,30 @@ func TestNoBatchIsOnL1AfterARecoveryWithoutIt(t *testing.T) {
 		if h := w.c.ValidHeads(); h.Committed != 0 {
 			t.Errorf("with the halts %+v, the heads are %+v", w.c.Halts(), h)
 		}
+		if w.at.MinVersion < cursor.TypedHalts { // a resume would end both halts, and so the doubt about L1
+			w.wantRemedy(cursor.HaltHeldBack, "recover --config cluster/node1/holdfast.yaml")
+		}
+	})
+}
+
+// Otherwise the remedy of that halt, another recovery, would bring it back for ever.
+func TestRecoveryEndsItsShareOfAHaltWithoutL1(t *testing.T) {
+	underBothForms(t, func(t *testing.T, w *world) {
+		t.Helper()
+		for _, other := range []cursor.Halting{cursor.HeldBack(3), maintenance()} { // it comes second, and first
+			lost, next := cursor.New(), cursor.New()
+			lost.Halt(other.Scope, "recovered without L1", "recover again", w.at)
+			lost.BeginHalted(other, w.at)
+			next.Inherit(lost, []cursor.HaltKind{cursor.HaltRecoveredWithoutL1}, 3, w.at)
+			for _, h := range next.Halts() {
+				if h.Kind != other.Kind || h.Reason != other.Reason || h.Exit == "recover again" {
+					t.Errorf("inherited: %+v", h)
+				}
+			}
+			if next.HaltedFor(other.Kind) != other.Scope {
+				t.Errorf("%s is lost: %+v", other.Kind, next.Halts())
+			}
+		}
 	})
 }
 

@@ -20,6 +20,21 @@ func (h HaltRecord) recoveredWithoutL1() bool {
 	return h.Kind == HaltRecoveredWithoutL1 || strings.Contains(h.Reason, alsoMark+withoutL1Reason)
 }
 
+// confirmedByL1 returns a shared record without that halt, and any other as it is.
+func (h HaltRecord) confirmedByL1() HaltRecord {
+	others := slices.DeleteFunc(strings.Split(h.Reason, alsoMark), func(reason string) bool {
+		return strings.HasPrefix(reason, withoutL1Reason)
+	})
+	if !h.recoveredWithoutL1() || len(others) == 0 {
+		return h
+	}
+	if h.Reason = strings.Join(others, alsoMark); h.Kind != HaltRecoveredWithoutL1 {
+		return h
+	}
+	h.Exit = ""
+	return h.reread()
+}
+
 // HeldBack returns the halt of a recovered cluster that has batches, from first on, which were kept from L1.
 func HeldBack(first uint64) Halting { return holdBack(heldBackReason, first) }
 

@@ -45,6 +45,9 @@ func (c *Cursor) ownRemedies(h HaltRecord) []Remedy {
 	if c.contract.Frozen {
 		return f.frozen()
 	}
+	if h.recoveredWithoutL1() { // also if it only shares the record, because a resume would end it too
+		return f.recoveredWithoutL1()
+	}
 	if scopes := h.Scope | c.HaltedFor(h.Kind); scopes != 0 {
 		if h.Kind == HaltOperator { // an operator halts each scope for a reason of its own
 			scopes = h.Scope
