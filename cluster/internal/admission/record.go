@@ -161,11 +161,11 @@ func (m *record) runs() *peerv1.Biography {
 }
 
 // resetRuns begins a new run list, because the promises before the invitation are void. floor takes their place.
-func (m *record) resetRuns(committed uint64, floor *peerv1.Floor) error {
+func (m *record) resetRuns(rank uint64, floor *peerv1.Floor) error {
 	m.mu.Lock()
 	m.memory.Floor = floor
 	b := m.memory.GetBiography()
-	m.memory.Biography = &peerv1.Biography{Invited: committed, Runs: 1, Latest: b.GetLatest()[len(b.GetLatest())-1:]}
+	m.memory.Biography = &peerv1.Biography{Invited: rank, Runs: 1, Latest: b.GetLatest()[len(b.GetLatest())-1:]}
 	m.mu.Unlock()
 	return m.write()
 }

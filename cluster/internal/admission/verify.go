@@ -51,7 +51,7 @@ func lostRun(own *peerv1.Biography, p *peerv1.Promise) string {
 	case p.GetInvited() < own.GetInvited():
 		return "" // a later invitation began a new list
 	case p.GetInvited() > own.GetInvited():
-		return fmt.Sprintf("that this replica was resynced when entry %d was committed, "+
+		return fmt.Sprintf("that this replica was resynced at about entry %d, "+
 			"but its directory is from before that", p.GetInvited())
 	case !includesRun(own, p):
 		return fmt.Sprintf("run %d of this replica up to record %d, but its directory does not: "+

@@ -1181,8 +1181,8 @@ func (x *Run) GetBeats() uint64 {
 // came after the copy was made.
 type Biography struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Commit index at which a leader last invited the replica; 0 for a founding member. Promises from before this invitation
-	// no longer count.
+	// Commit index at which a leader last invited the replica, raised if needed to exceed that of the invitation before; 0
+	// for a founding member. Promises from before this invitation no longer count.
 	Invited uint64 `protobuf:"varint,1,opt,name=invited,proto3" json:"invited,omitempty"`
 	// Number of runs since that invitation.
 	Runs uint64 `protobuf:"varint,2,opt,name=runs,proto3" json:"runs,omitempty"`
