@@ -130,7 +130,8 @@ func Rerun(t *testing.T, schedule uint64, env []string, args ...string) (output 
 	args = append([]string{"-test.v", "-test.parallel=1", "-test.timeout=1h"}, args...)
 	child := exec.CommandContext(ctx, program, args...)
 	child.Cancel = func() error { return child.Process.Signal(syscall.SIGQUIT) } // it prints its goroutines
-	if Replays() { // one goroutine runs at a time, so more threads only cost CPU time
+	if Replays() {
+		// One goroutine runs at a time, so more threads only cost CPU time.
 		env = append([]string{"GOMAXPROCS=1"}, env...)
 	}
 	child.Env = slices.Concat(os.Environ(), env, []string{
