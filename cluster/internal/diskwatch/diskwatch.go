@@ -39,6 +39,8 @@ import (
 
 const (
 	pollInterval = 500 * time.Millisecond
+	// yieldInterval is how often a leader decides whether to stay. It is short, because it adds to the limit of a stall.
+	yieldInterval = 100 * time.Millisecond
 	// slowPolls is the number of consecutive polls with a slow write after which a disk counts as slow.
 	slowPolls = 4
 	// fullPolls is the number of consecutive polls without free space after which a leader steps down. By then it has
@@ -122,19 +124,22 @@ func (w *Watch) Refusal() string {
 
 // Run polls the disk until the tasks are cancelled.
 func (w *Watch) Run() {
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
-	for {
-		w.poll(time.Now())
+	polls, yields := time.NewTicker(pollInterval), time.NewTicker(yieldInterval)
+	defer polls.Stop()
+	defer yields.Stop()
+	for d := w.poll(time.Now()); ; {
 		select {
-		case <-tick.C:
+		case <-polls.C:
+			d = w.poll(time.Now())
+		case <-yields.C:
+			w.yieldIfDue(d, time.Now())
 		case <-w.cfg.Tasks.Done():
 			return
 		}
 	}
 }
 
-func (w *Watch) poll(now time.Time) {
+func (w *Watch) poll(now time.Time) storage.Disk {
 	d := w.cfg.Disk.Look()
 	switch { // only changes are logged; the reason itself has figures that change all the time
 	case d.Refuses != "" && w.full == 0:
@@ -148,6 +153,11 @@ func (w *Watch) poll(now time.Time) {
 	w.measure()
 	w.compact(d, now)
 	w.refusal.Store(new(cmp.Or(d.Refuses, w.quorumShortage())))
+	return d
+}
+
+// yieldIfDue gives up leadership if this leader's disk or its stall calls for that.
+func (w *Watch) yieldIfDue(d storage.Disk, now time.Time) {
 	switch why := w.whyYield(d, now); {
 	case why == "" || now.Sub(w.steppedDown) < yieldPause:
 	// A transfer waits until a follower has the whole log, and a stalled leader may be unable to send it. A refused

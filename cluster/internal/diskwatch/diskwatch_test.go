@@ -64,7 +64,7 @@ func TestDecisionsOfALeader(t *testing.T) {
 					s.Node = id
 					set.Record(s, 0)
 				}
-				w.poll(time.Now())
+				w.yieldIfDue(w.poll(time.Now()), time.Now())
 				time.Sleep(pollInterval)
 			}
 			if (w.Refusal() != "") != c.refuses || transfers != c.transfers {
@@ -99,4 +99,31 @@ func TestAStallOutlastsAnElection(t *testing.T) {
 			}
 		})
 	}
+}
+
+// lateEntry is a leader that has an entry to commit from a time on.
+type lateEntry struct {
+	leader
+	from time.Time
+}
+
+func (l lateEntry) LastIndex() uint64 { return uint64(max(0, time.Now().Compare(l.from))) }
+
+// The time that the manual gives a stalled leader beyond its limit is needed for the election.
+func TestAStallEndsOnTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tasks, from := task.NewGroup(t.Context()), time.Now().Add(time.Millisecond)
+		var after time.Duration
+		tasks.Go(New(Config{
+			SlowLimit: time.Second, StallLimit: 10 * time.Second, Raft: lateEntry{from: from},
+			Writes: &storage.WriteWatch{}, Peers: peers.NewSet(peers.NewBook("a", nil), 0, nil),
+			Tasks: tasks, Logger: slog.New(slog.DiscardHandler), Unanswered: func(time.Duration) bool { return false },
+			StepDown: func(func() bool, func(string) bool) bool { after = time.Since(from); return true },
+		}).Run)
+		time.Sleep(15 * time.Second)
+		tasks.Cancel()
+		if <-tasks.Wait(); after < 10*time.Second || after > 10100*time.Millisecond {
+			t.Errorf("it steps down after %v", after)
+		}
+	})
 }
