@@ -31,6 +31,9 @@ type answering struct {
 func (ho *handover) stepDown(stalled func() bool, fit func(id string) bool) bool {
 	term, voters, since := ho.raft.CurrentTerm(), ho.raft.Voters(), time.Now()
 	committed, wasStalled := ho.raft.CommitIndex(), stalled()
+	if wasStalled { // on congested links, answers may be as rare as the lease allows
+		since = since.Add(-ho.electionTimeout / 2)
+	}
 	task.Sleep(ho.tasks.Context(), ho.electionTimeout/2) // for a few heartbeats
 	var others []answering
 	// Among equal logs the next voter in the ring wins, so that two faulty ones do not keep choosing each other.
