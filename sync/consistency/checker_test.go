@@ -133,6 +133,17 @@ func (w *world) BlockHash(_ context.Context, n uint64) ([32]byte, error) {
 	return digest("block", n), w.l1Err
 }
 
+// recovered has a new lineage continue after committed. It has no follow point yet.
+func recovered(t *testing.T, w *world) {
+	t.Helper()
+	committed(t, w)
+	first, _ := w.cursor.Batch(1)
+	standing := cursor.Standing{Lineage: [16]byte{2}, Batches: []cursor.Batch{first}, Applied: 1, Committed: 1}
+	if err := w.cursor.Renew(standing, cursor.Context{}); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // committed has the cluster commit batch 1 at depth, in block 10.
 func committed(t *testing.T, w *world) {
 	t.Helper()
@@ -284,6 +295,12 @@ func TestFindings(t *testing.T) {
 			w.apply(t, cursor.L1Observed{Latest: at, Safe: at, Finalized: at, Ring: []cursor.BlockRef{at}})
 		}, cursor.LocalL1, cursor.Unknown, 0},
 		{"L1 took a committed batch back", 1, committed, cursor.LocalL1, cursor.Reverted, 1},
+		{"L1 took a recovered batch back", 1, recovered, cursor.LocalL1, cursor.Reverted, 1},
+		{"a reorganization before a recovered cluster's first poll", 1, func(t *testing.T, w *world) {
+			t.Helper()
+			recovered(t, w)
+			w.hashes = map[uint64][32]byte{10: digest("other branch", 10)}
+		}, cursor.LocalL1, cursor.Unknown, 0},
 		{"a reorganization that is not followed yet", 1, func(t *testing.T, w *world) {
 			t.Helper()
 			committed(t, w)

@@ -150,9 +150,12 @@ func causeOf(err error) cursor.Cause {
 }
 
 // checkFollowed returns an error if l1 does not continue the follow point. Then nothing that was read of the contract
-// counts against the cursor.
+// counts against the cursor. Until a recovered cluster has a follow point, the block of its newest commit stands in.
 func checkFollowed(ctx context.Context, l1 L1, cur *cursor.Cursor) error {
 	followed := cur.Follow().Latest
+	if newest, _ := cur.Batch(cur.Heads().Committed); followed == (cursor.BlockRef{}) && newest.Commit != nil {
+		followed = newest.Commit.Block
+	}
 	if followed == (cursor.BlockRef{}) {
 		return nil
 	}
