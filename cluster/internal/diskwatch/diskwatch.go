@@ -124,15 +124,17 @@ func (w *Watch) Refusal() string {
 
 // Run polls the disk until the tasks are cancelled.
 func (w *Watch) Run() {
-	polls, yields := time.NewTicker(pollInterval), time.NewTicker(yieldInterval)
-	defer polls.Stop()
-	defer yields.Stop()
-	for d := w.poll(time.Now()); ; {
+	tick := time.NewTicker(yieldInterval)
+	defer tick.Stop()
+	var d storage.Disk
+	for polled := (time.Time{}); ; {
+		now := time.Now()
+		if now.Sub(polled) > pollInterval-yieldInterval/2 { // at the nearest tick
+			d, polled = w.poll(now), now
+		}
+		w.yieldIfDue(d, now)
 		select {
-		case <-polls.C:
-			d = w.poll(time.Now())
-		case <-yields.C:
-			w.yieldIfDue(d, time.Now())
+		case <-tick.C:
 		case <-w.cfg.Tasks.Done():
 			return
 		}
