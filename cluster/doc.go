@@ -43,6 +43,7 @@
 //	readindex    linearizable reads, and the confirmation of leadership
 //	failover     fast elections after the leader's process has died
 //	logclock     the log's time
+//	stall        whether a leader has stopped committing, or confirming its leadership
 //	diskwatch    full and slow disks
 //
 // This package keeps the write path (writegate.go, intake.go, submit.go, propose.go) and leadership (leader.go,

@@ -18,10 +18,11 @@ import (
 // linkFault is a fault on the way from one replica to another.
 type linkFault struct {
 	silent  bool
-	rate    int    // bytes a second on each connection; 0 for any
-	mtu     int    // a larger write silences its connection; 0 for none
-	leadsTo string // the address that answers instead
-	noCalls bool   // silences only the connections to the peer service
+	rate    int           // bytes a second on each connection; 0 for any
+	delay   time.Duration // of each write
+	mtu     int           // a larger write silences its connection; 0 for none
+	leadsTo string        // the address that answers instead
+	noCalls bool          // silences only the connections to the peer service
 }
 
 // faultyNet is a network with faults below the real transport.
@@ -94,7 +95,7 @@ func (c *faultyConn) Write(p []byte) (int, error) {
 		c.stuck.Store(true)
 		return len(p), nil
 	}
-	if r.rate == 0 {
+	if time.Sleep(r.delay); r.rate == 0 {
 		return c.Conn.Write(p)
 	}
 	written := 0

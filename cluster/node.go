@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/readindex"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/roots"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/stall"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
@@ -76,6 +77,7 @@ type Node struct {
 	leadership *leadership
 	handover   *handover
 	failover   *failover.Detector
+	stall      *stall.Detector
 	diskWatch  *diskwatch.Watch
 	health     *membership.Health
 	members    *membership.Manager

@@ -65,6 +65,20 @@ func TestALeaderThatLosesLargePacketsStepsDown(t *testing.T) {
 	}
 }
 
+// The heartbeats take almost a lease each, so no answer may come while the leader prepares to step down.
+func TestALeaderOnCongestedLinksStepsDown(t *testing.T) {
+	for phase := time.Duration(0); phase < 300*time.Millisecond; phase += 100 * time.Millisecond {
+		g, n := newFaultyGroup(t, 3)
+		a, others := g.replicas[0], g.replicas[1:]
+		n.set(linkFault{delay: 230 * time.Millisecond, mtu: 1400}, a, others...)
+		time.Sleep(phase)
+		succeeds(t, a.node.SubmitAsync(t.Context(), bulk(1), nil, func(Outcome) {}))
+		if !acknowledged(a.node.cfg.StallLimit+progressLimit, others...) {
+			t.Errorf("after %v: the others take no write", phase)
+		}
+	}
+}
+
 // The leader still commits, but it can neither anchor nor serve a read. A fault that ends before the limit deposes nobody.
 func TestALeaderThatCannotConfirmStepsDown(t *testing.T) {
 	confirms := func(r *replica) bool { _, err := r.node.ConfirmLeadership(t.Context()); return err == nil }

@@ -79,7 +79,7 @@ func (n *Node) Status() Status {
 		Quarantined: n.writes.quarantined.Load(), InFlight: n.commits.admitted.Load(),
 	}
 	s.Memory = n.gate.Problem()
-	s.Disk, s.Stalled, s.NoRoom = n.disk.Status(), n.diskWatch.Stalled(), n.diskWatch.Refusal()
+	s.Disk, s.Stalled, s.NoRoom = n.disk.Status(), n.stall.Uncommitted(), n.diskWatch.Refusal()
 	s.Disk.SlowestWrite = n.diskWatch.SlowestWrite()
 	if s.SlowedTotal = n.commits.intake.refused.Load(); s.Accepting {
 		s.Slowed = n.commits.intake.behind(backlogOf(n.machine.Cursor()))

@@ -28,10 +28,10 @@ type answering struct {
 
 // stepDown gives up leadership without a successor that has the whole log, so the writes in flight get an unknown
 // outcome. It reports whether it has done so.
-func (ho *handover) stepDown(stalled func() bool, fit func(id string) bool) bool {
+func (ho *handover) stepDown(fit func(id string) bool) bool {
 	term, voters, since := ho.raft.CurrentTerm(), ho.raft.Voters(), time.Now()
-	committed, wasStalled := ho.raft.CommitIndex(), stalled()
-	if wasStalled { // on congested links, answers may be as rare as the lease allows
+	committed, stalled := ho.raft.CommitIndex(), ho.stall.Why() != ""
+	if stalled { // on congested links, answers may be as rare as the lease allows
 		since = since.Add(-ho.electionTimeout / 2)
 	}
 	task.Sleep(ho.tasks.Context(), ho.electionTimeout/2) // for a few heartbeats
@@ -48,7 +48,7 @@ func (ho *handover) stepDown(stalled func() bool, fit func(id string) bool) bool
 	if ho.writes.ReadyTerm() != term { // before a term's first commit, the index may be far too low
 		committed = math.MaxUint64
 	}
-	if !mayStepDown(len(voters), others, committed, wasStalled) || wasStalled && !stalled() || !ho.raft.LeadsIn(term) {
+	if !mayStepDown(len(voters), others, committed, stalled) || stalled && ho.stall.Why() == "" || !ho.raft.LeadsIn(term) {
 		return false
 	}
 	fitOnes := slices.DeleteFunc(others, func(v answering) bool { return v.unfit || v.installing })

@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/membership"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/stall"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
@@ -59,6 +60,7 @@ type handover struct {
 	peers           *peers.Set
 	health          *membership.Health
 	replication     *transport.Replication
+	stall           *stall.Detector
 	durable         func() storage.LogPoint // the end of the log on the disk
 	ownStatus       func() *peerv1.NodeStatus
 	receiveStatus   func(*peerv1.NodeStatus)

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/readindex"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/roots"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/stall"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
@@ -30,16 +31,17 @@ func (n *Node) wire() {
 	n.health = &membership.Health{
 		Self: cfg.NodeID, Peers: n.peers, Replication: n.replication, Leads: n.raft.Leads, Own: n.ownStatus,
 	}
+	n.reads = readindex.New(cfg.NodeID, n.raft, n.writes, n.gate, n.peers, n.tasks)
+	n.stall = stall.New(cfg.StallLimit, n.raft, n.reads.Unanswered)
 	n.handover = &handover{
 		self: n.self(), electionTimeout: cfg.ElectionTimeout, raft: n.raft, writes: n.writes, peers: n.peers,
 		health: n.health, replication: n.replication, ownStatus: n.ownStatus, receiveStatus: n.receiveStatus,
-		durable: n.stores.End, tasks: n.tasks,
+		durable: n.stores.End, stall: n.stall, tasks: n.tasks,
 	}
-	n.reads = readindex.New(cfg.NodeID, n.raft, n.writes, n.gate, n.peers, n.tasks)
 	n.diskWatch = diskwatch.New(diskwatch.Config{
-		Self: cfg.NodeID, SlowLimit: cfg.DiskSlowLimit, StallLimit: cfg.StallLimit, Disk: n.disk,
+		Self: cfg.NodeID, SlowLimit: cfg.DiskSlowLimit, Disk: n.disk,
 		Writes: n.stores.Writes, Raft: n.raft, Peers: n.peers, Transfer: n.TransferLeadership,
-		Unanswered: n.reads.Unanswered, StepDown: n.handover.stepDown, Tasks: n.tasks, Logger: n.logger,
+		Stalled: n.stall.Why, StepDown: n.handover.stepDown, Tasks: n.tasks, Logger: n.logger,
 	})
 	n.wireLeader()
 }

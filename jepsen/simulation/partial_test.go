@@ -9,7 +9,7 @@ func partialMutants() []quarry {
 		named("returned-follower-waits", stuck, plays(returnedFollower), "Raft's backoff ignores heartbeats",
 			transport+"retry.go", "f.count > reportedFailures", "false"),
 		named("snapshot-sender-lost", stuck, drawn("lostSnapshotSender", "shortLog:true"),
-			"a receiver waits out the idle limit", transport+"idletimeout.go", "silent >= silentBeats &&", "false &&"),
+			"a receiver waits out the idle limit", transport+"idletimeout.go", "c.isAbandoned() ||", ""),
 		named("vote-never-returns", "has no vote", plays(secondLoss), "only the member knows of its vote",
 			"cluster/internal/membership/owed.go", "return e.Detail == demoted", "return false"),
 		named("unwritten-configuration", "has configuration|has no vote", drawn("fullDiskAtAChange", "logStore:boltdb"),

@@ -7,8 +7,7 @@
 //
 // A leader refuses transitions while its own disk is short of space, or while the voters that have space are no
 // majority: its new entries would not be committed. It transfers leadership when its disk stays full or slow, or when
-// it stalls: it commits nothing, or no majority replies when it confirms its leadership. At half of the log's budget, any
-// replica takes a snapshot and keeps a shorter tail.
+// it stalls (package stall). At half of the log's budget, any replica takes a snapshot and keeps a shorter tail.
 //
 // # Why it is safe
 //
@@ -62,8 +61,6 @@ var errNoSuccessor = errors.New("cluster: no other voter reports a disk that has
 type Raft interface {
 	Leads() bool
 	Voters() []string
-	CommitIndex() uint64
-	LastIndex() uint64
 	Snapshot() raft.SnapshotFuture
 	ReloadableConfig() raft.ReloadableConfig
 	ReloadConfig(raft.ReloadableConfig) error
@@ -71,17 +68,17 @@ type Raft interface {
 
 // Config is what a watch is made of. cluster.Config explains the limits.
 type Config struct {
-	Self                  string
-	SlowLimit, StallLimit time.Duration
-	Disk                  *storage.DiskGuard // nil in memory
-	Writes                *storage.WriteWatch
-	Raft                  Raft
-	Peers                 *peers.Set
-	Transfer              func(ctx context.Context, to string) error // of leadership
-	Unanswered            func(limit time.Duration) bool             // this leader's confirmations, for so long
+	Self      string
+	SlowLimit time.Duration
+	Disk      *storage.DiskGuard // nil in memory
+	Writes    *storage.WriteWatch
+	Raft      Raft
+	Peers     *peers.Set
+	Stalled   func() string                              // why this leader has stalled; empty if it has not
+	Transfer  func(ctx context.Context, to string) error // of leadership
 	// StepDown gives up leadership without a transfer, if the other voters can do without it. It listens to them for a
 	// moment, and stays if a stall ends meanwhile. fit judges their disks.
-	StepDown func(stalled func() bool, fit func(id string) bool) bool
+	StepDown func(fit func(id string) bool) bool
 	Tasks    *task.Group
 	Logger   *slog.Logger
 }
@@ -91,7 +88,6 @@ type Watch struct {
 	cfg        Config
 	refusal    atomic.Pointer[string] // as of the last poll
 	slowest    atomic.Int64           // of the recent writes to the log, in nanoseconds
-	stalledFor atomic.Int64           // in nanoseconds
 	compacting atomic.Bool            // a snapshot with a shorter tail is in progress
 
 	// Used by Run only.
@@ -101,7 +97,6 @@ type Watch struct {
 	yielded     time.Time       // of the last attempt to transfer leadership
 	steppedDown time.Time
 	compacted   time.Time
-	stalled     stall
 }
 
 // New returns a watch that has not polled yet.
@@ -113,9 +108,6 @@ func New(cfg Config) *Watch {
 
 // SlowestWrite returns the duration of the slowest recent write to the log.
 func (w *Watch) SlowestWrite() time.Duration { return time.Duration(w.slowest.Load()) }
-
-// Stalled returns for how long this leader has had entries to commit, and has committed none.
-func (w *Watch) Stalled() time.Duration { return time.Duration(w.stalledFor.Load()) }
 
 // Refusal says why transitions are refused for lack of disk space; it is empty if they are not.
 func (w *Watch) Refusal() string {
@@ -160,13 +152,13 @@ func (w *Watch) poll(now time.Time) storage.Disk {
 
 // yieldIfDue gives up leadership if this leader's disk or its stall calls for that.
 func (w *Watch) yieldIfDue(d storage.Disk, now time.Time) {
-	switch why := w.whyYield(d, now); {
+	switch why := w.whyYield(d); {
 	case why == "" || now.Sub(w.steppedDown) < yieldPause:
 	// A transfer waits until a follower has the whole log, and a stalled leader may be unable to send it. A refused
 	// attempt to step down holds no write back, so it needs no pause.
-	case w.whyStalled(w.Stalled()) != "" && w.stepDown(why):
+	case w.cfg.Stalled() != "" && w.stepDown(why):
 		w.steppedDown = now
-	case now.Sub(w.yielded) >= yieldPause && w.whyYield(d, now) != "": // a stall may have ended during that attempt
+	case now.Sub(w.yielded) >= yieldPause && w.whyYield(d) != "": // a stall may have ended during that attempt
 		err := w.Yield(w.cfg.Tasks.Context(), why)
 		if errors.Is(err, errNoSuccessor) {
 			return
@@ -194,53 +186,17 @@ func (w *Watch) measure() {
 }
 
 // whyYield says why this leader should step down. It is empty if it should not, or if this replica does not lead.
-func (w *Watch) whyYield(d storage.Disk, now time.Time) string {
-	r := w.cfg.Raft
-	if !r.Leads() {
-		w.stalledFor.Store(0)
+func (w *Watch) whyYield(d storage.Disk) string {
+	switch stalled := w.cfg.Stalled(); {
+	case !w.cfg.Raft.Leads():
 		return ""
-	}
-	idle := w.stalled.look(r.CommitIndex(), r.LastIndex(), now, w.cfg.StallLimit)
-	w.stalledFor.Store(int64(idle))
-	switch {
 	case w.full >= fullPolls:
 		return d.Refuses
 	case w.slow >= slowPolls:
 		return fmt.Sprintf("writes to its log take %v", slices.Max(w.peaks))
+	default:
+		return stalled
 	}
-	return w.whyStalled(idle)
-}
-
-// whyStalled says what this leader has been unable to do for StallLimit, given for how long it has committed nothing.
-func (w *Watch) whyStalled(idle time.Duration) string {
-	switch {
-	case idle >= w.cfg.StallLimit:
-		return fmt.Sprintf("nothing was committed for %v", idle)
-	case w.cfg.Unanswered(w.cfg.StallLimit):
-		return "no majority replies when it confirms its leadership"
-	}
-	return ""
-}
-
-// stall measures for how long a leader has held entries without committing any of them. It continues into that leader's
-// next term: one whose links are slow loses its lease now and then, and its long log wins the election again.
-type stall struct {
-	commit uint64
-	since  time.Time // zero if no entry waits
-	looked time.Time
-}
-
-// look is called only while the replica leads. It forgets a stall after a pause that is longer than memory.
-func (s *stall) look(commit, last uint64, now time.Time, memory time.Duration) time.Duration {
-	if last <= commit {
-		*s = stall{}
-		return 0
-	}
-	if s.since.IsZero() || s.commit != commit || now.Sub(s.looked) > memory {
-		s.commit, s.since = commit, now
-	}
-	s.looked = now
-	return now.Sub(s.since)
 }
 
 // quorumShortage says why a leader with free space refuses transitions: some voters report a full disk, and those with
@@ -313,14 +269,7 @@ func (w *Watch) Yield(ctx context.Context, why string) error {
 
 // stepDown counts on a voter whose status is missing, because the fault of this replica may keep that from arriving.
 func (w *Watch) stepDown(why string) bool {
-	idle, committed := w.Stalled(), w.cfg.Raft.CommitIndex()
-	stalled := func() bool {
-		if w.cfg.Raft.CommitIndex() != committed {
-			idle = 0
-		}
-		return w.whyStalled(idle) != ""
-	}
-	done := w.cfg.StepDown(stalled, func(id string) bool {
+	done := w.cfg.StepDown(func(id string) bool {
 		s, known := w.cfg.Peers.Recent(id)
 		return !known || w.hasGoodDisk(s)
 	})

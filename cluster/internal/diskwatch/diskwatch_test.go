@@ -15,16 +15,22 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
-// leader is the Raft of a leader of a, b and c, with a number of entries that it never commits.
-type leader struct {
-	Raft
-	waiting uint64
-}
+// leader is the Raft of a leader of a, b and c.
+type leader struct{ Raft }
 
-func (leader) Leads() bool         { return true }
-func (leader) Voters() []string    { return []string{"a", "b", "c"} }
-func (leader) CommitIndex() uint64 { return 0 }
-func (l leader) LastIndex() uint64 { return l.waiting }
+func (leader) Leads() bool      { return true }
+func (leader) Voters() []string { return []string{"a", "b", "c"} }
+
+// stallsAfter returns the verdict on a leader that stalls after a time.
+func stallsAfter(d time.Duration) func() string {
+	at := time.Now().Add(d)
+	return func() string {
+		if time.Now().Before(at) {
+			return ""
+		}
+		return "stalled"
+	}
+}
 
 // A leader refuses writes that could not be committed, and steps down only for a better voter, once per pause.
 func TestDecisionsOfALeader(t *testing.T) {
@@ -32,18 +38,19 @@ func TestDecisionsOfALeader(t *testing.T) {
 	fit, full := &peerv1.NodeStatus{LastIndex: 1}, &peerv1.NodeStatus{DiskRefuses: "full"}
 	slow := &peerv1.NodeStatus{LastIndex: 2, SlowestWriteUs: 600_000}
 	for name, c := range map[string]struct {
-		free, waiting uint64
-		b, c          *peerv1.NodeStatus
-		refuses       bool
-		transfers     string // within 15 s
+		free      uint64
+		stalls    time.Duration
+		b, c      *peerv1.NodeStatus
+		refuses   bool
+		transfers string // within 15 s
 	}{
-		"all is well":            {2 * reserve, 0, fit, fit, false, ""},
-		"one follower is full":   {2 * reserve, 0, fit, full, false, ""},
-		"both followers are":     {2 * reserve, 0, full, full, true, ""},
-		"the leader is full":     {reserve - 1, 0, fit, slow, true, "bb"},
-		"and a follower too":     {reserve - 1, 0, fit, full, true, ""},
-		"and the others slow":    {reserve - 1, 0, slow, slow, true, ""},
-		"the leader has stalled": {2 * reserve, 1, slow, fit, false, "c"},
+		"all is well":            {2 * reserve, time.Hour, fit, fit, false, ""},
+		"one follower is full":   {2 * reserve, time.Hour, fit, full, false, ""},
+		"both followers are":     {2 * reserve, time.Hour, full, full, true, ""},
+		"the leader is full":     {reserve - 1, time.Hour, fit, slow, true, "bb"},
+		"and a follower too":     {reserve - 1, time.Hour, fit, full, true, ""},
+		"and the others slow":    {reserve - 1, time.Hour, slow, slow, true, ""},
+		"the leader has stalled": {2 * reserve, 10 * time.Second, slow, fit, false, "c"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			set := peers.NewSet(peers.NewBook("a", []peers.Peer{{ID: "b"}, {ID: "c"}}), 0, nil)
@@ -51,12 +58,11 @@ func TestDecisionsOfALeader(t *testing.T) {
 			disk := storage.Config{DiskReserve: reserve, LogBudget: 1 << 20, Seams: storage.Seams{Space: space}}
 			transfers := ""
 			w := New(Config{
-				Self: "a", SlowLimit: time.Second, StallLimit: 10 * time.Second, Raft: leader{waiting: c.waiting},
+				Self: "a", SlowLimit: time.Second, Stalled: stallsAfter(c.stalls), Raft: leader{},
 				Disk: storage.NewDiskGuard(disk), Writes: &storage.WriteWatch{}, Peers: set,
 				Tasks: task.NewGroup(t.Context()), Logger: slog.New(slog.DiscardHandler),
-				StepDown:   func(func() bool, func(string) bool) bool { return false },
-				Unanswered: func(time.Duration) bool { return false },
-				Transfer:   func(_ context.Context, to string) error { transfers += to; return nil },
+				StepDown: func(func(string) bool) bool { return false },
+				Transfer: func(_ context.Context, to string) error { transfers += to; return nil },
 			})
 			for range 30 {
 				for id, reported := range map[string]*peerv1.NodeStatus{"b": c.b, "c": c.c} {
@@ -74,51 +80,16 @@ func TestDecisionsOfALeader(t *testing.T) {
 	}
 }
 
-// stumbler is a leader with a waiting entry that does not lead during a pause.
-type stumbler struct {
-	leader
-	from, until time.Time
-}
-
-func (s stumbler) Leads() bool { return time.Now().Before(s.from) || time.Now().After(s.until) }
-
-func TestAStallOutlastsAnElection(t *testing.T) {
-	for pause, want := range map[time.Duration]time.Duration{2 * time.Second: 20 * time.Second, 14 * time.Second: time.Second} {
-		synctest.Test(t, func(t *testing.T) {
-			from := time.Now().Add(4 * time.Second)
-			w := New(Config{
-				StallLimit: 10 * time.Second, Raft: stumbler{leader{waiting: 1}, from, from.Add(pause)},
-				Unanswered: func(time.Duration) bool { return false },
-			})
-			for range 21 {
-				w.whyYield(storage.Disk{}, time.Now())
-				time.Sleep(time.Second)
-			}
-			if w.Stalled() != want {
-				t.Errorf("after a pause of %v: stalled for %v", pause, w.Stalled())
-			}
-		})
-	}
-}
-
-// lateEntry is a leader that has an entry to commit from a time on.
-type lateEntry struct {
-	leader
-	from time.Time
-}
-
-func (l lateEntry) LastIndex() uint64 { return uint64(max(0, time.Now().Compare(l.from))) }
-
 // The time that the manual gives a stalled leader beyond its limit is needed for the election.
 func TestAStallEndsOnTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tasks, from := task.NewGroup(t.Context()), time.Now().Add(time.Millisecond)
 		var after time.Duration
 		tasks.Go(New(Config{
-			SlowLimit: time.Second, StallLimit: 10 * time.Second, Raft: lateEntry{from: from},
+			SlowLimit: time.Second, Stalled: stallsAfter(10*time.Second + time.Millisecond), Raft: leader{},
 			Writes: &storage.WriteWatch{}, Peers: peers.NewSet(peers.NewBook("a", nil), 0, nil),
-			Tasks: tasks, Logger: slog.New(slog.DiscardHandler), Unanswered: func(time.Duration) bool { return false },
-			StepDown: func(func() bool, func(string) bool) bool { after = time.Since(from); return true },
+			Tasks: tasks, Logger: slog.New(slog.DiscardHandler),
+			StepDown: func(func(string) bool) bool { after = time.Since(from); return true },
 		}).Run)
 		time.Sleep(15 * time.Second)
 		tasks.Cancel()

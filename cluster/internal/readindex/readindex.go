@@ -24,7 +24,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -75,27 +74,17 @@ type connection struct {
 	since time.Time // of the first answer
 }
 
-// silence is a row of confirmations to which too few voters have replied.
-type silence struct {
-	term    uint64    // of the latest
-	since   time.Time // the end of the first in that term
-	earlier int       // the number of terms before it in which this replica has led, up to maxDoublings
-}
-
-// maxDoublings limits how often Unanswered doubles its limit.
-const maxDoublings = 6
-
 // Reader obtains read indexes. It is safe for concurrent use.
 type Reader struct {
-	self    string
-	raft    Raft
-	leader  Leader
-	gate    Gate
-	peers   *peers.Set
-	tasks   *task.Group
-	confirm *rounds[Index]          // of this replica as the leader
-	remote  *rounds[Index]          // asked of the leader
-	silence atomic.Pointer[silence] // nil unless the last confirmation is part of one
+	self       string
+	raft       Raft
+	leader     Leader
+	gate       Gate
+	peers      *peers.Set
+	tasks      *task.Group
+	confirm    *rounds[Index] // of this replica as the leader
+	remote     *rounds[Index] // asked of the leader
+	unanswered atomic.Bool    // the last confirmation
 
 	mu    sync.Mutex            // guards conns; nothing blocks under it
 	conns map[string]connection // by voter
@@ -114,18 +103,14 @@ func New(self string, r Raft, leader Leader, gate Gate, set *peers.Set, tasks *t
 // Confirm has a quorum confirm that this replica was the leader after the call began.
 func (rd *Reader) Confirm(ctx context.Context) (Index, error) { return rd.confirm.do(ctx) }
 
-// Unanswered reports whether too few voters have replied to this leader's confirmations for a time. That limit doubles
-// whenever the silence continues into another term: the fault may be a follower's, and then elections only cost writes.
-//
-// During a silence each call asks the voters again in the background, so the result does not depend on who else wants a
-// confirmation.
-func (rd *Reader) Unanswered(limit time.Duration) bool {
-	s := rd.silence.Load()
-	if s == nil || !rd.raft.LeadsIn(s.term) {
+// Unanswered reports whether too few voters have replied to this leader's last confirmation. If so it asks them again
+// in the background, so the result does not depend on who else wants a confirmation.
+func (rd *Reader) Unanswered() bool {
+	if !rd.unanswered.Load() {
 		return false
 	}
 	rd.confirm.join()
-	return time.Since(s.since) >= limit<<s.earlier
+	return true
 }
 
 // Index makes one attempt to get a read index, from this replica or from the leader.
@@ -162,15 +147,10 @@ func (rd *Reader) runConfirm(ctx context.Context) (Index, error) {
 	// The index is taken before the question. So it covers every entry that was
 	// committed, and could be seen, before this round began.
 	r := Index{Commit: rd.raft.CommitIndex(), Term: term}
-	errs := rd.askVoters(ctx, term)
-	switch s := rd.silence.Load(); {
-	case errs == nil || slices.ContainsFunc(errs, isRefusal): // one that refuses would elect no other leader either
-		rd.silence.Store(nil)
-	case s == nil:
-		rd.silence.Store(&silence{term, time.Now(), 0})
-	case s.term != term:
-		rd.silence.Store(&silence{term, time.Now(), min(s.earlier+1, maxDoublings)})
-	}
+	voters := rd.raft.Voters()
+	errs := rd.askVoters(ctx, voters, term)
+	// A voter that refuses would elect no other leader either. If that leaves too few, this leader is as good as any.
+	rd.unanswered.Store(errs != nil && len(voters)-1-refusals(errs) >= peers.Quorum(len(voters)))
 	if errs != nil {
 		return Index{}, fmt.Errorf("cluster: leadership not confirmed: %w", errors.Join(errs...))
 	}
@@ -181,8 +161,7 @@ func (rd *Reader) runConfirm(ctx context.Context) (Index, error) {
 }
 
 // askVoters returns nil once a majority is at most at a term, and otherwise the causes.
-func (rd *Reader) askVoters(ctx context.Context, term uint64) []error {
-	voters := rd.raft.Voters()
+func (rd *Reader) askVoters(ctx context.Context, voters []string, term uint64) []error {
 	need, left := peers.Quorum(len(voters)), len(voters)
 	answers := make(chan error, len(voters))
 	for _, id := range voters {
@@ -243,5 +222,12 @@ func (rd *Reader) connectedSince(id, local string) time.Time {
 	return rd.conns[id].since
 }
 
-// isRefusal reports whether a voter has replied that it does not tell its term.
-func isRefusal(err error) bool { return status.Code(err) == codes.FailedPrecondition }
+// refusals counts the voters that have replied that they do not tell their term.
+func refusals(errs []error) (n int) {
+	for _, err := range errs {
+		if status.Code(err) == codes.FailedPrecondition {
+			n++
+		}
+	}
+	return n
+}

@@ -61,7 +61,7 @@ func (v voter) ConfirmTerm(
 }
 
 // A leader is confirmed only if it has taken over, and a majority has reached no later term. The index is from before
-// the question. Only a lack of replies counts as unanswered.
+// the question. It is not unanswered if so many voters refuse that the rest could not elect another leader.
 func TestConfirmationNeedsAMajority(t *testing.T) {
 	for _, c := range []struct {
 		terms                 string // of b to e
@@ -72,7 +72,8 @@ func TestConfirmationNeedsAMajority(t *testing.T) {
 		{"45--", 5, true, false},
 		{"5566", 5, true, false},
 		{"5---", 5, false, true},
-		{"5x--", 5, false, false},
+		{"5x--", 5, false, true}, // b, d and e could elect a leader
+		{"5xx-", 5, false, false},
 		{"5666", 5, false, true}, // Raft deposes it long before that matters
 		{"5555", 0, false, false},
 		{"4444", 4, false, false},
@@ -89,8 +90,8 @@ func TestConfirmationNeedsAMajority(t *testing.T) {
 			if (err == nil) != c.confirmed || err == nil && got != (Index{Commit: 70, Term: 5}) {
 				t.Errorf("%+v: %+v, %v", c, got, err)
 			}
-			time.Sleep(time.Minute)
-			if got := reader.Unanswered(time.Minute); got != c.unanswered {
+			time.Sleep(roundTimeout)
+			if got := reader.Unanswered(); got != c.unanswered {
 				t.Errorf("%+v: unanswered: %t", c, got)
 			}
 			<-tasks.Wait()

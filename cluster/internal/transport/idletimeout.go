@@ -97,8 +97,8 @@ type caller struct {
 }
 
 const (
-	// silentBeats is the number of heartbeat timeouts without a byte after which a peer counts as gone. One may pass
-	// while this process is paused.
+	// silentBeats is the number of heartbeat timeouts without a whole message after which a peer counts as gone. One may
+	// pass while this process is paused.
 	silentBeats = 2
 	// A message trickles while it is trickleAfter behind slowestRate. That is in bytes a second, and a fifth of the
 	// link that a replica needs to catch up.
@@ -121,22 +121,24 @@ func (c *incomingConn) Read(p []byte) (int, error) {
 		c.late, c.others = 0, c.readsOfOthers()
 		return n, err
 	}
-	for end, silent, others := time.Now().Add(c.limit), 0, c.readsOfOthers(); ; {
-		before, began := c.peer.reads.Load(), time.Now()
+	for end := time.Now().Add(c.limit); ; {
+		began := time.Now()
 		n, err := c.readUntil(p, began.Add(min(c.heartbeat, time.Until(end))))
-		if c.trickles(n, time.Since(began)) && c.heartbeatsHaveStopped() && c.readsOfOthers() != c.others {
+		c.countWait(n, time.Since(began))
+		waits := n == 0 && errors.Is(err, os.ErrDeadlineExceeded)
+		if c.isAbandoned() || waits && time.Until(end) <= 0 {
 			return 0, c.giveUp()
 		}
-		if n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
+		if !waits {
 			return n, err
 		}
-		if silent++; c.peer.reads.Load() != before {
-			silent = 0
-		}
-		if silent >= silentBeats && c.readsOfOthers() != others || time.Until(end) <= 0 {
-			return 0, c.giveUp()
-		}
 	}
+}
+
+// isAbandoned reports whether the message is late, its sender's heartbeats have stopped, and another peer has called.
+func (c *incomingConn) isAbandoned() bool {
+	silence, last := silentBeats*c.heartbeat, c.peer.answered.Load()
+	return c.late >= silence && (last == nil || time.Since(*last) >= silence) && c.readsOfOthers() != c.others
 }
 
 func (c *incomingConn) readsOfOthers() (sum uint64) {
@@ -148,18 +150,11 @@ func (c *incomingConn) readsOfOthers() (sum uint64) {
 	return sum
 }
 
-func (c *incomingConn) heartbeatsHaveStopped() bool {
-	last := c.peer.answered.Load()
-	return last == nil || time.Since(*last) >= silentBeats*c.heartbeat
-}
-
-// trickles counts a wait that has brought n bytes of a message, and reports whether the message trickles.
-func (c *incomingConn) trickles(n int, waited time.Duration) bool {
-	if c.late = max(0, c.late+waited-time.Duration(n)*time.Second/slowestRate); c.late < trickleAfter {
-		return false
+// countWait counts a wait that has brought n bytes of a message.
+func (c *incomingConn) countWait(n int, waited time.Duration) {
+	if c.late = max(0, c.late+waited-time.Duration(n)*time.Second/slowestRate); c.late >= trickleAfter {
+		c.trickle.until.Store(new(time.Now().Add(c.heartbeat + trickleAfter))) // the next message takes that long to tell
 	}
-	c.trickle.until.Store(new(time.Now().Add(c.heartbeat + trickleAfter))) // the next message takes that long to tell
-	return true
 }
 
 // giveUp closes the connection, or Raft would wait for the rest of the message again, or take it for the next one.
