@@ -23,35 +23,32 @@ func shorterChain(followed cursor.BlockRef, head Block) error {
 
 // asAnotherChain returns an [*AnotherChainError] in place of an error that ended a poll, if the error comes from another chain:
 // each endpoint states another chain id, or the contract is gone although the cursor has committed batches or deposits of it.
+// It returns [ErrReorged] if the endpoints have changed their chain during the poll, so the next poll decides.
 func (f *Follower) asAnotherChain(ctx context.Context, head Block, err error) error {
 	cur := f.cursors()
 	followed := cur.Follow().Latest.Number
 	if wrong, ok := errors.AsType[*WrongChainError](err); ok && f.client.router.allOnWrongChain(err) && followed > 0 {
 		return &AnotherChainError{Followed: followed, What: fmt.Sprintf("its id is %d, not %d", wrong.Got, wrong.Want), Err: err}
 	}
-	contradicted := errors.Is(err, ErrFinalityReorg) || errors.Is(err, ErrDeepReorg) || errors.Is(err, ErrNoContract)
-	if !contradicted || cur.Heads().Committed == 0 && cur.Inbox().To == 0 {
+	if !errors.Is(err, ErrFinalityReorg) && !errors.Is(err, ErrDeepReorg) && !errors.Is(err, ErrNoContract) {
 		return err
 	}
-	head, lacks := f.lacksContract(ctx, head)
-	if !lacks {
-		return err
-	}
-	return &AnotherChainError{Head: head.Number, Followed: followed, What: fmt.Sprintf("has no contract at %x", f.cfg.Contract), Err: err}
-}
-
-// lacksContract returns the head of the chain that is served now, and reports whether it is known to have no contract.
-// The poll's head may be of the chain that was served before. A failed request is repeated, because without an answer
-// the caller must assume a reorganization below finality, which stops intake until an operator has looked.
-func (f *Follower) lacksContract(ctx context.Context, head Block) (Block, bool) {
-	for range 3 {
-		// A block that is lower and no later may be from an endpoint that lags, and has not reached the deployment.
-		if now, err := f.client.Block(ctx, Latest); err == nil && (now.Number >= head.Number || now.TimeMs > head.TimeMs) {
-			head = now
+	used := cur.Heads().Committed > 0 || cur.Inbox().To > 0
+	// A failed request is repeated, because without an answer the error stands, and stops intake until an operator has looked.
+	for range backendTries {
+		_, inspected := f.contract.Inspect(ctx, 0, head.View())
+		if used && errors.Is(inspected, ErrNoContract) {
+			what := fmt.Sprintf("has no contract at %x", f.cfg.Contract)
+			return &AnotherChainError{Head: head.Number, Followed: followed, What: what, Err: err}
 		}
-		if _, err := f.contract.Inspect(ctx, 0, head.View()); err == nil || errors.Is(err, ErrNoContract) {
-			return head, err != nil
+		// The error was found by block numbers. It is of the head's chain only if the endpoints still serve that.
+		gone, asked := f.client.replaced(ctx, head.Ref(), true)
+		if gone {
+			return fmt.Errorf("block %d: %w", head.Number, ErrReorged)
+		}
+		if asked == nil && (inspected == nil || !used) {
+			break
 		}
 	}
-	return head, false
+	return err
 }

@@ -156,11 +156,12 @@ func (f *Follower) Poll(ctx context.Context) error {
 	if err == nil {
 		err = f.follow(ctx, head)
 	}
+	err = f.asAnotherChain(ctx, head, err)
 	if errors.Is(err, ErrBehind) || errors.Is(err, ErrReorged) { // if it lasts, the follow point ages visibly
 		f.log.Debug("L1 poll ends early", "reason", err)
 		return nil
 	}
-	if err = f.asAnotherChain(ctx, head, err); err != nil {
+	if err != nil {
 		votes, ok := errors.AsType[*QuorumError](err)
 		if ok && votes.Split || errors.Is(err, ErrFinalityReorg) || errors.Is(err, ErrDeepReorg) {
 			f.alarm(err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -374,8 +375,8 @@ func TestReorgBelowFinality(t *testing.T) {
 	}
 }
 
-// After such a reorganization the follower asks for the head again, to rule out another chain. If a backend that is
-// before the deployment answers, that must not pass for a chain without the contract, which would stop no orders.
+// After such a reorganization the follower asks for the head's block again, to rule out another chain. If a backend that
+// lacks it answers every second time, that must not pass for a change of the chain, which would stop no orders.
 func TestReorgBelowFinalityAndALaggingBackend(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -388,10 +389,11 @@ func TestReorgBelowFinalityAndALaggingBackend(t *testing.T) {
 		t.Fatal(err)
 	}
 	var heads atomic.Int64
+	head := fmt.Sprintf("%#x", r.chain.Head().Number)
 	r.proxy.With(func(next quirk.Ask) quirk.Ask {
 		return func(ctx context.Context, q quirk.Request) *quirk.Answer {
-			if q.Method == "eth_getBlockByNumber" && q.Param(0) == "latest" && heads.Add(1) > 1 {
-				q.Params = []json.RawMessage{[]byte(`"0x0"`), q.Params[1]}
+			if q.Method == "eth_getBlockByNumber" && q.Param(0) == head && heads.Add(1)%2 == 1 {
+				q.Params = []json.RawMessage{[]byte(`"0xffffff"`), q.Params[1]}
 			}
 			return next(ctx, q)
 		}

@@ -306,8 +306,8 @@ func TestAnotherChain(t *testing.T) {
 	r.poll()
 }
 
-// Whenever in a poll the endpoints begin to serve another chain, that is no reorganization below finality, although the
-// poll's head may be of the followed chain, and have the contract.
+// Whenever in a poll the endpoints begin or cease to serve another chain, that is no reorganization below finality,
+// although one chain contradicts the finalized block and the other has the contract.
 func TestAnotherChainInTheMiddleOfAPoll(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -332,15 +332,19 @@ func TestAnotherChainInTheMiddleOfAPoll(t *testing.T) {
 	t.Cleanup(endpoint.Close)
 	r.mine(2)
 	found := 0
-	for requests := int64(0); left.Load() <= 0; requests++ {
-		left.Store(requests)
-		r.client = newClient(t, r.chain.ChainID(), endpoint.URL)
-		err := r.newFollower().Poll(t.Context())
-		if _, another := errors.AsType[*layer1.AnotherChainError](err); another {
-			found++
-		} else if errors.Is(err, layer1.ErrFinalityReorg) {
-			t.Errorf("after %d requests: %v", requests, err)
+	for range 2 {
+		left.Store(0)
+		for requests := int64(0); left.Load() <= 0; requests++ {
+			left.Store(requests)
+			r.client = newClient(t, r.chain.ChainID(), endpoint.URL)
+			err := r.newFollower().Poll(t.Context())
+			if _, another := errors.AsType[*layer1.AnotherChainError](err); another {
+				found++
+			} else if errors.Is(err, layer1.ErrFinalityReorg) {
+				t.Errorf("after %d requests: %v", requests, err)
+			}
 		}
+		before, after = after, before
 	}
 	if found == 0 {
 		t.Error("no poll has reported another chain")
