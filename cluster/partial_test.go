@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/stall"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 )
@@ -65,17 +66,25 @@ func TestALeaderThatLosesLargePacketsStepsDown(t *testing.T) {
 	}
 }
 
-// The heartbeats take almost a lease each, so no answer may come while the leader prepares to step down.
+// The heartbeats take almost a lease each, so no answer may come while a stalled leader listens. It must step down at
+// the first attempt all the same: the alternative is a transfer, which holds writes back and cannot succeed.
 func TestALeaderOnCongestedLinksStepsDown(t *testing.T) {
-	for phase := time.Duration(0); phase < 300*time.Millisecond; phase += 100 * time.Millisecond {
-		g, n := newFaultyGroup(t, 3)
-		a, others := g.replicas[0], g.replicas[1:]
-		n.set(linkFault{delay: 230 * time.Millisecond, mtu: 1400}, a, others...)
-		time.Sleep(phase)
-		succeeds(t, a.node.SubmitAsync(t.Context(), bulk(1), nil, func(Outcome) {}))
-		if !acknowledged(a.node.cfg.StallLimit+progressLimit, others...) {
-			t.Errorf("after %v: the others take no write", phase)
-		}
+	const delay = 200 * time.Millisecond
+	g, n := newFaultyGroup(t, 3)
+	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
+	ho := *a.node.handover // with a limit that the node's own detector does not reach
+	ho.stall = stall.New(time.Second, a.node.raft, func() bool { return false })
+	n.part(true, a, c)
+	n.set(linkFault{delay: delay, mtu: 1400}, a, b)
+	succeeds(t, a.node.SubmitAsync(t.Context(), bulk(1), nil, func(Outcome) {}))
+	for ho.stall.Why() == "" {
+		time.Sleep(delay)
+	}
+	for since := time.Now(); !a.node.replication.AnsweredSince(raft.ServerID(b.id), since); {
+		time.Sleep(time.Millisecond)
+	}
+	if !ho.stepDown(func(string) bool { return true }) || !acknowledged(progressLimit, b, c) {
+		t.Errorf("a is a %s", a.node.Status().State)
 	}
 }
 
