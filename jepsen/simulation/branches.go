@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -23,12 +24,20 @@ func anotherChain(s *simulation) {
 // forgedFinality has the endpoints serve a branch without the finalized block.
 func forgedFinality(s *simulation) {
 	var other *chain.Chain
+	lacksBatches := false
 	s.l1.with(func() {
-		final := s.newest().Cursor().Follow().Finalized.Number
-		other = s.l1.chain.Fork(s.l1.chain.Head().Number - final + 1)
-		outgrow(other, s.l1.chain)
+		l, cur := s.l1, s.newest().Cursor()
+		depth := l.chain.Head().Number - cur.Follow().Finalized.Number + 1
+		other = l.chain.Fork(depth)
+		outgrow(other, l.chain)
+		committed := func(b *chain.Block) uint64 {
+			return uint64(len(cmp.Or(l.states[b], &contractState{}).Committed))
+		}
+		lacksBatches = committed(l.chain.Head().Ancestor(depth)) < max(committed(l.chain.Head()), cur.Heads().Committed)
 	})
-	s.permitHalts(cursor.HaltL1Differs) // the branch also lacks the batches that were committed since that block
+	if lacksBatches { // the comparison with L1 may see that before the follower sees the block
+		s.permitHalts(cursor.HaltL1Differs)
+	}
 	s.mislead(other, cursor.HaltFinalityReorg)
 }
 
