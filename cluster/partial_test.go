@@ -73,7 +73,7 @@ func TestALeaderOnCongestedLinksStepsDown(t *testing.T) {
 	g, n := newFaultyGroup(t, 3)
 	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
 	ho := *a.node.handover // with a limit that the node's own detector does not reach
-	ho.stall = stall.New(time.Second, a.node.raft, func() bool { return false })
+	ho.stall = stall.New(time.Second, a.node.raft, a.node.reads.Unanswered)
 	n.part(true, a, c)
 	n.set(linkFault{delay: delay, mtu: 1400}, a, b)
 	succeeds(t, a.node.SubmitAsync(t.Context(), bulk(1), nil, func(Outcome) {}))
@@ -83,7 +83,7 @@ func TestALeaderOnCongestedLinksStepsDown(t *testing.T) {
 	for since := time.Now(); !a.node.replication.AnsweredSince(raft.ServerID(b.id), since); {
 		time.Sleep(time.Millisecond)
 	}
-	if !ho.stepDown(func(string) bool { return true }) || !acknowledged(progressLimit, b, c) {
+	if !ho.stepDown(true, func(string) bool { return true }) || !acknowledged(progressLimit, b, c) {
 		t.Errorf("a is a %s", a.node.Status().State)
 	}
 }

@@ -27,10 +27,10 @@ type answering struct {
 }
 
 // stepDown gives up leadership without a successor that has the whole log, so the writes in flight get an unknown
-// outcome. It reports whether it has done so.
-func (ho *handover) stepDown(fit func(id string) bool) bool {
+// outcome. A leader that was stalled stays if it no longer is. It reports whether it has done so.
+func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
 	term, voters, since := ho.raft.CurrentTerm(), ho.raft.Voters(), time.Now()
-	committed, stalled := ho.raft.CommitIndex(), ho.stall.Why() != ""
+	committed := ho.raft.CommitIndex()
 	if stalled { // on congested links, answers may be as rare as the lease allows
 		since = since.Add(-ho.electionTimeout / 2)
 	}

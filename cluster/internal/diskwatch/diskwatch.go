@@ -77,8 +77,8 @@ type Config struct {
 	Stalled   func() string                              // why this leader has stalled; empty if it has not
 	Transfer  func(ctx context.Context, to string) error // of leadership
 	// StepDown gives up leadership without a transfer, if the other voters can do without it. It listens to them for a
-	// moment, and stays if a stall ends meanwhile. fit judges their disks.
-	StepDown func(fit func(id string) bool) bool
+	// moment, and stays if the stall has ended by then. fit judges their disks.
+	StepDown func(stalled bool, fit func(id string) bool) bool
 	Tasks    *task.Group
 	Logger   *slog.Logger
 }
@@ -156,7 +156,7 @@ func (w *Watch) yieldIfDue(d storage.Disk, now time.Time) {
 	case why == "" || now.Sub(w.steppedDown) < yieldPause:
 	// A transfer waits until a follower has the whole log, and a stalled leader may be unable to send it. A refused
 	// attempt to step down holds no write back, so it needs no pause.
-	case w.cfg.Stalled() != "" && w.stepDown(why):
+	case w.cfg.Stalled() != "" && w.stepDown(why, true):
 		w.steppedDown = now
 	case now.Sub(w.yielded) >= yieldPause && w.whyYield(d) != "": // a stall may have ended during that attempt
 		err := w.Yield(w.cfg.Tasks.Context(), why)
@@ -259,17 +259,18 @@ func (w *Watch) Yield(ctx context.Context, why string) error {
 		return errNoSuccessor
 	}
 	w.cfg.Logger.WarnContext(ctx, "handing leadership over", slog.String("to", to), slog.String("why", why))
+	stalled := w.cfg.Stalled() != "" // before the transfer: a stall that ends during it is no reason to step down
 	limited, cancel := context.WithTimeout(ctx, yieldTimeout)
 	defer cancel()
-	if err := w.cfg.Transfer(limited, to); err != nil && (ctx.Err() != nil || !w.stepDown(why)) {
+	if err := w.cfg.Transfer(limited, to); err != nil && (ctx.Err() != nil || !w.stepDown(why, stalled)) {
 		return err
 	}
 	return nil
 }
 
 // stepDown counts on a voter whose status is missing, because the fault of this replica may keep that from arriving.
-func (w *Watch) stepDown(why string) bool {
-	done := w.cfg.StepDown(func(id string) bool {
+func (w *Watch) stepDown(why string, stalled bool) bool {
+	done := w.cfg.StepDown(stalled, func(id string) bool {
 		s, known := w.cfg.Peers.Recent(id)
 		return !known || w.hasGoodDisk(s)
 	})

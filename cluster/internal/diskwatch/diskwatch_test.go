@@ -61,7 +61,7 @@ func TestDecisionsOfALeader(t *testing.T) {
 				Self: "a", SlowLimit: time.Second, Stalled: stallsAfter(c.stalls), Raft: leader{},
 				Disk: storage.NewDiskGuard(disk), Writes: &storage.WriteWatch{}, Peers: set,
 				Tasks: task.NewGroup(t.Context()), Logger: slog.New(slog.DiscardHandler),
-				StepDown: func(func(string) bool) bool { return false },
+				StepDown: func(bool, func(string) bool) bool { return false },
 				Transfer: func(_ context.Context, to string) error { transfers += to; return nil },
 			})
 			for range 30 {
@@ -89,12 +89,31 @@ func TestAStallEndsOnTime(t *testing.T) {
 			SlowLimit: time.Second, Stalled: stallsAfter(10*time.Second + time.Millisecond), Raft: leader{},
 			Writes: &storage.WriteWatch{}, Peers: peers.NewSet(peers.NewBook("a", nil), 0, nil),
 			Tasks: tasks, Logger: slog.New(slog.DiscardHandler),
-			StepDown: func(func(string) bool) bool { after = time.Since(from); return true },
+			StepDown: func(bool, func(string) bool) bool { after = time.Since(from); return true },
 		}).Run)
 		time.Sleep(15 * time.Second)
 		tasks.Cancel()
 		if <-tasks.Wait(); after < 10*time.Second || after > 10100*time.Millisecond {
 			t.Errorf("it steps down after %v", after)
+		}
+	})
+}
+
+// If the stall ends during a transfer that fails, the step-down must still know its reason, and so can drop it.
+func TestAStepDownAfterATransferKnowsOfTheStall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		set := peers.NewSet(peers.NewBook("a", []peers.Peer{{ID: "b"}, {ID: "c"}}), 0, nil)
+		set.Record(&peerv1.NodeStatus{Node: "b"}, 0)
+		set.Record(&peerv1.NodeStatus{Node: "c"}, 0)
+		why, told := "stalled", false
+		w := New(Config{
+			Self: "a", SlowLimit: time.Second, Raft: leader{}, Peers: set, Logger: slog.New(slog.DiscardHandler),
+			Stalled:  func() string { return why },
+			Transfer: func(context.Context, string) error { why = ""; return context.DeadlineExceeded },
+			StepDown: func(stalled bool, _ func(string) bool) bool { told = stalled; return false },
+		})
+		if err := w.Yield(t.Context(), why); err == nil || !told {
+			t.Errorf("%v; told of the stall: %t", err, told)
 		}
 	})
 }

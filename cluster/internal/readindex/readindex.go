@@ -84,7 +84,7 @@ type Reader struct {
 	tasks      *task.Group
 	confirm    *rounds[Index] // of this replica as the leader
 	remote     *rounds[Index] // asked of the leader
-	unanswered atomic.Bool    // the last confirmation
+	unanswered atomic.Uint64  // see Unanswered
 
 	mu    sync.Mutex            // guards conns; nothing blocks under it
 	conns map[string]connection // by voter
@@ -103,14 +103,14 @@ func New(self string, r Raft, leader Leader, gate Gate, set *peers.Set, tasks *t
 // Confirm has a quorum confirm that this replica was the leader after the call began.
 func (rd *Reader) Confirm(ctx context.Context) (Index, error) { return rd.confirm.do(ctx) }
 
-// Unanswered reports whether too few voters have replied to this leader's last confirmation. If so it asks them again
-// in the background, so the result does not depend on who else wants a confirmation.
-func (rd *Reader) Unanswered() bool {
-	if !rd.unanswered.Load() {
-		return false
+// Unanswered returns the term of this replica's last confirmation if too few voters have replied to it, and otherwise 0.
+// It then asks them again in the background, so the result does not depend on who else wants a confirmation.
+func (rd *Reader) Unanswered() uint64 {
+	term := rd.unanswered.Load()
+	if term != 0 {
+		rd.confirm.join()
 	}
-	rd.confirm.join()
-	return true
+	return term
 }
 
 // Index makes one attempt to get a read index, from this replica or from the leader.
@@ -150,7 +150,11 @@ func (rd *Reader) runConfirm(ctx context.Context) (Index, error) {
 	voters := rd.raft.Voters()
 	errs := rd.askVoters(ctx, voters, term)
 	// A voter that refuses would elect no other leader either. If that leaves too few, this leader is as good as any.
-	rd.unanswered.Store(errs != nil && len(voters)-1-refusals(errs) >= peers.Quorum(len(voters)))
+	if errs == nil || len(voters)-1-refusals(errs) < peers.Quorum(len(voters)) {
+		rd.unanswered.Store(0)
+	} else {
+		rd.unanswered.Store(term)
+	}
 	if errs != nil {
 		return Index{}, fmt.Errorf("cluster: leadership not confirmed: %w", errors.Join(errs...))
 	}

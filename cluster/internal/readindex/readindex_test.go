@@ -91,7 +91,7 @@ func TestConfirmationNeedsAMajority(t *testing.T) {
 				t.Errorf("%+v: %+v, %v", c, got, err)
 			}
 			time.Sleep(roundTimeout)
-			if got := reader.Unanswered(); got != c.unanswered {
+			if got := reader.Unanswered() == 5; got != c.unanswered {
 				t.Errorf("%+v: unanswered: %t", c, got)
 			}
 			<-tasks.Wait()

@@ -51,18 +51,20 @@ func (w *wait) look(waiting bool, now time.Time) time.Duration {
 type Detector struct {
 	limit      time.Duration
 	raft       Raft
-	unanswered func() bool
+	unanswered func() uint64
 
 	mu                       sync.Mutex // guards the fields below
 	looked                   time.Time  // when this replica was last seen leading
 	term, commit             uint64     // at that time
 	forCommit, forConfirming wait
-	uncommitted, unconfirmed time.Duration // as of the last look
+	uncommitted              time.Duration // as of the last look
+	unconfirmed              bool          // for the limit, as of the last look
 	doublings                int
 }
 
-// New returns a detector. unanswered reports whether too few voters have replied to the leader's last confirmation.
-func New(limit time.Duration, r Raft, unanswered func() bool) *Detector {
+// New returns a detector. unanswered returns the term of the last confirmation if too few voters have replied to it,
+// and otherwise 0.
+func New(limit time.Duration, r Raft, unanswered func() uint64) *Detector {
 	return &Detector{limit: limit, raft: r, unanswered: unanswered}
 }
 
@@ -78,7 +80,7 @@ func (d *Detector) Why() string {
 	switch {
 	case d.uncommitted >= d.limit:
 		return fmt.Sprintf("nothing was committed for %v", d.uncommitted)
-	case d.unconfirmed >= d.limit<<d.doublings:
+	case d.unconfirmed:
 		return "no majority replies when it confirms its leadership"
 	}
 	return ""
@@ -92,21 +94,31 @@ func (d *Detector) Uncommitted() time.Duration {
 }
 
 func (d *Detector) look(now time.Time) {
-	term, commit, pause, unanswered := d.raft.CurrentTerm(), d.raft.CommitIndex(), now.Sub(d.looked), d.unanswered()
-	inVain := term != d.term && d.unconfirmed >= d.limit<<d.doublings
-	switch {
-	case !unanswered || pause > turns*d.limit<<d.doublings:
-		d.doublings = 0
-	case inVain:
-		d.doublings = min(d.doublings+1, maxDoublings)
+	term, commit, unanswered := d.raft.CurrentTerm(), d.raft.CommitIndex(), d.unanswered()
+	if term != d.term {
+		d.elected(now.Sub(d.looked))
 	}
-	if commit != d.commit || pause > d.limit {
+	if commit != d.commit {
 		d.forCommit = wait{}
 	}
-	if inVain || pause > d.limit {
-		d.forConfirming = wait{}
+	if unanswered == 0 {
+		d.doublings = 0
 	}
 	d.looked, d.term, d.commit = now, term, commit
 	d.uncommitted = d.forCommit.look(d.raft.LastIndex() > commit, now)
-	d.unconfirmed = d.forConfirming.look(unanswered, now)
+	// The fault may have ended with the election, so the voters must have been asked since.
+	d.unconfirmed = d.forConfirming.look(unanswered != 0, now) >= d.limit<<d.doublings && unanswered == term
+}
+
+// elected decides what continues into a new term, after a time in which this replica has not led.
+func (d *Detector) elected(pause time.Duration) {
+	if d.unconfirmed {
+		d.forConfirming, d.doublings = wait{}, min(d.doublings+1, maxDoublings)
+	}
+	if pause > d.limit {
+		d.forCommit, d.forConfirming = wait{}, wait{}
+	}
+	if pause > turns*d.limit<<d.doublings {
+		d.doublings = 0
+	}
 }

@@ -8,8 +8,8 @@ import (
 )
 
 // replica plays a script with one letter for each second. It follows during a dash, and is elected after it. Otherwise
-// it leads, and an entry waits (e), is committed while the next one waits (c), its confirmations get no reply (u), or
-// all is well (a dot).
+// it leads, and an entry waits (e), is committed while the next one waits (c), its confirmations get no reply (u), it has
+// not asked since its election (w), or all is well (a dot). Nobody looks during a blank.
 type replica struct {
 	now          byte
 	term, commit uint64
@@ -18,7 +18,8 @@ type replica struct {
 func (r *replica) Leads() bool         { return r.now != '-' }
 func (r *replica) CurrentTerm() uint64 { return r.term }
 func (r *replica) CommitIndex() uint64 { return r.commit }
-func (r *replica) unanswered() bool    { return r.now == 'u' }
+
+func (r *replica) unanswered() uint64 { return map[byte]uint64{'u': r.term, 'w': r.term - 1}[r.now] }
 
 func (r *replica) LastIndex() uint64 {
 	if r.now == 'e' || r.now == 'c' {
@@ -28,12 +29,14 @@ func (r *replica) LastIndex() uint64 {
 }
 
 func TestWhenALeaderHasStalled(t *testing.T) {
-	long := strings.Repeat("-", turns*3)
+	long := strings.Repeat("-", turns*6)
 	for name, script := range map[string]string{ // a capital letter says that it has stalled in that second
 		"an entry waits":                    "..eeeEE.eee",
 		"each commit begins a new wait":     "eeeceeceeE",
 		"it is elected again":               "ee-EE",
 		"another has led for long":          "ee---eeeE",
+		"nobody looks for long":             "ee     E",
+		"no reply in the last term":         "uu-wwUU",
 		"no reply":                          "..uuuUU.uuu",
 		"no reply, and a lost lease":        "uu-UU",
 		"no reply, and another has led":     "uu---uuuU",
@@ -43,7 +46,7 @@ func TestWhenALeaderHasStalled(t *testing.T) {
 		"so does a long time as a follower": "uuuU" + long + "uuuU",
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			r, got := &replica{}, ""
+			r, got := &replica{term: 1}, ""
 			d := New(3*time.Second, r, r.unanswered)
 			for _, r.now = range []byte(strings.ToLower(script)) {
 				switch r.now {
@@ -52,12 +55,12 @@ func TestWhenALeaderHasStalled(t *testing.T) {
 				case 'c':
 					r.commit++
 				}
-				if d.Why() == "" {
+				if r.now == ' ' || d.Why() == "" {
 					got += string(r.now)
 				} else {
 					got += strings.ToUpper(string(r.now))
 				}
-				if r.LastIndex() == r.commit && d.Uncommitted() != 0 {
+				if r.now != ' ' && r.LastIndex() == r.commit && d.Uncommitted() != 0 {
 					t.Errorf("%s: after %s, an entry has waited for %v", name, got, d.Uncommitted())
 				}
 				time.Sleep(time.Second)

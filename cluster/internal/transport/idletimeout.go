@@ -87,7 +87,7 @@ type incomingConn struct {
 	begun            atomic.Bool // a part of a message has arrived that is not answered yet
 
 	late   time.Duration // by how much that message is behind slowestRate
-	others uint64        // the reads from other peers when it began
+	others uint64        // the reads from other peers at its beginning, or at the sender's last heartbeat
 }
 
 // caller is what all Raft connections from one peer have seen.
@@ -124,7 +124,7 @@ func (c *incomingConn) Read(p []byte) (int, error) {
 	for end := time.Now().Add(c.limit); ; {
 		began := time.Now()
 		n, err := c.readUntil(p, began.Add(min(c.heartbeat, time.Until(end))))
-		c.countWait(n, time.Since(began))
+		c.countWait(n, min(time.Since(began), c.heartbeat)) // beyond that, this process was paused
 		waits := n == 0 && errors.Is(err, os.ErrDeadlineExceeded)
 		if c.isAbandoned() || waits && time.Until(end) <= 0 {
 			return 0, c.giveUp()
@@ -135,10 +135,16 @@ func (c *incomingConn) Read(p []byte) (int, error) {
 	}
 }
 
-// isAbandoned reports whether the message is late, its sender's heartbeats have stopped, and another peer has called.
+// isAbandoned reports whether the message is late, its sender's heartbeats have stopped, and another peer has called since.
 func (c *incomingConn) isAbandoned() bool {
-	silence, last := silentBeats*c.heartbeat, c.peer.answered.Load()
-	return c.late >= silence && (last == nil || time.Since(*last) >= silence) && c.readsOfOthers() != c.others
+	silence := c.limit
+	if last := c.peer.answered.Load(); last != nil {
+		silence = time.Since(*last)
+	}
+	if silence < c.heartbeat {
+		c.others = c.readsOfOthers()
+	}
+	return min(c.late, silence) >= silentBeats*c.heartbeat && c.readsOfOthers() != c.others
 }
 
 func (c *incomingConn) readsOfOthers() (sum uint64) {

@@ -87,3 +87,29 @@ func TestReceiverWaitsForNoHalfMessage(t *testing.T) {
 		}
 	})
 }
+
+// A receiver gives up half a message early only if another peer has called since the sender's heartbeats stopped.
+func TestReceiverGivesWayToACandidate(t *testing.T) {
+	const beat, stop = time.Second, 10 * time.Second
+	for calls, want := range map[time.Duration]time.Duration{stop / 2: testIdleLimit, stop + beat*3/2: stop + 2*beat} {
+		synctest.Test(t, func(t *testing.T) {
+			near, far := net.Pipe()
+			defer func() { _ = far.Close() }()
+			c, other := &incomingConn{
+				Conn: near, limit: testIdleLimit, heartbeat: beat,
+				peer: new(caller), callers: new(sync.Map), trickle: new(trickle),
+			}, new(caller)
+			c.callers.Store("other", other)
+			began := time.Now()
+			time.AfterFunc(calls, func() { other.reads.Add(1) })
+			for at := stop - beat/10; at > 0; at -= beat / 5 {
+				time.AfterFunc(at, func() { c.peer.answered.Store(new(time.Now())) })
+			}
+			go func() { _, _ = far.Write(make([]byte, 2)) }()
+			_, err := io.ReadFull(c, make([]byte, 4))
+			if took := time.Since(began); !errors.Is(err, os.ErrDeadlineExceeded) || took != want {
+				t.Errorf("a call after %v: %v after %v", calls, err, took)
+			}
+		})
+	}
+}
