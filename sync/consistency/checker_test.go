@@ -301,6 +301,13 @@ func TestFindings(t *testing.T) {
 			recovered(t, w)
 			w.hashes = map[uint64][32]byte{10: digest("other branch", 10)}
 		}, cursor.LocalL1, cursor.Unknown, 0},
+		{"and in the middle of that poll", 1, func(t *testing.T, w *world) {
+			t.Helper()
+			recovered(t, w)
+			w.hashes = map[uint64][32]byte{10: digest("other branch", 10)}
+			at := cursor.BlockRef{Number: 11, Hash: digest("block", 11)}
+			w.apply(t, cursor.L1Observed{Latest: at, Ring: []cursor.BlockRef{at}})
+		}, cursor.LocalL1, cursor.Unknown, 0},
 		{"a reorganization that is not followed yet", 1, func(t *testing.T, w *world) {
 			t.Helper()
 			committed(t, w)

@@ -149,22 +149,25 @@ func causeOf(err error) cursor.Cause {
 	return cursor.CauseUnreachable
 }
 
-// checkFollowed returns an error if l1 does not continue the follow point. Then nothing that was read of the contract
-// counts against the cursor. Until a recovered cluster has a follow point, the block of its newest commit stands in.
+// checkFollowed returns an error if l1 does not continue the follow point, and then nothing that was read of the contract
+// counts against the cursor. A recovered cluster's commits may be of another branch than its first follow point. The
+// follower records no finality until it has checked them, so until then the newest commit's block must stand too.
 func checkFollowed(ctx context.Context, l1 L1, cur *cursor.Cursor) error {
-	followed := cur.Follow().Latest
-	if newest, _ := cur.Batch(cur.Heads().Committed); followed == (cursor.BlockRef{}) && newest.Commit != nil {
-		followed = newest.Commit.Block
+	blocks := []cursor.BlockRef{cur.Follow().Latest}
+	if newest, _ := cur.Batch(cur.Heads().Committed); newest.Commit != nil && cur.Follow().Finalized == (cursor.BlockRef{}) {
+		blocks = append(blocks, newest.Commit.Block)
 	}
-	if followed == (cursor.BlockRef{}) {
-		return nil
-	}
-	hash, err := l1.BlockHash(ctx, followed.Number)
-	if err != nil {
-		return err
-	}
-	if hash != followed.Hash {
-		return fmt.Errorf("block %d is %x, was followed as %x: %w", followed.Number, hash, followed.Hash, ErrMoved)
+	for _, followed := range blocks {
+		if followed == (cursor.BlockRef{}) {
+			continue
+		}
+		hash, err := l1.BlockHash(ctx, followed.Number)
+		if err != nil {
+			return err
+		}
+		if hash != followed.Hash {
+			return fmt.Errorf("block %d is %x, was followed as %x: %w", followed.Number, hash, followed.Hash, ErrMoved)
+		}
 	}
 	return nil
 }

@@ -170,7 +170,7 @@ func (f *Follower) Poll(ctx context.Context) error {
 	}
 	// One block is enough: if the newest one below the ring that holds an anchor or a deposit is canonical, so are all below it.
 	if err = f.checkBuried(ctx, f.cursors().Buried(), head); err != nil {
-		return err
+		return f.asAnotherChain(ctx, head, err)
 	}
 	err = errors.Join(f.recordContract(ctx), f.recordDeposits(ctx, head), f.trackAnchors(ctx),
 		f.recordHeld(ctx, cursor.Commit), f.recordHeld(ctx, cursor.Verify))
