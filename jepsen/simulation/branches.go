@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -24,20 +23,12 @@ func anotherChain(s *simulation) {
 // forgedFinality has the endpoints serve a branch without the finalized block.
 func forgedFinality(s *simulation) {
 	var other *chain.Chain
-	lacksBatches := false
 	s.l1.with(func() {
-		l, cur := s.l1, s.newest().Cursor()
-		depth := l.chain.Head().Number - cur.Follow().Finalized.Number + 1
-		other = l.chain.Fork(depth)
-		outgrow(other, l.chain)
-		committed := func(b *chain.Block) uint64 {
-			return uint64(len(cmp.Or(l.states[b], &contractState{}).Committed))
-		}
-		lacksBatches = committed(l.chain.Head().Ancestor(depth)) < max(committed(l.chain.Head()), cur.Heads().Committed)
+		final := s.newest().Cursor().Follow().Finalized.Number
+		other = s.l1.chain.Fork(s.l1.chain.Head().Number - final + 1)
+		outgrow(other, s.l1.chain)
 	})
-	if lacksBatches { // the comparison with L1 may see that before the follower sees the block
-		s.permitHalts(cursor.HaltL1Differs)
-	}
+	s.permitHalts(cursor.HaltL1Differs) // it accompanies that halt, and comes first if anchoring is halted already
 	s.mislead(other, cursor.HaltFinalityReorg)
 }
 
