@@ -190,6 +190,7 @@ func (l link) relay(in, out net.Conn, from, to *process) {
 	inFlight := make(chan packet, 64)
 	defer close(inFlight)
 	go func() {
+		lost := false // TCP delivers nothing after a gap
 		for x := range inFlight {
 			if rate := l.capacity(from, to).rate; rate > 0 {
 				time.Sleep(time.Duration(len(x.data)) * time.Second / time.Duration(rate))
@@ -198,9 +199,10 @@ func (l link) relay(in, out net.Conn, from, to *process) {
 			for time.Sleep(time.Until(x.arrives)); (!l.passes(from, to) || !fits()) && !to.isOff(); {
 				time.Sleep(retransmission)
 			}
+			lost = lost || from.isOff() && time.Since(x.arrives) >= retransmission // nobody sends it again
 			if x.data == nil {
 				_ = out.Close()
-			} else if !from.isOff() || time.Since(x.arrives) < retransmission { // nobody sends it again
+			} else if !lost {
 				from.sim.trace.step("message", from.replica.id, to.replica.id)
 				_, _ = out.Write(x.data) // the other direction notices the end
 			}
