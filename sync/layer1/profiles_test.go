@@ -306,15 +306,29 @@ func TestAnotherChain(t *testing.T) {
 	r.poll()
 }
 
-// Whenever in a poll the endpoints begin or cease to serve another chain, that is no reorganization below finality,
-// although one chain contradicts the finalized block and the other has the contract.
+// Whenever in a poll the endpoints begin or cease to serve another chain, that is no reorganization below finality or
+// beyond the ring, although one chain contradicts what is recorded and the other has the contract.
 func TestAnotherChainInTheMiddleOfAPoll(t *testing.T) {
 	t.Parallel()
-	r := newRig(t)
+	t.Run("a finalized block", func(t *testing.T) {
+		t.Parallel()
+		switchChainsAtEachRequest(t, newRig(t), finalizedDepth)
+	})
+	t.Run("a commit below the ring, and no finality", func(t *testing.T) {
+		t.Parallel()
+		r := newRigOn(t, embedded.Config{SafeDepth: 500, FinalizedDepth: 500})
+		skipOn(t, r.chain, "anvil's genesis is final from the start", counterpart.Anvil)
+		switchChainsAtEachRequest(t, r, 70)
+	})
+}
+
+// switchChainsAtEachRequest polls when a commit is some blocks deep.
+func switchChainsAtEachRequest(t *testing.T, r *rig, depth int) {
+	t.Helper()
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
-	r.settle("final", func(h cursor.Heads) bool { return h.Committed == 1 })
-	r.mine(finalizedDepth)
+	r.settle("committed", func(h cursor.Heads) bool { return h.Committed == 1 })
+	r.mine(depth)
 	r.poll()
 	other := startChain(t, embedded.Config{})
 	if _, err := other.Mine(int(r.chain.Head().Number) + 2*finalizedDepth); err != nil {
@@ -340,7 +354,7 @@ func TestAnotherChainInTheMiddleOfAPoll(t *testing.T) {
 			err := r.newFollower().Poll(t.Context())
 			if _, another := errors.AsType[*layer1.AnotherChainError](err); another {
 				found++
-			} else if errors.Is(err, layer1.ErrFinalityReorg) {
+			} else if errors.Is(err, layer1.ErrFinalityReorg) || errors.Is(err, layer1.ErrDeepReorg) {
 				t.Errorf("after %d requests: %v", requests, err)
 			}
 		}
