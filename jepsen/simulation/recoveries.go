@@ -174,12 +174,19 @@ func restoreVolumes(s *simulation) {
 		s.haltScope("anchoring")
 	}
 	older := map[*replica]volume.Image{}
-	var applied uint64
+	var applied, logged uint64
 	for _, r := range s.replicas {
-		older[r], applied = r.current().snapshot(), max(applied, r.current().machine.AppliedIndex())
+		p := r.current()
+		older[r], applied = p.snapshot(), max(applied, p.machine.AppliedIndex())
+		durable, _ := p.stores.end()
+		logged = max(logged, durable, p.stores.begun.Load())
 	}
 	copied := s.newest().Status()
 	marked := func() bool { // a copy that is younger than the last mark looks current, as documented
+		if copied.Index < logged { // the copies will apply the rest of their logs too
+			copied = s.newest().Status()
+			return false
+		}
 		mark := s.leaderFirst()[0].current().manager.Keeper.RecoveryStatus().Mark
 		return mark.Sequence > copied.Heads.Applied && mark.Index > copied.Index
 	}

@@ -3,6 +3,7 @@ package simulation
 import (
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 // stores is the state of those layers in one process.
 type stores struct {
 	process *process
+	begun   atomic.Uint64 // the last index of the newest write to the log, which may be unfinished
 
 	mu     sync.Mutex // guards the fields below
 	faults diskFaults
@@ -136,6 +138,7 @@ func (l faultyLog) StoreLogs(entries []*raft.Log) error {
 	if ails.refuses != nil {
 		return ails.refuses
 	}
+	l.begun.Store(entries[len(entries)-1].Index)
 	err := l.write(logKey, func() error { defer l.noteEnd(); return l.LogStore.StoreLogs(entries) })
 	if ails.failsLate || l.process.isOff() {
 		return errIO
