@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -25,9 +26,11 @@ func rootsDiffer(s *simulation) {
 	if s.schedule.chance(50) { // the operator has noticed something, and the open batch is sealed after the halt
 		haltByHand(s)
 	}
+	// A replica states no root for a batch that it gets in a snapshot. Then mend meets the halt, at the next batch.
+	silent := func(r *replica) bool { return r.lastSeal.Load() <= at.Index }
 	if !s.expectDispute(cursor.HaltDisputedRoots, func(c *cursor.Cursor) (uint64, bool) {
-		return next, c.Heads().Sealed >= next
-	}) {
+		return next, c.Heads().Sealed >= next && !slices.ContainsFunc(s.replicas, silent)
+	}) && s.newest().Position().Batch < next {
 		s.day.splitSeal.Store(0)
 	}
 }

@@ -32,8 +32,9 @@ const stallLimit = 800 * time.Millisecond
 // replica is a member of the cluster, across its restarts.
 type replica struct {
 	id, addr, rpcAddr string
-	skew              atomic.Int64 // of its clock, in nanoseconds
-	copied            atomic.Bool  // a copy of its disk exists, so one of its processes may lack what another promised
+	skew              atomic.Int64  // of its clock, in nanoseconds
+	copied            atomic.Bool   // a copy of its disk exists, so one of its processes may lack what another promised
+	lastSeal          atomic.Uint64 // the index of the newest seal that it has applied, and not received in a snapshot
 	process           atomic.Pointer[process]
 }
 

@@ -31,6 +31,7 @@ func (p seams) Machine(c *fsm.Config) {
 	report, checks := c.OnSeal, p.sim.checks
 	c.Memory = nil // it takes megabytes at a time
 	c.OnSeal = func(info fsm.SealInfo) {
+		p.replica.lastSeal.Store(info.Index)
 		if first := checks.sealed(p.process, info); first {
 			p.sim.must(p.checkSealed(info.Batch))
 		}
