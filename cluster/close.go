@@ -75,7 +75,8 @@ func (n *Node) stop(ctx context.Context) error {
 
 // release closes the resources that Open acquired.
 func (n *Node) release() error {
-	errs := []error{n.peers.Close()}
+	n.peers.Close()
+	var errs []error
 	if n.network != nil {
 		errs = append(errs, n.network.Close())
 	}

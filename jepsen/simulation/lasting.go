@@ -96,6 +96,7 @@ func (s *simulation) expectSteadyProgress(span time.Duration, heartbeats map[*re
 	led, catchUp := map[*replica]bool{}, time.Duration(0)
 	for began, last := time.Now(), time.Now(); last.Sub(began) < span && s.checks.err() == nil; {
 		go func() { written.CompareAndSwap(false, s.write(stall) == nil) }()
+		asked := time.Now()
 		for _, r := range s.replicas {
 			switch sends, faulty := heartbeats[r]; {
 			case r.current().isOff():
@@ -104,6 +105,9 @@ func (s *simulation) expectSteadyProgress(span time.Duration, heartbeats map[*re
 			case !faulty && r.current().member(r).Installing:
 				catchUp = progressLimit
 			}
+		}
+		if took := time.Since(asked); took > progressLimit {
+			s.checks.fail("a replica's status takes %v, so it waits for the network", took)
 		}
 		time.Sleep(100 * time.Millisecond)
 		if limit := max(progressLimit, time.Duration(len(led))*stall) + catchUp; written.Swap(false) {

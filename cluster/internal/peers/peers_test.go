@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -195,4 +196,57 @@ func TestRefusedOutlastsADyingListener(t *testing.T) {
 		}
 	}
 	t.Fatal("a listener that closed late was never called gone")
+}
+
+// stuckCloser takes as long as gRPC does to close a connection whose data is not getting through.
+type stuckCloser struct{ open *atomic.Int64 }
+
+func (c stuckCloser) Close() error {
+	time.Sleep(5 * time.Second)
+	c.open.Add(-1)
+	return nil
+}
+
+// Only Close waits for a connection that is slow to close.
+func TestAStuckConnectionDelaysNobody(t *testing.T) {
+	failsOn := func(bad func(*Conn) bool) func(context.Context, *Conn) error {
+		return func(_ context.Context, c *Conn) error {
+			if bad(c) {
+				return status.Error(codes.Unavailable, "no answer")
+			}
+			return nil
+		}
+	}
+	for name, use := range map[string]func(t *testing.T, set *Set, first *Conn){
+		"replaced": func(t *testing.T, set *Set, first *Conn) {
+			set.Reach(t.Context(), "b", failsOn(func(c *Conn) bool { return c == first }))
+		},
+		"kept": func(t *testing.T, set *Set, _ *Conn) {
+			set.Reach(t.Context(), "b", failsOn(func(*Conn) bool { return false }))
+		},
+		"unreachable": func(t *testing.T, set *Set, _ *Conn) {
+			set.Reach(t.Context(), "b", failsOn(func(*Conn) bool { return true }))
+		},
+		"forgotten": func(_ *testing.T, set *Set, _ *Conn) { set.Forget("b") },
+		"moved": func(t *testing.T, set *Set, _ *Conn) {
+			set.Configure(servers("a=a:1 b=b:2"))
+			clientOf(t, set)
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var open atomic.Int64
+			set, began := newSet(), time.Now()
+			set.dial = func(_, _ string) (Conn, error) {
+				open.Add(1)
+				return Conn{Closer: stuckCloser{&open}}, nil
+			}
+			use(t, set, clientOf(t, set))
+			if took := time.Since(began); took > 0 {
+				t.Errorf("%s: the caller waits for %v", name, took)
+			}
+			if set.Close(); open.Load() != 0 {
+				t.Errorf("%s: %d connections outlast Close", name, open.Load())
+			}
+		})
+	}
 }

@@ -2,7 +2,6 @@ package peers
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"sync"
@@ -30,13 +29,6 @@ type Conn struct {
 	addr   string
 }
 
-func (c *Conn) close() error {
-	if c.Closer == nil {
-		return nil
-	}
-	return c.Closer.Close()
-}
-
 // Heard is the last status of a peer.
 type Heard struct {
 	Status  *peerv1.NodeStatus
@@ -53,9 +45,10 @@ type Set struct {
 	interval time.Duration
 	dial     func(id, addr string) (Conn, error)
 
-	mu    sync.Mutex // guards the maps
-	conns map[string]*Conn
-	last  map[string]Heard
+	mu      sync.Mutex // guards the fields below
+	conns   map[string]*Conn
+	last    map[string]Heard
+	closing sync.WaitGroup
 }
 
 // NewSet returns an empty set. Statuses are exchanged once per interval. dial must not block.
@@ -75,7 +68,7 @@ func (s *Set) Client(id string) (*Conn, error) {
 		if old.addr == p.Addr {
 			return old, nil
 		}
-		_ = old.close() // a non-member has no link, so nothing else closes it
+		s.discard(old) // a non-member has no link, so nothing else closes it
 	}
 	c, err := s.connect(id, p.Addr)
 	if err != nil {
@@ -94,13 +87,28 @@ func (s *Set) connect(id, addr string) (*Conn, error) {
 	return &c, nil
 }
 
+// discard closes a connection in the background, because gRPC waits up to five seconds for one whose data is not
+// getting through. The caller holds mu.
+func (s *Set) discard(c *Conn) {
+	if c != nil && c.Closer != nil {
+		s.closing.Go(func() { _ = c.Closer.Close() }) // it fails only if it is closed already
+	}
+}
+
+// release discards a connection that is not in the set.
+func (s *Set) release(c *Conn) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.discard(c)
+}
+
 // Probe returns the status of the process at an address, which need not be a member's.
 func (s *Set) Probe(ctx context.Context, id, addr string) (*peerv1.NodeStatus, error) {
 	c, err := s.connect(id, addr)
 	if err != nil {
 		return nil, err
 	}
-	defer c.close() //nolint:errcheck // the call is over
+	defer s.release(c)
 	ctx, cancel := context.WithTimeout(ctx, ExchangeTimeout)
 	defer cancel()
 	resp, err := c.Exchange(ctx, &peerv1.ExchangeRequest{Status: &peerv1.NodeStatus{Node: s.self, Unproven: true}})
@@ -151,10 +159,10 @@ func (s *Set) Reach(ctx context.Context, id string, call func(context.Context, *
 	}
 	answered := make(chan bool, 1)
 	var asking sync.WaitGroup
-	defer asking.Wait() // a call on a replaced connection fails at once
+	defer asking.Wait() // a call on a replaced connection fails when that closes
 	asking.Go(func() { answered <- bounded(ctx, old, call) == nil })
 	if bounded(ctx, fresh, call) != nil {
-		_ = fresh.close()
+		s.release(fresh)
 		return <-answered
 	}
 	dead := true
@@ -164,7 +172,7 @@ func (s *Set) Reach(ctx context.Context, id string, call func(context.Context, *
 	case <-time.After(oldConnGrace):
 	}
 	if !dead || !s.replace(id, old, fresh) {
-		_ = fresh.close()
+		s.release(fresh)
 	}
 	return true
 }
@@ -177,7 +185,7 @@ func (s *Set) replace(id string, old, fresh *Conn) bool {
 		return false
 	}
 	s.conns[id] = fresh
-	_ = old.close()
+	s.discard(old)
 	return true
 }
 
@@ -185,9 +193,7 @@ func (s *Set) replace(id string, old, fresh *Conn) bool {
 func (s *Set) Forget(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if c := s.conns[id]; c != nil {
-		_ = c.close()
-	}
+	s.discard(s.conns[id])
 	delete(s.conns, id)
 	delete(s.last, id)
 }
@@ -229,14 +235,13 @@ func (s *Set) Present(id string) (Heard, bool) {
 // PresenceTimeout returns how long a peer counts as present after its last status. It allows for one failed exchange.
 func (s *Set) PresenceTimeout() time.Duration { return 2*s.interval + ExchangeTimeout }
 
-// Close closes all connections.
-func (s *Set) Close() error {
+// Close closes all connections, and waits for that.
+func (s *Set) Close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var errs []error
 	for _, c := range s.conns {
-		errs = append(errs, c.close())
+		s.discard(c)
 	}
 	clear(s.conns)
-	return errors.Join(errs...)
+	s.closing.Wait()
 }
