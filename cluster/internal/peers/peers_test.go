@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -241,10 +242,13 @@ func TestAStuckConnectionDelaysNobody(t *testing.T) {
 				return Conn{Closer: stuckCloser{&open}}, nil
 			}
 			use(t, set, clientOf(t, set))
-			if took := time.Since(began); took > 0 {
-				t.Errorf("%s: the caller waits for %v", name, took)
+			var closed sync.WaitGroup
+			closed.Go(set.Close)
+			synctest.Wait()
+			if set.Last("b"); time.Since(began) > 0 {
+				t.Errorf("%s: a caller waits for %v", name, time.Since(began))
 			}
-			if set.Close(); open.Load() != 0 {
+			if closed.Wait(); open.Load() != 0 {
 				t.Errorf("%s: %d connections outlast Close", name, open.Load())
 			}
 		})

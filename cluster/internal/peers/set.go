@@ -45,10 +45,12 @@ type Set struct {
 	interval time.Duration
 	dial     func(id, addr string) (Conn, error)
 
-	mu      sync.Mutex // guards the fields below
-	conns   map[string]*Conn
-	last    map[string]Heard
-	closing sync.WaitGroup
+	mu    sync.Mutex // guards the maps
+	conns map[string]*Conn
+	last  map[string]Heard
+
+	closingMu sync.Mutex // keeps closing from growing while Close waits for it
+	closing   sync.WaitGroup
 }
 
 // NewSet returns an empty set. Statuses are exchanged once per interval. dial must not block.
@@ -88,18 +90,13 @@ func (s *Set) connect(id, addr string) (*Conn, error) {
 }
 
 // discard closes a connection in the background, because gRPC waits up to five seconds for one whose data is not
-// getting through. The caller holds mu.
+// getting through.
 func (s *Set) discard(c *Conn) {
+	s.closingMu.Lock()
+	defer s.closingMu.Unlock()
 	if c != nil && c.Closer != nil {
 		s.closing.Go(func() { _ = c.Closer.Close() }) // it fails only if it is closed already
 	}
-}
-
-// release discards a connection that is not in the set.
-func (s *Set) release(c *Conn) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.discard(c)
 }
 
 // Probe returns the status of the process at an address, which need not be a member's.
@@ -108,7 +105,7 @@ func (s *Set) Probe(ctx context.Context, id, addr string) (*peerv1.NodeStatus, e
 	if err != nil {
 		return nil, err
 	}
-	defer s.release(c)
+	defer s.discard(c)
 	ctx, cancel := context.WithTimeout(ctx, ExchangeTimeout)
 	defer cancel()
 	resp, err := c.Exchange(ctx, &peerv1.ExchangeRequest{Status: &peerv1.NodeStatus{Node: s.self, Unproven: true}})
@@ -162,7 +159,7 @@ func (s *Set) Reach(ctx context.Context, id string, call func(context.Context, *
 	defer asking.Wait() // a call on a replaced connection fails when that closes
 	asking.Go(func() { answered <- bounded(ctx, old, call) == nil })
 	if bounded(ctx, fresh, call) != nil {
-		s.release(fresh)
+		s.discard(fresh)
 		return <-answered
 	}
 	dead := true
@@ -172,7 +169,7 @@ func (s *Set) Reach(ctx context.Context, id string, call func(context.Context, *
 	case <-time.After(oldConnGrace):
 	}
 	if !dead || !s.replace(id, old, fresh) {
-		s.release(fresh)
+		s.discard(fresh)
 	}
 	return true
 }
@@ -238,10 +235,12 @@ func (s *Set) PresenceTimeout() time.Duration { return 2*s.interval + ExchangeTi
 // Close closes all connections, and waits for that.
 func (s *Set) Close() {
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	for _, c := range s.conns {
 		s.discard(c)
 	}
 	clear(s.conns)
+	s.mu.Unlock()
+	s.closingMu.Lock()
+	defer s.closingMu.Unlock()
 	s.closing.Wait()
 }
