@@ -17,6 +17,18 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
+// awaitConsumed waits until the contract shows the deposits so far as consumed, as the page asks before a sweep.
+func (c *cluster) awaitConsumed() {
+	c.t.Helper()
+	closed := c.state().InboxLength
+	await(c.t, "the deposits to be consumed", func(context.Context) error {
+		if n := c.state().InboxConsumed; n < closed {
+			return fmt.Errorf("%d of %d are", n, closed)
+		}
+		return nil
+	})
+}
+
 // depositAndWithdraw leaves 1,000 units of ether in the contract, whose deposits it closes: 5 in an unclaimed withdrawal, 300 in
 // an order of a halted market, and the rest available. It returns a reader of the payee's balance in wei.
 func (c *cluster) depositAndWithdraw(l *load) (payee func() (int64, error)) {
@@ -31,6 +43,7 @@ func (c *cluster) depositAndWithdraw(l *load) (payee func() (int64, error)) {
 		"holdfast deposit 1000 --asset 100 --key-file keys/trader --wait-account 2m" + at,
 		"holdfast contract deposits close --asset 100 --key-file keys/owner" + at,
 	})
+	c.awaitConsumed()
 	to := command.Address{0xbe, 0xef}
 	s, err := l.client.OpenSession(c.t.Context(), "trader")
 	must(c.t, err)
@@ -183,13 +196,7 @@ func TestContractMigrationOfAnExchange(t *testing.T) {
 	for asset := range old.tokens {
 		old.runBlock([]string{fmt.Sprintf("holdfast contract deposits close --asset %d --key-file keys/owner", asset)})
 	}
-	closed := old.state().InboxLength
-	await(t, "the deposits to be consumed", func(context.Context) error {
-		if n := old.state().InboxConsumed; n < closed {
-			return fmt.Errorf("%d of %d are", n, closed)
-		}
-		return nil
-	})
+	old.awaitConsumed()
 	old.takesNoOrders.Store(true)
 	old.operate(fmt.Sprint("config unset risk.daily_withdrawals.", quoteToken))
 	old.operate("config set core.required false")
