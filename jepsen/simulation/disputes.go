@@ -26,12 +26,19 @@ func rootsDiffer(s *simulation) {
 	if s.schedule.chance(50) { // the operator has noticed something, and the open batch is sealed after the halt
 		haltByHand(s)
 	}
-	// A replica states no root for a batch that it gets in a snapshot. Then mend meets the halt, at the next batch.
+	// A replica that gets a batch in a snapshot states no root of it, and counts as one that may still agree.
 	silent := func(r *replica) bool { return r.lastSeal.Load() <= at.Index }
-	if !s.expectDispute(cursor.HaltDisputedRoots, func(c *cursor.Cursor) (uint64, bool) {
-		return next, c.Heads().Sealed >= next && !slices.ContainsFunc(s.replicas, silent)
-	}) && s.newest().Position().Batch < next {
+	if s.expectDispute(cursor.HaltDisputedRoots, func(c *cursor.Cursor) (uint64, bool) {
+		stated := len(slices.DeleteFunc(slices.Clone(s.replicas), silent))
+		return next, c.Heads().Sealed >= next && stated > (len(s.replicas)+1)/2
+	}) {
+		return
+	}
+	// An undecided batch waits. The roots stay different, so mend meets the halt at the next batch.
+	if heads := s.newest().Cursor().Heads(); heads.Sealed < next {
 		s.day.splitSeal.Store(0)
+	} else if heads.Published >= next {
+		s.checks.fail("batch %d is published, although no root of it has a majority", next)
 	}
 }
 
