@@ -69,8 +69,8 @@
 //
 // The leader anchors a batch only after a majority of the voters has stated its root (newestAgreed in sync/manager).
 // The cursor cannot repeat that check: Raft's configuration is not part of the state, so the number of voters would
-// have to come from the same leader. And a replica that received a batch in a snapshot never reports on it, so the
-// check could refuse a correct batch for ever. The cursor checks what needs no trust in the leader's state: the zkVM
+// have to come from the same leader. And a replica that received a batch in a snapshot may never report on it, so
+// the check could refuse a correct batch for ever. The cursor checks what needs no trust in the leader's state: the zkVM
 // computed the same root, and the recorded reports do not outvote it.
 //
 // # Adding an event
