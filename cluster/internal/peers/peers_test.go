@@ -210,28 +210,25 @@ func (c stuckCloser) Close() error {
 
 // Only Close waits for a connection that is slow to close.
 func TestAStuckConnectionDelaysNobody(t *testing.T) {
-	failsOn := func(bad func(*Conn) bool) func(context.Context, *Conn) error {
-		return func(_ context.Context, c *Conn) error {
-			if bad(c) {
-				return status.Error(codes.Unavailable, "no answer")
-			}
-			return nil
+	reach := func(oldAnswer, newAnswer error) func(*Set, *Conn) {
+		return func(set *Set, old *Conn) {
+			set.Reach(context.Background(), "b", func(_ context.Context, c *Conn) error {
+				if c == old {
+					return oldAnswer
+				}
+				return newAnswer
+			})
 		}
 	}
-	for name, use := range map[string]func(t *testing.T, set *Set, first *Conn){
-		"replaced": func(t *testing.T, set *Set, first *Conn) {
-			set.Reach(t.Context(), "b", failsOn(func(c *Conn) bool { return c == first }))
-		},
-		"kept": func(t *testing.T, set *Set, _ *Conn) {
-			set.Reach(t.Context(), "b", failsOn(func(*Conn) bool { return false }))
-		},
-		"unreachable": func(t *testing.T, set *Set, _ *Conn) {
-			set.Reach(t.Context(), "b", failsOn(func(*Conn) bool { return true }))
-		},
-		"forgotten": func(_ *testing.T, set *Set, _ *Conn) { set.Forget("b") },
-		"moved": func(t *testing.T, set *Set, _ *Conn) {
+	silence := status.Error(codes.Unavailable, "no answer")
+	for name, use := range map[string]func(*Set, *Conn){
+		"replaced":    reach(silence, nil),
+		"kept":        reach(nil, nil),
+		"unreachable": reach(silence, silence),
+		"forgotten":   func(set *Set, _ *Conn) { set.Forget("b") },
+		"moved": func(set *Set, _ *Conn) {
 			set.Configure(servers("a=a:1 b=b:2"))
-			clientOf(t, set)
+			_, _ = set.Client("b")
 		},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -241,7 +238,7 @@ func TestAStuckConnectionDelaysNobody(t *testing.T) {
 				open.Add(1)
 				return Conn{Closer: stuckCloser{&open}}, nil
 			}
-			use(t, set, clientOf(t, set))
+			use(set, clientOf(t, set))
 			var closed sync.WaitGroup
 			closed.Go(set.Close)
 			synctest.Wait()
