@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -47,17 +46,15 @@ func mayPass(err error) bool {
 	return err != nil && !slices.ContainsFunc(lasting, func(e error) bool { return errors.Is(err, e) })
 }
 
-// reread repeats a failed read of the archive up to three times, but only once if it keeps reaching its deadline.
+// reread repeats a failed read of the archive, but only once if it keeps reaching its deadline.
 func reread[T any](ctx context.Context, p *Plan, l *learned, read func() (T, error)) (T, error) {
-	value, err := read()
-	for try := 0; try < 3 && !l.down && mayPass(err); try++ {
-		p.config.Logger.WarnContext(ctx, "a source of decisions failed; reading it again", "error", err)
-		if pause(ctx, 100*time.Millisecond<<try) != nil {
-			return value, err
+	value, err := repeat(ctx, read, func(repeats int, err error) bool {
+		if l.down = l.down || repeats > 0 && errors.Is(err, context.DeadlineExceeded); l.down || !mayPass(err) {
+			return false
 		}
-		value, err = read()
-		l.down = errors.Is(err, context.DeadlineExceeded)
-	}
+		p.config.Logger.WarnContext(ctx, "a source of decisions failed; reading it again", "error", err)
+		return true
+	})
 	l.down = l.down || errors.Is(err, da.ErrUnreachable)
 	return value, err
 }

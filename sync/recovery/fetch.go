@@ -5,6 +5,7 @@ package recovery
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -52,9 +53,25 @@ const prefetch = 8
 // errUnfetched marks the error of a batch that no source gave.
 var errUnfetched = errors.New("a payload cannot be read")
 
+// repeat reads again after an error, up to three times and for as long as again agrees.
+func repeat[T any](ctx context.Context, read func() (T, error), again func(repeats int, err error) bool) (T, error) {
+	value, err := read()
+	for n := 0; n < 3 && err != nil && again(n, err) && pause(ctx, 100*time.Millisecond<<n) == nil; n++ {
+		value, err = read()
+	}
+	return value, err
+}
+
+// fetchOne fetches a batch. It repeats a failed read, because a recovery begins anew after an error, and among many
+// reads one is likely to fail. It does not wait out a second timeout.
+func fetchOne(ctx context.Context, r BatchReader, w Wanted) (batches.Batch, error) {
+	return repeat(ctx, func() (batches.Batch, error) { return r.Payload(ctx, w.commit()) },
+		func(_ int, err error) bool { return unanswered(err) && !errors.Is(err, context.DeadlineExceeded) })
+}
+
 // fetchEach fetches the wanted batches and calls fn in their order, also for one that it cannot fetch, until fn fails.
 func fetchEach(ctx context.Context, r BatchReader, wanted []Wanted, fn func(Fetched) error) error {
-	get := func(ctx context.Context, i int) (batches.Batch, error) { return r.Payload(ctx, wanted[i].commit()) }
+	get := func(ctx context.Context, i int) (batches.Batch, error) { return fetchOne(ctx, r, wanted[i]) }
 	var read int64
 	for b, err := range readAhead(ctx, len(wanted), prefetch, get).all() {
 		if ctx.Err() != nil {

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -28,12 +29,19 @@ type flaky struct {
 	*store
 	left  atomic.Int64 // reads up to and including the first of those
 	burst atomic.Int64 // how many fail
+	// bumpy also fails every second read of each whole batch, and counts those reads by name.
+	bumpy *sync.Map
 }
 
 func (f *flaky) NewRangeReader(
 	ctx context.Context, name string, from, n int64, o *driver.ReaderOptions,
 ) (driver.Reader, error) {
-	if left := f.left.Add(-1); left <= 0 && -left < f.burst.Load() {
+	fails := false
+	if f.bumpy != nil && n < 0 && f.objects[name] != nil && strings.HasSuffix(name, ".batch") {
+		reads, _ := f.bumpy.LoadOrStore(name, new(atomic.Int64))
+		fails = reads.(*atomic.Int64).Add(1)%2 == 1
+	}
+	if left := f.left.Add(-1); fails || left <= 0 && -left < f.burst.Load() {
 		return nil, &url.Error{Op: "Get", URL: name, Err: io.EOF}
 	}
 	return f.store.NewRangeReader(ctx, name, from, n, o)
@@ -46,9 +54,8 @@ func (*flaky) ErrorCode(err error) gcerrors.ErrorCode {
 	return gcerrors.Unknown
 }
 
-// failEachRead runs an operation on a copy of the archive, and again for each of its reads, which then fails alone
-// or with the next two. The result must be the same, or else an error that blames the store and not the data.
-func (w *world) failEachRead(operation func(*da.Set) (string, error)) {
+// flakyCopy returns a copy of the archive, whose reads do not fail yet.
+func (w *world) flakyCopy() (*flaky, *da.Set) {
 	w.t.Helper()
 	bucket, files := &flaky{store: &store{objects: map[string][]byte{}}}, os.DirFS(w.archive)
 	w.check(fs.WalkDir(files, ".", func(name string, e fs.DirEntry, err error) error {
@@ -59,10 +66,18 @@ func (w *world) failEachRead(operation func(*da.Set) (string, error)) {
 	}))
 	host := fmt.Sprintf("%p", bucket)
 	agedBuckets().Store(host, bucket)
-	defer agedBuckets().Delete(host)
+	w.t.Cleanup(func() { agedBuckets().Delete(host) })
 	set, err := da.Open(w.t.Context(), da.Config{Primary: da.ProviderArchive, ArchiveURL: "aged://" + host}, nil, nil)
 	w.check(err)
-	defer func() { w.check(set.Close()) }()
+	w.t.Cleanup(func() { w.check(set.Close()) })
+	return bucket, set
+}
+
+// failEachRead runs an operation on a copy of the archive, and again for each of its reads, which then fails alone
+// or with the next two. The result must be the same, or else an error that blames the store and not the data.
+func (w *world) failEachRead(operation func(*da.Set) (string, error)) {
+	w.t.Helper()
+	bucket, set := w.flakyCopy()
 	want, err := operation(set)
 	w.check(err)
 	reads := -bucket.left.Load()
@@ -103,6 +118,26 @@ func TestAFailedReadCostsARestoreNothing(t *testing.T) {
 		r := plan.DryRun()
 		return fmt.Sprint(r.Batch, r.Sequence, r.Lost, r.Decisions.Parts), nil
 	})
+}
+
+// If one failed read of a batch ended a recovery, a long history might never come back.
+func TestARecoveryReadsABatchAgain(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
+	w.finalize(2)
+	w.batch(5)
+	bucket, set := w.flakyCopy()
+	bucket.bumpy = &sync.Map{}
+	config := w.config(filepath.Join(t.TempDir(), "data"))
+	config.Set = set
+	plan, err := recovery.PlanNewest(t.Context(), config, recovery.Sources{})
+	w.check(err)
+	defer plan.Close()
+	w.check(plan.Check(t.Context()))
+	report, err := plan.Run(t.Context())
+	if w.check(err); report.Batch != 3 {
+		t.Errorf("batch %d is recovered, want 3", report.Batch)
+	}
 }
 
 func TestAFailedReadLosesNoCheckpoint(t *testing.T) {

@@ -118,7 +118,7 @@ func (p *Plan) holdsUnsealed(ctx context.Context, c *candidate, path []batch.Hea
 		if h.Number <= c.status.Batch {
 			continue
 		}
-		got, err := p.reader().Payload(ctx, archived(h).commit())
+		got, err := fetchOne(ctx, p.reader(), archived(h))
 		if err != nil {
 			return false, err
 		}
