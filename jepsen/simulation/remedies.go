@@ -111,7 +111,8 @@ var (
 	quoted       = regexp.MustCompile("holdfast [^`]*")
 )
 
-// follow takes a remedy. Below TypedHalts a halt can hide another, whose remedy only the refused command names.
+// follow takes a remedy. Below TypedHalts a halt can be outdated, or hide another. Then only the refused command names
+// the remedy.
 func (s *simulation) follow(halt *pb.ActiveHalt, commands []string) error {
 	s.trace.note("remedy", "for the halt %s: %s", halt.GetCause(), halt.GetReason())
 	s.release(halt, strings.Contains(strings.Join(commands, " "), "--batch"))
@@ -125,7 +126,7 @@ func (s *simulation) follow(halt *pb.ActiveHalt, commands []string) error {
 		if exit := rollBackExit.FindStringSubmatch(fmt.Sprint(err)); exit != nil {
 			_, err = s.command("%s", exit[1])
 		}
-	case commands == nil || err != nil && !superseded && strings.HasSuffix(commands[0], "--dry-run"):
+	case commands == nil || err != nil && !superseded && strings.HasPrefix(commands[0], "holdfast recover reconcile"):
 		if commands == nil { // the stored remedy is outdated
 			_, err = s.command("recover reconcile")
 		}
