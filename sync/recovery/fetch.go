@@ -5,6 +5,7 @@ package recovery
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
@@ -62,16 +63,28 @@ func repeat[T any](ctx context.Context, read func() (T, error), again func(repea
 	return value, err
 }
 
-// fetchOne fetches a batch. It repeats a failed read, because a recovery begins anew after an error, and among many
-// reads one is likely to fail. It does not wait out a second timeout.
-func fetchOne(ctx context.Context, r BatchReader, w Wanted) (batches.Batch, error) {
-	return repeat(ctx, func() (batches.Batch, error) { return r.Payload(ctx, w.commit()) },
-		func(_ int, err error) bool { return unanswered(err) && !errors.Is(err, context.DeadlineExceeded) })
+// fetchFunc reads a batch, as [BatchReader.Payload] does.
+type fetchFunc func(context.Context, layer1.CommitEvent) (batches.Batch, error)
+
+// persistently repeats a read in which the archive or the provider has failed, because a recovery begins anew after an
+// error, and among many reads one is likely to fail. It does not wait out a second timeout.
+func persistently(r BatchReader) fetchFunc {
+	timedOut := func(err error) bool { return errors.Is(err, context.DeadlineExceeded) }
+	return func(ctx context.Context, commit layer1.CommitEvent) (batches.Batch, error) {
+		var causes []error
+		return repeat(ctx, func() (batches.Batch, error) {
+			b, err := r.Payload(ctx, commit)
+			causes = []error{b.Unarchived, err}
+			return b, err
+		}, func(int, error) bool {
+			return slices.ContainsFunc(causes, unanswered) && !slices.ContainsFunc(causes, timedOut)
+		})
+	}
 }
 
 // fetchEach fetches the wanted batches and calls fn in their order, also for one that it cannot fetch, until fn fails.
-func fetchEach(ctx context.Context, r BatchReader, wanted []Wanted, fn func(Fetched) error) error {
-	get := func(ctx context.Context, i int) (batches.Batch, error) { return fetchOne(ctx, r, wanted[i]) }
+func fetchEach(ctx context.Context, fetch fetchFunc, wanted []Wanted, fn func(Fetched) error) error {
+	get := func(ctx context.Context, i int) (batches.Batch, error) { return fetch(ctx, wanted[i].commit()) }
 	var read int64
 	for b, err := range readAhead(ctx, len(wanted), prefetch, get).all() {
 		if ctx.Err() != nil {

@@ -120,23 +120,26 @@ func TestAFailedReadCostsARestoreNothing(t *testing.T) {
 	})
 }
 
-// If one failed read of a batch ended a recovery, a long history might never come back.
+// If one failed read of a batch ended a recovery, a long history might never come back. The recovery knows no alt-DA
+// server, so in both cases only the archive has the batches.
 func TestARecoveryReadsABatchAgain(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
-	w.finalize(2)
-	w.batch(5)
-	bucket, set := w.flakyCopy()
-	bucket.bumpy = &sync.Map{}
-	config := w.config(filepath.Join(t.TempDir(), "data"))
-	config.Set = set
-	plan, err := recovery.PlanNewest(t.Context(), config, recovery.Sources{})
-	w.check(err)
-	defer plan.Close()
-	w.check(plan.Check(t.Context()))
-	report, err := plan.Run(t.Context())
-	if w.check(err); report.Batch != 3 {
-		t.Errorf("batch %d is recovered, want 3", report.Batch)
+	for _, provider := range []da.ProviderID{da.ProviderArchive, da.ProviderAltDA} {
+		w := newWorld(t, provider, batch.PayloadTransitions)
+		w.finalize(2)
+		w.batch(5)
+		bucket, set := w.flakyCopy()
+		bucket.bumpy = &sync.Map{}
+		config := w.config(filepath.Join(t.TempDir(), "data"))
+		config.Set = set
+		plan, err := recovery.PlanNewest(t.Context(), config, recovery.Sources{})
+		w.check(err)
+		t.Cleanup(plan.Close)
+		w.check(plan.Check(t.Context()))
+		report, err := plan.Run(t.Context())
+		if w.check(err); report.Batch != 3 {
+			t.Errorf("%v: batch %d is recovered, want 3", provider, report.Batch)
+		}
 	}
 }
 

@@ -45,7 +45,7 @@ func (f *Follower) fetch(ctx context.Context, due []*pendingBatch, fn func(*pend
 	if f.config.Source != nil {
 		from.Others = append(from.Others, f.config.Source)
 	}
-	return fetchEach(ctx, from, wanted, func(got Fetched) error {
+	return fetchEach(ctx, from.Payload, wanted, func(got Fetched) error {
 		b := due[0]
 		due = due[1:]
 		if got.err == nil && got.Source != batches.OwnArchive {

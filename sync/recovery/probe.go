@@ -232,7 +232,8 @@ func (c *Checkpoints) inspect(ctx context.Context, m *Manifest) (fsm.SnapshotSum
 // that it lacks the batch. A source that does not answer is an error.
 func (p Probe) Fetch(ctx context.Context, needed []Wanted, fn func(Wanted, *batch.Header)) error {
 	next := 0
-	return fetchEach(ctx, BatchReader{Set: p.Set, Contract: p.Contract}, needed, func(got Fetched) error {
+	fetch := persistently(BatchReader{Set: p.Set, Contract: p.Contract})
+	return fetchEach(ctx, fetch, needed, func(got Fetched) error {
 		w := needed[next]
 		next++
 		switch {

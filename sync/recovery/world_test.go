@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"hash/fnv"
 	"math"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"testing"
@@ -19,6 +20,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/da/altserver"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
@@ -107,6 +109,11 @@ func (w *world) open() {
 	w.t.Helper()
 	config := da.Config{Primary: w.primary, Codec: da.CodecRange, ArchiveURL: "file://" + w.archive}
 	config.Beacon.Endpoints = []string{w.chain.URL()}
+	if w.primary == da.ProviderAltDA {
+		server := httptest.NewServer(altserver.New(altserver.Options{}))
+		w.t.Cleanup(server.Close)
+		config.AltDA.URL = server.URL
+	}
 	var err error
 	w.set, err = da.Open(w.t.Context(), config, w.contract, kzg.NewProver().Hash)
 	w.check(err)
@@ -209,7 +216,7 @@ func (w *world) batch(n int) *fsm.SealedBatch {
 	w.check(err)
 	refs, err := w.set.Publish(w.t.Context(), b.Header, b.Content())
 	w.check(err)
-	w.refs[number] = refs[0]
+	w.refs[number] = refs[len(refs)-1]
 	return b
 }
 
