@@ -67,7 +67,7 @@ func unanswered(err error) bool {
 // because each further request may take a whole timeout.
 func (p *Plan) gaps(ctx context.Context, after uint64) (gaps []Gap, err error) {
 	n := after
-	err = fetchEach(ctx, persistently(p.reader()), p.chain.after(after), func(got Fetched) error {
+	err = fetchEach(ctx, p.payload, p.chain.after(after), func(got Fetched) error {
 		n++
 		p.config.Progress(Progress{
 			Stage: StagePayloads, Done: n - after, Total: p.chain.last() - after, Bytes: got.bytes,

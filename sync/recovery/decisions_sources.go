@@ -40,12 +40,6 @@ type learned struct {
 	down     bool // the archive stayed unreachable, so reads are no longer repeated
 }
 
-// mayPass reports whether an error may be the store's, and not one of what it holds.
-func mayPass(err error) bool {
-	lasting := []error{ErrDamaged, ErrNoCheckpoint, da.ErrAbsent, da.ErrTooLarge, fsm.ErrMinVersion}
-	return err != nil && !slices.ContainsFunc(lasting, func(e error) bool { return errors.Is(err, e) })
-}
-
 // reread repeats a failed read of the archive, but only once if it keeps reaching its deadline.
 func reread[T any](ctx context.Context, p *Plan, l *learned, read func() (T, error)) (T, error) {
 	value, err := repeat(ctx, read, func(repeats int, err error) bool {

@@ -215,7 +215,7 @@ func (p *Plan) laterBatches(ctx context.Context, end batch.Header) (later []batc
 			!slices.Contains(lineages, h.Lineage) {
 			continue
 		}
-		if _, err := persistently(p.reader())(ctx, archived(h).commit()); err == nil {
+		if _, err := p.payload(ctx, archived(h).commit()); err == nil {
 			later = append(later, h)
 		} else if errors.Is(err, da.ErrAbsent) {
 			p.Report.refuse(fmt.Sprintf("batch %d", h.Number), err)

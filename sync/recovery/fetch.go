@@ -5,9 +5,11 @@ package recovery
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -54,6 +56,12 @@ const prefetch = 8
 // errUnfetched marks the error of a batch that no source gave.
 var errUnfetched = errors.New("a payload cannot be read")
 
+// mayPass reports whether an error may be the store's, and not one of what it holds.
+func mayPass(err error) bool {
+	lasting := []error{ErrDamaged, ErrNoCheckpoint, da.ErrAbsent, da.ErrNoProvider, da.ErrTooLarge, fsm.ErrMinVersion}
+	return err != nil && !slices.ContainsFunc(lasting, func(e error) bool { return errors.Is(err, e) })
+}
+
 // repeat reads again after an error, up to three times and for as long as again agrees.
 func repeat[T any](ctx context.Context, read func() (T, error), again func(repeats int, err error) bool) (T, error) {
 	value, err := read()
@@ -67,19 +75,29 @@ func repeat[T any](ctx context.Context, read func() (T, error), again func(repea
 type fetchFunc func(context.Context, layer1.CommitEvent) (batches.Batch, error)
 
 // persistently repeats a read in which the archive or the provider has failed, because a recovery begins anew after an
-// error, and among many reads one is likely to fail. It does not wait out a second timeout.
-func persistently(r BatchReader) fetchFunc {
+// error, and among many reads one is likely to fail. It does not wait out a second timeout. A batch is absent only
+// if the archive has said so too.
+func persistently(read fetchFunc) fetchFunc {
 	timedOut := func(err error) bool { return errors.Is(err, context.DeadlineExceeded) }
 	return func(ctx context.Context, commit layer1.CommitEvent) (batches.Batch, error) {
 		var causes []error
-		return repeat(ctx, func() (batches.Batch, error) {
-			b, err := r.Payload(ctx, commit)
-			causes = []error{b.Unarchived, err}
-			return b, err
+		got, err := repeat(ctx, func() (batches.Batch, error) {
+			b, failed := read(ctx, commit)
+			causes = []error{b.Unarchived, failed}
+			return b, failed
 		}, func(int, error) bool {
-			return slices.ContainsFunc(causes, unanswered) && !slices.ContainsFunc(causes, timedOut)
+			return slices.ContainsFunc(causes, mayPass) && !slices.ContainsFunc(causes, timedOut)
 		})
+		if !unanswered(err) && mayPass(got.Unarchived) {
+			err = fmt.Errorf("%s; the archive may have it, but cannot be read: %w", err.Error(), got.Unarchived)
+		}
+		return got, err
 	}
+}
+
+// payload reads a batch from any of the plan's sources.
+func (p *Plan) payload(ctx context.Context, commit layer1.CommitEvent) (batches.Batch, error) {
+	return persistently(p.reader().Payload)(ctx, commit)
 }
 
 // fetchEach fetches the wanted batches and calls fn in their order, also for one that it cannot fetch, until fn fails.

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
+	"net/http/httptest"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -21,6 +23,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/da/altserver"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
@@ -55,7 +59,7 @@ func (*flaky) ErrorCode(err error) gcerrors.ErrorCode {
 }
 
 // flakyCopy returns a copy of the archive, whose reads do not fail yet.
-func (w *world) flakyCopy() (*flaky, *da.Set) {
+func (w *world) flakyCopy(edits ...func(*da.Config)) (*flaky, *da.Set) {
 	w.t.Helper()
 	bucket, files := &flaky{store: &store{objects: map[string][]byte{}}}, os.DirFS(w.archive)
 	w.check(fs.WalkDir(files, ".", func(name string, e fs.DirEntry, err error) error {
@@ -67,14 +71,18 @@ func (w *world) flakyCopy() (*flaky, *da.Set) {
 	host := fmt.Sprintf("%p", bucket)
 	agedBuckets().Store(host, bucket)
 	w.t.Cleanup(func() { agedBuckets().Delete(host) })
-	set, err := da.Open(w.t.Context(), da.Config{Primary: da.ProviderArchive, ArchiveURL: "aged://" + host}, nil, nil)
+	config := da.Config{Primary: da.ProviderArchive, ArchiveURL: "aged://" + host}
+	for _, edit := range edits {
+		edit(&config)
+	}
+	set, err := da.Open(w.t.Context(), config, nil, nil)
 	w.check(err)
 	w.t.Cleanup(func() { w.check(set.Close()) })
 	return bucket, set
 }
 
-// failEachRead runs an operation on a copy of the archive, and again for each of its reads, which then fails alone
-// or with the next two. The result must be the same, or else an error that blames the store and not the data.
+// failEachRead runs an operation on a copy of the archive, and again for each of its reads, which then fails alone,
+// with the next two, or with more than a repeated read outlasts. The result must be the same, or else an error that blames the store and not the data.
 func (w *world) failEachRead(operation func(*da.Set) (string, error)) {
 	w.t.Helper()
 	bucket, set := w.flakyCopy()
@@ -85,8 +93,8 @@ func (w *world) failEachRead(operation func(*da.Set) (string, error)) {
 		w.t.Fatal("the operation reads nothing")
 	}
 	lasting := []error{da.ErrAbsent, recovery.ErrDamaged, recovery.ErrNoBook, recovery.ErrNoCheckpoint}
-	for i := range 2 * reads {
-		n, burst := 1+i/2, 1+i%2*2
+	for i := range 3 * reads {
+		n, burst := 1+i/3, []int64{1, 3, 1000}[i%3]
 		bucket.left.Store(n)
 		bucket.burst.Store(burst)
 		got, failed := operation(set)
@@ -140,6 +148,36 @@ func TestARecoveryReadsABatchAgain(t *testing.T) {
 		if w.check(err); report.Batch != 3 {
 			t.Errorf("%v: batch %d is recovered, want 3", provider, report.Batch)
 		}
+	}
+}
+
+// The alt-DA server has lost everything, so only the archive has the batches.
+func TestAFailedReadLosesNoPayload(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, da.ProviderAltDA, batch.PayloadTransitions)
+	w.finalize(2)
+	w.post(w.pack())
+	emptied := httptest.NewServer(altserver.New(altserver.Options{}))
+	t.Cleanup(emptied.Close)
+	bucket, set := w.flakyCopy(func(c *da.Config) { c.AltDA.URL = emptied.URL })
+	bucket.bumpy = &sync.Map{}
+	report, _, err := w.run("latest", "", func(c *recovery.Config) { c.Set = set })
+	if w.check(err); !strings.HasPrefix(report.From, "published") {
+		t.Fatalf("the recovery began at %s", report.From)
+	}
+	if marks, failed := recovery.PruneMarks(t.Context(), set.Archive()); len(marks) != 0 || failed != nil {
+		t.Errorf("marks of lost payloads: %v, %v", marks, failed)
+	}
+
+	bucket.left.Store(1)
+	bucket.burst.Store(math.MaxInt64)
+	history, err := w.contract.History(t.Context(), layer1.Latest)
+	w.check(err)
+	first, probe := history.Commits[0], recovery.Probe{Set: set, Contract: w.contract}
+	err = probe.Fetch(t.Context(), []recovery.Wanted{{Number: 1, HeaderHash: first.HeaderHash, Ref: first.Ref, TxHash: first.TxHash}},
+		func(recovery.Wanted, *batch.Header) { t.Error("the probe gives a verdict") })
+	if err == nil || errors.Is(err, da.ErrAbsent) {
+		t.Errorf("a probe of an archive that is down: %v", err)
 	}
 }
 

@@ -104,7 +104,7 @@ func (p *Plan) renewWhole(ctx context.Context) (*renewed, error) {
 // can roll its batch back.
 func (p *Plan) releasedPayload(ctx context.Context) func(batch.Header) ([]byte, error) {
 	return func(h batch.Header) ([]byte, error) {
-		got, err := persistently(p.reader())(ctx, archived(h).commit())
+		got, err := p.payload(ctx, archived(h).commit())
 		if errors.Is(err, da.ErrAbsent) {
 			p.refusedPayload(fmt.Sprintf("batch %d in the archive", h.Number), err)
 			return nil, nil

@@ -118,7 +118,7 @@ func (p *Plan) holdsUnsealed(ctx context.Context, c *candidate, path []batch.Hea
 		if h.Number <= c.status.Batch {
 			continue
 		}
-		got, err := persistently(p.reader())(ctx, archived(h).commit())
+		got, err := p.payload(ctx, archived(h).commit())
 		if err != nil {
 			return false, err
 		}

@@ -232,7 +232,7 @@ func (c *Checkpoints) inspect(ctx context.Context, m *Manifest) (fsm.SnapshotSum
 // that it lacks the batch. A source that does not answer is an error.
 func (p Probe) Fetch(ctx context.Context, needed []Wanted, fn func(Wanted, *batch.Header)) error {
 	next := 0
-	fetch := persistently(BatchReader{Set: p.Set, Contract: p.Contract})
+	fetch := persistently(BatchReader{Set: p.Set, Contract: p.Contract}.Payload)
 	return fetchEach(ctx, fetch, needed, func(got Fetched) error {
 		w := needed[next]
 		next++

@@ -75,7 +75,7 @@ func (p *Plan) replay(ctx context.Context, state *fsm.Replayer, after uint64) er
 // names the ways back.
 func (p *Plan) execute(ctx context.Context, state *fsm.Replayer, after uint64, done func(Fetched) error) error {
 	next := after + 1
-	return fetchEach(ctx, persistently(p.reader()), p.chain.after(after), func(got Fetched) error {
+	return fetchEach(ctx, p.payload, p.chain.after(after), func(got Fetched) error {
 		if p.Report.Bytes = got.bytes; got.unarchived != nil {
 			p.refusedPayload(fmt.Sprintf("batch %d in the archive", next), got.unarchived)
 		}

@@ -49,7 +49,7 @@ func (p *Plan) adoptPublished(ctx context.Context, s start) error {
 		return da.ProviderID(w.Ref.Provider) == da.ProviderCalldata
 	})
 	lost := sort.Search(len(perishable), func(i int) bool {
-		_, err := p.reader().Payload(ctx, perishable[i].commit())
+		_, err := p.payload(ctx, perishable[i].commit())
 		return !errors.Is(err, da.ErrAbsent)
 	})
 	err := keepSpans(ctx, archive, s.batch, s.spans)
