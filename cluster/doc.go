@@ -81,8 +81,8 @@
 // and votes. A replica also refuses transitions when its log reaches the budget, and after a failed write until a trial
 // write succeeds. Every refusal ends by itself, once the free space exceeds the reserve by a quarter.
 //
-// A leader steps down if its disk is full, if its writes keep taking [Config.DiskSlowLimit], or if it commits nothing
-// or cannot confirm its leadership for [Config.StallLimit], provided that another voter is better placed. Heartbeats
+// A leader steps down if its disk is full, if its writes keep taking [Config.DiskSlowLimit], or if it cannot commit
+// an entry or confirm its leadership for [Config.StallLimit], provided that another voter is better placed. Heartbeats
 // continue while a write hangs, so nobody else would be elected: after [Config.DiskHangLimit] the watchdog stops them
 // and calls OnFatal.
 //

@@ -66,6 +66,71 @@ func TestALeaderThatLosesLargePacketsStepsDown(t *testing.T) {
 	}
 }
 
+// submitBulk submits large entries, and waits for none of them.
+func submitBulk(t *testing.T, r *replica, entries int) {
+	t.Helper()
+	for range entries {
+		succeeds(t, r.node.SubmitAsync(t.Context(), bulk(1), nil, func(Outcome) {}))
+		time.Sleep(time.Millisecond)
+	}
+}
+
+// slowSender waits before each request with entries, as a leader does whose log is slow to read.
+type slowSender struct {
+	Wire
+	slow *atomic.Bool
+}
+
+func (s slowSender) AppendEntries(
+	id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, p *raft.AppendEntriesResponse,
+) error {
+	if len(q.Entries) > 0 && s.slow.Load() {
+		time.Sleep(3 * time.Second)
+	}
+	return s.Wire.AppendEntries(id, to, q, p)
+}
+
+// The leader commits some entries every few seconds, but a new write would wait for much longer than the limit.
+func TestALeaderWhoseEntriesTrickleStepsDown(t *testing.T) {
+	for _, size := range []int{3, 5} {
+		slow := map[string]*atomic.Bool{}
+		g, _ := newFaultyGroup(t, size, func(c *Config) {
+			own := new(atomic.Bool)
+			slow[c.NodeID], c.MaxInFlight = own, 1<<20
+			c.Seams.WrapTransport = func(w Wire) Wire { return slowSender{w, own} }
+		})
+		a, others := g.replicas[0], g.replicas[1:]
+		slow[a.node.cfg.NodeID].Store(true)
+		submitBulk(t, a, 100)
+		time.Sleep(3 * time.Second)
+		before := a.node.raft.CommitIndex()
+		if time.Sleep(a.node.cfg.StallLimit - 4*time.Second); a.node.raft.CommitIndex() == before {
+			t.Fatalf("%d voters: nothing trickles", size)
+		}
+		if !acknowledged(time.Second+progressLimit, others...) {
+			t.Errorf("%d voters: the others take no write", size)
+		}
+	}
+}
+
+// Entries wait for longer than the limit, but no other leader would do better.
+func TestOverloadedLinksDeposeNobody(t *testing.T) {
+	g, n := newFaultyGroup(t, 3, func(c *Config) { c.MaxInFlight, c.StallLimit = 1<<20, 2*time.Second })
+	a := g.replicas[0]
+	for i, r := range g.replicas {
+		n.set(linkFault{rate: 10e6 / 8}, r, slices.Concat(g.replicas[:i], g.replicas[i+1:])...)
+	}
+	term := a.node.Term()
+	submitBulk(t, a, 200)
+	last := a.node.raft.LastIndex()
+	if time.Sleep(2 * a.node.cfg.StallLimit); a.node.raft.CommitIndex() >= last {
+		t.Fatal("the links are not overloaded")
+	}
+	if time.Sleep(4 * a.node.cfg.StallLimit); !a.node.raft.LeadsIn(term) {
+		t.Errorf("a is in term %d after %d", a.node.Term(), term)
+	}
+}
+
 // The heartbeats take almost a lease each, so no answer may come while a stalled leader listens. It must step down at
 // the first attempt all the same: the alternative is a transfer, which holds writes back and cannot succeed.
 func TestALeaderOnCongestedLinksStepsDown(t *testing.T) {

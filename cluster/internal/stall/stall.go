@@ -1,7 +1,9 @@
 // Package stall decides whether a leader has stalled: it keeps its lease, but cannot do its work.
 //
-// A leader waits for two things. It waits for a commit while its log has uncommitted entries, and for a confirmation of
-// its leadership while too few voters reply to it. It has stalled if either wait has lasted for the limit.
+// A leader waits for two things. It waits for the commit of each entry in its log, and for a confirmation of its
+// leadership while too few voters reply to it. It has stalled if any wait has lasted for the limit. The commit of an
+// older entry shortens no other wait, because a leader that is far too slow still commits now and then. But one that
+// commits every second is only overloaded, or is working off the backlog of a fault that has ended.
 //
 // A wait continues into that leader's next term, because one whose links are slow loses its lease now and then, and its
 // long log wins the election again. It is forgotten when the replica has not led for the limit.
@@ -12,11 +14,15 @@ package stall
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 )
 
 const (
+	// brisk is the longest pause between the commits of a leader that works off a backlog. A full request crosses the
+	// slowest supported link, of 5 Mbit/s, in less.
+	brisk        = time.Second
 	maxDoublings = 6
 	// turns is for how many of its doubled limits a replica remembers them while others lead. Each of the other voters
 	// may have to take a turn of that length.
@@ -46,6 +52,28 @@ func (w *wait) look(waiting bool, now time.Time) time.Duration {
 	return now.Sub(w.since)
 }
 
+// logEnd says that the log reached an index at that time.
+type logEnd struct {
+	index uint64
+	at    time.Time
+}
+
+// backlog holds the ends of the log that are not committed yet, oldest first. Each has an entry that the one before lacks.
+type backlog []logEnd
+
+// look returns for how long the oldest uncommitted entry has waited.
+func (b *backlog) look(commit, last uint64, now time.Time) time.Duration {
+	// An end beyond the log was removed by another leader.
+	*b = slices.DeleteFunc(*b, func(e logEnd) bool { return e.index <= commit || e.index > last })
+	if last <= commit {
+		return 0
+	}
+	if len(*b) == 0 || (*b)[len(*b)-1].index < last {
+		*b = append(*b, logEnd{last, now})
+	}
+	return now.Sub((*b)[0].at)
+}
+
 // Detector measures a leader's waits. It sees them only when Why is called, which must happen many times within the
 // limit. It is safe for concurrent use.
 type Detector struct {
@@ -57,7 +85,8 @@ type Detector struct {
 	looked                   time.Time  // when this replica was last seen leading
 	term, commit             uint64     // at that time
 	forCommit, forConfirming wait
-	uncommitted              time.Duration // as of the last look
+	backlog                  backlog
+	uncommitted, oldest      time.Duration // the waits for any commit and for the oldest entry's, as of the last look
 	unconfirmed              bool          // for the limit, as of the last look
 	doublings                int
 }
@@ -78,8 +107,8 @@ func (d *Detector) Why() string {
 	}
 	d.look(time.Now())
 	switch {
-	case d.uncommitted >= d.limit:
-		return fmt.Sprintf("nothing was committed for %v", d.uncommitted)
+	case d.oldest >= d.limit && d.uncommitted >= min(brisk, d.limit):
+		return fmt.Sprintf("an entry has not been committed for %v", d.oldest)
 	case d.unconfirmed:
 		return "no majority replies when it confirms its leadership"
 	}
@@ -105,7 +134,8 @@ func (d *Detector) look(now time.Time) {
 		d.doublings = 0
 	}
 	d.looked, d.term, d.commit = now, term, commit
-	d.uncommitted = d.forCommit.look(d.raft.LastIndex() > commit, now)
+	last := d.raft.LastIndex()
+	d.uncommitted, d.oldest = d.forCommit.look(last > commit, now), d.backlog.look(commit, last, now)
 	// The fault may have ended with the election, so the voters must have been asked since.
 	d.unconfirmed = d.forConfirming.look(unanswered != 0, now) >= d.limit<<d.doublings && unanswered == term
 }
@@ -116,7 +146,7 @@ func (d *Detector) elected(pause time.Duration) {
 		d.forConfirming, d.doublings = wait{}, min(d.doublings+1, maxDoublings)
 	}
 	if pause > d.limit {
-		d.forCommit, d.forConfirming = wait{}, wait{}
+		d.forCommit, d.forConfirming, d.backlog = wait{}, wait{}, nil
 	}
 	if pause > turns*d.limit<<d.doublings {
 		d.doublings = 0

@@ -85,8 +85,8 @@ type Raft struct {
 	// TrailingEntries is how many entries before a snapshot the replica keeps, for replicas that are a little behind; 0 for
 	// the cluster's own default.
 	TrailingEntries uint64 `yaml:"trailing_entries"`
-	// StallLimit is how long a leader may be unable to commit, or to confirm its leadership, before it hands over; 0 for
-	// the cluster's own default.
+	// StallLimit is how long a leader may be unable to commit an entry, or to confirm its leadership, before it hands
+	// over; 0 for the cluster's own default.
 	StallLimit time.Duration `yaml:"stall_limit"`
 	// TransferIdleLimit is how long a message between two replicas, such as a snapshot, may make no progress before its
 	// connection ends; 0 for the cluster's own default.
