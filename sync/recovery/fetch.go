@@ -56,6 +56,9 @@ const prefetch = 8
 // errUnfetched marks the error of a batch that no source gave.
 var errUnfetched = errors.New("a payload cannot be read")
 
+// errOnlyArchived marks the error of a batch that its provider lacks, while an archive cannot be read.
+var errOnlyArchived = errors.New("only an archive may still have it (if that is lost for good, configure an empty one)")
+
 // mayPass reports whether an error may be the store's, and not one of what it holds.
 func mayPass(err error) bool {
 	lasting := []error{ErrDamaged, ErrNoCheckpoint, da.ErrAbsent, da.ErrNoProvider, da.ErrTooLarge, fsm.ErrMinVersion}
@@ -88,8 +91,8 @@ func persistently(read fetchFunc) fetchFunc {
 		}, func(int, error) bool {
 			return slices.ContainsFunc(causes, mayPass) && !slices.ContainsFunc(causes, timedOut)
 		})
-		if !unanswered(err) && mayPass(got.Unarchived) {
-			err = fmt.Errorf("%s; the archive may have it, but cannot be read: %w", err.Error(), got.Unarchived)
+		if errors.Is(err, da.ErrAbsent) && mayPass(got.Unarchived) {
+			err = fmt.Errorf("%s; %w: %w", err.Error(), errOnlyArchived, got.Unarchived)
 		}
 		return got, err
 	}

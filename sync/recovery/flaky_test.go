@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"math"
 	"net/http/httptest"
 	"net/url"
 	"os"
@@ -35,13 +34,16 @@ type flaky struct {
 	burst atomic.Int64 // how many fail
 	// bumpy also fails every second read of each whole batch, and counts those reads by name.
 	bumpy *sync.Map
+	// withholds fails every read of a whole batch.
+	withholds bool
 }
 
 func (f *flaky) NewRangeReader(
 	ctx context.Context, name string, from, n int64, o *driver.ReaderOptions,
 ) (driver.Reader, error) {
-	fails := false
-	if f.bumpy != nil && n < 0 && f.objects[name] != nil && strings.HasSuffix(name, ".batch") {
+	whole := n < 0 && f.objects[name] != nil && strings.HasSuffix(name, ".batch")
+	fails := whole && f.withholds
+	if whole && f.bumpy != nil {
 		reads, _ := f.bumpy.LoadOrStore(name, new(atomic.Int64))
 		fails = reads.(*atomic.Int64).Add(1)%2 == 1
 	}
@@ -160,8 +162,14 @@ func TestAFailedReadLosesNoPayload(t *testing.T) {
 	emptied := httptest.NewServer(altserver.New(altserver.Options{}))
 	t.Cleanup(emptied.Close)
 	bucket, set := w.flakyCopy(func(c *da.Config) { c.AltDA.URL = emptied.URL })
-	bucket.bumpy = &sync.Map{}
-	report, _, err := w.run("latest", "", func(c *recovery.Config) { c.Set = set })
+	useCopy := func(c *recovery.Config) { c.Set = set }
+	bucket.withholds = true
+	if _, _, err := w.run("latest", "", useCopy); err == nil || errors.Is(err, da.ErrAbsent) {
+		t.Fatalf("a recovery that cannot read the archive's batches: %v", err)
+	}
+
+	bucket.withholds, bucket.bumpy = false, &sync.Map{}
+	report, _, err := w.run("latest", "", useCopy)
 	if w.check(err); !strings.HasPrefix(report.From, "published") {
 		t.Fatalf("the recovery began at %s", report.From)
 	}
@@ -169,8 +177,7 @@ func TestAFailedReadLosesNoPayload(t *testing.T) {
 		t.Errorf("marks of lost payloads: %v, %v", marks, failed)
 	}
 
-	bucket.left.Store(1)
-	bucket.burst.Store(math.MaxInt64)
+	bucket.withholds, bucket.bumpy = true, nil
 	history, err := w.contract.History(t.Context(), layer1.Latest)
 	w.check(err)
 	first, probe := history.Commits[0], recovery.Probe{Set: set, Contract: w.contract}

@@ -48,10 +48,17 @@ func (p *Plan) adoptPublished(ctx context.Context, s start) error {
 	perishable := slices.DeleteFunc(slices.Clone(p.chain.wanted[:s.batch]), func(w Wanted) bool {
 		return da.ProviderID(w.Ref.Provider) == da.ProviderCalldata
 	})
+	var unknown error
 	lost := sort.Search(len(perishable), func(i int) bool {
 		_, err := p.payload(ctx, perishable[i].commit())
+		if errors.Is(err, errOnlyArchived) {
+			unknown = err
+		}
 		return !errors.Is(err, da.ErrAbsent)
 	})
+	if unknown != nil {
+		return unknown
+	}
 	err := keepSpans(ctx, archive, s.batch, s.spans)
 	if err != nil && lost == 0 { // as in a replay, the cluster can do without an archive that it can refill
 		p.Report.refuse("the archive, for the batches of unclaimed withdrawals", err)
