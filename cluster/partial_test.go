@@ -118,10 +118,10 @@ func TestOverloadedLinksDeposeNobody(t *testing.T) {
 	g, n := newFaultyGroup(t, 3, func(c *Config) { c.MaxInFlight, c.StallLimit = 1<<20, 2*time.Second })
 	a := g.replicas[0]
 	for i, r := range g.replicas {
-		n.set(linkFault{rate: 10e6 / 8}, r, slices.Concat(g.replicas[:i], g.replicas[i+1:])...)
+		n.set(linkFault{rate: 5e6 / 8}, r, slices.Concat(g.replicas[:i], g.replicas[i+1:])...)
 	}
 	term := a.node.Term()
-	submitBulk(t, a, 200)
+	submitBulk(t, a, 100)
 	last := a.node.raft.LastIndex()
 	if time.Sleep(2 * a.node.cfg.StallLimit); a.node.raft.CommitIndex() >= last {
 		t.Fatal("the links are not overloaded")

@@ -3,7 +3,7 @@
 // A leader waits for two things. It waits for the commit of each entry in its log, and for a confirmation of its
 // leadership while too few voters reply to it. It has stalled if any wait has lasted for the limit. The commit of an
 // older entry shortens no other wait, because a leader that is far too slow still commits now and then. But one that
-// commits every second is only overloaded, or is working off the backlog of a fault that has ended.
+// commits briskly is only overloaded, or is working off the backlog of a fault that has ended.
 //
 // A wait continues into that leader's next term, because one whose links are slow loses its lease now and then, and its
 // long log wins the election again. It is forgotten when the replica has not led for the limit.
@@ -20,9 +20,9 @@ import (
 )
 
 const (
-	// brisk is the longest pause between the commits of a leader that works off a backlog. A full request crosses the
-	// slowest supported link, of 5 Mbit/s, in less.
-	brisk        = time.Second
+	// brisk is the longest pause between the commits of a leader that works off a backlog. A full request, of up to
+	// 768 KiB by default, takes 1.3 s on the slowest supported link, of 5 Mbit/s.
+	brisk        = 1500 * time.Millisecond
 	maxDoublings = 6
 	// turns is for how many of its doubled limits a replica remembers them while others lead. Each of the other voters
 	// may have to take a turn of that length.

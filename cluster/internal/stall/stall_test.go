@@ -47,7 +47,7 @@ func TestWhenALeaderHasStalled(t *testing.T) {
 	for name, script := range map[string]string{ // a capital letter says that it has stalled in that second
 		"an entry waits":                    "..eeeEE.eee",
 		"each entry has a wait of its own":  "eeeceeceeE",
-		"its entries trickle":               "bteEtE.",
+		"its entries trickle":               "bteEteE",
 		"it works off a backlog":            "beeEttt.",
 		"the oldest entries are committed":  "eebteE",
 		"its entries were replaced":         "be-xeeE",
