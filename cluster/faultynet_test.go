@@ -23,6 +23,8 @@ type linkFault struct {
 	mtu     int           // a larger write silences its connection; 0 for none
 	leadsTo string        // the address that answers instead
 	noCalls bool          // silences only the connections to the peer service
+	// forgotten silences Raft's connections from before that time.
+	forgotten time.Time
 }
 
 // faultyNet is a network with faults below the real transport.
@@ -58,7 +60,7 @@ func (n *faultyNet) tune(c *Config) {
 		if err != nil {
 			return nil, err
 		}
-		return &faultyConn{Conn: conn, linkFault: current}, nil
+		return &faultyConn{Conn: conn, linkFault: current, dialled: time.Now()}, nil
 	}
 }
 
@@ -79,6 +81,7 @@ func (n *faultyNet) part(silent bool, r *replica, others ...*replica) {
 type faultyConn struct {
 	net.Conn
 	linkFault     func() linkFault
+	dialled       time.Time
 	stuck, closed atomic.Bool
 	kind          transport.Kind // from the hello
 }
@@ -91,7 +94,8 @@ func (c *faultyConn) Write(p []byte) (int, error) {
 	if c.kind == 0 {
 		c.kind = transport.Kind(p[0])
 	}
-	if r.silent || r.noCalls && c.kind == transport.KindGRPC || r.mtu > 0 && len(p) > r.mtu || c.stuck.Load() {
+	forgotten := c.kind == transport.KindRaft && c.dialled.Before(r.forgotten)
+	if r.silent || forgotten || r.noCalls && c.kind == transport.KindGRPC || r.mtu > 0 && len(p) > r.mtu || c.stuck.Load() {
 		c.stuck.Store(true)
 		return len(p), nil
 	}

@@ -295,23 +295,34 @@ func TestAReturnedFollowerCountsAtOnce(t *testing.T) {
 	}
 }
 
-// A former leader still has connections to the processes that it led.
-func TestACandidateReachesARestartedVoter(t *testing.T) {
-	g, _ := newFaultyGroup(t, 3)
+// A former leader still has connections to the processes that it led. Those may have restarted since, or a firewall may
+// have forgotten the connections.
+func TestACandidateGetsPastDeadConnections(t *testing.T) {
+	g, n := newFaultyGroup(t, 3)
 	b, c := g.replicas[1], g.replicas[2]
 	askVote := func() error {
 		q := &raft.RequestVoteRequest{RPCHeader: (&fakePeer{r: b}).header()}
 		return b.node.network.RequestVote(raft.ServerID(c.id), raft.ServerAddress(c.cfg.Bind), q, new(raft.RequestVoteResponse))
 	}
-	for _, ask := range []func() error{func() error { return askPreVote(b.node.network, b, c) }, askVote} {
-		var pooled sync.WaitGroup
-		for range 8 {
-			pooled.Go(func() { _ = ask() })
-		}
-		pooled.Wait()
+	restart := func() {
 		g.restart(c)
 		eventually(t, "c to take part", c.node.gate.Whole)
-		succeeds(t, ask())
+	}
+	forget := func() { n.set(linkFault{forgotten: time.Now()}, b, c) }
+	for _, kill := range []func(){restart, forget} {
+		for _, ask := range []func() error{func() error { return askPreVote(b.node.network, b, c) }, askVote} {
+			var pooled sync.WaitGroup
+			for range 8 {
+				pooled.Go(func() { _ = ask() })
+			}
+			pooled.Wait()
+			time.Sleep(time.Second)
+			kill()
+			began := time.Now()
+			if err := ask(); err != nil || time.Since(began) >= b.node.cfg.ElectionTimeout {
+				t.Errorf("the answer after %v: %v", time.Since(began), err)
+			}
+		}
 	}
 }
 

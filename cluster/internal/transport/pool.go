@@ -9,11 +9,11 @@ import (
 // poolSize is the number of idle connections that Raft keeps to each member.
 const poolSize = 3
 
-// pooledWire is Raft's network, with requests for votes that get past closed connections.
+// pooledWire is Raft's network, with requests for votes that get past dead connections.
 //
 // Raft finds out that a connection in its pool has broken only when a request on it fails, and it asks for a vote once in
-// each election. A former leader has a full pool, so it would lose three elections for the sake of a voter that has
-// restarted since. A voter gives the same answer to a request that arrives twice.
+// each election. A former leader has a full pool, so it would lose three elections if a voter has restarted since, or if
+// a firewall has forgotten the idle connections. A request that arrives twice does no harm.
 type pooledWire struct {
 	*raft.NetworkTransport
 	patience time.Duration // after so long, the next election is near and asks again itself
@@ -23,21 +23,51 @@ type pooledWire struct {
 func (w pooledWire) RequestPreVote(
 	id raft.ServerID, target raft.ServerAddress, q *raft.RequestPreVoteRequest, p *raft.RequestPreVoteResponse,
 ) error {
-	return w.repeat(func() error { return w.NetworkTransport.RequestPreVote(id, target, q, p) })
+	return hedge(w.patience, p, func(own *raft.RequestPreVoteResponse) error {
+		return w.NetworkTransport.RequestPreVote(id, target, q, own)
+	})
 }
 
 // RequestVote implements raft.Transport.
 func (w pooledWire) RequestVote(
 	id raft.ServerID, target raft.ServerAddress, q *raft.RequestVoteRequest, p *raft.RequestVoteResponse,
 ) error {
-	return w.repeat(func() error { return w.NetworkTransport.RequestVote(id, target, q, p) })
+	return hedge(w.patience, p, func(own *raft.RequestVoteResponse) error {
+		return w.NetworkTransport.RequestVote(id, target, q, own)
+	})
 }
 
-// repeat sends a request again after any quick failure, often enough to reach a new connection.
-func (w pooledWire) repeat(send func() error) error {
-	began, err := time.Now(), send()
-	for left := poolSize; err != nil && left > 0 && time.Since(began) < w.patience; left-- {
-		err = send()
+// hedge sends a request again after a failure or a silence, often and soon enough to reach a new connection within its
+// patience. The first response counts, and the other attempts end by their own timeouts.
+func hedge[R any](patience time.Duration, response *R, send func(*R) error) error {
+	const attempts = poolSize + 1
+	type result struct {
+		response R
+		err      error
 	}
-	return err
+	var last result
+	results := make(chan result, attempts)
+	for began, sent, failed := time.Now(), 0, 0; ; {
+		var silence <-chan time.Time
+		if sent == 0 || sent < attempts && time.Since(began) < patience {
+			sent, silence = sent+1, time.After(patience/attempts)
+			go func() {
+				var r result
+				r.err = send(&r.response)
+				results <- r
+			}()
+		}
+		if failed == sent {
+			return last.err
+		}
+		select {
+		case <-silence:
+		case last = <-results:
+			if last.err == nil {
+				*response = last.response
+				return nil
+			}
+			failed++
+		}
+	}
 }
