@@ -56,8 +56,9 @@ const prefetch = 8
 // errUnfetched marks the error of a batch that no source gave.
 var errUnfetched = errors.New("a payload cannot be read")
 
-// errOnlyArchived marks the error of a batch that its provider lacks, while an archive cannot be read.
-var errOnlyArchived = errors.New("only an archive may still have it (if that is lost for good, configure an empty one)")
+// errOnlyArchived marks the error of a batch that no provider gives, while an archive cannot be read.
+var errOnlyArchived = errors.New("only a store that cannot be read may have it " +
+	"(leave out a lost backup, and replace a lost archive by an empty one)")
 
 // mayPass reports whether an error may be the store's, and not one of what it holds.
 func mayPass(err error) bool {
@@ -91,7 +92,7 @@ func persistently(read fetchFunc) fetchFunc {
 		}, func(int, error) bool {
 			return slices.ContainsFunc(causes, mayPass) && !slices.ContainsFunc(causes, timedOut)
 		})
-		if errors.Is(err, da.ErrAbsent) && mayPass(got.Unarchived) {
+		if !unanswered(err) && mayPass(got.Unarchived) {
 			err = fmt.Errorf("%s; %w: %w", err.Error(), errOnlyArchived, got.Unarchived)
 		}
 		return got, err

@@ -24,6 +24,7 @@ func TestWhichReadsAreRepeated(t *testing.T) {
 		"the commit is damaged":     {da.ErrAbsent, ErrDamaged, 1, ErrDamaged},
 		"the provider fails":        {da.ErrAbsent, io.EOF, 4, io.EOF},
 		"the archive fails":         {io.EOF, da.ErrAbsent, 4, io.EOF},
+		"only the archive can tell": {io.EOF, da.ErrNoProvider, 4, io.EOF},
 		"the provider times out":    {io.EOF, context.DeadlineExceeded, 1, context.DeadlineExceeded},
 		"the archive times out":     {context.DeadlineExceeded, da.ErrAbsent, 1, context.DeadlineExceeded},
 	} {
