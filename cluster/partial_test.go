@@ -211,15 +211,21 @@ func TestALeaderThatCannotSendItsSnapshotStepsDown(t *testing.T) {
 	}
 }
 
-// However slowly a snapshot arrives, its sender stays if it needs the receiver, and a candidate does not interrupt it.
+// The leader needs the receiver, and cannot tell whether the voter that it does not hear would do better.
 func TestAFollowerGetsASnapshotOverASlowLink(t *testing.T) {
-	n, a, b, c := beginSnapshot(t, linkFault{rate: 16 << 10})
-	term, began := a.node.Term(), time.Now()
-	if n.part(true, a, b); !acknowledged(5*time.Minute, a, c) || a.node.Term() != term {
-		t.Errorf("c is at entry %d, in term %d after %d", c.node.raft.LastIndex(), a.node.Term(), term)
-	}
-	if took := time.Since(began); took < a.node.cfg.StallLimit+progressLimit {
-		t.Errorf("the snapshot took only %v, so the leader has not stalled", took)
+	slow := linkFault{rate: 16 << 10}
+	for name, fromB := range map[string]linkFault{"fast": {}, "as slow": slow, "silent": {silent: true}} {
+		n, a, b, c := beginSnapshot(t, slow)
+		n.part(true, a, b)
+		n.set(fromB, b, c)
+		began, soon := time.Now(), a.node.cfg.StallLimit+2*progressLimit
+		_ = a.node.SubmitAsync(t.Context(), bulk(1)[:1], nil, func(Outcome) {})
+		if !acknowledged(5*time.Minute, a, b, c) {
+			t.Errorf("b's link is %s: c is at entry %d, in term %d", name, c.node.raft.LastIndex(), c.node.Term())
+		}
+		if took := time.Since(began); (took <= soon) != (fromB == linkFault{}) {
+			t.Errorf("b's link is %s: a write takes %v", name, took)
+		}
 	}
 }
 
@@ -251,7 +257,7 @@ func TestWhenALeaderMayStepDown(t *testing.T) {
 	for name, c := range map[string]struct {
 		voters           int
 		others           []answering
-		working, stalled bool // whether a leader in that state may
+		working, stalled bool // whether a leader in that state may, if it is patient
 	}{
 		"both others are able":                {3, []answering{able, able}, true, true},
 		"one is silent":                       {3, []answering{able}, false, true},
@@ -267,11 +273,14 @@ func TestWhenALeaderMayStepDown(t *testing.T) {
 		"three of five are able":              {5, []answering{able, able, able, unfit}, true, true},
 		"one of five is able, one is starved": {5, []answering{able, starved}, false, false},
 	} {
-		if got := mayStepDown(c.voters, c.others, 10, false); got != c.working {
+		if got := mayStepDown(c.voters, c.others, 10, false, true); got != c.working {
 			t.Errorf("%s: a leader that commits: %t", name, got)
 		}
-		if got := mayStepDown(c.voters, c.others, 10, true); got != c.stalled {
+		if got := mayStepDown(c.voters, c.others, 10, true, true); got != c.stalled {
 			t.Errorf("%s: a stalled leader: %t", name, got)
+		}
+		if got := mayStepDown(c.voters, c.others, 10, true, false); got != (c.stalled || strings.Contains(name, "starved")) {
+			t.Errorf("%s: a stalled leader without patience: %t", name, got)
 		}
 	}
 }

@@ -26,6 +26,12 @@ type answering struct {
 	unfit      bool   // its disk is full or slow
 }
 
+// attempt is the state in which a leader has stepped down.
+type attempt struct {
+	commit uint64        // its commit index
+	after  time.Duration // for how long it had committed nothing
+}
+
 // stepDown gives up leadership without a successor that has the whole log, so the writes in flight get an unknown
 // outcome. A leader that was stalled stays if it no longer is. It reports whether it has done so.
 func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
@@ -48,13 +54,19 @@ func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
 	if ho.writes.ReadyTerm() != term { // before a term's first commit, the index may be far too low
 		committed = math.MaxUint64
 	}
-	if !mayStepDown(len(voters), others, committed, stalled) || stalled && ho.stall.Why() == "" || !ho.raft.LeadsIn(term) {
+	// After an attempt in vain it waits twice as long, so that even the slowest snapshot arrives in the end.
+	now, last := attempt{ho.raft.CommitIndex(), ho.stall.Uncommitted()}, ho.steppedDown.Load()
+	patient := last != nil && last.commit == now.commit && now.after < 2*last.after
+	if !mayStepDown(len(voters), others, committed, stalled, patient) ||
+		stalled && ho.stall.Why() == "" || !ho.raft.LeadsIn(term) {
 		return false
 	}
-	fitOnes := slices.DeleteFunc(others, func(v answering) bool { return v.unfit || v.installing })
-	best := slices.MaxFunc(fitOnes, func(a, b answering) int { return cmp.Compare(a.end, b.end) })
+	ho.steppedDown.Store(&now)
 	ho.replication.StandAside(term, asideElections*ho.electionTimeout)
-	_ = transport.TimeoutNow(ho.replication, ho.self, ho.raft.Servers()[best.id]) // otherwise their timers run out
+	if fitOnes := slices.DeleteFunc(others, func(v answering) bool { return v.unfit || v.installing }); len(fitOnes) > 0 {
+		best := slices.MaxFunc(fitOnes, func(a, b answering) int { return cmp.Compare(a.end, b.end) })
+		_ = transport.TimeoutNow(ho.replication, ho.self, ho.raft.Servers()[best.id]) // otherwise their timers run out
+	}
 	return true
 }
 
@@ -62,9 +74,9 @@ func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
 // catching up on committed entries, which an election would interrupt.
 //
 // A stalled leader has little to lose, so if one voter is able it counts on all, unless another explains the stall by
-// being unfit or catching up. One that is starved meanwhile points to the leader's own links instead, and explains the
-// stall only if the leader has no majority without it.
-func mayStepDown(voters int, others []answering, committed uint64, stalled bool) bool {
+// being unfit or catching up. One that is starved meanwhile points to the leader's own links instead, which may also
+// hide a voter that would serve it faster. It explains the stall only to a patient leader that has no majority without it.
+func mayStepDown(voters int, others []answering, committed uint64, stalled, patient bool) bool {
 	able, explained, starved := 0, false, false
 	for _, v := range others {
 		switch behind := v.installing || v.catchesUp && v.end <= committed; {
@@ -77,7 +89,7 @@ func mayStepDown(voters int, others []answering, committed uint64, stalled bool)
 		}
 	}
 	quorum := peers.Quorum(voters)
-	if stalled && able > 0 && !explained && (!starved || able+1 >= quorum) {
+	if stalled && !explained && (starved && !patient || able > 0 && (!starved || able+1 >= quorum)) {
 		able = voters - 1
 	}
 	return able >= quorum

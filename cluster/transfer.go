@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -65,6 +66,7 @@ type handover struct {
 	ownStatus       func() *peerv1.NodeStatus
 	receiveStatus   func(*peerv1.NodeStatus)
 	tasks           *task.Group
+	steppedDown     atomic.Pointer[attempt] // the last time; nil if it never has
 }
 
 // TransferLeadership hands leadership to a voter, to the most up to date one if to is empty. It returns nil once this
