@@ -82,7 +82,7 @@
 // write succeeds. Every refusal ends by itself, once the free space exceeds the reserve by a quarter.
 //
 // A leader steps down if its disk is full, if its writes keep taking [Config.DiskSlowLimit], or if it cannot commit
-// an entry or confirm its leadership for [Config.StallLimit], provided that another voter is better placed. Heartbeats
+// an entry or confirm its leadership for [Config.StallLimit], provided that another voter may be better placed. Heartbeats
 // continue while a write hangs, so nobody else would be elected: after [Config.DiskHangLimit] the watchdog stops them
 // and calls OnFatal.
 //

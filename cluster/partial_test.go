@@ -137,8 +137,12 @@ func TestALeaderOnCongestedLinksStepsDown(t *testing.T) {
 	const delay = 200 * time.Millisecond
 	g, n := newFaultyGroup(t, 3)
 	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
-	ho := *a.node.handover // with a limit that the node's own detector does not reach
-	ho.stall = stall.New(time.Second, a.node.raft, a.node.reads.Unanswered)
+	own := a.node.handover
+	ho := &handover{
+		self: own.self, electionTimeout: own.electionTimeout, raft: own.raft, writes: own.writes, peers: own.peers,
+		replication: own.replication, tasks: own.tasks,
+		stall: stall.New(time.Second, own.raft, a.node.reads.Unanswered), // a limit that its own detector does not reach
+	}
 	n.part(true, a, c)
 	n.set(linkFault{delay: delay, mtu: 1400}, a, b)
 	succeeds(t, a.node.SubmitAsync(t.Context(), bulk(1), nil, func(Outcome) {}))
@@ -257,7 +261,7 @@ func TestWhenALeaderMayStepDown(t *testing.T) {
 	for name, c := range map[string]struct {
 		voters           int
 		others           []answering
-		working, stalled bool // whether a leader in that state may, if it is patient
+		working, stalled bool // whether a leader in that state may
 	}{
 		"both others are able":                {3, []answering{able, able}, true, true},
 		"one is silent":                       {3, []answering{able}, false, true},
@@ -267,20 +271,17 @@ func TestWhenALeaderMayStepDown(t *testing.T) {
 		"one installs":                        {3, []answering{able, {installing: true}}, false, false},
 		"one is starved of entries":           {3, []answering{able, starved}, false, true},
 		"one is starved of a snapshot":        {3, []answering{able, starvedOfSnapshot}, false, true},
-		"one is starved, and is needed":       {3, []answering{starved}, false, false},
+		"one is starved, and is needed":       {3, []answering{starved}, false, true},
 		"both only lack uncommitted entries":  {3, []answering{ahead, ahead}, true, true},
 		"the other of two cannot win":         {2, []answering{able}, false, false},
 		"three of five are able":              {5, []answering{able, able, able, unfit}, true, true},
-		"one of five is able, one is starved": {5, []answering{able, starved}, false, false},
+		"one of five is able, one is starved": {5, []answering{able, starved}, false, true},
 	} {
-		if got := mayStepDown(c.voters, c.others, 10, false, true); got != c.working {
+		if got := mayStepDown(c.voters, c.others, 10, false); got != c.working {
 			t.Errorf("%s: a leader that commits: %t", name, got)
 		}
-		if got := mayStepDown(c.voters, c.others, 10, true, true); got != c.stalled {
+		if got := mayStepDown(c.voters, c.others, 10, true); got != c.stalled {
 			t.Errorf("%s: a stalled leader: %t", name, got)
-		}
-		if got := mayStepDown(c.voters, c.others, 10, true, false); got != (c.stalled || strings.Contains(name, "starved")) {
-			t.Errorf("%s: a stalled leader without patience: %t", name, got)
 		}
 	}
 }

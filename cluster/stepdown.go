@@ -54,10 +54,11 @@ func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
 	if ho.writes.ReadyTerm() != term { // before a term's first commit, the index may be far too low
 		committed = math.MaxUint64
 	}
-	// After an attempt in vain it waits twice as long, so that even the slowest snapshot arrives in the end.
+	// A stalled leader has little to lose. But after an attempt in vain it waits twice as long, so that even the
+	// slowest snapshot arrives in the end.
 	now, last := attempt{ho.raft.CommitIndex(), ho.stall.Uncommitted()}, ho.steppedDown.Load()
 	patient := last != nil && last.commit == now.commit && now.after < 2*last.after
-	if !mayStepDown(len(voters), others, committed, stalled, patient) ||
+	if !mayStepDown(len(voters), others, committed, stalled && !patient) ||
 		stalled && ho.stall.Why() == "" || !ho.raft.LeadsIn(term) {
 		return false
 	}
@@ -73,10 +74,10 @@ func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
 // mayStepDown reports whether the other voters can do without their leader: a majority answers, is fit, and is not
 // catching up on committed entries, which an election would interrupt.
 //
-// A stalled leader has little to lose, so if one voter is able it counts on all, unless another explains the stall by
-// being unfit or catching up. One that is starved meanwhile points to the leader's own links instead, which may also
-// hide a voter that would serve it faster. It explains the stall only to a patient leader that has no majority without it.
-func mayStepDown(voters int, others []answering, committed uint64, stalled, patient bool) bool {
+// A leader that has little to lose counts on all voters if one is able, unless another explains its stall by being
+// unfit or catching up. One that is starved meanwhile points to the leader's own links instead, which may also hide a
+// voter that would serve it faster.
+func mayStepDown(voters int, others []answering, committed uint64, littleToLose bool) bool {
 	able, explained, starved := 0, false, false
 	for _, v := range others {
 		switch behind := v.installing || v.catchesUp && v.end <= committed; {
@@ -88,9 +89,8 @@ func mayStepDown(voters int, others []answering, committed uint64, stalled, pati
 			able++
 		}
 	}
-	quorum := peers.Quorum(voters)
-	if stalled && !explained && (starved && !patient || able > 0 && (!starved || able+1 >= quorum)) {
+	if littleToLose && !explained && (able > 0 || starved) {
 		able = voters - 1
 	}
-	return able >= quorum
+	return able >= peers.Quorum(voters)
 }
