@@ -13,7 +13,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 )
 
-// asideElections is for how many election timeouts a leader that has stepped down does not campaign.
+// asideElections is for how many election timeouts a leader that has stepped down does not campaign. One that was
+// committing nothing waits up to twice as long: its long log would win, and its messages that are still on a slow link
+// delay the others' election.
 const asideElections = 5
 
 // answering is what a leader knows of another voter that has just answered it.
@@ -63,7 +65,8 @@ func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
 		return false
 	}
 	ho.steppedDown.Store(&now)
-	ho.replication.StandAside(term, asideElections*ho.electionTimeout)
+	aside := asideElections * ho.electionTimeout
+	ho.replication.StandAside(term, aside+min(aside, now.after))
 	if fitOnes := slices.DeleteFunc(others, func(v answering) bool { return v.unfit || v.installing }); len(fitOnes) > 0 {
 		best := slices.MaxFunc(fitOnes, func(a, b answering) int { return cmp.Compare(a.end, b.end) })
 		_ = transport.TimeoutNow(ho.replication, ho.self, ho.raft.Servers()[best.id]) // otherwise their timers run out
