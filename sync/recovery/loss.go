@@ -54,27 +54,26 @@ func (p *Plan) estimateLoss(ctx context.Context) {
 	if m := marks.Newest; m.Sequence > r.Lost.LastSequence { // the mark is further ahead than the evidence
 		r.Lost = Loss{Basis: "mark", Batches: m.Batch - min(m.Batch, r.Batch), LastSequence: m.Sequence, AsOfMs: m.TimeMs, By: hexOf(marks.By[:])}
 	}
-	if r.Lost.Basis == "none" {
-		return
-	}
-	if err = p.nameLaterLineages(ctx, counted, cmp.Or(marks.Latest.TimeMs, r.Lost.AsOfMs)); err != nil {
-		r.refuse("high-water marks", err)
-	}
+	p.nameLaterLineages(ctx, cmp.Or(marks.Latest.TimeMs, r.Lost.AsOfMs))
 }
 
 // nameLaterLineages reports the clusters that ran after the counted one, such as one whose take-over a reorg removed.
 // Their losses cannot be counted, because a mark does not say where its lineage began. Any signer is accepted,
 // because the reorg may have removed a change of the submitter too.
-func (p *Plan) nameLaterLineages(ctx context.Context, counted [16]byte, afterMs int64) error {
+func (p *Plan) nameLaterLineages(ctx context.Context, afterMs int64) {
+	if p.Report.Lost.Basis == "none" { // nothing is counted
+		return
+	}
 	archive := p.config.Set.Archive()
 	lineages, err := markedLineages(ctx, archive)
 	for _, lineage := range lineages {
-		if lineage == counted {
+		if hexOf(lineage[:]) == p.Report.OldLineage {
 			continue
 		}
 		marks, failed := ReadMarks(ctx, archive, lineage, p.authority(), [20]byte{})
 		if failed != nil {
-			return failed
+			err = failed
+			break
 		}
 		if m := marks.Latest; m.TimeMs > afterMs {
 			p.Report.refuse("lineage "+hexOf(lineage[:]), fmt.Errorf(
@@ -83,7 +82,9 @@ func (p *Plan) nameLaterLineages(ctx context.Context, counted [16]byte, afterMs 
 				m.Sequence, time.UnixMilli(m.TimeMs).UTC().Format(time.RFC3339Nano), marks.By))
 		}
 	}
-	return err
+	if err != nil {
+		p.Report.refuse("high-water marks", err)
+	}
 }
 
 // readMarks reads the marks that the contract's submitter has signed for a lineage.

@@ -2,6 +2,9 @@ package recovery_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -59,5 +62,26 @@ func TestLossBeforeTheFirstCommit(t *testing.T) {
 	w.check(err)
 	if r.Lost.Basis != "mark" || r.Lost.LastSequence != mark.Sequence || len(r.Refused) != 0 {
 		t.Errorf("lost %+v, not used %+v; want all up to sequence %d by the mark", r.Lost, r.Refused, mark.Sequence)
+	}
+}
+
+// No mark counts the loss, but the batches after a gap in the archive do.
+func TestLossWithoutAMarkNamesLaterLineages(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
+	w.batches(3)
+	w.anchor(1)
+	gap, err := w.m.Sealed(2)
+	w.check(err)
+	w.check(os.Remove(filepath.Join(w.archive, da.ObjectName(gap.Header.Hash()))))
+	by := recovery.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
+	later := recovery.Mark{Lineage: [16]byte{0xe2}, Term: 3, Sequence: 3, TimeMs: w.now() + 1}
+	w.check(recovery.WriteMark(t.Context(), w.set.Archive(), w.signer(submitter), by, later))
+	plan, err := recovery.PlanNewest(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), recovery.Sources{})
+	w.check(err)
+	defer plan.Close()
+	names := func(r recovery.Refusal) bool { return r.What == fmt.Sprintf("lineage %x", later.Lineage) }
+	if r := plan.DryRun(); r.Lost.Basis != "archive" || !slices.ContainsFunc(r.Refused, names) {
+		t.Errorf("lost %+v, not used %+v; want lineage %x among those", r.Lost, r.Refused, later.Lineage)
 	}
 }

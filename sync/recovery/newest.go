@@ -86,7 +86,11 @@ func (p *Plan) planNewest(ctx context.Context) error {
 	} else {
 		err = p.planReplay(ctx)
 	}
-	if p.describeLoss(planned); p.way == wayNewest {
+	uncounted := p.Report.Lost.Basis == "none"
+	if p.describeLoss(planned); uncounted {
+		p.nameLaterLineages(ctx, p.Report.Lost.AsOfMs)
+	}
+	if p.way == wayNewest {
 		p.describeSources(planned, facts)
 		p.warnOfReplacedEnd()
 	}
