@@ -1,7 +1,11 @@
 package simulation
 
 import (
+	"slices"
+
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
 // These incidents are routine work. They change what a later recovery or a late claim finds.
@@ -17,11 +21,27 @@ func prunePayloads(s *simulation) {
 	}
 	sealed := s.newest().Position().Batch
 	if await(recoveryLimit, func() bool { return s.l1.finalState().Verified >= sealed }) {
+		needed := s.archivedWithWithdrawals()
 		_, err := s.command("batch da prune --older-than 1s --accept-data-loss" + withConfig)
+		kept := s.archivedWithWithdrawals()
+		if i := slices.IndexFunc(needed, func(n uint64) bool { return !slices.Contains(kept, n) }); i >= 0 {
+			s.checks.fail("rule 5: batch %d is pruned, although claims need it", needed[i])
+		}
 		if s.day.pruned = true; err == nil { // a rollback may have spoilt a checkpoint
 			s.trace.reach("path", "payloads pruned")
 		}
 	}
+}
+
+// archivedWithWithdrawals returns the numbers of the finalized batches that have withdrawals and are in the archive.
+func (s *simulation) archivedWithWithdrawals() (numbers []uint64) {
+	l1 := s.l1.finalState()
+	for _, h := range l1.Committed[:l1.Verified] {
+		if _, there := s.archive.Load(da.ObjectName(h.Hash())); there && h.WithdrawalsRoot != batch.WithdrawalsRoot(nil) {
+			numbers = append(numbers, h.Number)
+		}
+	}
+	return numbers
 }
 
 func publishCheckpoint(s *simulation) {
