@@ -27,7 +27,7 @@ func decisionMutants() []quarry {
 	stopped = withoutOpenReverts(stopped)
 	return []quarry{
 		logs, stopped,
-		named("restore-undoes-revert", "without a decision", allOf(plays(guardianReverts), plays(restoreBackup)),
+		named("restore-undoes-revert", "without a decision", allOf(plays(guardianReverts, lateRevert), recoversAny),
 			"a restore holds no batch back", "sync/recovery/internal/decide/begin.go", `b.Hold != "" {`, "false {"),
 		named("recovery-drops-limit", "the daily limit", allOf(production, plays(loseCluster)),
 			"a recovery drops the limits", "fsm/cursor/decisions.go", "range d.outflows {", "range d.outflows[:0] {"),

@@ -79,6 +79,9 @@ func planOf(seed uint64) plan {
 			p.defects = append(p.defects, pick(d, defects...))
 		}
 	}
+	if !lost && d.chance(20) { // evidence matters only if the cluster trades until it is lost, and most incidents halt it
+		bad.incidents = []incident{loseCluster}
+	}
 	return p
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/ledger"
 	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/volume"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // A recovery follows its runbook. loss.go checks what it keeps.
@@ -187,7 +188,7 @@ func restoreVolumes(s *simulation) {
 			copied = s.newest().Status()
 			return false
 		}
-		mark := s.leaderFirst()[0].current().manager.Keeper.RecoveryStatus().Mark
+		mark := s.lastMark()
 		return mark.Sequence > copied.Heads.Applied && mark.Index > copied.Index
 	}
 	if s.newest().Cursor().Halted(cursor.ScopeIntake) || !await(markInterval+reportLimit, marked) {
@@ -217,14 +218,29 @@ func (s *simulation) loseAndRecover(line string) {
 	var failed *process
 	if s.schedule.chance(60) || !s.leased { // without a lease, clients use keys, which only the evidence has
 		line += " --evidence " + oldDirectory
-		if cast := s.leaderFirst(); s.schedule.chance(40) {
-			failed = cast[1].current()
-			powerCut(s, cast[1])
-			time.Sleep(2 * time.Second)
-			s.makeLeader(cast[2])
+		if s.schedule.chance(40) {
+			failed = s.failBeforeMark()
 		}
 	}
 	lost := s.loseAll()
 	lost.survivor = cmp.Or(failed, lost.survivor)
 	s.recoverBy(lost, line+withConfig+s.takeOver())
+}
+
+// failBeforeMark cuts the power of a follower, and waits for a high-water mark that knows more than its disk. Anchoring
+// is halted, or L1 would soon know more than both.
+func (s *simulation) failBeforeMark() *process {
+	s.haltScope("anchoring")
+	cast := s.leaderFirst()
+	failed := cast[1].current()
+	powerCut(s, cast[1])
+	time.Sleep(2 * time.Second)
+	s.makeLeader(cast[2]) // a new leader writes its mark at once
+	await(reportLimit, func() bool { return s.lastMark().Sequence > failed.machine.Status().Heads.Applied })
+	return failed
+}
+
+// lastMark returns the high-water mark that the leader has written last.
+func (s *simulation) lastMark() recovery.Mark {
+	return s.leaderFirst()[0].current().manager.Keeper.RecoveryStatus().Mark
 }
