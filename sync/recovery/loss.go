@@ -54,16 +54,15 @@ func (p *Plan) estimateLoss(ctx context.Context) {
 	if m := marks.Newest; m.Sequence > r.Lost.LastSequence { // the mark is further ahead than the evidence
 		r.Lost = Loss{Basis: "mark", Batches: m.Batch - min(m.Batch, r.Batch), LastSequence: m.Sequence, AsOfMs: m.TimeMs, By: hexOf(marks.By[:])}
 	}
-	p.nameLaterLineages(ctx, cmp.Or(marks.Latest.TimeMs, r.Lost.AsOfMs))
+	if r.Lost.Basis != "none" {
+		p.nameLaterLineages(ctx, cmp.Or(marks.Latest.TimeMs, r.Lost.AsOfMs))
+	}
 }
 
 // nameLaterLineages reports the clusters that ran after the counted one, such as one whose take-over a reorg removed.
 // Their losses cannot be counted, because a mark does not say where its lineage began. Any signer is accepted,
 // because the reorg may have removed a change of the submitter too.
 func (p *Plan) nameLaterLineages(ctx context.Context, afterMs int64) {
-	if p.Report.Lost.Basis == "none" { // nothing is counted
-		return
-	}
 	archive := p.config.Set.Archive()
 	lineages, err := markedLineages(ctx, archive)
 	for _, lineage := range lineages {

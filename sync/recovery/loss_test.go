@@ -85,3 +85,24 @@ func TestLossWithoutAMarkNamesLaterLineages(t *testing.T) {
 		t.Errorf("lost %+v, not used %+v; want lineage %x among those", r.Lost, r.Refused, later.Lineage)
 	}
 }
+
+// Nothing counts the loss, but the state that continues shows when its cluster last ran.
+func TestAnUncountedLossNamesLaterLineages(t *testing.T) {
+	t.Parallel()
+	w, _ := newBookWorld(t, da.ProviderArchive, batch.PayloadTransitions)
+	w.batches(2)
+	w.anchor(2)
+	dir := w.survivor(0)
+	by := recovery.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
+	earlier := recovery.Mark{Lineage: [16]byte{0xe1}, Term: 1, Sequence: 3, TimeMs: 1}
+	later := recovery.Mark{Lineage: [16]byte{0xe2}, Term: 3, Sequence: 3, TimeMs: w.now() + 1}
+	for _, m := range []recovery.Mark{earlier, later} {
+		w.check(recovery.WriteMark(t.Context(), w.set.Archive(), w.signer(submitter), by, m))
+	}
+	plan, err := recovery.PlanNewest(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), recovery.Sources{Directories: []string{dir}})
+	w.check(err)
+	defer plan.Close()
+	if r := plan.DryRun(); r.Lost.Basis != "none" || len(r.Refused) != 1 || r.Refused[0].What != fmt.Sprintf("lineage %x", later.Lineage) {
+		t.Errorf("lost %+v, not used %+v; want only lineage %x", r.Lost, r.Refused, later.Lineage)
+	}
+}

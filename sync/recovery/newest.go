@@ -79,16 +79,19 @@ func (p *Plan) planNewest(ctx context.Context) error {
 	if err = p.learnEarlier(ctx); err != nil {
 		return err
 	}
+	var ranUntilMs int64 // when the cluster whose history continues last ran; 0 if no source shows that
 	if planned.Replay == "" {
 		p.continueWhole(p.candidates[planned.State])
+		ranUntilMs = p.whole.status.ClockMs
 		p.estimateLoss(ctx)
 		err = p.inheritWhole(ctx)
 	} else {
 		err = p.planReplay(ctx)
 	}
 	uncounted := p.Report.Lost.Basis == "none"
-	if p.describeLoss(planned); uncounted {
-		p.nameLaterLineages(ctx, p.Report.Lost.AsOfMs)
+	p.describeLoss(planned)
+	if ranUntilMs = cmp.Or(p.Report.Lost.AsOfMs, ranUntilMs); uncounted && ranUntilMs > 0 {
+		p.nameLaterLineages(ctx, ranUntilMs)
 	}
 	if p.way == wayNewest {
 		p.describeSources(planned, facts)
