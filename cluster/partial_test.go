@@ -66,6 +66,21 @@ func TestALeaderThatLosesLargePacketsStepsDown(t *testing.T) {
 	}
 }
 
+// The others cannot elect at once, as when its old messages delay them. With its long log it would win, and stall again.
+func TestALeaderThatCommittedNothingStandsAsideForLonger(t *testing.T) {
+	g, n := newFaultyGroup(t, 3)
+	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
+	n.set(linkFault{mtu: 1400}, a, b, c)
+	n.part(true, b, c)
+	succeeds(t, a.node.SubmitAsync(t.Context(), bulk(1), nil, func(Outcome) {}))
+	time.Sleep(a.node.cfg.StallLimit)
+	eventually(t, "a to step down", func() bool { return a.node.handover.steppedDown.Load() != nil })
+	time.Sleep((asideElections + 2) * a.node.handover.electionTimeout)
+	if n.part(false, b, c); !acknowledged(progressLimit, b, c) {
+		t.Errorf("a is a %s in term %d", a.node.Status().State, a.node.Term())
+	}
+}
+
 // submitBulk submits large entries, and waits for none of them.
 func submitBulk(t *testing.T, r *replica, entries int) {
 	t.Helper()

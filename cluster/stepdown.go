@@ -77,9 +77,9 @@ func (ho *handover) stepDown(stalled bool, fit func(id string) bool) bool {
 // mayStepDown reports whether the other voters can do without their leader: a majority answers, is fit, and is not
 // catching up on committed entries, which an election would interrupt.
 //
-// A leader that has little to lose counts on all voters if one is able, unless another explains its stall by being
-// unfit or catching up. One that is starved meanwhile points to the leader's own links instead, which may also hide a
-// voter that would serve it faster.
+// A leader that has little to lose counts on all voters if one is able or starved, unless another explains its stall
+// by being unfit or catching up. One that is starved meanwhile points to the leader's own links instead, which may also
+// hide a voter that would serve it faster.
 func mayStepDown(voters int, others []answering, committed uint64, littleToLose bool) bool {
 	able, explained, starved := 0, false, false
 	for _, v := range others {
