@@ -106,7 +106,6 @@ func (s *simulation) reorgLate() bool {
 		time.Sleep(3 * blockTime)
 		if depth, before := s.irreversibleCredit(); depth > 0 {
 			s.awaitReleased(before)
-			s.permitHalts(cursor.HaltOrphanedDeposits)
 			l.with(func() { l.reorganize(depth) })
 			return true
 		}

@@ -131,7 +131,9 @@ func run(ctx context.Context, seed uint64, dir string, log *slog.Logger, tr *tra
 	}
 	tr.note("setup", "%+v", s.deployment)
 	tr.note("plan", "%s", strings.Join(s.names(), ", "))
-	s.ledger = ledger.New(s.earlyCredit, s.must)
+	if s.ledger = ledger.New(s.earlyCredit, s.must); s.frugal {
+		s.ledger.LimitRollbacks(versionsKept - 1)
+	}
 	s.first = &lineage{Cluster: s.ledger.NewCluster()}
 	s.lineage.Store(s.first)
 	s.l1, s.outside = newL1(s), s.newProcess(&replica{id: "outside"})

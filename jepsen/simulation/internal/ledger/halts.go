@@ -22,14 +22,29 @@ func (l *Ledger) EndDay() {
 // Halted checks a halt.
 func (l *Ledger) Halted(cause, reason string) {
 	defer l.lock()()
-	if !slices.Contains(l.causes, cause) && (cause != "orphaned_deposits" || !l.newest.inheritedOrphan()) {
+	switch {
+	case slices.Contains(l.causes, cause):
+	case cause == "orphaned_deposits" && l.newest.hasIrreversibleOrphan():
+		l.causes = append(l.causes, cause)
+	default:
 		l.failf("rule 6: the cluster halts for %s, and no fault gave it cause: %s", cause, reason)
 	}
 }
 
-// inheritedOrphan reports whether the cluster began with an entry that a reorg has taken out of L1's queue.
-func (c *Cluster) inheritedOrphan() bool {
-	return slices.ContainsFunc(c.steps[0].tip.after(0), func(n *node) bool { return c.l.orphaned[n.entry()] })
+// LimitRollbacks records that the replicas keep too few payloads for a rollback by more than so many batches.
+func (l *Ledger) LimitRollbacks(batches uint64) {
+	defer l.lock()()
+	l.reach = batches
+}
+
+// hasIrreversibleOrphan reports whether the cluster has consumed an entry that a reorg has taken out of L1's queue, and
+// that no rollback reaches: the cluster began with it, or has sealed too many batches since.
+func (c *Cluster) hasIrreversibleOrphan() bool {
+	now := c.now()
+	return slices.ContainsFunc(now.tip.after(0), func(n *node) bool {
+		return c.l.orphaned[n.entry()] &&
+			(c.steps[0].tip.contains(n) || now.batch.Number-now.batch.before(n.sequence).Number > c.l.reach)
+	})
 }
 
 // StopIntake records that the operator was told that intake is halted, or is about to resume it.

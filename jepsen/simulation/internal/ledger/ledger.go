@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"fmt"
+	"math"
 	"sync"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
@@ -24,6 +25,7 @@ type Ledger struct {
 	final    *Contract
 	limits   map[uint32]*limit
 	causes   []string // of halts, that have been injected
+	reach    uint64   // by how many batches a rollback is sure to succeed
 }
 
 // New returns an empty ledger, which calls flag with each broken promise. flag must not call the ledger. earlyCredit
@@ -33,7 +35,7 @@ func New(earlyCredit bool, flag func(error)) *Ledger {
 		earlyCredit: earlyCredit, flag: flag,
 		batches: map[hash]*sealed{{}: {end: &node{committed: true, verified: true}}},
 		queued:  map[command.Transition]bool{}, orphaned: map[command.Transition]bool{}, final: &Contract{},
-		limits: map[uint32]*limit{},
+		limits: map[uint32]*limit{}, reach: math.MaxUint64,
 	}
 }
 

@@ -143,6 +143,12 @@ var stories = map[string]struct {
 		s.PermitOrphans(s.credit(), &Contract{})
 		s.goBack(n)
 	}},
+	"only an orphan beyond a rollback's reach halts": {"rule 6", 1, []int{2}, func(s *story, n int) {
+		s.LimitRollbacks(uint64(n))
+		s.PermitOrphans(s.credit(), &Contract{})
+		s.grow()
+		s.Halted("orphaned_deposits", "")
+	}},
 	"a recovery reaches L1's last batch": {"rule 2", 2, []int{1}, func(s *story, n int) {
 		s.grow()
 		s.recoverTo(n, Sources{L1: []*Contract{s.mine(2, 1)}})
