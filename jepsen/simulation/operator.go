@@ -202,7 +202,6 @@ func (s *simulation) revertFrom(fits func(batch uint64) bool) {
 		}
 		first := pick(s.schedule, batches...)
 		if s.outlivesRollback(first) {
-			s.permitHalts(cursor.HaltHeldBack)
 			defer s.awaitReleased(first - 1)
 		}
 		_, err := s.command("contract revert --from %d"+asGuardian, first)

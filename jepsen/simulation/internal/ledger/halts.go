@@ -24,7 +24,8 @@ func (l *Ledger) Halted(cause, reason string) {
 	defer l.lock()()
 	switch {
 	case slices.Contains(l.causes, cause):
-	case cause == "orphaned_deposits" && l.newest.hasIrreversibleOrphan():
+	case cause == "orphaned_deposits" && l.newest.hasIrreversibleOrphan(),
+		cause == "held_back" && slices.ContainsFunc(l.newest.rollbacks, l.newest.reachesTooFar):
 		l.causes = append(l.causes, cause)
 	default:
 		l.failf("rule 6: the cluster halts for %s, and no fault gave it cause: %s", cause, reason)
@@ -37,13 +38,25 @@ func (l *Ledger) LimitRollbacks(batches uint64) {
 	l.reach = batches
 }
 
+// outOfReach reports whether a rollback to a batch may fail, because too many have followed it. Those that were removed
+// again count too, because a released state does not return.
+func (c *Cluster) outOfReach(b *sealed) bool {
+	return slices.ContainsFunc(c.steps, func(s step) bool {
+		return s.batch.at(b.Number) == b && s.batch.Number-b.Number > c.l.reach
+	})
+}
+
+// reachesTooFar reports whether an operator's command has not taken effect, and may fail.
+func (c *Cluster) reachesTooFar(o *rollback) bool {
+	return o.used.IsZero() && c.outOfReach(c.now().batch.at(o.batch))
+}
+
 // hasIrreversibleOrphan reports whether the cluster has consumed an entry that a reorg has taken out of L1's queue, and
 // that no rollback reaches: the cluster began with it, or has sealed too many batches since.
 func (c *Cluster) hasIrreversibleOrphan() bool {
 	now := c.now()
 	return slices.ContainsFunc(now.tip.after(0), func(n *node) bool {
-		return c.l.orphaned[n.entry()] &&
-			(c.steps[0].tip.contains(n) || now.batch.Number-now.batch.before(n.sequence).Number > c.l.reach)
+		return c.l.orphaned[n.entry()] && (c.steps[0].tip.contains(n) || c.outOfReach(now.batch.before(n.sequence)))
 	})
 }
 

@@ -149,6 +149,14 @@ var stories = map[string]struct {
 		s.grow()
 		s.Halted("orphaned_deposits", "")
 	}},
+	"only a command beyond a rollback's reach holds back": {"rule 6", 1, []int{2}, func(s *story, n int) {
+		s.LimitRollbacks(uint64(n))
+		s.grow()
+		s.c.PermitRollback(2)
+		s.goBack(2) // batch 3 still counts
+		s.c.PermitRollback(1)
+		s.Halted("held_back", "")
+	}},
 	"a recovery reaches L1's last batch": {"rule 2", 2, []int{1}, func(s *story, n int) {
 		s.grow()
 		s.recoverTo(n, Sources{L1: []*Contract{s.mine(2, 1)}})
