@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -19,14 +20,15 @@ func (l *Ledger) EndDay() {
 	l.causes, l.newest.rollbacks = nil, slices.DeleteFunc(l.newest.rollbacks, ended)
 }
 
-// Halted checks a halt.
+// Halted checks a halt. One that the history explains stays permitted, but does not permit others of its kind.
 func (l *Ledger) Halted(cause, reason string) {
 	defer l.lock()()
+	halt, afterRollback := cause+": "+reason, strings.Contains(reason, "a rollback could not")
 	switch {
-	case slices.Contains(l.causes, cause):
+	case slices.Contains(l.causes, cause), slices.Contains(l.causes, halt):
 	case cause == "orphaned_deposits" && l.newest.hasIrreversibleOrphan(),
-		cause == "held_back" && slices.ContainsFunc(l.newest.rollbacks, l.newest.reachesTooFar):
-		l.causes = append(l.causes, cause)
+		cause == "held_back" && afterRollback && slices.ContainsFunc(l.newest.rollbacks, l.newest.reachesTooFar):
+		l.causes = append(l.causes, halt)
 	default:
 		l.failf("rule 6: the cluster halts for %s, and no fault gave it cause: %s", cause, reason)
 	}

@@ -155,7 +155,16 @@ var stories = map[string]struct {
 		s.c.PermitRollback(2)
 		s.goBack(2) // batch 3 still counts
 		s.c.PermitRollback(1)
-		s.Halted("held_back", "")
+		s.Halted("held_back", "a rollback could not remove the batches")
+	}},
+	"a failed rollback explains only its own halt": {"rule 6", 0, []int{1}, func(s *story, n int) {
+		s.LimitRollbacks(0)
+		s.grow()
+		s.c.PermitRollback(1)
+		s.Halted("held_back", "a rollback could not remove the batches")
+		for range n {
+			s.Halted("held_back", "a recovery has kept batches from L1")
+		}
 	}},
 	"a recovery reaches L1's last batch": {"rule 2", 2, []int{1}, func(s *story, n int) {
 		s.grow()
