@@ -59,7 +59,7 @@ func (p *process) disk() *ledger.Disk {
 			d.Index = index
 		}
 	}
-	d.Further = end - min(end, d.Index)
+	d.Further = max(p.stores.mayEnd(), d.Index) - d.Index
 	return d
 }
 

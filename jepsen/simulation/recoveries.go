@@ -179,8 +179,7 @@ func restoreVolumes(s *simulation) {
 	for _, r := range s.replicas {
 		p := r.current()
 		older[r], applied = p.snapshot(), max(applied, p.machine.AppliedIndex())
-		durable, _ := p.stores.end()
-		logged = max(logged, durable, p.stores.begun.Load())
+		logged = max(logged, p.stores.mayEnd())
 	}
 	copied := s.newest().Status()
 	marked := func() bool { // a copy that is younger than the last mark looks current, as documented

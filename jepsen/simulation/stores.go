@@ -82,11 +82,17 @@ func (m *stores) space() (free, total uint64, err error) {
 	return size, size, nil
 }
 
-// end returns the last entry of the log on the disk.
+// end returns the last entry of the log that is on the disk for certain.
 func (m *stores) end() (index, term uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.last.Index, m.last.Term
+}
+
+// mayEnd returns the highest index that the log on the disk can have, because an unfinished write may have arrived.
+func (m *stores) mayEnd() uint64 {
+	index, _ := m.end()
+	return max(index, m.begun.Load())
 }
 
 // faultyLog is the layer around the log.
@@ -108,6 +114,17 @@ func (l faultyLog) noteEnd() {
 	if l.LogStore.GetLog(index, &l.last) != nil {
 		l.last = raft.Log{}
 	}
+}
+
+// change writes to the log. If the power goes meanwhile, the store still finishes, but not on the disk that is left.
+func (l faultyLog) change(do func() error) error {
+	return l.write(logKey, func() error {
+		err := do()
+		if !l.process.isOff() {
+			l.noteEnd()
+		}
+		return err
+	})
 }
 
 // GetLog implements raft.LogStore.
@@ -138,8 +155,10 @@ func (l faultyLog) StoreLogs(entries []*raft.Log) error {
 	if ails.refuses != nil {
 		return ails.refuses
 	}
-	l.begun.Store(entries[len(entries)-1].Index)
-	err := l.write(logKey, func() error { defer l.noteEnd(); return l.LogStore.StoreLogs(entries) })
+	err := l.change(func() error {
+		l.begun.Store(entries[len(entries)-1].Index)
+		return l.LogStore.StoreLogs(entries)
+	})
 	if ails.failsLate || l.process.isOff() {
 		return errIO
 	}
@@ -150,7 +169,7 @@ func (l faultyLog) StoreLogs(entries []*raft.Log) error {
 func (l faultyLog) DeleteRange(first, last uint64) error {
 	l.process.step()
 	defer l.process.step()
-	return l.write(logKey, func() error { defer l.noteEnd(); return l.LogStore.DeleteRange(first, last) })
+	return l.change(func() error { return l.LogStore.DeleteRange(first, last) })
 }
 
 // faultyStable is the layer around the stable store.

@@ -27,7 +27,7 @@ type Sources struct {
 type Disk struct {
 	Cluster *Cluster
 	Index   uint64 // up to which it has the entries that the cluster applied
-	Further uint64 // entries after those, which no replica has applied
+	Further uint64 // entries that it may have after those
 }
 
 // entryLimit is more than the transitions that one entry of a run can bring.
