@@ -39,9 +39,13 @@ func (c *consensus) Leads() bool { return c.State() == raft.Leader }
 // LeadsIn reports whether this replica is the leader of a term.
 func (c *consensus) LeadsIn(term uint64) bool { return c.Leads() && c.CurrentTerm() == term }
 
-// LeaderID returns the id of the leader; it is empty if none is known.
+// LeaderID returns the id of the leader; it is empty if none is known. A candidate knows none, whatever Raft has on
+// record: it would keep that leader for as long as it remains a candidate.
 func (c *consensus) LeaderID() string {
 	_, id := c.LeaderWithID()
+	if c.State() == raft.Candidate {
+		return ""
+	}
 	return string(id)
 }
 

@@ -5,9 +5,11 @@ import (
 	"context"
 	"encoding/gob"
 	"errors"
+	"io"
 	"net"
 	"sync"
 	"testing"
+	"testing/iotest"
 	"testing/synctest"
 	"time"
 
@@ -219,6 +221,64 @@ func TestAHeartbeatTakesNoTermBack(t *testing.T) {
 	}
 	if now := r.node.raft.CurrentTerm(); now != term+1 {
 		t.Errorf("it voted in term %d and is in term %d", term+1, now)
+	}
+}
+
+// canvass asks for a pre-vote and a vote without the privilege of a transfer, and returns the answers.
+func (a *fakePeer) canvass(term uint64, last storage.LogPoint) (preVote, vote bool) {
+	a.t.Helper()
+	id, addr := raft.ServerID(a.to.id), raft.ServerAddress(a.to.cfg.Bind)
+	q := raft.RequestPreVoteRequest{RPCHeader: a.header(), Term: term, LastLogIndex: last.Index, LastLogTerm: last.Term}
+	var first raft.RequestPreVoteResponse
+	a.until(func() error { return a.RequestPreVote(id, addr, &q, &first) })
+	vq := raft.RequestVoteRequest{RPCHeader: a.header(), Term: term, LastLogIndex: last.Index, LastLogTerm: last.Term}
+	var second raft.RequestVoteResponse
+	a.until(func() error { return a.RequestVote(id, addr, &vq, &second) })
+	return first.Granted, second.Granted
+}
+
+// A follower refuses candidates for its leader's sake. A candidate does not, whatever that leader has sent it since.
+func TestACandidateVotesDespiteALeadersLateMessage(t *testing.T) {
+	t.Parallel()
+	for name, send := range map[string]func(b *fakePeer, term uint64){
+		"a snapshot that breaks off": func(b *fakePeer, term uint64) {
+			q := &raft.InstallSnapshotRequest{
+				RPCHeader: b.header(), Term: term, SnapshotVersion: 1, LastLogIndex: 100, LastLogTerm: term, Size: 2 << 20,
+				Configuration: raft.EncodeConfiguration(b.to.node.raft.GetConfiguration().Configuration()),
+			}
+			half := io.MultiReader(bytes.NewReader(make([]byte, 1<<20)), iotest.ErrReader(errFakePeer))
+			err := b.InstallSnapshot("a", raft.ServerAddress(b.to.cfg.Bind), q, &raft.InstallSnapshotResponse{}, half)
+			if !errors.Is(err, errFakePeer) {
+				b.t.Fatalf("half a snapshot: %v", err)
+			}
+		},
+		"a heartbeat": func(b *fakePeer, term uint64) { b.append(term, storage.LogPoint{}, 0, 0) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			_, r, b, c, end := newWithFakePeers(t, nil)
+			local := r.node.raft
+			term := local.CurrentTerm() + 1
+			b.append(term, storage.LogPoint{}, 0, 0)
+			if preVote, vote := c.canvass(term+1, end); preVote || vote || local.LeaderID() != "b" {
+				t.Fatalf("as a follower of %q: pre-vote %t, vote %t", local.LeaderID(), preVote, vote)
+			}
+			b.until(func() error {
+				return transport.TimeoutNow(b, Peer{ID: "b", Addr: b.r.cfg.Bind}, local.Servers()["a"])
+			})
+			eventually(t, "a candidate", func() bool { return local.CurrentTerm() == term+1 })
+			send(b, term+1)
+			eventually(t, "Raft's record of a leader, as a candidate", func() bool {
+				_, id := local.LeaderWithID()
+				return id == "b" && local.State() == raft.Candidate
+			})
+			if id := local.LeaderID(); id != "" {
+				t.Errorf("a candidate names the leader %q", id)
+			}
+			if preVote, vote := c.canvass(term+2, end); !preVote || !vote {
+				t.Errorf("as a candidate: pre-vote %t, vote %t", preVote, vote)
+			}
+		})
 	}
 }
 

@@ -13,7 +13,7 @@
 // # Why it is safe
 //
 // Every Raft message passes [Guarded], in both directions. It only refuses a message, delays it, or makes it claim
-// less, and Raft tolerates all of that from any network. The two rewrites below that go further have their own
+// less, and Raft tolerates all of that from any network. The three rewrites below that go further have their own
 // arguments.
 //
 //   - An excluded replica exchanges no message, and one that may not vote does not campaign. The [Guard] is there from
@@ -39,6 +39,9 @@
 //     once per term and only for a log as up to date as its own, and the candidate counts a majority of the latest
 //     configuration in its own log. A replica that missed its removal lacks a committed entry, so no majority elects
 //     it, and its pre-vote fails before it raises a term.
+//   - Rewrite: a candidate judges a request for its vote as if it knew no leader. Raft refuses votes for a leader's sake
+//     only to spare that leader an election, and ignores the rule itself in a transfer. The term, the earlier vote and
+//     the log still decide.
 //
 // [Replication] observes which followers answer and keep up, for the health check. It falls silent when the local disk
 // hangs, because heartbeats would otherwise keep a leader in office that can commit nothing.

@@ -66,7 +66,8 @@ type localRaft struct {
 	id        string
 	term      func() uint64
 	followsIn func(term uint64) bool
-	servers   func() []raft.Server // of the latest configuration
+	stale     func() raft.ServerAddress // the leader that Raft has on record although it is a candidate
+	servers   func() []raft.Server      // of the latest configuration
 	snapshots *storage.ConfigWatch
 	durable   func(index uint64) error
 }
@@ -87,7 +88,13 @@ func NewGuarded(wire Wire, guard Guard, full int) *Guarded {
 func (t *Guarded) Attach(id string, r *raft.Raft, snapshots *storage.ConfigWatch, durable func(index uint64) error) {
 	in := func(term uint64) bool { return r.CurrentTerm() == term && r.State() == raft.Follower }
 	servers := func() []raft.Server { return r.GetConfiguration().Configuration().Servers }
-	t.node.Store(&localRaft{id, r.CurrentTerm, in, servers, snapshots, durable})
+	stale := func() raft.ServerAddress {
+		if leader, _ := r.LeaderWithID(); r.State() == raft.Candidate { // in this order: a candidate may win in between
+			return leader
+		}
+		return ""
+	}
+	t.node.Store(&localRaft{id, r.CurrentTerm, in, stale, servers, snapshots, durable})
 }
 
 func (t *Guarded) receive() {
@@ -119,9 +126,13 @@ func (t *Guarded) deliver(rpc raft.RPC) {
 	case *raft.RequestPreVoteRequest:
 		own := *q
 		own.ID, rpc.Command = t.candidateID(q.ID), &own
+		if leader := t.staleLeader(); leader != "" {
+			own.Addr = []byte(leader) // Raft only compares it with its leader's, and logs it
+		}
 	case *raft.RequestVoteRequest:
 		own := *q
 		own.ID, rpc.Command = t.candidateID(q.ID), &own
+		own.LeadershipTransfer = q.LeadershipTransfer || t.staleLeader() != ""
 	}
 	select {
 	case t.incoming <- rpc:
@@ -204,6 +215,18 @@ func (t *Guarded) candidateID(id []byte) []byte {
 		}
 	}
 	return id
+}
+
+// staleLeader returns the address of a leader for whose sake Raft would refuse votes, although it is a candidate.
+//
+// A candidate stays one when its term's leader sends it a snapshot, or anything at all after TimeoutNow. Raft records
+// the sender as its leader nonetheless, and forgets a leader only when its state changes. If that leader is gone and
+// the candidate's log is too short to win, it would refuse every other candidate for ever.
+func (t *Guarded) staleLeader() raft.ServerAddress {
+	if n := t.node.Load(); n != nil {
+		return n.stale()
+	}
+	return ""
 }
 
 // sanitize returns the request as Raft may take it: a copy if something changes, because the sender may still use its

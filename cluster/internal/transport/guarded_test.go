@@ -299,7 +299,10 @@ func TestOnlyAVoterCampaigns(t *testing.T) {
 		for own, want := range map[raft.Server]error{
 			{ID: "b"}: nil, {ID: "b", Suffrage: raft.Nonvoter}: errNoVote, {ID: "c"}: errNoVote,
 		} {
-			b.node.Store(&localRaft{id: "b", servers: func() []raft.Server { return []raft.Server{{ID: "a"}, own} }})
+			b.node.Store(&localRaft{
+				id: "b", stale: func() raft.ServerAddress { return "" },
+				servers: func() []raft.Server { return []raft.Server{{ID: "a"}, own} },
+			})
 			if err := TimeoutNow(a, storage.Peer{ID: "a"}, raft.Server{ID: "b", Address: "b"}); !errors.Is(err, want) {
 				t.Errorf("as %+v: %v, want %v", own, err, want)
 			}
