@@ -52,11 +52,12 @@ type continuity struct {
 	found    atomic.Pointer[traces]
 	stage    atomic.Uint32 // an oldercopy.Stage
 	began    uint64        // of the duties alone: the newest accepted transition when the leadership began
+	askL1    func(context.Context) uint64
 }
 
 // newContinuity returns a check that has passed if this replica writes no marks.
 func newContinuity(r *replica) *continuity {
-	c := &continuity{replica: r, patience: firstMarkTimeout}
+	c := &continuity{replica: r, patience: firstMarkTimeout, askL1: r.newestOnL1}
 	if !r.writesMarks() {
 		c.enter(oldercopy.Confirmed)
 	}
@@ -98,30 +99,57 @@ func (c *continuity) prepare(ctx context.Context) {
 
 // firstLook returns the newest traces, after it has waited for the first ones.
 func (c *continuity) firstLook(ctx context.Context) *traces {
-	c.first.Do(func() { c.look(context.WithoutCancel(ctx), c.patience) })
+	c.first.Do(func() {
+		detached, found := context.WithoutCancel(ctx), &traces{}
+		var l1 sync.WaitGroup
+		l1.Go(func() { found.l1Batch = c.askL1(detached) })
+		found.mark, found.markErr = c.lastMark(detached, c.patience)
+		l1.Wait()
+		c.found.Store(found)
+	})
 	return c.found.Load()
 }
 
-// look reads the marks and L1 concurrently.
-func (c *continuity) look(ctx context.Context, timeout time.Duration) *traces {
-	found, lineage := &traces{}, c.parts.Machine.Status().Lineage
-	var l1 sync.WaitGroup
-	l1.Go(func() {
-		limited, cancel := context.WithTimeout(ctx, firstL1Timeout)
-		defer cancel()
-		seen, err := c.l1.contract.Inspect(limited, 0, layer1.Latest)
-		if err == nil && seen.State.Lineage == lineage { // otherwise successorFence refuses orders
-			found.l1Batch = seen.State.LastCommitted
-		}
-	})
-	limited, cancel := context.WithTimeout(ctx, timeout)
+// lookAgain returns fresh traces, for a leader. L1's answer says something only about the state of its own time,
+// because a reorg or a revert can take batches from both. So L1 is asked after the archive, which may take long, and
+// its answer counts only if it is ahead of the state from before the question.
+func (c *continuity) lookAgain(ctx context.Context) (*traces, error) {
+	known := *c.found.Load()
+	known.l1Batch = 0 // the stage or a halt keeps what it has shown
+	c.found.Store(&known)
+	found := &traces{}
+	if found.mark, found.markErr = c.lastMark(ctx, markTimeout); found.markErr != nil {
+		found.mark = known.mark
+	}
+	sealed := c.parts.Machine.Status().Batch
+	if n := c.askL1(ctx); n > sealed {
+		found.l1Batch = n
+	}
+	if err := ctx.Err(); err != nil { // L1 may not have been heard, so the next leadership must look again
+		return nil, err
+	}
+	c.found.Store(found)
+	return found, nil
+}
+
+func (c *continuity) lastMark(ctx context.Context, timeout time.Duration) (recovery.Mark, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	by := recovery.Authority{ChainID: c.l1.config.Client.ChainID(), Contract: c.l1.config.Contract}
-	marks, err := recovery.ReadMarks(limited, c.parts.DA.Archive(), lineage, by, c.l1.config.Submitter.Address())
-	found.mark, found.markErr = marks.Latest, err
-	l1.Wait()
-	c.found.Store(found)
-	return found
+	lineage := c.parts.Machine.Status().Lineage
+	marks, err := recovery.ReadMarks(ctx, c.parts.DA.Archive(), lineage, by, c.l1.config.Submitter.Address())
+	return marks.Latest, err
+}
+
+// newestOnL1 returns the newest batch that L1 holds; 0 if it does not answer.
+func (r *replica) newestOnL1(ctx context.Context) uint64 {
+	ctx, cancel := context.WithTimeout(ctx, firstL1Timeout)
+	defer cancel()
+	seen, err := r.l1.contract.Inspect(ctx, 0, layer1.Latest)
+	if err != nil || seen.State.Lineage != r.parts.Machine.Status().Lineage { // successorFence handles another lineage
+		return 0
+	}
+	return seen.State.LastCommitted
 }
 
 // gather returns the facts about the present state, as if the leadership began now. It reads the status before the
@@ -207,20 +235,16 @@ func (c *continuity) step(ctx context.Context) error {
 	if c.parts.Machine.Cursor().HaltedFor(cursor.HaltOlderCopy)&command.ScopeIntake != 0 {
 		return nil
 	}
-	known := c.found.Load().mark
-	found := c.look(ctx, markTimeout)
-	if found.markErr != nil {
-		found = &traces{mark: known, markErr: found.markErr, l1Batch: found.l1Batch}
-		c.found.Store(found)
+	found, err := c.lookAgain(ctx)
+	if err != nil {
+		return err
 	}
 	f := c.gather(found)
 	f.Began = c.began
 	d := oldercopy.Decide(f)
-	if d.Stage == oldercopy.Behind {
-		c.enter(d.Stage) // intake is refused even if the halt cannot be recorded
-	}
 	if d.Halt != oldercopy.None {
-		if err := c.halt(ctx, c.haltFor(d.Halt, found)); err != nil {
+		c.enter(oldercopy.Behind) // intake is refused even if the halt cannot be recorded
+		if err = c.halt(ctx, c.haltFor(d.Halt, found)); err != nil {
 			return err
 		}
 	}

@@ -1,12 +1,19 @@
 package manager
 
 import (
+	"context"
+	"errors"
+	"syscall"
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/oldercopy"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
@@ -80,5 +87,92 @@ func TestAnOlderCopyThatPassedTheMarkIsFound(t *testing.T) {
 	other := recovery.Mark{Sequence: 3, Batch: 3, Index: index, TimeMs: 90_000}
 	if m.continuity.gather(&traces{mark: other}).MarkSign() == oldercopy.None {
 		t.Error("a mark with other batches passes")
+	}
+}
+
+// leaderOfTwoBatches returns a process that has made its first look, and can look again if the test sets askL1.
+func leaderOfTwoBatches(t *testing.T, found traces) (*loneLeader, *Manager) {
+	t.Helper()
+	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{"http://127.0.0.1"}, ChainID: 1337})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(client.Close)
+	signer, err := layer1.NewKeySigner(embedded.DevKey(0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	providers := da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"}
+	l, m := newLoneLeader(t, Config{Strategy: consistency.L1Wins}, providers, fsm.Version)
+	l.seal(1)
+	l.seal(2)
+	m = restarted(t, m, found)
+	m.l1 = &l1Reader{config: L1Config{Client: client, Submitter: signer}}
+	return l, m
+}
+
+func TestALeadershipThatEndsDuringALookClearsNothing(t *testing.T) {
+	for want, first := range map[oldercopy.Stage]traces{
+		oldercopy.Behind: {l1Batch: 3}, oldercopy.Undecided: {markErr: da.ErrUnreachable},
+	} {
+		_, m := leaderOfTwoBatches(t, first)
+		c := m.continuity
+		for range 2 {
+			ctx, end := context.WithCancel(t.Context())
+			c.askL1 = func(context.Context) uint64 { end(); return 0 }
+			c.begin(ctx)
+			if err := c.step(ctx); err == nil || oldercopy.Stage(c.stage.Load()) != want {
+				t.Errorf("stage %d, want %d: %v", c.stage.Load(), want, err)
+			}
+			end()
+		}
+	}
+}
+
+// fullDisk is a leader that can record nothing.
+type fullDisk struct{ Cluster }
+
+func (fullDisk) Propose(context.Context, command.Type, []byte) (*fsm.Result, error) {
+	return nil, syscall.ENOSPC
+}
+
+func TestOrdersAreRefusedWhileTheHaltForL1IsRetried(t *testing.T) {
+	l, m := leaderOfTwoBatches(t, traces{markErr: da.ErrUnreachable})
+	m.continuity.begin(t.Context())
+	m.parts.Cluster = fullDisk{l}
+	var refusal string
+	m.continuity.askL1 = func(context.Context) uint64 { refusal = m.IntakeRefusal(); return 3 }
+	for _, refused := range []bool{false, true} {
+		if err := m.continuity.step(t.Context()); !errors.Is(err, syscall.ENOSPC) || (refusal != "") != refused {
+			t.Errorf("refusal %q, want one: %t; %v", refusal, refused, err)
+		}
+	}
+}
+
+// A reorg takes a batch from L1, and then from the state. An answer that L1 gave before shows no older copy, but a
+// later one does: the batch has returned, and the history may have gone on from it.
+func TestL1IsComparedWithTheStateOfItsTime(t *testing.T) {
+	for name, halts := range map[string]bool{"rolled back before the question": true, "rolled back meanwhile": false} {
+		l, m := leaderOfTwoBatches(t, traces{markErr: da.ErrUnreachable, l1Batch: 2})
+		m.continuity.begin(t.Context())
+		rollBack := func() { l.apply(command.TypeRollback, command.Rollback{ToBatch: 1, Reason: "a reorg"}.Append(nil)) }
+		if halts {
+			rollBack()
+		}
+		m.continuity.askL1 = func(context.Context) uint64 {
+			if !halts {
+				rollBack()
+			}
+			if why := m.IntakeRefusal(); why != "" {
+				t.Errorf("%s: the first look still counts: %s", name, why)
+			}
+			return 2
+		}
+		if err := m.continuity.step(t.Context()); err != nil || !m.continuity.confirmed() {
+			t.Fatalf("%s: not confirmed: %v", name, err)
+		}
+		if cur := l.m.Cursor(); (cur.HaltedFor(cursor.HaltL1Differs) == bothScopes) != halts {
+			t.Errorf("%s: the halts are %+v", name, cur.Halts())
+		}
 	}
 }
