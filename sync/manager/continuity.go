@@ -9,8 +9,8 @@ package manager
 // so a failover waits for nothing. After an operator's resume, the next mark supersedes the one that was ahead.
 //
 // While the archive is away, an older copy takes orders and may pass the mark. Its batches then contradict the mark,
-// which every later leader can see (oldercopy). Until the marks are read it puts nothing into the archive, and so
-// nothing on L1.
+// which a later leader can see unless they were rolled back (oldercopy). Until the marks are read it puts nothing into
+// the archive, and so nothing on L1.
 
 import (
 	"context"
@@ -20,6 +20,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
@@ -51,7 +52,7 @@ type continuity struct {
 	patience time.Duration // of the first look
 	found    atomic.Pointer[traces]
 	stage    atomic.Uint32 // an oldercopy.Stage
-	began    uint64        // of the duties alone: the newest accepted transition when the leadership began
+	began    fsm.Status    // of the duties alone: the state when the leadership began
 	askL1    func(context.Context) uint64
 }
 
@@ -159,8 +160,9 @@ func (c *continuity) gather(found *traces) oldercopy.Facts {
 	f := oldercopy.Facts{
 		Stage: stage, NowMs: time.Now().UnixMilli(), Unread: found.markErr != nil,
 		Mark:  oldercopy.Mark{Sequence: mark.Sequence, Batch: mark.Batch, Index: mark.Index, TimeMs: mark.TimeMs},
-		Index: s.Index, Sealed: s.Batch, Began: s.Heads.Applied, Applied: s.Heads.Applied, Cut: s.Cut.Number != 0,
-		Open: uint64(s.Open.Transitions), OpenFirstMs: s.Open.FirstTimeMs, IntakeHalted: s.IntakeHalted,
+		Index: s.Index, BeganIndex: s.Index, Sealed: s.Batch, Began: s.Heads.Applied, Applied: s.Heads.Applied,
+		Open: uint64(s.Open.Transitions), OpenFirstMs: s.Open.FirstTimeMs, Cut: s.Cut.Number != 0,
+		IntakeHalted: s.IntakeHalted,
 	}
 	if c.config.Strategy != "" && c.config.Strategy != consistency.AlertOnly {
 		f.L1Batch = found.l1Batch
@@ -171,7 +173,7 @@ func (c *continuity) gather(found *traces) oldercopy.Facts {
 	cur := c.parts.Machine.Cursor()
 	f.Waived = cur.ResumedDespite(mark.TimeMs)
 	for _, r := range cur.Rollbacks() {
-		f.RollbackIndex = max(f.RollbackIndex, r.Index)
+		f.Rollbacks = append(f.Rollbacks, oldercopy.Rollback{Index: r.Index, From: r.AppliedFrom, To: r.AppliedTo})
 	}
 	if mark.Sequence <= f.Applied {
 		f.Holder, f.Next = c.batchWith(mark.Sequence), c.batchWith(mark.Sequence+1)
@@ -200,9 +202,9 @@ func (c *continuity) begin(ctx context.Context) {
 	if c.confirmed() {
 		return
 	}
-	c.began = c.parts.Machine.Status().Heads.Applied
+	c.began = c.parts.Machine.Status()
 	f := c.gather(c.firstLook(ctx))
-	f.Began = c.began
+	f.Began, f.BeganIndex = c.began.Heads.Applied, c.began.Index
 	stage := oldercopy.Begin(f)
 	if stage == oldercopy.Undecided && f.Unread {
 		c.closeOpenBatch(ctx)
@@ -240,11 +242,11 @@ func (c *continuity) step(ctx context.Context) error {
 		return err
 	}
 	f := c.gather(found)
-	f.Began = c.began
+	f.Began, f.BeganIndex = c.began.Heads.Applied, c.began.Index
 	d := oldercopy.Decide(f)
 	if d.Halt != oldercopy.None {
 		c.enter(oldercopy.Behind) // intake is refused even if the halt cannot be recorded
-		if err = c.halt(ctx, c.haltFor(d.Halt, found)); err != nil {
+		if err = c.halt(ctx, haltForSign(d.Halt, f, found)); err != nil {
 			return err
 		}
 	}
@@ -254,15 +256,15 @@ func (c *continuity) step(ctx context.Context) error {
 	return nil
 }
 
-// haltFor returns the halt that a sign calls for.
-func (c *continuity) haltFor(sign oldercopy.Sign, found *traces) cursor.Halting {
+// haltForSign returns the halt that a sign calls for.
+func haltForSign(sign oldercopy.Sign, f oldercopy.Facts, found *traces) cursor.Halting {
 	if sign == oldercopy.BehindL1 {
 		reason := fmt.Sprintf("L1 holds batches up to %d that this history does not", found.l1Batch)
 		return halting(bothScopes, cursor.HaltL1Differs, reason)
 	}
 	m, state := found.mark, "the state has gone on with other transitions"
 	if sign == oldercopy.Shorter {
-		state = fmt.Sprintf("the state ends at transition %d", c.began)
+		state = fmt.Sprintf("the state had reached transition %d", f.Reached())
 	}
 	reason := fmt.Sprintf("%s: %s, but %s had accepted %d transitions in %d batches at %s",
 		olderCopy, state, m.Node, m.Sequence, m.Batch, time.UnixMilli(m.TimeMs).UTC().Format(time.RFC3339Nano))

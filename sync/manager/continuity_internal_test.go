@@ -149,6 +149,67 @@ func TestOrdersAreRefusedWhileTheHaltForL1IsRetried(t *testing.T) {
 	}
 }
 
+// writeMark leaves a mark in the archive, as an earlier leader has.
+func writeMark(t *testing.T, m *Manager, mark recovery.Mark) {
+	t.Helper()
+	l1 := m.l1.config
+	mark.Lineage, mark.Term = m.parts.Machine.Status().Lineage, 1
+	by := recovery.Authority{ChainID: l1.Client.ChainID(), Contract: l1.Contract}
+	if err := recovery.WriteMark(t.Context(), m.parts.DA.Archive(), l1.Submitter, by, mark); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// The archive is away when the process starts. It returns after a reorg has rolled the state back.
+func TestARollbackDoesNotHideAnOlderCopy(t *testing.T) {
+	for name, c := range map[string]struct {
+		lost, taken     uint64 // transitions that only the mark has, and that the state takes before the rollback
+		restarts, halts bool
+	}{
+		"the whole history":                  {0, 2, false, false},
+		"the whole history, after a restart": {0, 2, true, false},
+		"a copy that passed the mark":        {1, 2, false, true},
+		"a shorter copy, after a restart":    {3, 2, true, true},
+	} {
+		away := traces{markErr: da.ErrUnreachable}
+		l, m := leaderOfTwoBatches(t, away)
+		s := l.m.Status()
+		mark := recovery.Mark{Index: s.Index + min(c.lost, 1), Sequence: s.Heads.Applied + c.lost, Batch: 2, TimeMs: 1}
+		m.continuity.begin(t.Context())
+		for range c.taken {
+			l.accept(60_000)
+		}
+		l.apply(command.TypeRollback, command.Rollback{ToBatch: 1, Reason: "a reorg"}.Append(nil))
+		if l1 := m.l1; c.restarts {
+			m = restarted(t, m, away)
+			m.l1 = l1
+			m.continuity.begin(t.Context())
+		}
+		writeMark(t, m, mark)
+		m.continuity.askL1 = func(context.Context) uint64 { return 1 }
+		if err := m.continuity.step(t.Context()); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		halted := l.m.Cursor().HaltedFor(cursor.HaltOlderCopy) == bothScopes
+		if halted != c.halts || m.continuity.confirmed() == c.halts {
+			t.Errorf("%s: stage %d, halts %+v", name, m.continuity.stage.Load(), l.m.Cursor().Halts())
+		}
+	}
+}
+
+// The archive may take long, and what L1 said before would then be out of date.
+func TestL1IsAskedAfterTheArchive(t *testing.T) {
+	_, m := leaderOfTwoBatches(t, traces{markErr: da.ErrUnreachable})
+	m.continuity.askL1 = func(context.Context) uint64 {
+		writeMark(t, m, recovery.Mark{Sequence: 1, TimeMs: 1})
+		return 0
+	}
+	m.continuity.begin(t.Context())
+	if found, err := m.continuity.lookAgain(t.Context()); err != nil || found.mark.Sequence != 0 {
+		t.Errorf("the archive was read last: %+v, %v", found, err)
+	}
+}
+
 // A reorg takes a batch from L1, and then from the state. An answer that L1 gave before shows no older copy, but a
 // later one does: the batch has returned, and the history may have gone on from it.
 func TestL1IsComparedWithTheStateOfItsTime(t *testing.T) {

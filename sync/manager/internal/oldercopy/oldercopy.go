@@ -7,6 +7,8 @@
 // Its functions are pure. The manager gathers the facts, and acts (sync/manager/continuity.go and successor.go).
 package oldercopy
 
+import "slices"
+
 const (
 	// markClockSlackMs is how far a mark's time may be behind the log's: 0.2.0 dates marks by the leader's wall clock.
 	markClockSlackMs = 1000
@@ -37,6 +39,12 @@ type Batch struct {
 	FirstMs       int64  // when its first transition was accepted
 }
 
+// Rollback is a rollback of this state. Nothing else lowers the number of its transitions.
+type Rollback struct {
+	Index    uint64
+	From, To uint64 // the newest transition before it and after it
+}
+
 // Facts are everything that the decisions rest on.
 type Facts struct {
 	Stage Stage
@@ -47,8 +55,9 @@ type Facts struct {
 	Waived  bool   // an operator has resumed despite this mark
 	L1Batch uint64 // the newest that L1 holds; 0 if L1 did not answer, or the strategy does not halt for it
 
-	Index, Sealed uint64 // of the last log entry, and the newest sealed batch
-	RollbackIndex uint64 // of the newest rollback; 0 if none
+	Index, Sealed uint64     // of the last log entry, and the newest sealed batch
+	BeganIndex    uint64     // of the last log entry when the leadership began
+	Rollbacks     []Rollback // oldest first
 	// Began, Applied and InSealed are the newest transition when the leadership began, now, and in a sealed batch.
 	Began, Applied, InSealed uint64
 	Open                     uint64 // transitions in the open batch
@@ -71,16 +80,33 @@ const (
 	BehindL1             // L1 holds more batches
 )
 
-// MarkSign compares the state with the mark. A rollback after the mark explains every difference.
+// Reached returns the newest transition when the leadership began, or before the first rollback since the mark if that
+// came earlier. In the mark's own history it is at least the mark's.
+func (f Facts) Reached() uint64 {
+	for _, r := range f.Rollbacks {
+		if r.Index > f.Mark.Index && r.Index <= f.BeganIndex {
+			return r.From
+		}
+	}
+	return f.Began
+}
+
+// MarkSign compares the state with the mark.
 func (f Facts) MarkSign() Sign {
-	if f.Mark.Sequence == 0 || f.RollbackIndex > f.Mark.Index {
+	if f.Mark.Sequence == 0 {
 		return None
 	}
-	if f.Mark.Sequence > f.Began {
+	if f.Mark.Sequence > f.Reached() {
 		return Shorter
+	}
+	if f.replaced(f.Mark.Sequence) {
+		return None
 	}
 	if f.Mark.Sequence > f.Applied-f.Open && f.late(f.OpenFirstMs) || f.Holder != nil && f.late(f.Holder.FirstMs) {
 		return AcceptedLater
+	}
+	if f.replaced(f.Mark.Sequence + 1) {
+		return None
 	}
 	// Indices show what times cannot, while the log's time is still catching up.
 	if f.Applied > f.Mark.Sequence && f.Index <= f.Mark.Index {
@@ -90,6 +116,12 @@ func (f Facts) MarkSign() Sign {
 		return AcceptedEarlier
 	}
 	return None
+}
+
+// replaced reports whether a rollback since the mark went back to before a transition. The mark says nothing about the
+// transition that has taken its place.
+func (f Facts) replaced(sequence uint64) bool {
+	return slices.ContainsFunc(f.Rollbacks, func(r Rollback) bool { return r.Index > f.Mark.Index && r.To < sequence })
 }
 
 // late reports whether a time is after the mark's. A time in the future says nothing.

@@ -6,7 +6,7 @@ import "testing"
 func level(edit func(*Facts)) Facts {
 	f := Facts{
 		NowMs: 100_000, Mark: Mark{Sequence: 10, Batch: 2, Index: 50, TimeMs: 5000}, L1Batch: 2,
-		Index: 50, Sealed: 2, Began: 10, Applied: 10, InSealed: 10,
+		Index: 50, BeganIndex: 50, Sealed: 2, Began: 10, Applied: 10, InSealed: 10,
 	}
 	edit(&f)
 	return f
@@ -20,8 +20,6 @@ func TestMarkSign(t *testing.T) {
 		"level":                 {func(*Facts) {}, None},
 		"no mark":               {func(f *Facts) { f.Mark.Sequence = 0 }, None},
 		"shorter when it began": {func(f *Facts) { f.Began = 9 }, Shorter},
-		"rolled back since":     {func(f *Facts) { f.Began, f.RollbackIndex = 9, 51 }, None},
-		"rolled back before":    {func(f *Facts) { f.Began, f.RollbackIndex = 9, 50 }, Shorter},
 		"open, late":            {func(f *Facts) { f.Open, f.OpenFirstMs = 1, 6001 }, AcceptedLater},
 		"open, in the slack":    {func(f *Facts) { f.Open, f.OpenFirstMs = 1, 6000 }, None},
 		"later ones are open":   {func(f *Facts) { f.Applied, f.Index, f.Open, f.OpenFirstMs = 11, 51, 1, 9000 }, None},
@@ -33,6 +31,36 @@ func TestMarkSign(t *testing.T) {
 		"next in its batches":   {func(f *Facts) { f.Next = &Batch{Number: 2, Index: 51} }, AcceptedEarlier},
 	} {
 		if got := level(c.edit).MarkSign(); got != c.want {
+			t.Errorf("%s: sign %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+// The leadership began at index 60. The mark counts 10 transitions in 2 batches at index 50.
+func TestWhatARollbackExplains(t *testing.T) {
+	late, early := &Batch{FirstMs: 9000}, &Batch{Number: 2, Index: 55}
+	for name, c := range map[string]struct {
+		rollbacks    []Rollback
+		began        uint64
+		holder, next *Batch
+		want         Sign
+	}{
+		"before the mark":               {[]Rollback{{50, 12, 9}}, 9, nil, nil, Shorter},
+		"after the mark":                {[]Rollback{{51, 10, 9}}, 9, nil, nil, None},
+		"of a shorter state":            {[]Rollback{{51, 9, 8}}, 12, nil, nil, Shorter},
+		"the second after the mark":     {[]Rollback{{40, 3, 2}, {51, 10, 8}, {52, 8, 7}}, 7, nil, nil, None},
+		"just before the leadership":    {[]Rollback{{60, 12, 9}}, 9, nil, nil, None},
+		"in the leadership":             {[]Rollback{{61, 12, 9}}, 9, nil, nil, Shorter},
+		"of the mark's transition":      {[]Rollback{{51, 12, 9}}, 10, late, nil, None},
+		"of that one, before the mark":  {[]Rollback{{50, 12, 9}}, 10, late, nil, AcceptedLater},
+		"that keeps the mark's":         {[]Rollback{{51, 12, 10}}, 10, late, nil, AcceptedLater},
+		"of the next transition":        {[]Rollback{{51, 12, 10}}, 11, nil, early, None},
+		"that keeps the next one, also": {[]Rollback{{51, 12, 11}}, 11, nil, early, AcceptedEarlier},
+	} {
+		f := level(func(f *Facts) {
+			f.Index, f.BeganIndex, f.Began, f.Rollbacks, f.Holder, f.Next = 70, 60, c.began, c.rollbacks, c.holder, c.next
+		})
+		if got := f.MarkSign(); got != c.want {
 			t.Errorf("%s: sign %d, want %d", name, got, c.want)
 		}
 	}

@@ -48,44 +48,68 @@ func TestOneNoticeOutdatesAllThatL1Has(t *testing.T) {
 	})
 }
 
-// entry is an entry of a log. It accepts some transitions, and may then seal the open batch.
+// entry is an entry of a log. It accepts some transitions, and may then seal the open batch. Or it is a rollback.
 type entry struct {
 	Accepts uint64
 	Seals   bool
 	AfterMs int64
+	Undoes  int // the open batch counts as one, and each sealed batch as another
 }
 
 func drawLog(t *rapid.T, name string) []entry {
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) entry {
 		return entry{
 			rapid.Uint64Range(0, 3).Draw(t, "accepts"), rapid.Bool().Draw(t, "seals"),
-			rapid.Int64Range(0, 5000).Draw(t, "after"),
+			rapid.Int64Range(0, 5000).Draw(t, "after"), 0,
 		}
 	}), 0, 12).Draw(t, name)
+}
+
+// drawRollbacks returns a log that begins with a rollback, and may have more.
+func drawRollbacks(t *rapid.T) (log []entry) {
+	for _, undoes := range rapid.SliceOfN(rapid.IntRange(1, 4), 1, 3).Draw(t, "rollbacks") {
+		log = append(append(log, entry{Undoes: undoes}), drawLog(t, "after a rollback")...)
+	}
+	return log
 }
 
 // factsOf returns what a replica with that log gathers about a mark.
 func factsOf(log []entry, mark Mark) Facts {
 	f := Facts{Mark: mark}
+	var sealed []*Batch
+	ends := []uint64{0} // the newest transition of each batch
 	for _, e := range log {
 		f.Index++
 		if f.NowMs += e.AfterMs; f.Open == 0 {
 			f.OpenFirstMs = f.NowMs
 		}
 		f.Applied, f.Open = f.Applied+e.Accepts, f.Open+e.Accepts
-		if !e.Seals || f.Open == 0 {
-			continue
+		if e.Undoes > 0 {
+			stay := max(len(sealed)+1-e.Undoes, 0)
+			f.Rollbacks = append(f.Rollbacks, Rollback{Index: f.Index, From: f.Applied, To: ends[stay]})
+			sealed, ends, f.Applied, f.Open = sealed[:stay], ends[:stay+1], ends[stay], 0
 		}
-		sealed := &Batch{Number: f.Sealed + 1, Index: f.Index, FirstMs: f.OpenFirstMs}
-		if f.InSealed < mark.Sequence && mark.Sequence <= f.Applied {
-			f.Holder = sealed
+		if e.Seals && f.Open > 0 {
+			sealed = append(sealed, &Batch{Number: uint64(len(ends)), Index: f.Index, FirstMs: f.OpenFirstMs})
+			ends, f.Open = append(ends, f.Applied), 0
 		}
-		if f.InSealed <= mark.Sequence && mark.Sequence < f.Applied {
-			f.Next = sealed
-		}
-		f.Sealed, f.InSealed, f.Open = sealed.Number, f.Applied, 0
 	}
-	f.Began = f.Applied
+	for i, b := range sealed {
+		if ends[i] < mark.Sequence && mark.Sequence <= ends[i+1] {
+			f.Holder = b
+		}
+		if ends[i] <= mark.Sequence && mark.Sequence < ends[i+1] {
+			f.Next = b
+		}
+	}
+	f.Sealed, f.InSealed, f.Began, f.BeganIndex = uint64(len(sealed)), ends[len(sealed)], f.Applied, f.Index
+	return f
+}
+
+// ledSince returns the facts of a leader that began after the first entries of its log.
+func ledSince(entries int, log []entry, mark Mark) Facts {
+	f, then := factsOf(log, mark), factsOf(log[:entries], mark)
+	f.Began, f.BeganIndex = then.Applied, then.Index
 	return f
 }
 
@@ -124,6 +148,31 @@ func TestACopyThatRanOnIsBehindUntilWaived(t *testing.T) {
 		}
 		if f.Waived = true; Decide(f) != (Decision{Stage: Confirmed}) {
 			t.Fatalf("%+v: %+v", f, Decide(f))
+		}
+	})
+}
+
+func TestNoRollbackMakesAHistoryItsOwnOlderCopy(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		log := slices.Concat(drawLog(t, "log"), drawRollbacks(t))
+		for began := range len(log) + 1 {
+			for marked := range began + 1 {
+				if f := ledSince(began, log, markOf(log[:marked])); f.MarkSign() != None {
+					t.Fatalf("marked after %d entries: sign %d of %+v", marked, f.MarkSign(), f)
+				}
+			}
+		}
+	})
+}
+
+// The copy's first leader reads the mark only after rollbacks.
+func TestNoRollbackHidesACopyFromItsFirstLeader(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		copied := drawLog(t, "copied")
+		mark := markOf(slices.Concat(copied, []entry{{Accepts: 1}}, drawLog(t, "lost")))
+		f := ledSince(len(copied), slices.Concat(copied, drawLog(t, "later"), drawRollbacks(t)), mark)
+		if d := Decide(f); d != (Decision{Halt: Shorter, Stage: Behind}) {
+			t.Fatalf("%+v: %+v", f, d)
 		}
 	})
 }
