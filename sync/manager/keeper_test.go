@@ -118,6 +118,7 @@ func TestTheScheduleLeavesCheckpointsThatAreRead(t *testing.T) {
 func TestARollbackExplainsAMarkThatIsAhead(t *testing.T) {
 	a, m := newFakeReplica(t)
 	a.sealedTo(2)
+	a.cursor.SetApplied(2)
 	if _, err := a.cursor.RollbackTo(1, 1, "test", nil, cursor.Context{Index: 50}); err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +126,7 @@ func TestARollbackExplainsAMarkThatIsAhead(t *testing.T) {
 		{Sequence: 2, Index: 49}: false, {Sequence: 2, Index: 51}: true, {Sequence: 1, Index: 51}: false,
 	} {
 		f := m.continuity.gather(&traces{mark: mark})
-		if f.Began = 1; (f.MarkSign() != oldercopy.None) != ahead {
+		if f.Began, f.BeganIndex = 1, 52; (f.MarkSign() != oldercopy.None) != ahead {
 			t.Errorf("%+v: ahead: %t", mark, !ahead)
 		}
 	}
