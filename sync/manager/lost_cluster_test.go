@@ -33,8 +33,17 @@ func TestWholeClusterLost(t *testing.T) {
 	r.submit(400)
 	r.eventually("batches on L1", func() bool { return r.heads().Committed >= 1 })
 
+	r.eventually("more batches under load", func() bool {
+		r.submit(500)
+		return r.heads().Committed >= 3
+	})
+	// L1 may keep up with the load. With the submitter down, whatever is accepted from here on is certain to be lost.
+	r.submitter.down.Store(true)
+	doomed := r.heads().Applied + 1
 	load := r.underLoad()
-	r.eventually("more batches under load", func() bool { return r.heads().Committed >= 3 })
+	r.eventually("a transition that cannot reach L1", func() bool {
+		return r.replicas[0].machine.Cursor().Heads().Applied >= doomed
+	})
 	survivor := filepath.Join(t.TempDir(), "old")
 	for i, x := range r.replicas {
 		r.close(x)
@@ -44,12 +53,14 @@ func TestWholeClusterLost(t *testing.T) {
 		r.check(os.RemoveAll(x.dir))
 	}
 	load.Wait()
+	r.submitter.down.Store(false)
 
 	report := r.recoverFromL1(recovery.Target{Kind: recovery.ToLatest}, survivor, r.signer(guardianKey))
 	contract := r.l1Contract()
 	held, err := contract.Inspect(t.Context(), report.Batch, layer1.Finalized)
 	r.check(err)
-	if held.State.LastCommitted != report.Batch || report.Lost.Basis != "evidence" || report.Lost.LastSequence < report.Sequence {
+	if lost := report.Lost; held.State.LastCommitted != report.Batch || lost.Basis != "evidence" ||
+		lost.FirstSequence != report.Sequence+1 || lost.LastSequence < doomed {
 		t.Fatalf("report %+v, L1 %+v", report, held.State)
 	}
 	for _, x := range r.replicas {
@@ -418,26 +429,21 @@ func (r *rig) recoverDirectories(to recovery.Target, evidence string, guardian l
 	return report
 }
 
-// underLoad submits until the cluster is gone.
+// underLoad submits until the cluster is gone. Until then, nothing else may use the flow.
 func (r *rig) underLoad() *sync.WaitGroup {
 	r.submit(100)
-	var transitions []command.Transition
-	for range 20000 {
-		var t command.Transition
-		if r.flow.Next(&t) {
-			transitions = append(transitions, t)
-		}
-	}
 	leader, session, sequence := r.leader().node, r.session, r.sequence
 	load := &sync.WaitGroup{}
 	load.Go(func() {
-		for len(transitions) > 0 {
+		for {
 			var subs []command.Submission
-			for _, t := range transitions[:min(50, len(transitions))] {
-				sequence++
-				subs = append(subs, command.Submission{Session: session, Sequence: sequence, Transition: t})
+			for len(subs) < 50 {
+				var t command.Transition
+				if r.flow.Next(&t) {
+					sequence++
+					subs = append(subs, command.Submission{Session: session, Sequence: sequence, Transition: t})
+				}
 			}
-			transitions = transitions[len(subs):]
 			if _, _, err := leader.Submit(r.t.Context(), subs, []command.Ack{{Session: session, Low: subs[0].Sequence - 1}}); err != nil {
 				return
 			}
