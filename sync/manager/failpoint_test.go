@@ -255,6 +255,7 @@ func walkChain(t *testing.T) {
 		w.dieAt(p, func() { w.chain.SetFault(embedded.FaultRefuse) })
 		w.chain.SetFault(embedded.FaultNone)
 	}
+	w.awaitContractFinal()
 	// One reorganization serves both places: the first leader dies before it records it.
 	w.dieInTurn(placesOfReorgs, func() {
 		w.submit(40)

@@ -559,14 +559,20 @@ func (r *rig) sendGroup(subs []command.Submission) []session.Receipt {
 	return receipts
 }
 
+// awaitContractFinal waits until no reorganization can remove the contract.
+func (r *rig) awaitContractFinal() {
+	r.t.Helper()
+	r.eventually("the contract is final", func() bool {
+		_, err := r.l1Contract().Inspect(r.t.Context(), 0, layer1.Finalized)
+		return err == nil
+	})
+}
+
 // submitUntilIncluded submits, and leaves the chain stalled with an anchor in a block that is not final. On a chain that runs, a
 // late poll would find the block and its finality at once.
 func (r *rig) submitUntilIncluded(n int) {
 	r.t.Helper()
-	r.eventually("the contract is final", func() bool { // no reorganization takes it back
-		_, err := r.l1Contract().Inspect(r.t.Context(), 0, layer1.Finalized)
-		return err == nil
-	})
+	r.awaitContractFinal()
 	r.chain.Stall(true)
 	before := r.chain.Head().Number
 	r.submit(n)
