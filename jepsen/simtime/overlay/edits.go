@@ -60,8 +60,8 @@ var chanceEdits = []edit{
 	{"runtime/select.go", "func selectgo(", "nextp = &gp.waiting", "simArm(scases, pollorder); @"},
 	{"runtime/time.go", "func (t *timer) maybeAdd(", "cheaprand()", "simTie(1<<32 - 1)"},
 	{"runtime/rand.go", "func rand(", "", "if s := simValues(); s != nil { return s.next() };"},
-	{"runtime/alg.go", "func alginit(", "", "if simHashes() { return };"},
-	{"runtime/hash64.go", "func memhash64Fallback(", "", "if simIsAddress(p) { return seed };"},
+	{"runtime/proc.go", "func schedinit(", "maps.AlgInit()", "if !simHashes() { @ }"},
+	{"internal/runtime/maps/runtime_hash64.go", "func memHash64Fallback(", "", "if simIsAddress(k) { return seed };"},
 	{ // keys with one hash cannot be split, and the table would try until memory is full
 		"internal/runtime/maps/table.go", "func (t *table) split(", "",
 		`if t.localDepth > 20 { fatal("simtime: a map has too many pointers as keys") };`,

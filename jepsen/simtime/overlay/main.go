@@ -91,7 +91,8 @@ func (t toolchain) changedFiles() (map[string]string, error) {
 		return nil, errors.New("the go command overlays no toolchain that it downloaded itself; install that version of Go")
 	}
 	files := map[string]string{}
-	for _, dir := range []string{"runtime", "sync", "syscall", "net", "testing", "./jepsen/simtime"} {
+	dirs := []string{"runtime", "internal/runtime/maps", "sync", "syscall", "net", "testing", "./jepsen/simtime"}
+	for _, dir := range dirs {
 		text, err := added.ReadFile("added/" + filepath.Base(dir) + ".go.txt")
 		if err != nil {
 			return nil, err
