@@ -50,7 +50,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 
 // goVersion builds the unreleased program. Another patch release gives other bytes, so the go command downloads this
 // one if it is not the installed one.
-const goVersion = "go1.26.8"
+const goVersion = "go1.27.5"
 
 var errReleased = errors.New("a released program is never rebuilt; `go doc ./sync/zkvm` says how to add a version")
 

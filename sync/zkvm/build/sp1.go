@@ -101,7 +101,7 @@ func convert(built []byte) ([]byte, error) {
 	return executable(file.Entry, append(segments, image)), nil
 }
 
-// imageBase is where runtime·restart finds the image (sp1/runtime.s).
+// imageBase is where main·restartRuntime finds the image (sp1/runtime.s).
 const imageBase = 0x8000_0000
 
 // imageOf returns a read-only copy of the program's one writable segment, behind three words: the segment's address,

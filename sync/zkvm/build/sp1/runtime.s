@@ -44,9 +44,10 @@ TEXT _rt0_riscv64_linux(SB), NOSPLIT|NOFRAME, $0
 	MOV	ZERO, (T0)
 	JMP	begin<>(SB)
 
-// restart gives all variables, the runtime's too, the values that the program was loaded with, and begins again. To the
-// new run, the stack, the heap and mmap's memory are as arbitrary as they were to the first.
-TEXT runtime·restart(SB), NOSPLIT|NOFRAME, $0
+// restartRuntime gives all variables, the runtime's too, the values that the program was loaded with, and begins again.
+// To the new run, the stack, the heap and mmap's memory are as arbitrary as they were to the first. It is named for
+// package main, because the linker lets that package call no other assembly of the runtime.
+TEXT main·restartRuntime(SB), NOSPLIT|NOFRAME, $0
 	MOV	$IMAGE, A0
 	MOV	0(A0), T0
 	MOV	8(A0), T1
