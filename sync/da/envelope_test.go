@@ -2,7 +2,9 @@ package da_test
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"runtime"
 	"testing"
@@ -64,6 +66,24 @@ func TestPackingAgainGivesTheSameBytes(t *testing.T) {
 		if !bytes.Equal(packed.Data, fresh.EncodeAll(payload, nil)) {
 			t.Errorf("a new encoder packs a payload of %d bytes differently", len(payload))
 		}
+	}
+}
+
+// An earlier release may have packed the lost object, so the bytes must not depend on the release either. The zstd
+// library makes no such promise: its version 1.21 packs this payload differently.
+func TestZstdPacksAsTheReleasesDid(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	var payload []byte
+	for i := range 20_000 {
+		payload = fmt.Appendf(payload, "%d,%d,%d;", i, random.IntN(50), random.IntN(1000))
+	}
+	packed, err := da.Pack(da.CodecZstd, payload)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const released = "936002b854b3"
+	if got := fmt.Sprintf("%.6x", sha256.Sum256(packed.Data)); got != released {
+		t.Errorf("the packed payload hashes to %s, and to %s in the releases", got, released)
 	}
 }
 

@@ -1,6 +1,6 @@
 module github.com/holdfast-rollup/holdfast/cmd/prover-sp1/circuit
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/consensys/gnark v0.14.0

@@ -57,7 +57,7 @@ package contract
 
 //go:generate npm ci --silent
 //go:generate node compile.mjs
-//go:generate go tool -modfile=../../../.tools/go.mod abigen --v2 --combined-json Holdfast.json --pkg contract --out bindings.go
-//go:generate go tool -modfile=../../../.tools/go.mod abigen --v2 --combined-json Holdfast2.json --pkg contract --out bindings2.go
-//go:generate go tool -modfile=../../../.tools/go.mod abigen --v2 --combined-json Tools.json --pkg contract --out bindings_tools.go
-//go:generate go tool -modfile=../../../.tools/go.mod abigen --v2 --combined-json Companions.json --pkg contract --out bindings_companions.go
+//go:generate go tool -modfile=../../../.tools/geth/go.mod abigen --v2 --combined-json Holdfast.json --pkg contract --out bindings.go
+//go:generate go tool -modfile=../../../.tools/geth/go.mod abigen --v2 --combined-json Holdfast2.json --pkg contract --out bindings2.go
+//go:generate go tool -modfile=../../../.tools/geth/go.mod abigen --v2 --combined-json Tools.json --pkg contract --out bindings_tools.go
+//go:generate go tool -modfile=../../../.tools/geth/go.mod abigen --v2 --combined-json Companions.json --pkg contract --out bindings_companions.go
