@@ -2,7 +2,7 @@
 
 import time
 from collections.abc import AsyncIterator
-from typing import Any, TypeAlias
+from typing import Any
 
 import grpc
 import pytest
@@ -13,7 +13,7 @@ from holdfast import Client, UnknownOutcome, pb
 from rig import bid
 
 RECEIPT = pb.Receipt(session=1, sequence=2, accepted_sequence=7, batch=3)
-Outcome: TypeAlias = pb.FinalityOutcome.ValueType
+type Outcome = pb.FinalityOutcome.ValueType
 REACHED, PENDING, UNKNOWN = pb.FINALITY_OUTCOME_REACHED, pb.FINALITY_OUTCOME_PENDING, pb.FINALITY_OUTCOME_UNKNOWN
 
 

@@ -8,7 +8,7 @@ import uuid
 from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
 from contextlib import aclosing
 from pathlib import Path
-from typing import Self, TypeVar
+from typing import Self
 
 from grpc import StatusCode
 from grpc.aio import AioRpcError, Channel, UnaryStreamCall
@@ -22,8 +22,6 @@ from .members import keep_learning
 from .pipeline import check_settled
 from .session import Session, SessionState
 from .watch import outlasts_timeouts
-
-T = TypeVar("T")
 
 FOLLOW_SILENCE = 5.0  # a replica sends caught_up every second
 KEY_RESEND = 120.0  # well below the five minutes for which a cluster keeps every idempotency key
@@ -93,7 +91,7 @@ class Client:
         """Ends all connections. Calls in flight fail, so close the sessions first."""
         await self._cluster.close()
 
-    async def call(self, attempt: Callable[[Channel], Awaitable[T]], *, timeout: float | None = None) -> T:
+    async def call[T](self, attempt: Callable[[Channel], Awaitable[T]], *, timeout: float | None = None) -> T:
         """Calls any unary method that is safe to repeat, as every read is.
 
         await client.call(lambda channel: pb.StateServiceStub(channel).ListMarkets(pb.ListMarketsRequest()))
@@ -213,7 +211,7 @@ class Client:
     # is missed or repeated. A read that is cancelled, as by a timeout, loses no message, and the watch continues.
 
     @outlasts_timeouts
-    async def watch_book(self, market: int) -> AsyncGenerator[Book, None]:
+    async def watch_book(self, market: int) -> AsyncGenerator[Book]:
         """Yields a copy of a market's book: at once, and after each change. It is the same object each time."""
         request, book = pb.WatchBookRequest(market=market), Book()
         update: list[pb.WatchBookResponse] = []
@@ -234,7 +232,7 @@ class Client:
     @outlasts_timeouts
     async def watch_fills(
         self, account: int = 0, after: pb.FillMark | None = None
-    ) -> AsyncGenerator[pb.WatchFillsResponse, None]:
+    ) -> AsyncGenerator[pb.WatchFillsResponse]:
         """Yields the fills of an account or of all, and the rollbacks that void fills.
 
         Some messages have only a mark. After the first message, which is one of those, no fill can be missed.
@@ -246,7 +244,7 @@ class Client:
                 yield message
 
     @outlasts_timeouts
-    async def watch_heads(self, after: pb.HeadsMark | None = None) -> AsyncGenerator[pb.WatchHeadsResponse, None]:
+    async def watch_heads(self, after: pb.HeadsMark | None = None) -> AsyncGenerator[pb.WatchHeadsResponse]:
         """Yields the current heads, or their changes since a mark, and then each change."""
         request = pb.WatchHeadsRequest(after=after)
         async with aclosing(self._cluster.watch(lambda c: pb.SequencerServiceStub(c).WatchHeads(request))) as messages:
@@ -260,7 +258,7 @@ class Client:
     @outlasts_timeouts
     async def watch_reverted(
         self, after: pb.RevertedMark | None = None, from_rollback: int = 1
-    ) -> AsyncGenerator[pb.WatchRevertedResponse, None]:
+    ) -> AsyncGenerator[pb.WatchRevertedResponse]:
         """Yields each rollback and what it removed: after a mark, or else from a rollback's number on."""
         request = pb.WatchRevertedRequest(after=after, from_rollback=from_rollback)
         stream = self._cluster.watch(lambda channel: pb.SequencerServiceStub(channel).WatchReverted(request))
@@ -270,7 +268,7 @@ class Client:
                 yield message
 
     @outlasts_timeouts
-    async def follow(self, start: pb.FollowRequest | None = None) -> AsyncGenerator[pb.FollowResponse, None]:
+    async def follow(self, start: pb.FollowRequest | None = None) -> AsyncGenerator[pb.FollowResponse]:
         """Yields the whole history, by default from a snapshot on. Only an interrupted snapshot begins again."""
         start = request = start or pb.FollowRequest()
         silence = max(self._cluster.try_timeout, FOLLOW_SILENCE)

@@ -9,7 +9,7 @@ import ssl
 import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Sequence
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import grpc
 from grpc import StatusCode
@@ -19,7 +19,6 @@ from . import v1 as pb
 from .errors import CallError, HoldfastError, UnknownOutcome
 from .lookout import LOOK_EVERY, Left, Lookout, Question
 
-T = TypeVar("T")
 log = logging.getLogger("holdfast")
 
 NOT_APPLIED = {"NOT_LEADER", "NOT_APPLIED", "OVERLOADED", "DISK_FULL", "STALE"}
@@ -77,7 +76,7 @@ class Cluster:
         credentials: Path | None,
         timeout: float,
         try_timeout: float,
-        learn: Callable[["Cluster"], Coroutine[Any, Any, None]] | None = None,
+        learn: Callable[[Cluster], Coroutine[Any, Any, None]] | None = None,
     ) -> None:
         """learn runs from the first call until close, and keeps the members current."""
         self.timeout, self.try_timeout = timeout, try_timeout
@@ -108,7 +107,7 @@ class Cluster:
         if self._current not in (self.endpoints if source in self.endpoints else self.endpoints + members):
             self._current = source
 
-    async def call(
+    async def call[T](
         self,
         attempt: Callable[[Channel], Awaitable[T]],
         *,
@@ -163,11 +162,11 @@ class Cluster:
             raise UnknownOutcome(f"the outcome is unknown: {error}") from error
         raise error
 
-    async def watch(
+    async def watch[T](
         self,
         resume: Callable[[Channel], UnaryStreamCall[Any, T]],
         silence: Callable[[T], float | None] = lambda _: None,
-    ) -> AsyncGenerator[T, None]:
+    ) -> AsyncGenerator[T]:
         """Yields the messages of an endless stream. After a failure it calls resume again, for the next replica.
 
         If silence returns a number for a message, the replica must from then on send one at least that often.
@@ -195,7 +194,7 @@ class Cluster:
             await asyncio.sleep(self._fail_over(address, error, failures))
             failures += 1
 
-    async def _within(self, seconds: float, answer: Awaitable[T]) -> T:
+    async def _within[T](self, seconds: float, answer: Awaitable[T]) -> T:
         """Waits for a replica's answer, and turns each failure of the transport into a CallError."""
         try:
             async with asyncio.timeout(None if seconds == math.inf else seconds):

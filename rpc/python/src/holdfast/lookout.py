@@ -8,14 +8,11 @@ cluster costs nothing but these questions. Its session or key keeps it from runn
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
 
 from grpc import StatusCode
 
 from . import v1 as pb
 from .errors import CallError
-
-T = TypeVar("T")
 
 # A write asks sooner than an election ends. The pause between its questions grows to a twentieth of its wait.
 LOOK_AFTER, LOOK_EVERY = 0.2, 0.03
@@ -37,7 +34,7 @@ class Lookout:
         self._best = 0  # the highest rank of an answer
         self._guided = False  # there was news since the last attempt began
 
-    async def during(self, attempt: Awaitable[T], replicas: list[str], at: str = "") -> T:
+    async def during[T](self, attempt: Awaitable[T], replicas: list[str], at: str = "") -> T:
         """Waits for an attempt at one of the replicas, or for a pause. Raises Left once another replica has news."""
         loop, watchers, limit = asyncio.get_running_loop(), list[asyncio.Task[None]](), asyncio.timeout(None)
         strayed = bool(at) and not self._guided

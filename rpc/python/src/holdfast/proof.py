@@ -24,7 +24,7 @@ class Node:
     key: bytes = b""
     value: bytes = b""
     label: int = LEAF
-    children: tuple["Node", ...] = ()
+    children: tuple[Node, ...] = ()
 
 
 def must(holds: bool, otherwise: str) -> None:

@@ -7,14 +7,11 @@ stream. So each read runs in a task of its own, which the next read takes over.
 import asyncio
 import functools
 from collections.abc import AsyncGenerator, Callable
-from typing import Any, ParamSpec, TypeVar
-
-P = ParamSpec("P")
-T = TypeVar("T")
+from typing import Any
 
 
-class Watch(AsyncGenerator[T, None]):
-    def __init__(self, messages: AsyncGenerator[T, None]) -> None:
+class Watch[T](AsyncGenerator[T]):
+    def __init__(self, messages: AsyncGenerator[T]) -> None:
         self._messages = messages
         self._read: asyncio.Future[T] | None = None  # nobody has taken its result yet
         self._reading = False
@@ -53,9 +50,9 @@ def retrieve(read: asyncio.Future[Any]) -> None:
         read.exception()
 
 
-def outlasts_timeouts(watch: Callable[P, AsyncGenerator[T, None]]) -> Callable[P, AsyncGenerator[T, None]]:
+def outlasts_timeouts[**P, T](watch: Callable[P, AsyncGenerator[T]]) -> Callable[P, AsyncGenerator[T]]:
     @functools.wraps(watch)
-    def begin(*args: P.args, **kwargs: P.kwargs) -> AsyncGenerator[T, None]:
+    def begin(*args: P.args, **kwargs: P.kwargs) -> AsyncGenerator[T]:
         return Watch(watch(*args, **kwargs))
 
     return begin
