@@ -90,10 +90,7 @@ export class Cluster {
     }
   }
 
-  /**
-   * A signal that follows `outer` and the client's close, until `end` aborts it. AbortSignal.any would do that too, but
-   * Node 20 keeps a reference to each such signal for as long as the client lives.
-   */
+  /** A signal that follows `outer` and the client's close, until `end` aborts it. */
   scope(outer: AbortSignal | undefined): { signal: AbortSignal, end: (reason?: unknown) => void } {
     const controller = new AbortController(), follow = () => { controller.abort(outer?.reason) }
     if (this.closed) controller.abort(this.closed)

@@ -8,6 +8,7 @@ import { Cluster } from '../src/cluster'
 import { readContext } from '../src/context'
 import { faultOf } from '../src/form'
 import { ReceiptStatus, SequencerService, TransitionSchema } from '../src/gen'
+import type { TransitionInit } from '../src/session'
 
 /** A client as plain JavaScript uses it, and the transitions that reach its replica. */
 function untyped() {
@@ -26,7 +27,7 @@ function untyped() {
   return { client: new Client(new Cluster([{ endpoint: 'replica', transport }], true, {})), received }
 }
 
-const cancelAll = (value: unknown) => ({ kind: { case: 'cancelAll', value } }) as never
+const cancelAll = (value: unknown) => ({ kind: { case: 'cancelAll', value } }) as TransitionInit
 
 test('a mistyped field never widens a cancel', async () => {
   const { client, received } = untyped(), session = await client.openSession('test')
@@ -38,7 +39,7 @@ test('a mistyped field never widens a cancel', async () => {
     ...['', ' ', false, [], NaN].map(market => [cancelAll({ account: 1n, market }), 'must be a whole number']),
     [{ kind: { case: 'cancelAll', value: { account: 1n }, market: 2 } }, 'belongs in its value'],
     [{ kind: { case: 'cancelAll', value: { account: 1n } }, market: 2 }, 'belongs in its value'],
-  ] as [never, string][]) {
+  ] as [TransitionInit, string][]) {
     await expect(session.submit(transition)).rejects.toThrow(message)
     await expect(client.service(SequencerService).submitOnce({ key: 'k', transition })).rejects.toThrow(message)
     await expect(client.service(SequencerService).submitOne({ submission: { transition } })).rejects.toThrow(message)
@@ -61,7 +62,7 @@ test('a cancel for all markets takes a record that names no market', async () =>
     { reason: 'margin', id: 4, at: new Date(0) }, { marketValue: 5, marketMaker: 'a', repair: 1, marker: 2 },
     { allMarkets: true }, { marketId: 0, symbol: null }, { market: 0, symbol: 'A-B' }, { market: '00' },
   ].map(own => cancelAll({ account: 1n, ...own }))
-  transitions.push({ kind: { case: 'cancelAll', value: { account: 1n }, market: undefined }, market: 0 } as never)
+  transitions.push({ kind: { case: 'cancelAll', value: { account: 1n }, market: undefined }, market: 0 } as TransitionInit)
   for (const transition of transitions) await session.submit(transition)
   expect(received).toMatchObject(transitions.map(() => ({ account: 1n, market: 0 })))
 })

@@ -8,6 +8,7 @@ import { Cluster } from '../src/cluster'
 import { NotExecuted } from '../src/errors'
 import type { Submission, SubmitRequest } from '../src/gen'
 import { ReceiptStatus, SequencerService, SubmissionSchema, SubmitRequestSchema } from '../src/gen'
+import type { TransitionInit } from '../src/session'
 import { Submitter } from '../src/submitter'
 
 /** The sequences cross the point at which their encoding grows to two bytes. */
@@ -61,8 +62,8 @@ test('in a browser, a transition with mistyped bytes fails alone', async () => {
       },
     })
   }), false)
-  const mistyped = { transition: { kind: { case: 'withdraw', value: { address: new Uint16Array(20) } } } } as never
-  const refused = submitter.submit(mistyped), next = submitter.submit(cancel(1n))
+  const mistyped = { kind: { case: 'withdraw', value: { address: new Uint16Array(20) as unknown } } } as TransitionInit
+  const refused = submitter.submit({ transition: mistyped }), next = submitter.submit(cancel(1n))
   await expect(refused).rejects.toThrow(NotExecuted)
   await next
   expect(received).toEqual([create(SubmissionSchema, { ...cancel(1n), sequence: 127n })])
