@@ -18,7 +18,7 @@ jobs:
     timeout-minutes: 120 # an hour on two cores with warm caches, and longer without
     # The scripts install Debian's packages. The faults on hosts need namespaces and loop devices.
     container:
-      image: golang:1.26-trixie
+      image: golang:1.27-trixie
       options: --init --privileged --volume /dev:/dev
     steps:
       - uses: actions/checkout@v4
@@ -26,6 +26,12 @@ jobs:
           fetch-depth: 0 # some tests build released commits
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v4
+        with:
+          node-version-file: .node-version
+      - uses: actions/setup-python@v5
+        with:
+          python-version-file: .python-version
       - uses: actions/cache@v4
         with:
           path: |

@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     container:
-      image: golang:1.26-trixie
+      image: golang:1.27-trixie
       options: --init
     steps:
       - uses: actions/checkout@v4

@@ -31,7 +31,7 @@ jobs:
       matrix:
         step: ${{ fromJSON(needs.list.outputs.steps) }}
     container:
-      image: golang:1.26-trixie
+      image: golang:1.27-trixie
       options: --init --privileged --volume /dev:/dev
     steps:
       - uses: actions/checkout@v4
@@ -39,6 +39,12 @@ jobs:
           fetch-depth: 0 # some tests build released commits
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v4
+        with:
+          node-version-file: .node-version
+      - uses: actions/setup-python@v5
+        with:
+          python-version-file: .python-version
       - if: contains(fromJSON('["deploy", "chart", "s3"]'), matrix.step)
         uses: mamba-org/setup-micromamba@v2
       - run: make test-full STEPS="$STEP"
