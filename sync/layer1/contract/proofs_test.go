@@ -287,7 +287,8 @@ func TestProofsOutliveARepricing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	chain := *params.AllDevChainProtocolChanges
+	chain := *params.MergedTestChainConfig
+	chain.ChainID = big.NewInt(1337)
 	cfg := &runtime.Config{ChainConfig: &chain, GasLimit: 8_000_000}
 	_, at, _, err := runtime.Create(append(common.FromHex(contract.DevelopmentVerifierMetaData.Bin),
 		binding.PackConstructor(keyWords(t, develop.Key()), develop.Selector())...), cfg)

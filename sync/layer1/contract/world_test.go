@@ -151,7 +151,7 @@ func newBackend(id int64, alloc types.GenesisAlloc) *simulated.Backend {
 	return simulated.NewBackend(alloc, func(_ *node.Config, ec *ethconfig.Config) {
 		chain := *params.AllDevChainProtocolChanges
 		chain.ChainID = big.NewInt(id)
-		chain.BogotaTime = nil
+		chain.AmsterdamTime, chain.BogotaTime = nil, nil
 		ec.Genesis.Config = &chain
 		ec.Genesis.GasLimit = 60_000_000
 	})

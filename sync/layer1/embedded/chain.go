@@ -194,6 +194,13 @@ func (c *Chain) startNode() error {
 
 const amsterdamTime = 4_000_000_000
 
+// systemContracts are those of the forks up to Amsterdam. go-ethereum's own list grows with later forks, and a data
+// directory opens only with the genesis block that it began with.
+var systemContracts = []common.Address{
+	params.BeaconRootsAddress, params.HistoryStorageAddress, params.WithdrawalQueueAddress, params.ConsolidationQueueAddress,
+	params.BuilderDepositAddress, params.BuilderExitAddress, params.DeterministicFactoryAddress,
+}
+
 // Genesis returns the first block of a chain of this configuration, also for nodes of
 // other makes. It activates every fork up to Osaka, and Amsterdam if the configuration
 // says so. BogotaTime is nil, because blocks of that fork need
@@ -201,11 +208,14 @@ const amsterdamTime = 4_000_000_000
 func Genesis(cfg Config) *core.Genesis {
 	chain := *params.AllDevChainProtocolChanges
 	chain.ChainID = new(big.Int).SetUint64(cfg.ChainID)
-	chain.BogotaTime = nil
+	chain.AmsterdamTime, chain.BogotaTime = nil, nil
 	if cfg.AmsterdamBlock > 0 {
 		chain.AmsterdamTime = new(uint64(amsterdamTime))
 	}
-	alloc := core.SystemContractAllocs()
+	alloc, system := types.GenesisAlloc{}, core.SystemContractAllocs()
+	for _, address := range systemContracts {
+		alloc[address] = system[address]
+	}
 	wealth := new(big.Int).Mul(big.NewInt(10_000), big.NewInt(params.Ether))
 	for i := range DevKeys {
 		alloc[common.Address(DevAddress(i))] = types.Account{Balance: wealth}

@@ -269,6 +269,14 @@ func TestDataDir(t *testing.T) {
 	}
 }
 
+// A data directory of an earlier release opens only if the genesis block is the same.
+func TestGenesisIsAsReleased(t *testing.T) {
+	released := common.HexToHash("7bc40fe46604a02775a26b88d2eabbd2121f103e836a0b4ff0b0be717fc8352f")
+	if got := embedded.Genesis(embedded.Config{}).ToBlock().Hash(); got != released {
+		t.Errorf("the genesis block is %s, and was %s", got, released)
+	}
+}
+
 // A taken port is an error of Start, not a panic later.
 func TestPortInUse(t *testing.T) {
 	c := start(t, embedded.Config{})
