@@ -160,8 +160,8 @@ func TestAnUnwrittenTermIsNoLostPromise(t *testing.T) {
 	r, end := g.followers(leader)[0], leader.node.stores.End()
 	stables[r.id].left.Store(0)
 	first := &raft.AppendEntriesRequest{
-		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader.id)},
-		Term:      end.Term + 1, PrevLogEntry: end.Index, PrevLogTerm: end.Term,
+		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader.id),
+		Term: end.Term + 1, PrevLogEntry: end.Index, PrevLogTerm: end.Term,
 	}
 	var answer raft.AppendEntriesResponse
 	err := leader.node.network.AppendEntries(raft.ServerID(r.id), raft.ServerAddress(r.cfg.Bind), first, &answer)

@@ -66,7 +66,7 @@ func (n *Node) Membership() Membership {
 // member describes one server of the configuration.
 func (n *Node) member(s raft.Server, leader string) Member {
 	p, _ := n.peers.Peer(string(s.ID))
-	m := Member{PeerStatus: PeerStatus{Peer: p, Voter: s.Suffrage == raft.Voter, Leader: p.ID == leader}}
+	m := Member{Peer: p, Voter: s.Suffrage == raft.Voter, Leader: p.ID == leader}
 	m.Addr = string(s.Address)
 	if p.ID == n.cfg.NodeID {
 		m.Heard, m.Term = true, n.raft.CurrentTerm()

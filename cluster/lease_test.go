@@ -53,7 +53,7 @@ func TestLeaseTimers(t *testing.T) {
 		w := &world{}
 		w.Lease = fsm.Lease{
 			State: fsm.LeaseHeld, Session: 7, Renewed: 1,
-			LeaseTerms: command.LeaseTerms{DurationMs: 6010, GraceMs: 8000},
+			DurationMs: 6010, GraceMs: 8000,
 		}
 		var timers leaseTimers
 		var got []string

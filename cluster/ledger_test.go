@@ -50,7 +50,7 @@ type ledgerState struct {
 }
 
 func newLedger() *ledger {
-	return &ledger{changed: make(chan struct{}), ledgerState: ledgerState{Seen: map[[2]uint64]uint64{}}}
+	return &ledger{changed: make(chan struct{}), Seen: map[[2]uint64]uint64{}}
 }
 
 // audited counts the audit trail's entries by method.

@@ -68,11 +68,9 @@ func (n *Node) open(ctx context.Context) (err error) {
 	admit := admission.Config{
 		Self: cfg.NodeID, Dir: n.dir, Machine: n.machine, Peers: n.peers,
 		Tasks: n.tasks, Logger: n.logger, Fatal: n.fatal,
-		Policy: admission.Policy{
-			Founders: cfg.Peers, Join: cfg.Join, BeginWithoutSilent: cfg.BeginWithoutSilent,
-			AwaitVoters: cfg.AwaitVoters, Simulated: cfg.Seams.Transport != nil,
-			NoPeerService: cfg.Seams.Transport != nil && cfg.Seams.DialPeer == nil,
-		},
+		Founders: cfg.Peers, Join: cfg.Join, BeginWithoutSilent: cfg.BeginWithoutSilent,
+		AwaitVoters: cfg.AwaitVoters, Simulated: cfg.Seams.Transport != nil,
+		NoPeerService: cfg.Seams.Transport != nil && cfg.Seams.DialPeer == nil,
 	}
 	if n.gate, err = admission.New(admit); err != nil {
 		return err

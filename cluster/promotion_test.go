@@ -49,8 +49,8 @@ func TestAMemberThatMissedItsDemotionGetsNoVote(t *testing.T) {
 	g.open(demoted)
 	ask := func(last uint64) bool {
 		q := &raft.RequestPreVoteRequest{
-			RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(demoted.id), Addr: []byte(demoted.cfg.Bind)},
-			Term:      voter.node.Term() + 1, LastLogIndex: last, LastLogTerm: voter.node.Term(),
+			ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(demoted.id), Addr: []byte(demoted.cfg.Bind),
+			Term: voter.node.Term() + 1, LastLogIndex: last, LastLogTerm: voter.node.Term(),
 		}
 		var p raft.RequestPreVoteResponse
 		eventually(t, "an answer", func() bool {

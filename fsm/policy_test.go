@@ -30,7 +30,7 @@ func cooperate(h *harness) *cooperator {
 	lead := h.leadCommand("primary")
 	lead.Terms.Mode, lead.Terms.Protocol, lead.RefuseUsedMs = command.Checked, command.Protocol2, session.MaxRefuseMs
 	c := &cooperator{
-		flow: flow{session: h.must(command.TypeLead, lead.Append(nil)).Lease.Session}, h: h, store: state.NewNative(0),
+		session: h.must(command.TypeLead, lead.Append(nil)).Lease.Session, h: h, store: state.NewNative(0),
 		used: map[[2]uint64]bool{}, seen: map[string]int{},
 	}
 	if err := state.Replay(c.store, setup()); err != nil {

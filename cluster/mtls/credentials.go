@@ -68,7 +68,7 @@ func (t *transport) done(raw, c net.Conn, p Peer, err error) (net.Conn, credenti
 		_ = raw.Close()
 		return nil, nil, fmt.Errorf("with %s: %w", raw.RemoteAddr(), err)
 	}
-	return c, AuthInfo{CommonAuthInfo: credentials.CommonAuthInfo{SecurityLevel: credentials.PrivacyAndIntegrity}, Peer: p}, nil
+	return c, AuthInfo{SecurityLevel: credentials.PrivacyAndIntegrity, Peer: p}, nil
 }
 
 func (t *transport) Info() credentials.ProtocolInfo {

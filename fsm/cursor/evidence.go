@@ -56,7 +56,7 @@ func (e Executed) apply(c *Cursor, at Context) error {
 	c.setVerdict(Verdict{Pair: LocalZKVM, Batch: e.Batch, Finding: Divergent, Cause: CauseContradiction, Detail: detail}, at)
 	if len(b.Mismatches) > 0 { // the difference remained after another execution
 		c.HaltFor(Halting{
-			Scope: ScopeAnchoring, Kind: HaltExecution, HaltDetails: HaltDetails{Batch: e.Batch},
+			Scope: ScopeAnchoring, Kind: HaltExecution, Batch: e.Batch,
 			Reason: fmt.Sprintf("batch %d: %s", e.Batch, detail),
 		}, haltExit, at)
 	}

@@ -231,7 +231,7 @@ func (e Resuming) apply(c *Cursor, at Context) error {
 // Halting returns the halt of anchoring that follows from a verdict, if [Cursor.HaltsOn] says that one does.
 func (v Verdict) Halting() Halting {
 	return Halting{
-		Scope: ScopeAnchoring, Kind: cmp.Or(v.Pair.row().halt, HaltOther), HaltDetails: HaltDetails{Batch: v.Batch},
+		Scope: ScopeAnchoring, Kind: cmp.Or(v.Pair.row().halt, HaltOther), Batch: v.Batch,
 		Reason: v.Pair.String() + " " + v.Finding.String() + ": " + v.Detail,
 	}
 }

@@ -153,7 +153,7 @@ func TestRemedyEndsNoLaterHalt(t *testing.T) {
 	for _, kind := range cursor.HaltKinds() {
 		w := newWorld(t, 5)
 		w.at.MinVersion = cursor.TypedHalts
-		w.halt(cursor.Halting{Scope: everything, Kind: kind, HaltDetails: cursor.HaltDetails{Batch: 3}, Reason: "r"})
+		w.halt(cursor.Halting{Scope: everything, Kind: kind, Batch: 3, Reason: "r"})
 		for _, r := range w.c.Remedies(w.c.Halts()[0]) {
 			for i, line := range r.Commands {
 				if strings.Contains(line, " resume ") && !strings.Contains(line, " --cause "+kind.String()) {
@@ -218,7 +218,7 @@ func TestRemediesOfADifferenceFromL1(t *testing.T) {
 		w.must(verdict(cursor.LocalL1, 3, cursor.Foreign, ""))
 		w.halt(cursor.Halting{
 			Scope: everything, Kind: cursor.HaltL1Differs, Reason: cursor.L1Differs.Mark("nobody vouches for 4"),
-			HaltDetails: cursor.HaltDetails{Batch: 4, Obstacle: cursor.ObstacleUnvouched},
+			Batch: 4, Obstacle: cursor.ObstacleUnvouched,
 		})
 		w.wantRemedy(cursor.HaltL1Differs, "contract revert --from 4, recover reconcile")
 		w.must(verdict(cursor.LocalL1, 3, cursor.Consistent, ""))
@@ -231,8 +231,8 @@ func TestRemedyOfAnOlderLineageIgnoresTheVerdict(t *testing.T) {
 	underBothForms(t, func(_ *testing.T, w *world) {
 		w.halt(cursor.Halting{
 			Scope: everything, Kind: cursor.HaltL1Differs,
-			Reason:      cursor.L1Differs.Mark("batches 4 to 5 are of the lineage before this one"),
-			HaltDetails: cursor.HaltDetails{Batch: 4, Obstacle: cursor.ObstacleOlderLineage},
+			Reason: cursor.L1Differs.Mark("batches 4 to 5 are of the lineage before this one"),
+			Batch:  4, Obstacle: cursor.ObstacleOlderLineage,
 		})
 		w.at.Index++
 		w.must(verdict(cursor.LocalL1, 3, cursor.Consistent, ""))
@@ -358,7 +358,7 @@ func TestResumeWaivesOneMark(t *testing.T) {
 		t.Helper()
 		for _, ms := range []int64{1_709_164_800_000, 1_767_225_599_120, 1_772_323_200_007} {
 			w.halt(cursor.Halting{
-				Scope: everything, Kind: cursor.HaltOlderCopy, HaltDetails: cursor.HaltDetails{MarkMs: ms},
+				Scope: everything, Kind: cursor.HaltOlderCopy, MarkMs: ms,
 				Reason: "the replicas run on older copies of their data: at " +
 					time.UnixMilli(ms).UTC().Format(time.RFC3339Nano),
 			})

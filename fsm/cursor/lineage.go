@@ -85,11 +85,8 @@ func (c *Cursor) Renew(s Standing, at Context) error {
 	next := &Cursor{
 		epoch: Epoch{Lineage: s.Lineage}, haltSet: c.haltSet, quarantines: c.quarantines, rollbacks: c.rollbacks,
 		auditTrail: c.auditTrail, illegal: c.illegal, revertedAck: c.revertedAck, settings: c.settings, core: c.core,
-		holders:      c.holders,
-		outflows:     c.outflows,
-		contract:     c.contract,
-		symbols:      c.symbols,
-		depositQueue: depositQueue{inboxFrom: s.InboxNext, inboxHash: s.InboxHash},
+		holders: c.holders, outflows: c.outflows, contract: c.contract, symbols: c.symbols,
+		inboxFrom: s.InboxNext, inboxHash: s.InboxHash,
 		heads: Heads{
 			Applied: s.Applied, Executed: s.Committed, Published: s.Committed, Committed: s.Committed,
 			Proven: s.Proven, Finalized: s.Finalized, Attested: c.heads.Attested,

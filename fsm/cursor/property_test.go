@@ -396,11 +396,11 @@ func events() []cursor.Event {
 		cursor.RecordLimit{Records: 1 << 20},
 		cursor.AuditHeld{From: 129},
 		closed(2, 3),
-		cursor.RangeProved{First: 2, Proved: cursor.Proved{Batch: 3, System: cursor.ProofSP1, Prover: "p", Proof: []byte{1}}},
+		cursor.RangeProved{First: 2, Batch: 3, System: cursor.ProofSP1, Prover: "p", Proof: []byte{1}},
 		cursor.Named{Listing: cursor.Listing{Market: true, ID: 2}, Symbol: "ETH-USDC"},
 		cursor.Halting{
 			Scope: cursor.ScopeIntake, Kind: cursor.HaltL1Differs, Reason: "r", TimeMs: 5,
-			HaltDetails: cursor.HaltDetails{Batch: 3, Obstacle: cursor.ObstacleRefused, Verified: true, MarkMs: 4},
+			Batch: 3, Obstacle: cursor.ObstacleRefused, Verified: true, MarkMs: 4,
 		},
 		cursor.Resuming{
 			Scope: cursor.ScopeAnchoring, Kinds: []cursor.HaltKind{cursor.HaltOperator}, Reason: "r", TimeMs: 5,

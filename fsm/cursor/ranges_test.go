@@ -8,7 +8,7 @@ import (
 )
 
 func closed(first, last uint64) cursor.RangeClosed {
-	return cursor.RangeClosed{Range: cursor.Range{First: first, Last: last}, HeaderHash: hash(1000 + last)}
+	return cursor.RangeClosed{First: first, Last: last, HeaderHash: hash(1000 + last)}
 }
 
 func rangeProved(first, last uint64) cursor.Event { return cursor.ProofEvent(first, proved(last, 1)) }
@@ -45,7 +45,7 @@ func TestRangesAreClosedHalvedAndProved(t *testing.T) {
 	w.refused(closed(1, cursor.MaxRange+1), cursor.ErrMalformed)
 	w.refused(closed(1, 10), cursor.ErrUnknownBatch)
 	w.refused(closed(2, 4), cursor.ErrNotARange)
-	w.refused(cursor.RangeClosed{Range: cursor.Range{First: 1, Last: 4}}, cursor.ErrHeaderMismatch)
+	w.refused(cursor.RangeClosed{First: 1, Last: 4}, cursor.ErrHeaderMismatch)
 	w.must(closed(1, 4), closed(1, 4), closed(5, 6))
 	w.refused(closed(1, 5), cursor.ErrNotARange)
 	w.refused(closed(2, 3), cursor.ErrNotARange)

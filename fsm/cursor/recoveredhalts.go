@@ -43,7 +43,7 @@ func NotRolledBack(first uint64) Halting { return holdBack(notRolledBackReason, 
 
 func holdBack(reason string, first uint64) Halting {
 	return Halting{
-		Scope: bothScopes, Kind: HaltHeldBack, HaltDetails: HaltDetails{Batch: first},
+		Scope: bothScopes, Kind: HaltHeldBack, Batch: first,
 		Reason: fmt.Sprintf("%s, from batch %d on", reason, first),
 	}
 }

@@ -42,7 +42,7 @@ func (c *Cursor) OpenRevert() (first uint64) {
 			accepted = max(accepted, numberAfter(subject, "entry "))
 		case revertSeenMethod:
 			n, last := max(numberAfter(subject, "batch "), c.Heads().Proven+1), numberAfter(subject, " to ")
-			noted := HaltRecord{Index: e.Index, TimeMs: e.TimeMs, HaltDetails: HaltDetails{Batch: n}}
+			noted := HaltRecord{Index: e.Index, TimeMs: e.TimeMs, Batch: n}
 			if n <= min(last, c.Heads().Sealed) && !c.removedSince(noted) {
 				first = min(cmp.Or(first, n), n)
 			}

@@ -103,9 +103,10 @@ func (c *Candles) add(f *state.Fill, batch uint64, timeMs int64) {
 	if open := c.seconds.open; len(open) > 0 && open[0].batch != batch {
 		c.seconds.closeAll()
 	}
-	c.seconds.add(piece{market: f.Market, batch: batch, Candle: Candle{
+	c.seconds.add(piece{
+		market: f.Market, batch: batch,
 		StartMs: timeMs, Open: f.Price, High: f.Price, Low: f.Price, Close: f.Price, Volume: f.Size, QuoteVolume: f.Quote, Trades: 1,
-	}})
+	})
 	for _, p := range c.seconds.trim() {
 		c.merged = p.batch
 		c.minutes.add(p)

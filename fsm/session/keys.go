@@ -162,7 +162,7 @@ func (t *Table) liveKey(id [16]byte, nowMs int64) *keptKey {
 
 // keyReceipt returns the answer to a repetition of a key's submission.
 func (t *Table) keyReceipt(k *keptKey) storedReceipt {
-	x := storedReceipt{Receipt: Receipt{Status: Reverted}}
+	x := storedReceipt{Status: Reverted}
 	if !t.Reverted(t.keys.session, k.sequence) {
 		if k.retried != nil {
 			return *k.retried

@@ -17,8 +17,10 @@ func TestReceiptAnswersAsARetry(t *testing.T) {
 		if _, execute := table.Check(&command.Submission{Session: id, Sequence: sequence}, 1); !execute {
 			t.Fatalf("sequence %d was not let through", sequence)
 		}
-		r := Receipt{Session: id, Sequence: sequence, Index: 10 + sequence, Status: Executed}
-		r.Order = 100 + sequence
+		r := Receipt{
+			Session: id, Sequence: sequence, Index: 10 + sequence, Status: Executed,
+			Order: 100 + sequence,
+		}
 		table.Record(r, &command.Transition{})
 	}
 	table.Ack(id, 1, 1)

@@ -58,7 +58,7 @@ func (l *receiptList) clone() receiptList {
 func (l *receiptList) encoding(i int) []byte {
 	slot, from := &l.slots.items[i], l.dropped
 	if slot.reverted {
-		return appendReceipt(nil, &storedReceipt{Receipt: Receipt{Status: Reverted}})
+		return appendReceipt(nil, &storedReceipt{Status: Reverted})
 	}
 	if i > 0 {
 		from = l.slots.items[i-1].end

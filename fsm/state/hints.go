@@ -58,9 +58,10 @@ func DecodeHints(b []byte, limit int) ([]Hint, error) {
 			break
 		}
 		last += step
-		hints = append(hints, Hint{Order: last, Location: Location{
+		hints = append(hints, Hint{
+			Order:  last,
 			Market: uint32(place >> 1), Side: command.Side(place & 1), Price: price,
-		}})
+		})
 	}
 	if err := r.Done(); err != nil {
 		return nil, fmt.Errorf("decode hints: %w", err)

@@ -182,7 +182,7 @@ func (w *twin) apply(t command.Transition) state.Receipt {
 	return res.Receipt
 }
 
-func no(c state.Code) twinResult { return twinResult{Receipt: state.Receipt{Code: c}} }
+func no(c state.Code) twinResult { return twinResult{Code: c} }
 
 func yes() twinResult { return twinResult{consumed: 1} }
 

@@ -217,10 +217,11 @@ func TestHintsEncoding(t *testing.T) {
 		for range rapid.IntRange(0, 30).Draw(t, "n") {
 			step := rapid.Uint64Range(1, 1<<40).Draw(t, "step")
 			id += step
-			hints = append(hints, state.Hint{Order: id, Location: state.Location{
+			hints = append(hints, state.Hint{
+				Order:  id,
 				Market: rapid.Uint32().Draw(t, "market"), Side: command.Side(rapid.IntRange(0, 1).Draw(t, "side")),
 				Price: rapid.Uint64().Draw(t, "price"),
-			}})
+			})
 		}
 		b := state.AppendHints(nil, hints)
 		got, err := state.DecodeHints(b, len(hints))

@@ -34,7 +34,7 @@ type contractState struct {
 }
 
 func newContractState() *contractState {
-	return &contractState{Contract: ledger.Contract{Paid: map[uint64]batch.Withdrawal{}}}
+	return &contractState{Paid: map[uint64]batch.Withdrawal{}}
 }
 
 // record notes a new block of any branch. mu is held.

@@ -94,7 +94,7 @@ func quarries() (all []quarry) {
 // named returns a mutant with one edit of a file, whose path begins at the module's root.
 func named(name, finding string, suits func(uint64) bool, what, file, old, replacement string) quarry {
 	edit := mutant{what, "../" + file, map[string]string{old: replacement}}
-	return quarry{coreMutant: coreMutant{mutant: edit}, name: name, suits: suits, finding: finding}
+	return quarry{mutant: edit, name: name, suits: suits, finding: finding}
 }
 
 func allOf(tests ...func(uint64) bool) func(uint64) bool {

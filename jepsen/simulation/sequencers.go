@@ -40,7 +40,7 @@ func (s *simulation) compete(ctx, faulty context.Context, name string) error {
 		s.runEngine(faulty, name)
 		return nil
 	}
-	q := &sequencer{client: client{sim: s, leased: true}, name: name}
+	q := &sequencer{sim: s, leased: true, name: name}
 	for faulty.Err() == nil {
 		seen := s.replicas[s.random.below(len(s.replicas))].current().machine.Status()
 		time.Sleep(s.random.upTo(300 * time.Millisecond))

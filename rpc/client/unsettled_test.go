@@ -233,7 +233,7 @@ func (h cancelOnLog) Handle(context.Context, slog.Record) error {
 func TestAHaltIsNoUnknownOutcome(t *testing.T) {
 	for _, cut := range []bool{false, true} {
 		ctx, end := context.WithCancel(t.Context())
-		l := &lossyReplica{faults: faults{halted: true}}
+		l := &lossyReplica{halted: true}
 		s, _ := l.sessionWith(t, client.Config{Logger: slog.New(cancelOnLog{slog.DiscardHandler, end})})
 		if cut {
 			l.set(faults{after: errCut})
@@ -249,7 +249,7 @@ func TestAHaltIsNoUnknownOutcome(t *testing.T) {
 
 // A stream that has ended refuses groups, because it would never send them.
 func TestAnEndedStreamTakesNothing(t *testing.T) {
-	l := &lossyReplica{faults: faults{expired: true}}
+	l := &lossyReplica{expired: true}
 	s, _ := l.session(t)
 	st := s.Stream(t.Context(), client.StreamConfig{Window: 1 << 20}, func(client.Result) {})
 	ctx := within(t, time.Minute)

@@ -166,7 +166,7 @@ func limitsOf(t *testing.T) []limitRow {
 			h := newFillLog(1 << 16)
 			h.begin(0)
 			first := h.base
-			h.add(fsm.Fills{Position: fsm.Position{Index: 1}, Fills: make([]state.Fill, n)})
+			h.add(fsm.Fills{Index: 1, Fills: make([]state.Fill, n)})
 			_, _, err := h.read(first, make([]markedFill, 0, 1))
 			return reason(err)
 		}},

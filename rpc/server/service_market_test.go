@@ -209,7 +209,7 @@ const oldestGo = "the oldest go"
 
 func tryJournal(_ *testing.T, n int) string {
 	var j fsm.Journal
-	j.Add(fsm.BookChanges{Position: fsm.Position{Index: 1}, Orders: make([]fsm.OrderChange, n)})
+	j.Add(fsm.BookChanges{Index: 1, Orders: make([]fsm.OrderChange, n)})
 	return answerIf("a snapshot", errorIf(j.Floor > 0))
 }
 

@@ -43,7 +43,7 @@ func watchFor(t *testing.T, streams map[string]int) map[string]time.Duration {
 		}
 		for i := range uint64(fills) {
 			time.Sleep(every)
-			log.add(fsm.Fills{Position: fsm.Position{Index: i + 1}, Fills: make([]state.Fill, 1)})
+			log.add(fsm.Fills{Index: i + 1, Fills: make([]state.Fill, 1)})
 		}
 		if time.Sleep(time.Minute); missing.Load() != 0 {
 			t.Errorf("%d fills did not arrive", missing.Load())

@@ -20,8 +20,8 @@ func drawReceipt(t *rapid.T) session.Receipt {
 	r := session.Receipt{
 		Session: n.Draw(t, "session"), Sequence: n.Draw(t, "sequence"), Index: n.Draw(t, "index"), Batch: n.Draw(t, "batch"),
 		Status: session.Status(rapid.Uint8Range(0, uint8(session.WindowFull)+1).Draw(t, "status")),
+		Code:   state.Code(rapid.Uint8().Draw(t, "code")),
 	}
-	r.Code = state.Code(rapid.Uint8().Draw(t, "code"))
 	r.Order, r.Receipt.Sequence = n.Draw(t, "order"), n.Draw(t, "accepted")
 	r.Remaining, r.Filled, r.QuoteFilled = n.Draw(t, "remaining"), n.Draw(t, "filled"), n.Draw(t, "quote filled")
 	for range rapid.IntRange(0, 4).Draw(t, "fills") {

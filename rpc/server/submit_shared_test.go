@@ -101,7 +101,7 @@ func TestSharedCallsCountInTheRate(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			ctx := WithPeer(t.Context(), mtls.Peer{Identity: mtls.Identity{Kind: mtls.Client, Name: "a"}, Units: []string{"sequencer"}})
+			ctx := WithPeer(t.Context(), mtls.Peer{Kind: mtls.Client, Name: "a", Units: []string{"sequencer"}})
 			var requests [][]*pb.SubmitOneRequest
 			for _, n := range c.sent {
 				requests = append(requests, validCalls(n))

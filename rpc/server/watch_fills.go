@@ -99,7 +99,7 @@ func (l *fillLog) addRollback(e *fsm.RolledBack) {
 	if l.startsAfter(e.Index) {
 		return
 	}
-	l.entries = append(l.entries, markedFill{mark: mark{index: e.Index}, rollback: rollbackProto(&e.Record)})
+	l.entries = append(l.entries, markedFill{index: e.Index, rollback: rollbackProto(&e.Record)})
 	l.trimAndWake()
 }
 

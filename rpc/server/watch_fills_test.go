@@ -20,7 +20,7 @@ import (
 
 // fillsAt returns an entry with n fills of ascending sizes.
 func fillsAt(index uint64, n int) fsm.Fills {
-	f := fsm.Fills{Position: fsm.Position{Index: index}}
+	f := fsm.Fills{Index: index}
 	for i := range n {
 		f.Fills = append(f.Fills, state.Fill{Size: index*100 + uint64(i)})
 	}
@@ -124,7 +124,7 @@ func TestSlowWatcherIsTold(t *testing.T) {
 func TestInterruptedWatcherIsTold(t *testing.T) {
 	for name, interrupt := range map[string]func(*fillLog){
 		"a slow subscription": func(l *fillLog) { l.reset(20) },
-		"a snapshot":          func(l *fillLog) { l.handle(fsm.Restored{Position: fsm.Position{Index: 20}}) },
+		"a snapshot":          func(l *fillLog) { l.handle(fsm.Restored{Index: 20}) },
 	} {
 		l := newFillLog(8)
 		l.reset(10)
@@ -219,7 +219,7 @@ func TestAWatchResumesAtAReplicaThatIsBehind(t *testing.T) {
 	}
 	heads := func() {
 		for index := uint64(11); index <= 14; index++ {
-			s.heads.add(fsm.HeadsMoved{Position: fsm.Position{Index: index}, Heads: cursor.Heads{Sealed: index}}, false)
+			s.heads.add(fsm.HeadsMoved{Index: index, Heads: cursor.Heads{Sealed: index}}, false)
 		}
 	}
 	change := watched(t, heads, 1, func(out grpc.ServerStreamingServer[pb.WatchHeadsResponse]) error {

@@ -16,7 +16,7 @@ import (
 func TestHeadLog(t *testing.T) {
 	l := newHeadLog(3)
 	add := func(index, sealed, committed uint64, rolledBack bool) {
-		l.add(fsm.HeadsMoved{Position: fsm.Position{Index: index}, Heads: cursor.Heads{Sealed: sealed, Committed: committed}}, rolledBack)
+		l.add(fsm.HeadsMoved{Index: index, Heads: cursor.Heads{Sealed: sealed, Committed: committed}}, rolledBack)
 	}
 	at := func(index uint64) *uint64 { return &index }
 	follow := func(next uint64, want ...uint64) {

@@ -50,9 +50,7 @@ func (c *Contract) Listings(ctx context.Context, at Block) ([]Listing, error) {
 	all := make([]Listing, len(rows))
 	for i, r := range rows {
 		all[i] = Listing{
-			Token: Token{
-				Address: r.Token, Scale: r.Scale, Unit: unitOf(r.Scale), Held: r.Held, Listed: true, Open: r.Open,
-			},
+			Address: r.Token, Scale: r.Scale, Unit: unitOf(r.Scale), Held: r.Held, Listed: true, Open: r.Open,
 			Asset: r.Asset, Funded: r.Funded,
 		}
 	}

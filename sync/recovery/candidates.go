@@ -35,11 +35,11 @@ type candidate struct {
 }
 
 func directoryCandidate(dir string) *candidate {
-	return &candidate{origin: origin{name: "directory " + dir, kind: decide.Directory}, start: start{directory: dir}}
+	return &candidate{name: "directory " + dir, kind: decide.Directory, start: start{directory: dir}}
 }
 
 func checkpointCandidate(name string, in *Checkpoints, m *Manifest) *candidate {
-	return &candidate{origin: origin{name: name, kind: decide.Copy}, start: start{manifest: m, in: in}}
+	return &candidate{name: name, kind: decide.Copy, start: start{manifest: m, in: in}}
 }
 
 // load returns a candidate's state, which is valid until the plan loads another or is closed.

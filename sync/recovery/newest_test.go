@@ -167,7 +167,7 @@ func TestWrongFirstRecoveryIsCorrected(t *testing.T) {
 			onL1, want := w.applied(), w.batch(5).Header.LastSequence
 			if c.disputed {
 				w.decide(cursor.Halting{
-					Scope: cursor.ScopeAnchoring, Kind: cursor.HaltExecution, HaltDetails: cursor.HaltDetails{Batch: 2},
+					Scope: cursor.ScopeAnchoring, Kind: cursor.HaltExecution, Batch: 2,
 				})
 			}
 			w.record(submitter)

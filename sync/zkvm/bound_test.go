@@ -26,7 +26,7 @@ type exchange struct {
 
 func newExchange(tb testing.TB, accounts int, minVersion uint32) *exchange {
 	tb.Helper()
-	x := &exchange{replicaLog: replicaLog{tb: tb, timeMs: 1000, index: 1, m: fsm.New(fsm.Config{NodeID: "n1"})}, accounts: uint64(accounts)}
+	x := &exchange{tb: tb, timeMs: 1000, index: 1, m: fsm.New(fsm.Config{NodeID: "n1"}), accounts: uint64(accounts)}
 	var book bytes.Buffer
 	records := 0
 	record := func(format string, values ...any) {

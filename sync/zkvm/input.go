@@ -112,7 +112,7 @@ func findHints(pre, post *tree.View, payload []command.Transition) ([]state.Hint
 		k, failed := state.DecodeOrderKey(key)
 		if failed == nil && before != nil { // neither a key of another kind nor a new order
 			if _, ok := slices.BinarySearch(named, k.ID); ok {
-				hints = append(hints, state.Hint{Order: k.ID, Location: state.Location{Market: k.Market, Side: k.Side, Price: k.Price}})
+				hints = append(hints, state.Hint{Order: k.ID, Market: k.Market, Side: k.Side, Price: k.Price})
 			}
 		}
 		return nil

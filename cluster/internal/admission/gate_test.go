@@ -114,8 +114,8 @@ func newReplica(awaitVoters string) *replica {
 	founders := []peers.Peer{{ID: "a"}, {ID: "b"}, {ID: "c"}}
 	var err error
 	r.Gate, err = New(Config{
-		Policy: Policy{Founders: founders, AwaitVoters: awaitVoters, Simulated: true},
-		Self:   "a", Machine: r, Peers: peers.NewSet(peers.NewBook("a", founders), time.Second, dialNobody),
+		Founders: founders, AwaitVoters: awaitVoters, Simulated: true,
+		Self: "a", Machine: r, Peers: peers.NewSet(peers.NewBook("a", founders), time.Second, dialNobody),
 		Tasks: task.NewGroup(context.Background()), Logger: slog.New(slog.DiscardHandler), Fatal: must,
 	})
 	must(err)

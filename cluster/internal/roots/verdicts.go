@@ -68,8 +68,8 @@ func (x *Exchange) keepHalted(k sealKey) {
 	defer x.acted.Delete(haltAction(k))
 	h := cursor.Halting{
 		Scope: command.ScopeIntake | command.ScopeAnchoring, Kind: cursor.HaltDisputedRoots,
-		HaltDetails: cursor.HaltDetails{Batch: k.batch},
-		Reason:      fmt.Sprintf("replicas state different roots for batch %d and none has a majority", k.batch),
+		Batch:  k.batch,
+		Reason: fmt.Sprintf("replicas state different roots for batch %d and none has a majority", k.batch),
 	}
 	for ctx := x.cfg.Tasks.Context(); ctx.Err() == nil; task.Sleep(ctx, pushBackoff) {
 		cur, version := x.cfg.Machine.Cursor(), x.cfg.Machine.Status().MinVersion

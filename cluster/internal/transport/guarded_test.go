@@ -39,7 +39,7 @@ func TestNoHeartbeatIsAtWorkOnAClosedTransport(t *testing.T) {
 	defer func() { _ = client.Close() }()
 	answered := make(chan bool, 2)
 	beat := func() {
-		req := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte("leader")}, Term: 1}
+		req := &raft.AppendEntriesRequest{Addr: []byte("leader"), Term: 1}
 		answered <- client.AppendEntries("b", server.LocalAddr(), req, &raft.AppendEntriesResponse{}) == nil
 	}
 	for range 2 { // two connections, which stay in the client's pool
@@ -87,7 +87,7 @@ func TestWhichHeartbeatsTakeTheFastPath(t *testing.T) {
 		server := &Guarded{guard: guard}
 		server.node.Store(&localRaft{followsIn: func(uint64) bool { return true }})
 		server.Terms.Raise(1)
-		beat := raft.RPC{Command: &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ID: []byte("a")}, Term: 1}}
+		beat := raft.RPC{Command: &raft.AppendEntriesRequest{ID: []byte("a"), Term: 1}}
 		want := name == "admitted" || name == "another history"
 		if taken := server.tryFastPath(beat, func(raft.RPC) {}); taken != want {
 			t.Errorf("%s: taken: %t", name, taken)

@@ -108,8 +108,8 @@ func Scale(ctx context.Context, o ScaleOptions, progress Progress) (report *Scal
 	}
 	x := exchangeOf(o.Records)
 	r := &scaleRun{
-		ScaleReport: ScaleReport{Accounts: x.accounts, Orders: x.orders, Markets: x.markets, Sessions: x.sessions, Batches: o.Batches},
-		options:     o, exchange: x, random: rand.New(rand.NewPCG(o.Seed, 0)), //nolint:gosec // a seeded load
+		Accounts: x.accounts, Orders: x.orders, Markets: x.markets, Sessions: x.sessions, Batches: o.Batches,
+		options: o, exchange: x, random: rand.New(rand.NewPCG(o.Seed, 0)), //nolint:gosec // a seeded load
 	}
 	if err = r.prepare(o.Dir); err != nil {
 		return nil, err

@@ -138,7 +138,7 @@ func TestArchiveOnS3(t *testing.T) {
 
 // The same on Azure. Publishing an object that exists already must not end the program.
 func TestArchiveOnAzure(t *testing.T) {
-	store := &container{bucket: bucket{objects: map[string][]byte{}}, blocks: map[string][]byte{}}
+	store := &container{objects: map[string][]byte{}, blocks: map[string][]byte{}}
 	server := httptest.NewServer(store)
 	t.Cleanup(server.Close)
 	t.Setenv("AZURE_STORAGE_ACCOUNT", "account")

@@ -19,7 +19,7 @@ type scene struct {
 	down    map[string]bool
 }
 
-func peer(id string) cluster.PeerStatus { return cluster.PeerStatus{Peer: cluster.Peer{ID: id}} }
+func peer(id string) cluster.PeerStatus { return cluster.PeerStatus{ID: id} }
 
 func newScene() *scene {
 	s := &scene{journal: New("node1", time.UnixMilli(0)), down: map[string]bool{}}

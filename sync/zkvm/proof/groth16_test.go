@@ -143,7 +143,7 @@ func TestExitCodeAndRootAreChecked(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := drawTrapdoor(t, 5)
 		root := drawElement(t, "root")
-		r := release{Version: Version{System: SP1, Name: "v6.x", Selector: [4]byte{1, 2, 3, 4}}, layout: layoutFive, root: root.Bytes()}
+		r := release{System: SP1, Name: "v6.x", Selector: [4]byte{1, 2, 3, 4}, layout: layoutFive, root: root.Bytes()}
 		v, err := newVerifier(r, d.points())
 		if err != nil {
 			t.Fatal(err)

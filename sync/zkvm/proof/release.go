@@ -137,7 +137,7 @@ func unsupported(system System, selector [4]byte) string {
 
 func published(system System, name string, l layout, hash string) release {
 	h := constant(hash)
-	return release{Version: Version{System: system, Name: name, Selector: [4]byte(h[:4])}, layout: l, hash: h}
+	return release{System: system, Name: name, Selector: [4]byte(h[:4]), layout: l, hash: h}
 }
 
 func candidate(r release) release {

@@ -91,7 +91,7 @@ func (b *Imports) holdings(listings []layer1.Listing) ([]Holding, error) {
 		i, listed := at[x.ID]
 		switch {
 		case !listed:
-			all = append(all, Holding{layer1.Listing{Token: layer1.Token{Address: x.Token}, Asset: x.ID}, x.Supply})
+			all = append(all, Holding{layer1.Listing{Address: x.Token, Asset: x.ID}, x.Supply})
 		case b.Source == FromBook && all[i].Address != [20]byte(x.Token):
 			return nil,
 				exitcode.Inconsistentf("the contract lists asset %d with token %s, the book has it with token %s",

@@ -32,7 +32,7 @@ func TestWhatIsOwed(t *testing.T) {
 		deposited := rapid.Uint64Range(0, fsm.MaxImportedSupply-funded).Draw(rt, "deposited")
 		claimed := rapid.Uint64Range(0, min(supply+deposited, funded+deposited)).Draw(rt, "claimed")
 		h := funding.Holding{
-			Listing:  layer1.Listing{Token: layer1.Token{Held: funded + deposited - claimed}, Funded: funded},
+			Held: funded + deposited - claimed, Funded: funded,
 			Imported: supply,
 		}
 		owed, ok := h.Owed()
@@ -44,7 +44,7 @@ func TestWhatIsOwed(t *testing.T) {
 		}
 	})
 	book := funding.Imports{Source: funding.FromBook, Assets: []fsm.ImportedAsset{{ID: 1, Supply: 3}}}
-	listing := layer1.Listing{Asset: 1, Token: layer1.Token{Held: 1}, Funded: 5}
+	listing := layer1.Listing{Asset: 1, Held: 1, Funded: 5}
 	if _, err := book.Documents([]layer1.Reserve{{Listing: listing}}); err == nil ||
 		exitcode.Of(err) != exitcode.Inconsistent {
 		t.Errorf("more was claimed than anybody had: %v", err)

@@ -99,7 +99,7 @@ func (c *Cluster) floor(s Sources, l1 *Contract) floor {
 	case (s.Backup != nil || s.Newest) && holder.now().batch.at(end.Number) == end:
 		return holder.restorable(s, end)
 	}
-	return floor{step: step{batch: end, tip: end.end}}
+	return floor{batch: end, tip: end.end}
 }
 
 // restorable returns how far the disks and the archive continue L1's batches in the cluster's last history.

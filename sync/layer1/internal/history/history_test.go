@@ -32,7 +32,7 @@ func newModel(seed uint64) *model {
 	for block := range 1 + random.Uint64N(20) {
 		var call []history.Event
 		emit := func(kind history.Kind, n uint64, hash [32]byte) history.Log {
-			call = append(call, history.Event{Kind: kind, Log: history.Log{Number: n, HeaderHash: hash, Block: block}})
+			call = append(call, history.Event{Kind: kind, Number: n, HeaderHash: hash, Block: block})
 			return call[len(call)-1].Log
 		}
 		s := m.state()
@@ -109,7 +109,7 @@ func TestAMissingCallIsNoticedOrChangesNoCommit(t *testing.T) {
 
 func TestImpossibleEvents(t *testing.T) {
 	event := func(kind history.Kind, n uint64, hash byte) history.Event {
-		return history.Event{Kind: kind, Log: history.Log{Number: n, HeaderHash: [32]byte{hash}}}
+		return history.Event{Kind: kind, Number: n, HeaderHash: [32]byte{hash}}
 	}
 	begun := func() *history.Fold {
 		f := history.Deployed()

@@ -28,7 +28,7 @@ func TestBegin(t *testing.T) {
 	type edits = []edit
 	named := func(n uint64, hash, root byte) Batch { return Batch{n, [32]byte{hash}, [32]byte{root}} }
 	halt := func(kind cursor.HaltKind, n uint64) edit {
-		h := cursor.HaltRecord{Scope: cursor.ScopeAnchoring, Kind: kind, HaltDetails: cursor.HaltDetails{Batch: n}}
+		h := cursor.HaltRecord{Scope: cursor.ScopeAnchoring, Kind: kind, Batch: n}
 		return func(r *Recovered) { r.Halts = append(r.Halts, h) }
 	}
 	foreign := func(n uint64, why cursor.Obstacle) edit { // L1 has all batches

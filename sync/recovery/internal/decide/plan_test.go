@@ -9,8 +9,8 @@ import (
 
 func stateAt(kind SourceKind, newest batch.Header, sequence uint64, clockMs int64, sealed ...batch.Header) State {
 	return State{
-		Source: Source{Kind: kind, Lineage: newest.Lineage, Sequence: sequence, ClockMs: clockMs, Term: 1},
-		Batch:  newest.Number, Hash: newest.Hash(), Sealed: sealed, HadContract: true,
+		Kind: kind, Lineage: newest.Lineage, Sequence: sequence, ClockMs: clockMs, Term: 1,
+		Batch: newest.Number, Hash: newest.Hash(), Sealed: sealed, HadContract: true,
 	}
 }
 
@@ -111,7 +111,7 @@ func TestASuccessorWhoseBeginningIsUnknownStays(t *testing.T) {
 
 func TestNewestState(t *testing.T) {
 	at := func(kind SourceKind, lineage [16]byte, term, sequence uint64, ms int64) State {
-		return State{Source: Source{Kind: kind, Lineage: lineage, Term: term, Sequence: sequence, ClockMs: ms}}
+		return State{Kind: kind, Lineage: lineage, Term: term, Sequence: sequence, ClockMs: ms}
 	}
 	for name, states := range map[string][]State{ // the second one is the newest
 		"by the clock":                {at(Directory, ours, 1, 9, 1), at(Directory, ours, 1, 5, 2)},

@@ -76,7 +76,7 @@ func scheduledPrograms(ctx context.Context, c *layer1.Contract) ([]scheduledDocu
 		if err != nil {
 			return nil, err
 		}
-		doc := scheduledDocument{ProgramDocument: built, adapterDocument: adapterDocument{Verifies: layer1.AdapterNone}}
+		doc := scheduledDocument{ProgramDocument: built, Verifies: layer1.AdapterNone}
 		for i, p := range all {
 			adapter := adapterDocument{
 				Verifies: p.Kind, Adapter: output.AddressText(p.Adapter), ActiveFrom: p.ActiveFrom,

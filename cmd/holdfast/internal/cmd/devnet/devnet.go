@@ -217,7 +217,7 @@ func runDevnet(ctx context.Context, a *app.App, o devnet.Options, book, logLevel
 			return err
 		}
 	}
-	view := &liveView{Painter: output.Painter{W: a.Stderr}, live: output.IsTerminal(a.Stderr)}
+	view := &liveView{W: a.Stderr, live: output.IsTerminal(a.Stderr)}
 	o.View = view.show
 	o.Ready = func(opening *devnet.Opening) { _ = opening.Write(a.Stderr) } // an error is ignored here as for all progress output
 	a.Progress("starting %d replicas and an L1", o.Replicas)
