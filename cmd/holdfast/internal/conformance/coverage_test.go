@@ -124,6 +124,10 @@ func TestFileTakesEveryBranch(t *testing.T) {
 			sources[name] == nil {
 			continue
 		}
+		// A block begins at its first statement, and the line before that has its condition.
+		if before := sources[name][first-2]; strings.HasSuffix(before, "{") || strings.HasSuffix(before, ":") {
+			first--
+		}
 		functions := function.FindAllStringSubmatch(strings.Join(sources[name][:first], "\n"), -1)
 		source := strings.Fields(strings.Join(sources[name][first-1:last], " "))
 		block := functions[len(functions)-1][1] + ": " + strings.Join(source, " ")
