@@ -71,7 +71,16 @@ type container struct {
 	blocks map[string][]byte // of objects that come in several, by name and id
 }
 
+// azureVersion is the version of Azure's API that release 0.4.0 asks for. A server that works with it need not know a
+// later one, and refuses a version that it does not know.
+const azureVersion = "2026-06-06"
+
 func (c *container) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.Header.Get("X-Ms-Version") > azureVersion {
+		w.Header().Set("X-Ms-Error-Code", "InvalidHeaderValue")
+		w.WriteHeader(http.StatusBadRequest)
+		return
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	name := strings.TrimPrefix(r.URL.Path, "/account/container/")
