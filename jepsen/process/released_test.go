@@ -18,13 +18,15 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// releasedBuild builds a release from the repository's history.
+// releasedBuild builds a release from the repository's history, with the Go that its operators have. Its JSON, HTTP and
+// TLS are then those that today's replicas meet in an upgrade.
 func releasedBuild(t *testing.T, commit string) string {
 	t.Helper()
 	src := checkOut(t, commit)
 	program := filepath.Join(src, "holdfast")
 	cmd := exec.CommandContext(t.Context(), "go", "-C", src, "build", "-buildvcs=false",
 		"-o", program, "./cmd/holdfast")
+	cmd.Env = append(cmd.Environ(), "GOTOOLCHAIN=go1.26.10")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", cmd, err, out)
 	}
