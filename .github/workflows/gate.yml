@@ -29,9 +29,11 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version-file: .node-version
-      - uses: actions/setup-python@v5
-        with:
-          python-version-file: .python-version
+      - uses: mamba-org/setup-micromamba@v2
+      - name: Install Python # actions/setup-python has no builds for Debian
+        run: |
+          micromamba create -y -q -p /opt/python -c conda-forge "python=$(cat .python-version)"
+          echo /opt/python/bin >> "$GITHUB_PATH"
       - uses: actions/cache@v4
         with:
           path: |

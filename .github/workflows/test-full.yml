@@ -42,11 +42,11 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version-file: .node-version
-      - uses: actions/setup-python@v5
-        with:
-          python-version-file: .python-version
-      - if: contains(fromJSON('["deploy", "chart", "s3"]'), matrix.step)
-        uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v2
+      - name: Install Python # actions/setup-python has no builds for Debian
+        run: |
+          micromamba create -y -q -p /opt/python -c conda-forge "python=$(cat .python-version)"
+          echo /opt/python/bin >> "$GITHUB_PATH"
       - run: make test-full STEPS="$STEP"
         env:
           STEP: ${{ matrix.step }}
