@@ -1,5 +1,6 @@
 # README's two commands are `make devnet` and `make test`: they need Go, git and make, nothing else.
-# The gate (.ci/run) and `make test-full` need more, and install it. .github/CONTRIBUTING.md describes both.
+# The gate (.ci/run) and `make test-full` also need Node and Python, and install the rest.
+# .github/CONTRIBUTING.md describes both.
 
 GO      ?= go
 # The comparison with peers gives every library Go's usual optimizations, as a release has them.
@@ -44,13 +45,13 @@ test: ## unit, property and cluster tests, or those of PKGS=; those of .ci/slow 
 	[ -z "$$simulated" ] || { overlay=$(OVERLAY); $(call tests,the tests in simulated time,$$overlay $$simulated); } || failed=1; \
 	exit $$failed
 
-test-full: ## the long and the randomized checks, which the gate leaves out, or those of STEPS=; installs what it needs
+test-full: ## the long and the randomized checks, which the gate leaves out, or those of STEPS=; needs Node, Python and micromamba
 	.ci/test-full $(STEPS)
 
-test-web: ## of the gate: the console in Chromium, and the examples in TypeScript; installs what it needs
+test-web: ## of the gate: the console in Chromium, and the examples in TypeScript; needs Node
 	.ci/web
 
-wheel: ## bin/python/*.whl, the Python client; installs what it needs
+wheel: ## bin/python/*.whl, the Python client; needs Python
 	bash -ec '. .ci/need; need_python; ls bin/python/*.whl'
 
 test-ethrex: ## the suites of sync/layer1 and sync/manager against a node of ethrex's crates; installs what it needs
@@ -81,7 +82,7 @@ prove-groth16: ## the Groth16 proof of that witness under SP1's key, which must 
 test-profiles: ## the suite of sync/layer1 through the profile of each L1 client and provider, or through PROFILES=
 	@.ci/test-profiles $(PROFILES)
 
-npm-package: ## bin/*.tgz, the TypeScript client for `npm install`; installs what it needs
+npm-package: ## bin/*.tgz, the TypeScript client for `npm install`; needs Node
 	@.ci/typescript pack
 
 release: ## dist/: static binaries, SBOMs, Debian packages and checksums of VERSION=v1.2.3
@@ -90,7 +91,7 @@ release: ## dist/: static binaries, SBOMs, Debian packages and checksums of VERS
 image: ## the container image holdfast:VERSION, with podman or docker
 	@deploy/image/build '$(VERSION)'
 
-test-deploy: ## release, package under systemd, compose and chart, tried for real; needs root and installs what it needs
+test-deploy: ## release, package under systemd, compose and chart, tried for real; needs root, Node and micromamba
 	.ci/test-deploy
 
 test-alerts: ## of test-deploy: a fault for each alert rule, or those of INCIDENT=; needs root, Prometheus, Alertmanager and strace
