@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"syscall"
 
 	"github.com/gofrs/flock"
 
@@ -132,14 +133,27 @@ func (d *Directory) StableIdentity() string { return fileIdentity(filepath.Join(
 // lockText is the text that a lock's holder writes into the file.
 const lockText = "process %d\n"
 
-// holder names the process that holds a lock, if that process wrote its number.
+// holder names the process that holds a lock, if that process wrote its number. A command that only reads the
+// directory writes nothing, so the number may still be that of a replica which has ended.
 func holder(path string) string {
 	raw, err := os.ReadFile(path)
 	var pid int
-	if n, _ := fmt.Sscanf(string(raw), lockText, &pid); err != nil || n != 1 {
+	if n, _ := fmt.Sscanf(string(raw), lockText, &pid); err != nil || n != 1 || hasEnded(pid) {
 		return ""
 	}
 	return fmt.Sprintf(", held by process %d", pid)
+}
+
+func hasEnded(pid int) bool {
+	if pid == os.Getpid() { // also in simulated time, where that is no real process
+		return false
+	}
+	p, err := os.FindProcess(pid)
+	if err != nil {
+		return true
+	}
+	defer p.Release() //nolint:errcheck // it only closes a handle
+	return errors.Is(p.Signal(syscall.Signal(0)), os.ErrProcessDone)
 }
 
 // readVersionFile returns the JSON in a directory's VERSION file.
