@@ -131,6 +131,9 @@ func (x *disasters) loseMajority() {
 	x.outrunL1()
 	x.wipe(x.replicas[1:]...)
 	x.startAll()
+	for _, r := range x.replicas { // the dry run would lock a directory that its replica has not opened yet
+		x.statusOf(r)
+	}
 	x.repeat(x.steps[0][0] + " | grep 'stop node1, node2, node3'")
 	x.killAll()
 	x.recover("")
