@@ -5,7 +5,7 @@ go 1.27.0
 require (
 	github.com/andybalholm/brotli v1.4.0
 	github.com/cosmos/iavl v1.3.5
-	github.com/ethereum/go-ethereum v1.17.12
+	github.com/ethereum/go-ethereum v1.17.11
 	github.com/hashicorp/go-hclog v1.6.3
 	github.com/hashicorp/raft v1.7.3
 	github.com/hashicorp/raft-boltdb/v2 v2.3.1

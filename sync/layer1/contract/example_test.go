@@ -17,7 +17,7 @@ func Example() {
 			panic(err)
 		}
 	}
-	evm := &runtime.Config{ChainConfig: params.MergedTestChainConfig, GasLimit: 10_000_000}
+	evm := &runtime.Config{ChainConfig: params.AllDevChainProtocolChanges, GasLimit: 10_000_000}
 	_, verifier, _, err := runtime.Create(common.FromHex(contract.ExecutionOnlyVerifierMetaData.Bin), evm)
 	check(err)
 	holdfast := contract.NewHoldfast()

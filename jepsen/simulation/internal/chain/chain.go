@@ -164,11 +164,7 @@ func (c *Chain) include(tx *Tx) bool {
 		return false
 	}
 	c.finalise(b)
-	r.Logs = b.state.GetLogs(tx.Hash)
-	for i, log := range r.Logs {
-		log.BlockNumber, log.BlockHash, log.BlockTimestamp = b.Number, b.Hash, b.time
-		log.TxHash, log.TxIndex, log.Index = tx.Hash, uint(len(b.Receipts)), b.state.LogCount()-uint(len(r.Logs)-i)
-	}
+	r.Logs = b.state.GetLogs(tx.Hash, b.Number, b.Hash, b.time)
 	b.Receipts = append(b.Receipts, r)
 	return true
 }
