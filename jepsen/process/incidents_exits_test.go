@@ -56,7 +56,7 @@ func (w *watched) stranger() layer1.Signer {
 func (w *watched) ignoreExitRequest() {
 	w.operate("contract list-token --asset 1 --token eth --scale 9 --key-file keys/guardian " +
 		"--config cluster/node1/holdfast.yaml")
-	w.operate("halt --scope intake --reason test")
+	w.operate("halt --scope intake --drain finalized --reason test")
 	_, err := w.contract.Send(w.t.Context(), w.stranger(), w.contract.RequestExitOrder(1, 1))
 	must(w.t, err)
 }

@@ -400,7 +400,7 @@ func operatorIncidents() []incident {
 	return []incident{{
 		name: "operator halts", fires: []string{"HoldfastIntakeHalted", "HoldfastAnchoringHalted"}, spares: []string{"HoldfastDivergence"},
 		cause: func(w *watched) func() {
-			w.operate("halt --drain none --reason test")
+			w.operate("halt --reason test")
 			return func() { w.operate("resume --scope all --reason test") }
 		},
 	}, {

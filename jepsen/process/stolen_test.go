@@ -199,7 +199,7 @@ func (x *theft) ofCertificates() {
 		x.do("status --credentials " + name)
 	}
 	x.do("config unset " + limit + " --credentials forged")
-	x.do("halt --scope intake --drain none --reason thief --credentials guardian")
+	x.do("halt --scope intake --reason thief --credentials guardian")
 	x.follow(pauseBlock)
 	x.changeAuthority()
 	x.expectOutput(x.commandLine("audit"), "client/forged")
@@ -265,7 +265,7 @@ func (x *theft) keyFile(role string) []string {
 
 func (x *theft) ofProver() {
 	number := x.commitUnverified(registerAnother)
-	x.do("halt --scope anchoring --drain none --reason test") // so that the thief is first
+	x.do("halt --scope anchoring --reason test") // so that the thief is first
 	x.restoreProver()
 	verify := layer1.Order{Name: "verify", Data: contract.NewHoldfast().PackVerifyBatches(
 		number, [][]byte{x.header(number).Append(nil)}, [][]byte{nil})}

@@ -137,7 +137,7 @@ func takeBackup(s *simulation) {
 
 func (s *simulation) haltScope(scope string) {
 	s.permitHalts(cursor.HaltOperator)
-	s.insist("cluster halt --scope %s --drain none --reason %s", scope, maintenance)
+	s.insist("cluster halt --scope %s --reason %s", scope, maintenance)
 }
 
 func haltByHand(s *simulation) {

@@ -55,7 +55,7 @@ func removedBatchLands(s *simulation) {
 			return
 		}
 		awaitDepth(anchorDepth + 1)
-		s.insist("cluster halt --scope all --drain none --reason theft")
+		s.insist("cluster halt --reason theft")
 		s.insist("recover reconcile --batch %d --reason theft", committedBy(kept.Data)[0].Number-1)
 		if s.newest().Status().MinVersion < cursor.TypedHalts || s.schedule.chance(70) {
 			s.insist("cluster resume --scope all --reason replaced")

@@ -1,6 +1,7 @@
 package root
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,23 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
+
+// L1 refuses every call here, so a halt that waited for a batch to reach it would fail.
+func TestHaltSendsNothingToL1(t *testing.T) {
+	t.Parallel()
+	chain := startChain(t, embedded.Config{Interval: 200 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4})
+	x := initReplica(t, chain)
+	chain.SetFault(embedded.FaultRefuse)
+	startNode(t, x.config)
+	mustTrade(t, x.endpoint, true)
+
+	report := mustRun(t, "cluster", "halt", "--reason", "theft", "--endpoints", x.endpoint)
+	if got := fmt.Sprint(report["halted"], report["heads"]); got != "[intake anchoring] <nil>" {
+		t.Errorf("the halted scopes and the drained heads: %s", got)
+	}
+	chain.SetFault(embedded.FaultNone)
+	mustRefuse(t, exitcode.Failed, "committed 0", "batch", "synchronize", "--endpoints", x.endpoint)
+}
 
 // A cluster that has never reached its L1 still has one, so its orders are not drained once they are executed.
 func TestHaltDrainsToAnL1ThatWasNeverReached(t *testing.T) {
@@ -20,12 +38,14 @@ func TestHaltDrainsToAnL1ThatWasNeverReached(t *testing.T) {
 	mustTrade(t, x.endpoint, true)
 	mustRun(t, "synchronize", "--until", "executed", "--endpoints", x.endpoint)
 
-	_, code, text := runJSON(t, "halt", "--reason", "test", "--wait", "1s", "--timeout", "2s", "--endpoints", x.endpoint)
+	_, code, text := runJSON(t, "halt", "--reason", "test", "--drain", "auto", "--wait", "1s", "--timeout", "2s",
+		"--endpoints", x.endpoint)
 	if code == exitcode.OK {
 		t.Fatalf("without L1: status %d: %s", code, text)
 	}
 	chain.SetFault(embedded.FaultNone)
-	heads := mustRun(t, "halt", "--reason", "test", "--endpoints", x.endpoint)["heads"].(map[string]any)
+	drained := mustRun(t, "halt", "--reason", "test", "--drain", "auto", "--endpoints", x.endpoint)
+	heads := drained["heads"].(map[string]any)
 	if heads["finalized"] != heads["sealed"] {
 		t.Errorf("with L1: %v", heads)
 	}

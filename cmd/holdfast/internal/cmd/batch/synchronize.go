@@ -29,8 +29,9 @@ func newSynchronize(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "synchronize", Short: "Wait until every layer has the transitions that were accepted until now",
 		Args: cli.NoArgs,
-		Long: "Synchronize seals the open batch and waits until it has reached the layer of --until. The leader brings the layers there\n" +
-			"by itself. The command reports when that is done, or the obstacle and how to remove it.",
+		Long: "Synchronize seals the open batch and waits until it has reached the layer of --until.\n" +
+			"The leader skips its usual waits for the commits and proofs which that layer needs. The\n" +
+			"command reports when that is done, or the obstacle and how to remove it.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			head, ok := arg.Layer(until)
 			if !ok {

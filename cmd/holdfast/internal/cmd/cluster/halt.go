@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,13 +44,17 @@ func newHalt(a *app.App) *cobra.Command {
 	var scope, reason, drain string
 	var wait time.Duration
 	c := &cobra.Command{
-		Use: "halt", Short: "Stop taking transitions, bring the accepted ones to L1, and stop anchoring",
+		Use: "halt", Short: "Stop taking transitions, and stop sending to L1, at once",
 		Args: cli.NoArgs,
-		Long: `Halt stops intake: the cluster answers submissions with "halted", clients retry them, and
-deposits wait. Then it drains: it waits until all accepted transitions have reached the
-layer of --drain. With --scope all it then stops anchoring as well, and the cluster sends
-nothing more to L1. The replicas keep serving reads. An interrupt ends only the wait,
-not the halt. ` + "`holdfast cluster resume --scope all --cause operator --reason WHY`" + ` ends the halt.`,
+		Long: `Halt stops anchoring and intake at once, or the one that --scope names. While anchoring is
+halted, the cluster commits and proves no batch on L1, though a transaction that it has
+sent already can still land. While intake is halted, the cluster answers submissions
+with "halted", clients retry them, and deposits wait. The replicas keep serving reads.
+` + "`holdfast cluster resume --scope all --reason WHY`" + ` ends the halt.
+
+For planned work, an operator can give --drain. Halt then stops intake, hurries all
+accepted transitions to that layer, and only then stops anchoring. L1 pays the
+withdrawals of a proven batch. An interrupt ends only the wait, not the halt of intake.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			which, err := parseScopes(scope)
 			if err != nil {
@@ -68,7 +73,7 @@ not the halt. ` + "`holdfast cluster resume --scope all --cause operator --reaso
 	}
 	c.Flags().StringVar(&scope, "scope", "all", "part to halt: intake, anchoring or all")
 	c.Flags().StringVar(&reason, "reason", "", "why; kept in the audit trail")
-	c.Flags().StringVar(&drain, "drain", "auto", "layer that all accepted transitions must reach: "+
+	c.Flags().StringVar(&drain, "drain", "none", "first bring all accepted transitions to this layer: "+
 		strings.Join(arg.BatchHeads(), ", ")+", none, or auto for finalized (without an L1: executed)")
 	c.Flags().DurationVar(&wait, "wait", time.Hour, "how long to wait for the drain")
 	return c
@@ -98,19 +103,14 @@ func runHalt(
 	ctx context.Context, a *app.App, which []pb.HaltScope, reason string, until pb.Head, wait time.Duration,
 ) error {
 	r := haltReport{Halted: []string{}}
-	for _, scope := range which {
-		if err := haltScope(ctx, a, scope, reason, &r); err != nil {
-			return err
-		}
-		if scope == pb.HaltScope_HALT_SCOPE_INTAKE && until != drainNone {
-			heads, err := drainLayers(ctx, a, until, wait)
-			if err != nil {
-				return fmt.Errorf("intake is halted, but the drain has not finished: %w; the replicas keep draining: "+
-					"run the same command to wait again, or `holdfast cluster resume --scope intake --cause operator "+
-					"--reason WHY` to end the halt", err)
-			}
-			r.Heads = output.Document(heads)
-		}
+	var err error
+	if until == drainNone {
+		err = haltAtOnce(ctx, a, which, reason, &r)
+	} else {
+		err = haltDrained(ctx, a, which, reason, until, wait, &r)
+	}
+	if err != nil {
+		return err
 	}
 	return a.Print(r, func(w io.Writer) {
 		for _, scope := range r.Halted {
@@ -125,6 +125,41 @@ func runHalt(
 			output.Row(w, "finalized", r.Heads["finalized"])
 		}
 	})
+}
+
+// haltAtOnce halts anchoring first, because a batch that L1 has verified cannot be reverted, while an accepted
+// transition can be rolled back.
+func haltAtOnce(ctx context.Context, a *app.App, which []pb.HaltScope, reason string, r *haltReport) error {
+	for _, scope := range slices.Backward(which) {
+		if err := haltScope(ctx, a, scope, reason, r); err != nil {
+			return err
+		}
+	}
+	slices.Reverse(r.Halted)
+	return nil
+}
+
+// haltDrained halts intake, waits until the accepted transitions have reached a head, and then halts anchoring.
+func haltDrained(
+	ctx context.Context, a *app.App, which []pb.HaltScope, reason string, until pb.Head, wait time.Duration,
+	r *haltReport,
+) error {
+	for _, scope := range which {
+		if err := haltScope(ctx, a, scope, reason, r); err != nil {
+			return err
+		}
+		if scope != pb.HaltScope_HALT_SCOPE_INTAKE {
+			continue
+		}
+		heads, err := drainLayers(ctx, a, until, wait)
+		if err != nil {
+			return fmt.Errorf("intake is halted, but anchoring is not, because the drain has not finished: %w; "+
+				"run the same command to wait again, run it without --drain to halt at once, "+
+				"or end the halt with `holdfast cluster resume --scope intake --reason WHY`", err)
+		}
+		r.Heads = output.Document(heads)
+	}
+	return nil
 }
 
 func haltScope(ctx context.Context, a *app.App, scope pb.HaltScope, reason string, r *haltReport) error {

@@ -58,8 +58,8 @@ that nobody has claimed.`,
 			}
 			at, err := exportBook(from, to, heir)
 			if errors.Is(err, fsm.ErrUnsealed) {
-				return fmt.Errorf("%w: run `holdfast cluster halt` and "+
-					"`holdfast batch synchronize --until finalized`, then make another checkpoint", err)
+				return fmt.Errorf("%w: run `holdfast cluster halt --drain finalized --reason WHY`, "+
+					"then make another checkpoint", err)
 			}
 			if errors.Is(err, fsm.ErrFees) {
 				return exitcode.Usagef("%v: name one with --fees-to", err)
