@@ -7,11 +7,19 @@ import (
 
 // Causes returns the halts as operators see them. Unlike in [Cursor.Halts], every Exit has the present remedies, and a
 // dispute with the required core is listed even if it shares the record of an old halt.
-func (c *Cursor) Causes() []HaltRecord {
+func (c *Cursor) Causes() []HaltRecord { return c.withExits(c.listedHalts()) }
+
+// listedHalts is [Cursor.Causes] without the remedies.
+func (c *Cursor) listedHalts() []HaltRecord {
 	halts := slices.Clone(c.halts)
 	if dispute, _ := c.Dispute(); c.HaltsOn(dispute) && c.HaltedFor(HaltCoreDispute) == 0 {
 		halts = append(halts, c.asHalt(LocalCore))
 	}
+	return halts
+}
+
+// withExits sets each Exit to the present remedies.
+func (c *Cursor) withExits(halts []HaltRecord) []HaltRecord {
 	for i, h := range halts {
 		halts[i].Exit = Advice(c.Remedies(h))
 	}

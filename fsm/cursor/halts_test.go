@@ -42,8 +42,7 @@ func (w *world) halt(e cursor.Halting) {
 	w.c.Halt(old.Scope, old.Reason, old.Exit, w.at)
 }
 
-// wantRemedy checks the commands of the safe remedy for a cause, as a replica shows them after a restart. Below
-// the version of typed halts, a resume names no cause.
+// wantRemedy checks the commands of the safe remedy for a cause, as a replica shows them after a restart.
 func (w *world) wantRemedy(kind cursor.HaltKind, want string) {
 	w.t.Helper()
 	c, err := cursor.Decode(w.c.Append(nil))
@@ -55,9 +54,6 @@ func (w *world) wantRemedy(kind cursor.HaltKind, want string) {
 		if h.Kind == kind {
 			got = strings.Join(c.Remedies(h)[0].Commands, ", ")
 		}
-	}
-	if w.at.MinVersion < cursor.TypedHalts {
-		want, _, _ = strings.Cut(want, " --cause")
 	}
 	short := strings.NewReplacer("holdfast ", "", " --reason WHY", "")
 	if got = short.Replace(got); got != want {
@@ -138,8 +134,8 @@ func TestRemedyOfMaintenanceAcceptsNoDisputedBatch(t *testing.T) {
 		w.halt(maintenance())
 		w.dispute()
 		if w.at.MinVersion < cursor.TypedHalts {
-			w.wantRemedy(cursor.HaltOperator, rollBack)
-			w.wantRemedy(cursor.HaltCoreDispute, rollBack)
+			w.wantRemedy(cursor.HaltOperator, rollBack+",operator")
+			w.wantRemedy(cursor.HaltCoreDispute, rollBack+",operator")
 		}
 		w.at.MinVersion = cursor.TypedHalts
 		w.must(cursor.Resuming{Scope: everything, Kinds: []cursor.HaltKind{cursor.HaltOperator}})
@@ -285,7 +281,11 @@ func TestRecoveryLosesNoHalt(t *testing.T) {
 		if w.at.MinVersion < cursor.TypedHalts && !bytes.HasSuffix(w.c.Append(nil), make([]byte, 32)) {
 			t.Error("the cursor ends with a section that earlier releases cannot read")
 		}
-		w.wantRemedy(cursor.HaltHeldBack, "recover reconcile --batch 2, cluster resume --scope all --cause held_back")
+		want := "recover reconcile --batch 2, cluster resume --scope all --cause held_back"
+		if w.at.MinVersion < cursor.TypedHalts { // the three halts share a record
+			want += ",unknown_decisions,operator"
+		}
+		w.wantRemedy(cursor.HaltHeldBack, want)
 		for _, reason := range []string{maintenance().Reason, cursor.UnknownDecisions().Reason} {
 			if !strings.Contains(fmt.Sprint(w.c.Halts()), reason) {
 				t.Errorf("%q is lost", reason)

@@ -52,11 +52,7 @@ func (c *Cursor) ownRemedies(h HaltRecord) []Remedy {
 		if h.Kind == HaltOperator { // an operator halts each scope for a reason of its own
 			scopes = h.Scope
 		}
-		f.resume = resumeScope + scopeName(scopes)
-		if c.typed { // even if it is the only one: another halt can begin before the operator runs the command
-			f.resume += " --cause " + h.Kind.String()
-		}
-		f.resume += withReason
+		f.resume = resumeCommand(scopes, kindsOf(c.endedWith(scopes, []HaltKind{h.Kind}, !c.typed), h.Kind))
 	}
 	if dispute, _ := c.Dispute(); c.HaltsOn(dispute) && c.HaltedFor(HaltCoreDispute) == 0 &&
 		h.Scope == ScopeAnchoring && h.Kind != HaltCoreDispute {
@@ -96,7 +92,7 @@ func (c *Cursor) avoidStoppedPlan(remedies []Remedy) []Remedy {
 type remedyFacts struct {
 	HaltRecord
 	c      *Cursor
-	resume string // the command that ends this halt and no other; empty if nothing is halted
+	resume string // the command that ends this halt, and those that share its record; empty if nothing is halted
 }
 
 // Parts of commands. A replica cannot know where the operator keeps files, so the paths are those of the runbooks.

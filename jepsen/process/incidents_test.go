@@ -246,7 +246,7 @@ func coreIncidents() []incident {
 			}
 			_, err = client.Ask(w.t.Context(), w.client, pb.NewCoreServiceClient, pb.CoreServiceClient.Attest, wrong)
 			must(w.t, err)
-			return func() { w.operate("resume --scope anchoring --reason test") }
+			return func() { w.operate("resume --scope anchoring --cause core_dispute --reason test") }
 		},
 	}}
 }

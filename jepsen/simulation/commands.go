@@ -26,7 +26,7 @@ const (
 const commandTries = 8
 
 // resumesOwnHalt matches the commands that may end the operator's halt of intake.
-var resumesOwnHalt = regexp.MustCompile(`resume --scope (all|intake) (--cause operator|--reason)`)
+var resumesOwnHalt = regexp.MustCompile(`resume --scope (all|intake) (--cause (\S*,)?operator|--reason)`)
 
 // exitStatus is the error of a command that fails.
 type exitStatus int

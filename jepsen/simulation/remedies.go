@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -49,6 +50,7 @@ func (s *simulation) mend() {
 			s.trace.reach("halt", h.GetCause())
 		}
 		halt := pick(s.schedule, halts...)
+		s.resumeCarelessly(halts)
 		if failed = s.follow(halt, s.chooseRemedy(halt, tries)); failed != nil { // remedies follow L1 only at depth
 			time.Sleep(anchorDepth * blockTime)
 		}
@@ -56,6 +58,18 @@ func (s *simulation) mend() {
 		time.Sleep(blockTime)
 	}
 	s.checks.fail("%d remedies do not end the halts: %w", remedyRounds, failed)
+}
+
+// resumeCarelessly types a resume without a cause while no operator has halted anything. It must end no halt.
+func (s *simulation) resumeCarelessly(halts []*pb.ActiveHalt) {
+	byOperator := func(h *pb.ActiveHalt) bool { return h.GetCause() == cursor.HaltOperator.String() }
+	if slices.ContainsFunc(halts, byOperator) {
+		return
+	}
+	out, _ := s.command("cluster resume --scope anchoring --reason careless") // it fails while other halts remain
+	if text := string(out); strings.Contains(text, "ended for") {
+		s.checks.fail("a resume without a cause ends a halt that is not the operator's: %s", text)
+	}
 }
 
 // awaitHalts returns the halts that the leader shows; none once L1 has all that is sealed now.

@@ -58,7 +58,7 @@ func removedBatchLands(s *simulation) {
 		s.insist("cluster halt --reason theft")
 		s.insist("recover reconcile --batch %d --reason theft", committedBy(kept.Data)[0].Number-1)
 		if s.newest().Status().MinVersion < cursor.TypedHalts || s.schedule.chance(70) {
-			s.insist("cluster resume --scope all --reason replaced")
+			s.insist("cluster resume --scope all --cause operator --reason replaced")
 		}
 		l.with(func() {
 			l.dropAnchors()

@@ -370,9 +370,11 @@ func TestResumeEndsAHalt(t *testing.T) {
 	if r, err := g.leader().node.Propose(within(t, time.Minute), command.TypeHalt, halt.Append(nil)); err != nil || r.Err != nil {
 		t.Fatal(err, r)
 	}
+	var cause string
 	resume := func(addr string, scope pb.HaltScope, reason string) (*pb.ResumeResponse, error) {
 		return callAt(t, c, addr, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ResumeResponse, error) {
-			return pb.NewAdminServiceClient(conn).Resume(ctx, &pb.ResumeRequest{Scope: scope, Reason: reason})
+			req := &pb.ResumeRequest{Scope: scope, Reason: reason, Cause: cause}
+			return pb.NewAdminServiceClient(conn).Resume(ctx, req)
 		})
 	}
 	for _, r := range g.replicas {
@@ -391,6 +393,13 @@ func TestResumeEndsAHalt(t *testing.T) {
 	if r, err := resume(g.replicas[0].rpc, pb.HaltScope_HALT_SCOPE_INTAKE, "why"); err != nil || r.GetResumed() || len(r.GetHalts()) != 1 {
 		t.Errorf("resume of what is not halted: %v, %v", r, err)
 	}
+	for _, r := range g.replicas { // without a cause, the call ends only an operator's halt
+		resp, err := resume(r.rpc, pb.HaltScope_HALT_SCOPE_ANCHORING, "maintenance is over")
+		if err != nil || resp.GetResumed() || !strings.Contains(strings.Join(resp.GetHalts(), ""), "--cause other") {
+			t.Errorf("resume without a cause at %s: %v, %v", r.id, resp, err)
+		}
+	}
+	cause = "other"
 	for i, r := range g.replicas { // two of them forward the call
 		resp, err := resume(r.rpc, pb.HaltScope_HALT_SCOPE_ANCHORING, "the cause is gone")
 		if err != nil || resp.GetResumed() != (i == 0) {

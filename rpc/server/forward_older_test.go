@@ -117,10 +117,8 @@ func TestOlderLeaderGetsNoFieldThatItWouldDrop(t *testing.T) {
 				version       uint32
 				with, without any
 			}{
-				"AdminService/Resume": {
-					4, &pb.ResumeRequest{Scope: intake, Reason: "done", Cause: "operator"},
-					&pb.ResumeRequest{Scope: intake, Reason: "done"},
-				},
+				// A replica forwards no resume without a cause.
+				"AdminService/Resume": {4, &pb.ResumeRequest{Scope: intake, Reason: "done", Cause: "operator"}, nil},
 				"SequencerService/AcknowledgeReverted": {
 					3, &pb.AcknowledgeRevertedRequest{Rollback: 1, Session: 7},
 					&pb.AcknowledgeRevertedRequest{Rollback: 1},
@@ -137,7 +135,9 @@ func TestOlderLeaderGetsNoFieldThatItWouldDrop(t *testing.T) {
 				l.expect(t, conn, c.version, method, c.with, "")
 				l.expect(t, conn, c.version-1, method, c.with, wire.ReasonRefused)
 				l.expect(t, conn, 0, method, c.with, wire.ReasonNotApplied)
-				l.expect(t, conn, 0, method, c.without, "")
+				if c.without != nil {
+					l.expect(t, conn, 0, method, c.without, "")
+				}
 			}
 		})
 	}

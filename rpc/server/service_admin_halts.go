@@ -1,10 +1,12 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -39,9 +41,6 @@ func haltText(h *cursor.HaltRecord) string {
 	return scopeName(h.Scope) + " halted: " + h.Reason + "; exit: " + h.Exit
 }
 
-// operatorReason begins the reason of every halt that an operator asked for. Old halts are recognized by it.
-const operatorReason = "operator: "
-
 // maxHaltReason is the most bytes that an operator may give as a reason.
 const maxHaltReason = 512
 
@@ -53,10 +52,8 @@ func (a *adminService) Halt(ctx context.Context, req *pb.HaltRequest) (*pb.HaltR
 	if !a.cfg.Cluster.IsLeader() {
 		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.Halt, req)
 	}
-	t, body := a.cfg.Machine.Cursor().HaltCommand(cursor.Halting{
-		Scope: scope, Kind: cursor.HaltOperator, Reason: operatorReason + req.GetReason(),
-		TimeMs: a.cfg.Cluster.TimeMs(),
-	}, a.cfg.Machine.Status().MinVersion)
+	halt := cursor.OperatorHalt(scope, req.GetReason(), a.cfg.Cluster.TimeMs())
+	t, body := a.cfg.Machine.Cursor().HaltCommand(halt, a.cfg.Machine.Status().MinVersion)
 	r, err := propose(ctx, a.cfg.Cluster, t, body)
 	if err != nil {
 		return nil, err
@@ -74,6 +71,12 @@ func (a *adminService) Resume(ctx context.Context, req *pb.ResumeRequest) (*pb.R
 	if err != nil {
 		return nil, err
 	}
+	// The cause is filled in before the request is forwarded, because a leader of 0.5.0 ends every halt without one.
+	req.Cause = cmp.Or(req.GetCause(), cursor.HaltOperator.String())
+	causes, err := parseCauses(req.GetCause())
+	if err != nil {
+		return nil, err
+	}
 	if !a.cfg.Cluster.IsLeader() {
 		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.Resume, req)
 	}
@@ -82,9 +85,13 @@ func (a *adminService) Resume(ctx context.Context, req *pb.ResumeRequest) (*pb.R
 		return nil, err
 	}
 	cur, version := a.cfg.Machine.Cursor(), a.cfg.Machine.Status().MinVersion
-	ending, err := haltsToEnd(cur, scope, req.GetCause(), version)
+	ending, err := cur.HaltsToEnd(scope, causes, version)
 	if err != nil {
-		return nil, err
+		return nil, refused(err)
+	}
+	if len(ending) == 0 { // nothing is proposed: below TypedHalts, any resume ends the scope's halt
+		texts, _ := a.halts()
+		return &pb.ResumeResponse{Position: positionProto(a.cfg.Machine.Position()), Halts: texts}, nil
 	}
 	if err = a.acceptReverts(ctx, cur, ending); err != nil {
 		return nil, err
@@ -120,27 +127,17 @@ func (a *adminService) acceptReverts(ctx context.Context, cur *cursor.Cursor, en
 	return err
 }
 
-// haltsToEnd returns the halts of a scope that have the cause, or all of them if no cause is given.
-func haltsToEnd(cur *cursor.Cursor, scope command.Scope, cause string, version uint32) ([]cursor.HaltRecord, error) {
-	named := func(k cursor.HaltKind) bool { return cause == "" || k.String() == cause }
-	if !slices.ContainsFunc(cursor.HaltKinds(), named) {
-		return nil, &wire.FieldError{Field: "cause", Problem: fmt.Sprintf("must be one of %v", cursor.HaltKinds())}
-	}
-	var ending []cursor.HaltRecord
-	for _, h := range cur.Causes() {
-		switch {
-		case h.Scope != scope:
-		case cause != "" && version < cursor.TypedHalts && h.NamesOthers():
-			return nil, fail(wire.ReasonRefused, "below minimum version %d, these halts can only end together: %s",
-				cursor.TypedHalts, h.Reason)
-		case named(h.Kind):
-			ending = append(ending, h)
-		case version < cursor.TypedHalts:
-			return nil, fail(wire.ReasonRefused, "below minimum version %d, this would end the halt for %s too",
-				cursor.TypedHalts, h.Kind)
+// parseCauses reads the causes of a Resume call, which commas separate.
+func parseCauses(text string) (causes []cursor.HaltKind, _ error) {
+	kinds := cursor.HaltKinds()
+	for name := range strings.SplitSeq(text, ",") {
+		at := slices.IndexFunc(kinds, func(k cursor.HaltKind) bool { return k.String() == name })
+		if at < 0 {
+			return nil, &wire.FieldError{Field: "cause", Problem: fmt.Sprintf("must be one of %v", kinds)}
 		}
+		causes = append(causes, kinds[at])
 	}
-	return ending, nil
+	return causes, nil
 }
 
 // parseScope checks the scope and the reason of a Halt or Resume call.

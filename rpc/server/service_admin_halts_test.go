@@ -8,24 +8,40 @@ import (
 )
 
 func TestResumeEndsOnlyTheNamedCause(t *testing.T) {
+	const both = cursor.ScopeIntake | cursor.ScopeAnchoring
+	operator := cursor.OperatorHalt(both, "tea; also recovered without L1", 0)
+	withoutL1 := cursor.Halting{Scope: both, Kind: cursor.HaltRecoveredWithoutL1, Reason: "recovered without L1"}
+	recovered := []cursor.Halting{cursor.HeldBack(3), cursor.UnknownDecisions()}
 	for _, c := range []struct {
+		halts   []cursor.Halting
 		cause   string
 		version uint32
 		want    string
 	}{
-		{"", 4, "held_back true;unknown_decisions false;"},
-		{"unknown_decisions", 4, "unknown_decisions false;"},
-		{"operator", 4, ""},
-		{"misspelt", 4, "refused"},
-		{"unknown_decisions", 3, "refused"},
-		{"held_back", 3, "refused"},
-		{"", 3, "held_back true;"},
+		{recovered, "held_back,unknown_decisions", 4, "held_back true;unknown_decisions false;"},
+		{recovered, "unknown_decisions", 4, "unknown_decisions false;"},
+		{recovered, "operator", 4, ""},
+		{recovered, "operator", 3, ""},
+		{recovered, "misspelt", 4, "refused"},
+		{recovered, "held_back,", 4, "refused"},
+		{recovered, "unknown_decisions", 3, "refused"},
+		{recovered, "held_back", 3, "refused"},
+		{recovered, "held_back,unknown_decisions", 3, "held_back true;"},
+		{[]cursor.Halting{operator}, "operator", 3, "operator false;"},
+		{[]cursor.Halting{operator, cursor.HeldBack(3)}, "operator", 3, "refused"},
+		{[]cursor.Halting{operator, withoutL1}, "operator", 4, "operator false;"},
+		{[]cursor.Halting{withoutL1}, "recovered_without_l1", 4, "refused"},
+		{[]cursor.Halting{withoutL1, cursor.HeldBack(3)}, "held_back,recovered_without_l1", 3, "refused"},
 	} {
 		cur := cursor.New()
-		for _, h := range []cursor.Halting{cursor.HeldBack(3), cursor.UnknownDecisions()} {
+		for _, h := range c.halts {
 			cur.BeginHalted(h, cursor.Context{MinVersion: c.version})
 		}
-		ending, err := haltsToEnd(cur, cursor.ScopeAnchoring, c.cause, c.version)
+		var ending []cursor.HaltRecord
+		causes, err := parseCauses(c.cause)
+		if err == nil {
+			ending, err = cur.HaltsToEnd(cursor.ScopeAnchoring, causes, c.version)
+		}
 		var got []byte
 		if err != nil {
 			got = []byte("refused")

@@ -132,7 +132,8 @@ func (d *drill) decide(ctx context.Context) error {
 		return err
 	}
 	d.load.disputes[len(d.load.disputes)-1].decided = block
-	_, err = d.command(ctx, "resume", "--scope=anchoring", "--reason=the core was wrong, and has reloaded", endpoints)
+	_, err = d.command(ctx, "resume", "--scope=anchoring", "--cause=core_dispute",
+		"--reason=the core was wrong, and has reloaded", endpoints)
 	return err
 }
 

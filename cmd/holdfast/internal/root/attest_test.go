@@ -167,7 +167,8 @@ func TestRequiredCoreHoldsBackAnchoring(t *testing.T) {
 	if status.Code(err) != codes.NotFound || !strings.Contains(err.Error(), "rollback 1") {
 		t.Errorf("a removed batch: %v", err)
 	}
-	mustRun(t, at("resume", "--scope", "anchoring", "--reason", "looked")...)
+	mustRefuse(t, exitcode.Failed, "still stop anchoring", at("resume", "--scope", "all", "--reason", "looked")...)
+	mustRun(t, at("resume", "--scope", "anchoring", "--cause", "core_dispute", "--reason", "looked")...)
 	mustRun(t, at("consistency")...)
 
 	// Without the core, an operator lifts the requirement. A final batch is then still not attested.

@@ -1236,7 +1236,7 @@ type ResumeRequest struct {
 	Scope HaltScope `protobuf:"varint,1,opt,name=scope,proto3,enum=holdfast.v1.HaltScope" json:"scope,omitempty"`
 	// The reason, for the audit trail. 1 to 1024 bytes.
 	Reason string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Ends only the halt with this cause (ActiveHalt.cause). Empty ends all halts of the scope.
+	// The cause to end (ActiveHalt.cause), or several with commas between them. Empty means "operator".
 	Cause         string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1296,7 +1296,7 @@ func (x *ResumeRequest) GetCause() string {
 // ResumeResponse lists the remaining halts.
 type ResumeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Whether anything was halted in that scope.
+	// Whether this call ended a halt.
 	Resumed bool `protobuf:"varint,1,opt,name=resumed,proto3" json:"resumed,omitempty"`
 	// State with the halt ended.
 	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`

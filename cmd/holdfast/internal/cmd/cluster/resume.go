@@ -1,9 +1,11 @@
 package clustercmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
@@ -20,9 +23,13 @@ func newResume(a *app.App) *cobra.Command {
 	var scope, cause, reason string
 	c := &cobra.Command{
 		Use: "resume", Short: "End a halt once its cause is removed", Args: cli.NoArgs,
-		Long: "Resume lets the cluster continue after a halt. `holdfast status` shows what is halted and why.\n" +
-			"The cause must be removed first: if it is still there, the cluster halts again.\n\n" +
-			"A scope can be halted for several causes. Resume ends and lists them all, unless --cause names one.",
+		Long: `Resume ends the halt that ` + "`holdfast cluster halt`" + ` began. A halt with any other cause ends
+only if --cause names it, because that can release a doubtful batch to L1.
+` + "`holdfast status`" + ` shows each halt with its remedies. Remove the cause first: if it is still
+there, the cluster usually halts again.
+
+Resume lists the halts that remain. Without --cause, it exits with status 1 if the scope
+is still halted.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			which, err := parseScopes(scope)
 			if err != nil {
@@ -35,15 +42,17 @@ func newResume(a *app.App) *cobra.Command {
 		},
 	}
 	c.Flags().StringVar(&scope, "scope", "", "part to resume: intake, anchoring or all")
-	c.Flags().StringVar(&cause, "cause", "", "end only the halt with this cause, such as operator")
+	c.Flags().StringVar(&cause, "cause", "", "cause to end, or several with commas between them (default: operator)")
 	c.Flags().StringVar(&reason, "reason", "", "why the cluster may continue; kept in the audit trail")
 	return c
 }
 
 // runResume ends the halts of the given scopes, and prints the last answer.
-func runResume(ctx context.Context, a *app.App, which []pb.HaltScope, cause, reason string) error {
+func runResume(ctx context.Context, a *app.App, which []pb.HaltScope, given, reason string) error {
+	cause := cmp.Or(given, cursor.HaltOperator.String()) // a leader of 0.5.0 ends every halt without a cause
 	var resp *pb.ResumeResponse
 	var ended []*pb.ActiveHalt
+	var stillHalted []string
 	resumed := false
 	for _, scope := range which {
 		// A repeated resume is harmless, so any replica may answer.
@@ -54,36 +63,35 @@ func runResume(ctx context.Context, a *app.App, which []pb.HaltScope, cause, rea
 			return err
 		}
 		resumed, ended = resumed || resp.GetResumed(), append(ended, resp.GetEnded()...)
+		name := output.NameOf(scope)
 		switch {
-		case cause != "" && resp.GetResumed():
-			a.Progress("%s is no longer halted for the cause %s", output.NameOf(scope), cause)
-		case cause != "":
-			a.Progress("%s was not halted for the cause %s", output.NameOf(scope), cause)
+		case slices.ContainsFunc(resp.GetHalts(), func(h string) bool { return strings.HasPrefix(h, name) }):
+			stillHalted = append(stillHalted, name)
+			a.Progress("%s is still halted, for another cause than %s", name, cause)
 		case resp.GetResumed():
-			a.Progress("%s is resumed", output.NameOf(scope))
+			a.Progress("%s is resumed", name)
 		default:
-			a.Progress("%s was not halted", output.NameOf(scope))
+			a.Progress("%s was not halted", name)
 		}
 	}
 	resp.Resumed, resp.Ended = resumed, ended
-	return a.Print(output.Document(resp), func(w io.Writer) {
-		printEnded(w, ended)
-		if len(resp.GetHalts()) == 0 {
-			output.Row(w, "nothing is halted")
-		}
-		for _, h := range resp.GetHalts() {
-			output.Row(w, h)
-		}
-	})
+	err := a.Print(output.Document(resp), func(w io.Writer) { printResumed(w, resp) })
+	if err != nil || given != "" || len(stillHalted) == 0 {
+		return err
+	}
+	return fmt.Errorf("a resume without --cause ends only an operator's halt, so other halts still stop %s; "+
+		"follow their remedies, which `holdfast status` shows too", strings.Join(stillHalted, " and "))
 }
 
-// printEnded lists the halts that have ended, and warns of the disputed batches that they kept from L1.
-func printEnded(w io.Writer, ended []*pb.ActiveHalt) {
-	for _, h := range ended {
+// printResumed lists the halts that have ended, and those that remain, with their remedies.
+func printResumed(w io.Writer, resp *pb.ResumeResponse) {
+	for _, h := range resp.GetEnded() {
 		output.Row(w, fmt.Sprintf("ended for %s (%s): %s", output.NameOf(h.GetScope()), h.GetCause(), h.GetReason()))
-		if h.GetDisputed() && h.GetScope() == pb.HaltScope_HALT_SCOPE_ANCHORING {
-			output.Row(w, fmt.Sprintf(
-				"warning: batch %d is disputed, and will be anchored unless another check stops it", h.GetBatch()))
-		}
+	}
+	if len(resp.GetHalts()) == 0 {
+		output.Row(w, "nothing is halted")
+	}
+	for _, h := range resp.GetHalts() {
+		output.Row(w, h)
 	}
 }
