@@ -251,7 +251,7 @@ func TestRemedyOfAnotherChainFollowsALaterVerdict(t *testing.T) {
 
 // No remedy repeats a plan that has stopped without naming another way.
 func TestRemediesAfterAStoppedPlan(t *testing.T) {
-	const recoverL1 = "holdfast recover l1 --dir recovered --config cluster/node1/holdfast.yaml"
+	const recoverL1 = "holdfast recover l1 --dir recovered --force --config cluster/node1/holdfast.yaml"
 	underBothForms(t, func(t *testing.T, w *world) {
 		t.Helper()
 		stop := func(p cursor.Plan) {

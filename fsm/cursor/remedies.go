@@ -104,7 +104,7 @@ const (
 	reconcile     = "holdfast recover reconcile"
 	dryRun        = reconcile + " --dry-run"
 	acceptForeign = reconcile + " --accept-foreign" + withReason
-	recoverL1     = "holdfast recover l1 --dir recovered" + withConfig
+	recoverL1     = "holdfast recover l1 --dir recovered --force" + withConfig // it is meant to drop what L1 lacks
 	recoverAll    = "holdfast recover" + withConfig
 	exportBook    = "holdfast market book export --help"
 	newContract   = "export the book, and begin a new contract with it"

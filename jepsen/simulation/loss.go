@@ -84,6 +84,9 @@ func (s *simulation) runRecovery(lost lostCluster, line string) *recovered {
 		r.dir = s.place(nil)
 		line += " --dir " + r.dir // the later --dir counts
 	}
+	if !usesEverySource(line) { // the operator recovers less on purpose
+		line += " --force"
+	}
 	line = strings.NewReplacer(" backup --", " "+s.day.backup+" --", oldDirectory, s.place(lost.survivor.left)).
 		Replace(line)
 	s.retry(func() error {

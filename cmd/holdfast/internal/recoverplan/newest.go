@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/spf13/pflag"
 
@@ -27,16 +26,15 @@ import (
 type Newest struct {
 	Flags
 	survivors, backups []string
-	force              bool
 }
 
 // Add adds the flags.
 func (n *Newest) Add(flags *pflag.FlagSet) {
 	n.Flags.Add(flags, true)
 	flags.Lookup("dir").Usage = "write a data directory to copy to each voter, instead of using the archive"
+	flags.Lookup("force").Usage = "recover although replicas still run, or no recovery seems needed"
 	flags.StringArrayVar(&n.survivors, "survivor", nil, "a stopped replica's data directory to read too (repeatable)")
 	flags.StringArrayVar(&n.backups, "backup", nil, "a backup to read too: a file, a directory or a bucket (repeatable)")
-	flags.BoolVar(&n.force, "force", false, "recover although replicas still run, or no recovery seems needed")
 }
 
 // Run shows the plan, and carries it out with the operator's consent.
@@ -80,27 +78,47 @@ func withBackups(ctx context.Context, places []string, open []*recovery.Backup, 
 
 // directories returns the named data directories, and the configuration's own if it has a history that can be trusted.
 func (n *Newest) directories(a *app.App, cfg *config.Config, voters replicas) ([]string, error) {
-	own, _ := os.Stat(cfg.Node.DataDir)
-	named := false
 	for _, dir := range n.survivors {
-		info, err := os.Stat(dir)
-		if err != nil || storage.Vacant(dir) == nil {
+		if _, err := os.Stat(dir); err != nil || storage.Vacant(dir) == nil {
 			return nil, exitcode.Usagef("--survivor: %s is no replica's data directory", dir)
 		}
 		if quarantined(dir) {
 			return nil, exitcode.Usagef("--survivor: %s: %s", dir, otherRoot)
 		}
-		named = named || os.SameFile(own, info)
 	}
+	return withOwnDirectory(a, cfg, voters, n.survivors), nil
+}
+
+// withOwnDirectory adds the configuration's data directory to the named ones, if it has a history that can be trusted.
+func withOwnDirectory(a *app.App, cfg *config.Config, voters replicas, dirs []string) []string {
+	own, _ := os.Stat(cfg.Node.DataDir)
+	named := slices.ContainsFunc(dirs, func(dir string) bool {
+		info, err := os.Stat(dir)
+		return err == nil && os.SameFile(own, info)
+	})
 	x, _ := storage.Examine(storage.Config{NodeID: cfg.Node.ID, Cluster: cfg.Node.Cluster, DataDir: cfg.Node.DataDir})
 	switch {
 	case named, x.Empty, x.Running && slices.Contains(voters.running(), cfg.Node.ID):
 	case quarantined(cfg.Node.DataDir):
 		a.PrintWarnings([]string{cfg.Node.DataDir + " is not read: " + otherRoot})
 	default:
-		return append(slices.Clip(n.survivors), cfg.Node.DataDir), nil
+		return append(slices.Clip(dirs), cfg.Node.DataDir)
 	}
-	return n.survivors, nil
+	return dirs
+}
+
+// addReplaced adds the history that the last recovery has replaced. Until the recovered cluster has committed a batch,
+// that history may still have more.
+func (s *Sources) addReplaced(ctx context.Context, from *recovery.Sources) error {
+	seen, err := s.Config.Contract.Inspect(ctx, 0, layer1.Latest)
+	if err != nil {
+		return err
+	}
+	before := filepath.Join(s.node.Node.DataDir, recovery.SetAsideFor(seen.State.Lineage))
+	if seen.State.Epoch == 0 && storage.Vacant(before) != nil && !quarantined(before) {
+		from.Directories = slices.Insert(from.Directories, 0, before)
+	}
+	return nil
 }
 
 const otherRoot = "its replica computed another root than the majority"
@@ -112,14 +130,9 @@ func quarantined(dir string) bool {
 
 // prepare completes the sources of a cluster with an L1, and makes sure that it does not trade out of sight.
 func (n *Newest) prepare(ctx context.Context, a *app.App, s *Sources, from *recovery.Sources) error {
-	seen, err := s.Config.Contract.Inspect(ctx, 0, layer1.Latest)
+	err := s.addReplaced(ctx, from)
 	if err != nil {
 		return err
-	}
-	// Until the last recovery's cluster has committed, what it has replaced may still have more.
-	before := filepath.Join(s.node.Node.DataDir, recovery.SetAsideFor(seen.State.Lineage))
-	if seen.State.Epoch == 0 && storage.Vacant(before) != nil && !quarantined(before) {
-		from.Directories = slices.Insert(from.Directories, 0, before)
 	}
 	if n.dir == "" {
 		s.Config.Work = workDirectory(a, s.node)
@@ -133,12 +146,7 @@ func (n *Newest) prepare(ctx context.Context, a *app.App, s *Sources, from *reco
 	if n.Dry || n.force {
 		return nil
 	}
-	a.Progress("looking for a leader that still writes to the archive")
-	if grow, err := recovery.MarksGrow(ctx, s.Config); err != nil || !grow {
-		return err
-	}
-	return exitcode.Usagef("nothing was changed, because the archive shows that the cluster still takes orders: " +
-		"stop its replicas first; --force recovers all the same")
+	return refuseUnseenLeader(ctx, a, s.Config)
 }
 
 func (n *Newest) plan(ctx context.Context, a *app.App, s *Sources, from recovery.Sources, voters replicas) error {
@@ -170,8 +178,7 @@ func (n *Newest) plan(ctx context.Context, a *app.App, s *Sources, from recovery
 	}
 	switch {
 	case refused:
-		return exitcode.Usagef("nothing was changed, because %s must be stopped first; --force recovers all the same",
-			strings.Join(voters.running(), ", "))
+		return voters.refuseRunning()
 	case n.Accept: // before the take-over, so that the operator can still interrupt
 		for _, x := range r.Refused {
 			a.Progress("not used: %s: %s", x.What, x.Why)
@@ -181,7 +188,7 @@ func (n *Newest) plan(ctx context.Context, a *app.App, s *Sources, from recovery
 	case !a.Confirm(ctx, os.Stdin, "The old cluster can never continue after this. Recover?"):
 		return errDeclined
 	}
-	return n.run(ctx, a.Printer, plan, nil)
+	return n.run(ctx, a.Printer, plan)
 }
 
 // workDirectory is where a run keeps its progress. On a voter's host that is the data directory, which has room for a

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/offline"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/shell"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -30,8 +31,11 @@ import (
 // overwrites existing files.
 
 // Help is the part of the help that the restricted recoveries share.
-const Help = "`holdfast recover` uses every source, and so may lose less.\n\n" +
-	`First look at the plan: --dry-run prints the sources of the state, how much has to be
+const Help = "`holdfast recover` uses every source, and so may lose less. " + `This command refuses while
+the cluster runs. It also refuses to lose orders that another source has, unless you have
+named the state to recover. --force overrides both.
+
+First look at the plan: --dry-run prints the sources of the state, how much has to be
 read, how long that takes, and which data cannot be recovered. It reads every payload
 that the recovery needs. If one is missing, it names the recoveries that remain, and
 exits with status 1. If a recovery is interrupted, run it again: it resumes where it
@@ -42,7 +46,8 @@ them all.`
 type Flags struct {
 	File, dir, Evidence string
 	Dry, Accept         bool
-	unfinal             bool
+	Targeted            bool // the operator has named the state to recover, and so gives up later ones
+	unfinal, force      bool
 	sign                onchain.SignerFlags
 }
 
@@ -53,6 +58,7 @@ func (f *Flags) Add(flags *pflag.FlagSet, takesOver bool) {
 	flags.BoolVar(&f.Dry, "dry-run", false, "print the plan and do nothing")
 	flags.BoolVar(&f.Accept, "accept-data-loss", false,
 		"recover although the data that the report calls lost may be lost for good")
+	flags.BoolVar(&f.force, "force", false, "recover although replicas still run, or another source has more")
 	if takesOver {
 		f.sign.Add(flags)
 		flags.BoolVar(&f.unfinal, "no-wait-final", false, "do not wait until the contract's take-over is final on L1")
@@ -176,7 +182,7 @@ func (f *Flags) show(ctx context.Context, out *output.Printer, plan Plan, warnin
 }
 
 // run carries out a plan, and prints its report.
-func (f *Flags) run(ctx context.Context, out *output.Printer, plan Plan, warnings []string) error {
+func (f *Flags) run(ctx context.Context, out *output.Printer, plan Plan) error {
 	r, err := plan.Run(ctx)
 	if err != nil {
 		return exitcode.WrapRecovery(err)
@@ -186,13 +192,13 @@ func (f *Flags) run(ctx context.Context, out *output.Printer, plan Plan, warning
 		if r.Batch >= r.L1Last {
 			last, hash = r.L1Last, r.L1HeaderHash
 		}
-		line := fmt.Sprintf("`holdfast contract take-over --lineage %s --last %d --header-hash %s`", r.Lineage, last, hash)
+		line := fmt.Sprintf("`holdfast contract take-over --lineage %s --last %d --header-hash %s --config %s`",
+			r.Lineage, last, hash, shell.Word(f.File))
 		out.Progress("the new cluster accepts nothing until the guardian has handed the contract over: %s", line)
 		if f.dir == "" {
 			r.Next = slices.Insert(r.Next, 0, "first have the guardian run "+line)
 		}
 	}
-	r.Warnings = append(r.Warnings, warnings...)
 	return out.PrintReport(r, r.Text)
 }
 
@@ -213,6 +219,7 @@ func (f *Flags) FromL1(ctx context.Context, a *app.App, to, from string) (err er
 	if err = f.NeedsDir(); err != nil {
 		return err
 	}
+	f.Targeted = target.Kind != recovery.ToLatest
 	s, err := f.Open(ctx, a, true)
 	if err != nil {
 		return err

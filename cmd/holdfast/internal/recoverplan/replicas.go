@@ -88,14 +88,6 @@ func hasHistory(s *pb.StatusResponse) bool {
 	return slices.ContainsFunc(s.GetPosition().GetLineage(), func(b byte) bool { return b != 0 })
 }
 
-// trading reports whether the cluster takes orders.
-func (all replicas) trading() bool {
-	s := all.led()
-	return s != nil && !slices.ContainsFunc(s.GetActiveHalts(), func(h *pb.ActiveHalt) bool {
-		return h.GetScope() != pb.HaltScope_HALT_SCOPE_ANCHORING
-	})
-}
-
 // needless says why a cluster that runs needs no recovery; it is empty if it may.
 func (all replicas) needless() string {
 	s := all.led()

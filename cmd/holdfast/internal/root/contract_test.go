@@ -63,9 +63,10 @@ func TestContractByCommand(t *testing.T) {
 	}
 	zero := strings.Repeat("00", 32)
 	lineage := strings.Repeat("ab", 16)
-	mustRefuse(t, exitcode.Failed, "NumberMismatch",
-		on(other, "take-over", "--lineage", lineage, "--last", "7", "--header-hash", zero)...)
-	mustRun(t, on(other, "take-over", "--lineage", lineage, "--last", "0", "--header-hash", zero)...)
+	takeOver := on(other, "take-over", "--lineage", lineage, "--header-hash", zero)
+	mustRefuse(t, exitcode.Usage, "only a replica's --config", append(takeOver, "--last", "0")...)
+	mustRefuse(t, exitcode.Failed, "NumberMismatch", append(takeOver, "--last", "7", "--force")...)
+	mustRun(t, append(takeOver, "--last", "0", "--force")...)
 	if doc := inspect(); doc["lineage"] != lineage {
 		t.Errorf("lineage %v", doc["lineage"])
 	}

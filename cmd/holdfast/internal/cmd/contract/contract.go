@@ -111,12 +111,16 @@ func newContractTakeOver(a *app.App) *cobra.Command {
 	var f onchain.OrderFlags
 	var lineage, hash string
 	var last uint64
+	var force bool
 	c := &cobra.Command{
 		Use: "take-over", Short: "Hand the contract to a recovered cluster's lineage (the guardian)", Args: cli.NoArgs,
 		Long: `Take-over hands the contract to another lineage. After that the contract refuses the
 transactions that the old cluster still has in flight, and the old cluster halts as
 superseded. The guardian signs, and names the last batch on L1 that the new cluster has.
-If L1 has moved on since, the contract refuses.`,
+If L1 has moved on since, the contract refuses.
+
+A take-over ends the old cluster for good. So the command asks the replicas and the
+archive of --config, and refuses while that cluster runs, unless you give --force.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			to, ok := arg.Hex(lineage, 16)
 			if !ok {
@@ -131,13 +135,14 @@ If L1 has moved on since, the contract refuses.`,
 				return exitcode.Usagef(
 					"--last must name the last batch that L1 holds, as `holdfast contract inspect` shows it")
 			}
-			return takeOver(cmd.Context(), a, &f, [16]byte(to), last, [32]byte(h))
+			return takeOver(cmd.Context(), a, &f, [16]byte(to), last, [32]byte(h), force)
 		},
 	}
 	f.Add(c.Flags())
 	c.Flags().StringVar(&lineage, "lineage", "", "lineage of the new cluster")
 	c.Flags().Uint64Var(&last, "last", 0, "number of the last batch on L1, which the new cluster has; 0 for none")
 	c.Flags().StringVar(&hash, "header-hash", "", "header hash of that batch; zeros for none")
+	c.Flags().BoolVar(&force, "force", false, "hand the contract over although the old cluster may still run")
 	return c
 }
 

@@ -7,14 +7,20 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/offline"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/recoverplan"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // takeOver hands the contract to a lineage, and notes that in the archive if it can.
 func takeOver(
-	ctx context.Context, a *app.App, f *onchain.OrderFlags, lineage [16]byte, last uint64, hash [32]byte,
+	ctx context.Context, a *app.App, f *onchain.OrderFlags, lineage [16]byte, last uint64, hash [32]byte, force bool,
 ) error {
 	return f.Start(ctx, a, func(ctx context.Context, x *onchain.Wallet) error {
+		if !force {
+			if err := recoverplan.RefuseLiveCluster(ctx, a, f.Chain.Config, x.Contract, lineage); err != nil {
+				return err
+			}
+		}
 		to, o, err := x.Contract.Route(ctx, x.Now, x.Contract.TakeOverOrder(lineage, last, hash))
 		if err != nil {
 			return err

@@ -77,14 +77,14 @@ func addRecoveryFromL1(a *app.App, c *cobra.Command) *cobra.Command {
 }
 
 func newRecoverDA(a *app.App) *cobra.Command {
-	var f recoverplan.Flags
+	f := recoverplan.Flags{Targeted: true}
 	var root string
 	c := &cobra.Command{
 		Use: "da", Short: "Recover a state from the archive alone, while L1 is down", Args: cli.NoArgs,
 		Long: `DA recovers the state under --root without asking L1. From the batch that ends at this
 root it follows the archive's headers from parent to parent. Nothing then confirms that
 L1 anchors this state. So the cluster begins with intake and anchoring halted, for
-reading only. When L1 answers, recover from L1 into a new directory.
+reading only. When L1 answers, recover again with ` + "`holdfast recover`" + `.
 
 ` + recoverplan.Help,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
@@ -117,10 +117,9 @@ func newRecoverQuorum(a *app.App) *cobra.Command {
 		Use: "quorum", Short: "Continue with one surviving replica after the majority is lost for good",
 		Args: cli.NoArgs,
 		Long: `Quorum begins a new lineage with every entry in a survivor's log, including entries that
-perhaps were never committed. Entries that only the lost replicas had are lost, even if
-the archive has them. So use the survivor with the newest log:
-with --dry-run the command shows how far a log goes. Stop the survivor first. The
-command reads its directory and does not change it.
+perhaps were never committed. It adds nothing from the archive, so use the survivor with
+the newest log: with --dry-run the command shows how far a log goes. Stop the survivor
+first. The command reads its directory and does not change it.
 
 ` + recoverplan.Help + recoverplan.TakeOverHelp,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
