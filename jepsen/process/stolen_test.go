@@ -323,9 +323,9 @@ func (x *theft) ofOwner() {
 	x.reverts(strangerKey, x.contract.PauseOrder(), "NotGuardian")
 }
 
-// registerAnother is a command that makes a transition, and moves no money.
+// registerAnother is a command that makes a transition, and moves no money. Its token has no code.
 const registerAnother = "asset register --asset 2 --token 0x00000000000000000000000000000000000000aa --decimals 0" +
-	" --credentials cluster/clients/sequencer"
+	" --force --credentials cluster/clients/sequencer"
 
 const asSequencer = " --credentials cluster/clients/sequencer"
 

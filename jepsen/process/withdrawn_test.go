@@ -38,7 +38,7 @@ func TestWithdrawnVerifier(t *testing.T) {
 	c.operate("asset register --asset 1 --token eth --decimals 9 --until proven --timeout 5m")
 
 	freeze()
-	c.operate("asset register --asset 2 --token " + devAddress(5) + " --decimals 0 --until committed --timeout 5m")
+	c.operate("asset register --asset 2 --token " + devAddress(5) + " --decimals 0 --force --until committed --timeout 5m")
 	if out, err := c.runLine(look[0]); err == nil || !strings.Contains(out, "RouteIsFrozen") || !strings.Contains(out, adapter) {
 		t.Errorf("doctor: %v\n%s", err, out)
 	}

@@ -32,6 +32,8 @@ type App struct {
 	Env  []string
 	args []string // of the command line
 
+	forced bool // see guard.go
+
 	ContextFlag  string
 	Context      *contextfile.Context // nil if the command uses none
 	contextNamed bool

@@ -1,33 +1,29 @@
 package app
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"os"
 	"strings"
+
+	"github.com/spf13/pflag"
 )
 
-// Guard is what speaks against a command that scripts already use. So it only warns, unless a person can be asked, or
-// the command has opted in to a refusal.
+// Guard is what speaks against a command that cannot be undone.
 type Guard struct {
 	Problems []string
-	Strict   bool   // refuse instead of warning
-	Question string // for a person at a terminal
 	Refusal  string // such as "nothing was registered"
 }
 
-// Pass returns an error unless the command is to continue.
-func (a *App) Pass(ctx context.Context, g Guard) error {
-	if len(g.Problems) == 0 {
-		return nil
-	}
-	if g.Strict {
-		return fmt.Errorf("%s: %s", g.Refusal, strings.Join(g.Problems, "; "))
+// AddForce adds --force, which overrides the command's guards. Every command that calls [App.Pass] has it.
+func (a *App) AddForce(flags *pflag.FlagSet, usage string) {
+	flags.BoolVar(&a.forced, "force", false, usage)
+}
+
+// Pass refuses a command that has problems, unless the user has given --force. It asks nobody, so that a command does
+// the same in a script as at a terminal.
+func (a *App) Pass(g Guard) error {
+	if len(g.Problems) > 0 && !a.forced {
+		return fmt.Errorf("%s: %s; --force continues all the same", g.Refusal, strings.Join(g.Problems, "; "))
 	}
 	a.PrintWarnings(g.Problems)
-	if !a.Interactive(os.Stdin) || a.Confirm(ctx, os.Stdin, g.Question) {
-		return nil
-	}
-	return errors.New(g.Refusal)
+	return nil
 }

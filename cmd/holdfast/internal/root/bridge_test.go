@@ -205,7 +205,8 @@ func (x *bridgeFixture) checkReleasedWithdrawal(t *testing.T) {
 			}
 			return
 		}
-		mustRun(t, "asset", "register", "--asset", strconv.Itoa(asset), "--token", "eth", "--decimals", "9", "--wait", "sealed", "--endpoints", x.endpoint)
+		mustRun(t, "asset", "register", "--asset", strconv.Itoa(asset), "--token", "eth", "--decimals", "9",
+			"--force", "--wait", "sealed", "--endpoints", x.endpoint)
 	}
 	t.Fatal("its batch is still kept")
 }

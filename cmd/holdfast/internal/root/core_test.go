@@ -56,7 +56,9 @@ func TestOperatorSeesAndReleasesTheLease(t *testing.T) {
 	expect("core release --reason migration", 0, "free at epoch 1")
 	expect("audit", 0, `CoreService/Release reason="migration"`)
 
-	expect("asset register --asset 2 --token 0x"+strings.Repeat("02", 20)+" --decimals 18", 0, "more than 9 tokens")
+	cramped := "asset register --asset 2 --token 0x" + strings.Repeat("02", 20) + " --decimals 18"
+	expect(cramped, exitcode.Failed, "more than 9 tokens")
+	expect(cramped+" --force", 0, "more than 9 tokens")
 	expect("market create 1 --base 1 --quote 2 --lot 1000000000 --maker-fee 0.01% --taker-fee 400", 0, "finest price")
 	expect("market update 1 --maker-fee 0.00001%", exitcode.Usage, "at most four decimals")
 	expect("market update 1 --maker-fee 7%", exitcode.Usage, "at most 6.5535%")
@@ -65,8 +67,14 @@ func TestOperatorSeesAndReleasesTheLease(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	expect("market update 1 --status cancel-only", 0,
-		"primary holds the lease in checked mode, and this command ends it")
+	for _, line := range []string{
+		"market update 1 --status cancel-only", "order cancel --account 1 --all",
+		"account open 9 0x" + strings.Repeat("03", 20),
+	} {
+		expect(line, exitcode.Failed, "primary holds the lease in checked mode, and this command would end it")
+	}
+	expect("status", 0, "lease: primary holds epoch 2, in checked mode")
+	expect("market update 1 --status cancel-only --force", 0, "would end it")
 	expect("market list", 0, "0.01%      0.04%      cancel_only")
 	expect("cluster core run a --engine false", exitcode.Failed, "the engine has ended: exit status 1")
 	expect("cluster core run a --engine ./absent", exitcode.Usage, "--engine")

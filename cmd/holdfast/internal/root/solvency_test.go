@@ -33,7 +33,7 @@ func TestShortfallShowsEverywhere(t *testing.T) {
 	x := newBridgeFixture(t)
 	at := func(args ...string) []string { return append(args, "--endpoints", x.endpoint) }
 	register := func(id, token, decimals string) []string {
-		return at("asset", "register", "--strict", "--asset", id, "--token", token, "--decimals", decimals)
+		return at("asset", "register", "--asset", id, "--token", token, "--decimals", decimals)
 	}
 	mustRun(t, register("1", "eth", "9")...)
 	mustRefuse(t, exitcode.Failed, "asset 1 has the same token", register("2", "eth", "9")...)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/spf13/pflag"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -13,7 +14,12 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// guardLease says first if a transition would end a lease in checked mode. The kinds that need the lease are rejected
+// AddForce adds --force to a command whose transition needs no lease, and so can end one.
+func AddForce(a *app.App, flags *pflag.FlagSet) {
+	a.AddForce(flags, "submit although that ends a lease in checked mode")
+}
+
+// guardLease refuses a transition that would end a lease in checked mode. The kinds that need the lease are rejected
 // instead, which ends nothing.
 func guardLease(ctx context.Context, a *app.App, kind command.Kind) error {
 	if fsm.NeedsLease(kind) {
@@ -26,9 +32,9 @@ func guardLease(ctx context.Context, a *app.App, kind command.Kind) error {
 	if holder == "" {
 		return nil
 	}
-	return a.Pass(ctx, app.Guard{
-		Problems: []string{fmt.Sprintf("%s holds the lease in checked mode, and this command ends it: all markets "+
-			"stop until a sequencer has reloaded. To avoid that, have the sequencer submit the %s", holder, kind)},
-		Question: "End the lease?", Refusal: "nothing was submitted",
+	return a.Pass(app.Guard{
+		Problems: []string{fmt.Sprintf("%s holds the lease in checked mode, and this command would end it: all "+
+			"markets stop until a sequencer has reloaded. To avoid that, have the sequencer submit the %s", holder, kind)},
+		Refusal: "nothing was submitted",
 	})
 }

@@ -41,5 +41,6 @@ program version 2.`,
 		},
 	}
 	s.Add(c.Flags())
+	submission.AddForce(a, c.Flags())
 	return c
 }

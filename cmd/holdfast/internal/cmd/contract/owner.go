@@ -47,7 +47,7 @@ accept ownership as its admin. From then on the admin signs all of the owner's c
 				return exitcode.Usagef("--delay must be a number of whole seconds, up to 136 years")
 			}
 			return chain.WithWallet(cmd.Context(), a, &sign, func(ctx context.Context, x *onchain.Wallet) error {
-				return deployOwner(ctx, a.Printer, x, cmp.Or(account, x.Now.State.Owner), delay)
+				return deployOwner(ctx, a, x, cmp.Or(account, x.Now.State.Owner), delay)
 			})
 		},
 	}
@@ -56,10 +56,11 @@ accept ownership as its admin. From then on the admin signs all of the owner's c
 	c.Flags().StringVar(&admin, "admin", "", "address of its admin (default: the contract's present owner)")
 	c.Flags().DurationVar(&delay, "delay", 0, "time that an approval waits; it cannot be changed later "+
 		"(default: the program delay, and at least the exit deadline and eight days)")
+	a.AddForce(c.Flags(), "deploy although a pause can outlast the delay")
 	return c
 }
 
-func deployOwner(ctx context.Context, out *output.Printer, x *onchain.Wallet, admin [20]byte, delay time.Duration) error {
+func deployOwner(ctx context.Context, a *app.App, x *onchain.Wallet, admin [20]byte, delay time.Duration) error {
 	terms, err := x.Contract.Terms(ctx, layer1.Latest)
 	if err != nil {
 		return err
@@ -72,8 +73,13 @@ func deployOwner(ctx context.Context, out *output.Printer, x *onchain.Wallet, ad
 			output.AddressText(admin)))
 	}
 	window := terms.ExitDeadline + layer1.ClaimsHold
+	guard := app.Guard{Refusal: "nothing was deployed"}
 	if delay = cmp.Or(delay, max(terms.ProgramDelay, window+24*time.Hour)); delay <= window {
-		out.Progress("warning: a pause can keep users from leaving in time, unless --delay exceeds %s", window)
+		guard.Problems = append(guard.Problems, fmt.Sprintf("a pause can keep users from leaving in time, "+
+			"because --delay must exceed the exit deadline and the hold on claims, together %s", window))
+	}
+	if err = a.Pass(guard); err != nil {
+		return err
 	}
 	address, err := x.Contract.DeployDelayedOwner(ctx, x.Signer, admin, delay)
 	if err != nil {
@@ -83,8 +89,8 @@ func deployOwner(ctx context.Context, out *output.Printer, x *onchain.Wallet, ad
 	if err != nil {
 		return fmt.Errorf("read the new owner %s: %w", output.AddressText(address), err)
 	}
-	out.Progress("next, as the present owner: holdfast contract roles --offer-ownership %s", output.AddressText(address))
-	return printOwner(out, address, &owner, x.Now)
+	a.Progress("next, as the present owner: holdfast contract roles --offer-ownership %s", output.AddressText(address))
+	return printOwner(a.Printer, address, &owner, x.Now)
 }
 
 // checkSpares refuses to hand the contract to a delayed owner that could not replace a stolen key in time.

@@ -136,14 +136,15 @@ a spare in advance: the delay is longer than the exit deadline.`,
 				return layer1.Order{}, exitcode.Usagef("--verifier must be the address of the verifier's adapter: %v",
 					err)
 			}
-			return scheduleOrder(ctx, a.Printer, x, version, address)
+			return scheduleOrder(ctx, a, x, version, address)
 		})
 	c.Flags().StringVar(&verifier, "verifier", "", "address of the verifier's adapter")
+	a.AddForce(c.Flags(), "schedule a spare although it takes other proofs than the first adapter")
 	return c
 }
 
 func scheduleOrder(
-	ctx context.Context, out *output.Printer, x *onchain.Wallet, version uint32, address [20]byte,
+	ctx context.Context, a *app.App, x *onchain.Wallet, version uint32, address [20]byte,
 ) (layer1.Order, error) {
 	adapter, err := x.Contract.Adapter(ctx, address)
 	if err != nil {
@@ -152,18 +153,19 @@ func scheduleOrder(
 	if err = deploy.CheckAdapter("--verifier", adapter, version, x.Client.ChainID()); err != nil {
 		return layer1.Order{}, err
 	}
-	if err = deploy.ProbeAdapter(ctx, out, x.Contract, adapter); err != nil {
+	if err = deploy.ProbeAdapter(ctx, a.Printer, x.Contract, adapter); err != nil {
 		return layer1.Order{}, err
 	}
 	all, spares, err := x.Contract.Adapters(ctx, version)
 	if err != nil || !spares || len(all) == 0 {
 		return x.Contract.ScheduleProgramOrder(version, address), err
 	}
+	guard := app.Guard{Refusal: "nothing was scheduled"}
 	if first := all[0]; first.Kind != adapter.Kind || first.Key != adapter.Key {
-		out.Progress("warning: the spare takes %s proofs of key %#x, the first adapter %s proofs of key %#x: "+
-			"make sure that both are of the same program", adapter.Kind, adapter.Key, first.Kind, first.Key)
+		guard.Problems = append(guard.Problems, fmt.Sprintf("the spare takes %s proofs of key %#x, the first adapter "+
+			"%s proofs of key %#x, so they may be of different programs", adapter.Kind, adapter.Key, first.Kind, first.Key))
 	}
-	return x.Contract.ScheduleVerifierOrder(version, address), nil
+	return x.Contract.ScheduleVerifierOrder(version, address), a.Pass(guard)
 }
 
 // newVersionOrder is a command that calls the contract about a program version.

@@ -42,7 +42,7 @@ One base unit of the asset is 10^--scale of the token's smallest units. The scal
 decimals of both and from the asset's symbol, so only a token that states no decimals needs the flag.
 
 If the contract could hold too little of the token, or the scale contradicts the symbol,
-list-token asks if it runs on a terminal. Elsewhere it warns, or with --strict refuses.`,
+list-token refuses, unless you give --force.`,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			switch l.hasScale = cmd.Flags().Changed("scale"); {
 			case named == "":
@@ -69,7 +69,7 @@ list-token asks if it runs on a terminal. Elsewhere it warns, or with --strict r
 	c.Flags().StringVar(&text, "token", "", "the token's address, or eth")
 	c.Flags().Uint8Var(&l.scale, "scale", 0,
 		"a unit of the asset is 10^scale of the token's smallest units (default: derived)")
-	c.Flags().BoolVar(&l.strict, "strict", false, "refuse if the units seem wrong, or cannot be checked")
+	a.AddForce(c.Flags(), "list although the units seem wrong, or cannot be checked")
 	return c
 }
 
@@ -105,10 +105,10 @@ func newContractOpenDeposits(a *app.App, use, short string, open bool) *cobra.Co
 
 // listing has the flags of list-token.
 type listing struct {
-	asset            uint32
-	token            [20]byte
-	scale            uint8
-	hasScale, strict bool
+	asset    uint32
+	token    [20]byte
+	scale    uint8
+	hasScale bool
 }
 
 // check returns the reason why the asset cannot be listed, or nil. It derives the scale if none is given.
@@ -145,10 +145,7 @@ func (l *listing) check(ctx context.Context, a *app.App, x *onchain.Wallet) erro
 		problems = append(problems, fmt.Sprintf("with --scale %d one %s is a single token; the symbol declares 10^%d, "+
 			"for which the scale is %d", l.scale, own.Symbol, digits, int(l.scale)+digits))
 	}
-	return a.Pass(ctx, app.Guard{
-		Problems: problems, Strict: l.strict, Refusal: "nothing was listed",
-		Question: "A token is listed only once. List it anyway?",
-	})
+	return a.Pass(app.Guard{Problems: problems, Refusal: "nothing was listed"})
 }
 
 func (l *listing) fitScale(own units.Asset, decimals uint8, known bool) error {

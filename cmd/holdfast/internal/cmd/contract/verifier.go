@@ -44,6 +44,7 @@ give an adapter's address to --verifier of ` + "`holdfast contract deploy`" + ` 
 	f.sign.Add(c.Flags())
 	f.policy.Add(c.Flags())
 	c.Flags().BoolVar(&f.schedule, "schedule", false, "also schedule the adapters in the contract; the signer must be its owner")
+	a.AddForce(c.Flags(), "schedule a spare although it takes other proofs than the first adapter")
 	return c
 }
 
@@ -61,7 +62,7 @@ func (f *verifierFlags) run(ctx context.Context, a *app.App) error {
 	}
 	return f.chain.WithChain(ctx, a, f.schedule,
 		func(ctx context.Context, l1 *layer1.Client, c *layer1.Contract) error {
-			doc, err := f.deploy(ctx, a.Printer, &onchain.Wallet{Client: l1, Contract: c, Signer: signer})
+			doc, err := f.deploy(ctx, a, &onchain.Wallet{Client: l1, Contract: c, Signer: signer})
 			if err != nil {
 				return err
 			}
@@ -78,9 +79,8 @@ func (f *verifierFlags) run(ctx context.Context, a *app.App) error {
 }
 
 // deploy deploys the adapters, and with --schedule schedules them.
-func (f *verifierFlags) deploy(
-	ctx context.Context, out *output.Printer, x *onchain.Wallet,
-) (*deploy.VerifierDocument, error) {
+func (f *verifierFlags) deploy(ctx context.Context, a *app.App, x *onchain.Wallet) (*deploy.VerifierDocument, error) {
+	out := a.Printer
 	err := f.policy.Configure(&config.ZKVM{}, x.Client.ChainID())
 	if err == nil {
 		err = f.policy.CheckProver(out, x.Client.ChainID(), !layer1.IsDevelopmentChain(x.Client.ChainID()))
@@ -104,7 +104,7 @@ func (f *verifierFlags) deploy(
 		if adapter == ([20]byte{}) {
 			continue
 		}
-		o, failed := scheduleOrder(ctx, out, x, f.policy.ProgramVersion, adapter)
+		o, failed := scheduleOrder(ctx, a, x, f.policy.ProgramVersion, adapter)
 		if failed == nil {
 			_, failed = onchain.SendOrder(ctx, out, x, o)
 		}

@@ -33,7 +33,6 @@ type registration struct {
 	asset  units.Asset
 	token  string
 	price  string
-	strict bool
 	symbol newSymbol
 	submit submission.Request
 }
@@ -51,8 +50,8 @@ number of digits of one whole unit. The manual's page "Choosing units" explains 
 
 A registration cannot be undone, so a replica first checks it: the token must have code and
 enough decimals, the contract must be able to hold its supply, no other asset may have it, and a
-listing of the contract must agree. On a problem, register asks if it runs on a terminal.
-Elsewhere it warns, or with --strict refuses.`,
+listing of the contract must agree. Register refuses if there is a problem, or if the check
+cannot be made, unless you give --force.`,
 		Example: "  holdfast market asset register --asset 1 --token eth --symbol ETH --price 3000",
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			switch {
@@ -79,7 +78,7 @@ Elsewhere it warns, or with --strict refuses.`,
 	c.Flags().StringVar(&r.token, "token", "", "the token's address, or eth")
 	c.Flags().StringVar(&r.price, "price", "", "about what one token costs in dollars, to choose the units by")
 	c.Flags().Uint8Var(&r.asset.Decimals, "decimals", 0, "digits of one whole unit, in place of --price")
-	c.Flags().BoolVar(&r.strict, "strict", false, "refuse if the check finds a problem, or cannot be made")
+	a.AddForce(c.Flags(), "register although the check fails, or that ends a lease in checked mode")
 	return c
 }
 
@@ -107,11 +106,8 @@ func (r *registration) run(ctx context.Context, a *app.App) error {
 	}
 	x := r.asset
 	x.Symbol = string(r.symbol)
-	if err := a.Pass(ctx, app.Guard{
-		Problems: remote.CheckAsset(ctx, a.Cluster, x).GetProblems(), Strict: r.strict,
-		Refusal:  "nothing was registered",
-		Question: fmt.Sprintf("A registration cannot be undone. Register asset %d anyway?", x.ID),
-	}); err != nil {
+	problems := remote.CheckAsset(ctx, a.Cluster, x).GetProblems()
+	if err := a.Pass(app.Guard{Problems: problems, Refusal: "nothing was registered"}); err != nil {
 		return err
 	}
 	r.submit.What = fmt.Sprint("asset ", x.ID)

@@ -88,6 +88,7 @@ func newMarketCreate(a *app.App) *cobra.Command {
 		},
 	}
 	s.Add(c.Flags())
+	submission.AddForce(a, c.Flags())
 	symbol.add(c, "ETH-USDC")
 	tick.Amount, lot.Amount = units.Default(1), units.Default(1)
 	c.Flags().Var(&base, "base", "id or symbol of the asset that is traded")
@@ -129,6 +130,7 @@ func newMarketUpdate(a *app.App) *cobra.Command {
 		},
 	}
 	s.Add(c.Flags())
+	submission.AddForce(a, c.Flags())
 	marketFlags(c, &t)
 	c.Flags().Var(arg.Choice[command.MarketStatus]{
 		Value: &t.Status, All: []command.MarketStatus{command.Open, command.Halted, command.CancelOnly},
