@@ -349,6 +349,7 @@ func chainIncidents() []incident {
 		name: "L1 finalizes nothing", fires: []string{"HoldfastDepositsWaiting", "HoldfastHeadStalled head=finalized"},
 		cause: func(w *watched) func() {
 			w.operate("contract list-token --asset 1 --token eth --scale 9 --key-file keys/guardian --config cluster/node1/holdfast.yaml")
+			w.operate("contract deposits open --asset 1 --force" + byOwner) // nobody funds the test's imports
 			heal := w.stopFinality()
 			w.key("trader", strangerKey)
 			w.operate("deposit 1000 --asset 1 --key-file keys/trader --config cluster/node1/holdfast.yaml")

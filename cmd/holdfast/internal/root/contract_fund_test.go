@@ -226,6 +226,10 @@ func claimTheBook(t *testing.T, x *anchoredReplica, book string) {
 		return append(args, "--config", x.config, "--endpoints", x.endpoint, "--key-file", writeKey(t, embedded.DevKey(key)))
 	}
 	mustRun(t, on(ownerKey, "contract", "list-token", "--asset", "1", "--token", "eth", "--scale", "18")...)
+	deposit := on(traderKey, "deposit", "1", "--asset", "1")
+	open := on(ownerKey, "contract", "deposits", "open", "--asset", "1")
+	mustRefuse(t, exitcode.Failed, "no deposits", deposit...) // it would pay the withdrawal below
+	mustRefuse(t, exitcode.Failed, "not funded", open...)
 	s := openSession(t, x.endpoint)
 	r, err := s.Submit(t.Context(), command.Transition{Kind: command.Withdraw, Account: 7, Asset: 1, Amount: 60, Address: command.Address{0xaf}})
 	if err != nil || !client.Accepted(r) {
@@ -234,6 +238,7 @@ func claimTheBook(t *testing.T, x *anchoredReplica, book string) {
 	x.awaitWithdrawal(t, "proven", "finalized")
 	mustRefuse(t, exitcode.Failed, "HeldTooLittle", on(traderKey, "claim", "0")...)
 	mustRun(t, on(traderKey, "contract", "fund", "--book", book, "--asset", "1")...)
+	mustRun(t, open...)
 	mustRun(t, on(traderKey, "claim", "0")...)
 	doc := mustRun(t, "contract", "inspect", "--config", x.config, "--book", book)["assets"].([]any)[0].(map[string]any)
 	for field, want := range map[string]float64{"held": 40, "funded": 100, "owed": 40, "missing": 0} {

@@ -28,6 +28,9 @@ funded already. Nobody is credited. Money leaves the contract again only by with
 Any account may pay, but use neither the submitter nor the prover. If the command is
 interrupted, run it again: it pays only the missing rest.
 
+List-token keeps an asset's deposits closed until it is funded. Fund opens them if the
+contract's owner pays. Otherwise the owner runs ` + "`holdfast contract deposits open`" + ` afterwards.
+
 With --asset it funds one asset, and with --amount a part of it, again at each run.
 Without --book, --asset is needed, and a replica (of --endpoints, or of --config) says how
 much was imported. With --asset and --amount alone, fund does not check that so much is
@@ -76,6 +79,22 @@ func runFund(cmd *cobra.Command, a *app.App, f *funding.Flags, asset arg.Referen
 		default:
 			a.LookUp(ctx, cmd.Flags(), f.Chain.Config, chain, contract)
 		}
-		return funding.Pay(ctx, a, f, x, book)
+		return payAndOpen(ctx, a, f, x, book)
 	})
+}
+
+// payAndOpen funds the assets, and opens the deposits of those that are then fully funded.
+func payAndOpen(ctx context.Context, a *app.App, f *funding.Flags, x *onchain.Wallet, book *funding.Imports) error {
+	before, err := x.Contract.Listings(ctx, x.Now.Block)
+	if err == nil {
+		err = funding.Pay(ctx, a, f, x, book)
+	}
+	if err != nil || f.Dry {
+		return err
+	}
+	imported := map[uint32]uint64{}
+	for _, asset := range book.Assets {
+		imported[asset.ID] = asset.Supply
+	}
+	return openFunded(ctx, a, x, before, imported)
 }

@@ -5,6 +5,7 @@ package contractcmd
 // their units fit.
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -42,7 +43,10 @@ One base unit of the asset is 10^--scale of the token's smallest units. The scal
 decimals of both and from the asset's symbol, so only a token that states no decimals needs the flag.
 
 If the contract could hold too little of the token, or the scale contradicts the symbol,
-list-token refuses, unless you give --force.`,
+list-token refuses, unless you give --force.
+
+If the asset has imported balances, list-token closes its deposits in a second transaction,
+because they would pay the withdrawals of those balances. They open after ` + "`holdfast contract fund`.",
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			switch l.hasScale = cmd.Flags().Changed("scale"); {
 			case named == "":
@@ -58,9 +62,8 @@ list-token refuses, unless you give --force.`,
 			if l.asset, err = a.AssetID(cmd.Context(), named); err != nil {
 				return err
 			}
-			return f.Run(cmd.Context(), a, func(ctx context.Context, x *onchain.Wallet) (layer1.Order, error) {
-				failed := l.check(ctx, a, x)
-				return x.Contract.ListTokenOrder(l.asset, l.token, l.scale), failed
+			return f.Start(cmd.Context(), a, func(ctx context.Context, x *onchain.Wallet) error {
+				return l.run(ctx, depositGate{a, cmd.Flags(), &f, x, l.asset})
 			})
 		},
 	}
@@ -94,12 +97,20 @@ func newContractOpenDeposits(a *app.App, use, short string, open bool) *cobra.Co
 				return err
 			}
 			return f.Run(cmd.Context(), a, func(ctx context.Context, x *onchain.Wallet) (layer1.Order, error) {
-				return x.Contract.OpenDepositsOrder(asset, open), onchain.CheckAsset(ctx, a, x, asset)
+				o := x.Contract.OpenDepositsOrder(asset, open)
+				if failed := onchain.CheckAsset(ctx, a, x, asset); failed != nil || !open {
+					return o, failed
+				}
+				problems, failed := depositGate{a, cmd.Flags(), &f, x, asset}.problems(ctx)
+				return o, cmp.Or(failed, a.Pass(app.Guard{Problems: problems, Refusal: "deposits stay closed"}))
 			})
 		},
 	}
 	f.Add(c.Flags())
 	c.Flags().Var(&named, "asset", "the asset's id or symbol")
+	if open {
+		a.AddForce(c.Flags(), "open although imported balances may not be funded")
+	}
 	return c
 }
 
@@ -109,6 +120,24 @@ type listing struct {
 	token    [20]byte
 	scale    uint8
 	hasScale bool
+	supply   uint64 // in the cluster; check reads it
+}
+
+// run lists the asset. Its deposits stay open only if it is known to have no imported balances.
+func (l *listing) run(ctx context.Context, g depositGate) error {
+	if err := l.check(ctx, g.app, g.wallet); err != nil {
+		return err
+	}
+	problems, err := g.problems(ctx)
+	if err != nil {
+		return err
+	}
+	list := g.wallet.Contract.ListTokenOrder(l.asset, l.token, l.scale)
+	// An unlisted asset has had no deposits, so its whole supply is imported. The replica's report may be older.
+	if l.supply > 0 || len(problems) > 0 {
+		return g.listClosed(ctx, list)
+	}
+	return g.send(ctx, g.app.Printer, list)
 }
 
 // check returns the reason why the asset cannot be listed, or nil. It derives the scale if none is given.
@@ -131,6 +160,7 @@ func (l *listing) check(ctx context.Context, a *app.App, x *onchain.Wallet) erro
 			"the cluster registered asset %d with token %s, not %s: list that one, or register another asset",
 			id, output.TokenText(held), output.TokenText(token))
 	}
+	l.supply = asset.GetSupply()
 	decimals, known, err := x.Client.TokenDecimals(ctx, token, layer1.Latest)
 	own := units.NewCatalog([]*pb.Asset{asset}, nil).Asset(id)
 	if err == nil {
