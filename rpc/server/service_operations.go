@@ -131,6 +131,7 @@ func (o *operationsService) Verify(_ *pb.VerifyRequest, out grpc.ServerStreaming
 	for _, v := range report.Verdicts {
 		result.Verdicts = append(result.Verdicts, &pb.Verdict{
 			Layers: v.Pair.String(), Batch: v.Batch, Kind: pb.VerdictKind(v.Finding), Detail: v.Detail,
+			Cause: v.Cause.String(), Fatal: v.Cause.Fatal(),
 		})
 	}
 	if m := o.cfg.Money; m != nil {

@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
-// Command lines of release 0.2.0 succeed on a cluster with today's defaults, and warn of what differs.
+// Command lines of release 0.2.0 succeed on a cluster with today's defaults, and warn of what differs. Only an
+// export needs more: its L1.
 func TestReleasedLinesOnlyWarn(t *testing.T) {
 	t.Parallel()
 	x := initReplica(t, startChain(t, embedded.Config{Interval: 100 * time.Millisecond}))
@@ -35,5 +36,7 @@ func TestReleasedLinesOnlyWarn(t *testing.T) {
 	name := mustRun(t, at("checkpoint", "create")...)["checkpoint"].(map[string]any)["name"].(string)
 	snapshot := filepath.Join(t.TempDir(), "snapshot")
 	mustRun(t, "checkpoint", "export", name, "--config", x.config, "--out", snapshot)
-	warns("L1 was not asked", "book", "export", "--file", snapshot, "--out", snapshot+".txt")
+	export := []string{"book", "export", "--file", snapshot, "--out", snapshot + ".txt"}
+	mustRefuse(t, exitcode.Failed, "the contract may be frozen", export...)
+	mustRun(t, append(export, "--config", x.config)...)
 }

@@ -47,6 +47,7 @@ read only with --repair, which copies the damaged ones again.
 
 If the archive has a damaged payload, the backup is made without it, and the command
 exits with status 5. So it does if the batch of an unclaimed withdrawal is missing.
+If L1 cannot say whether such a withdrawal is claimed, the status is 1.
 deploy/manual/operate/backups.md has more.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if file == "" || to == "" {
@@ -106,7 +107,7 @@ func runBackup(ctx context.Context, a *app.App, file, to string, repair bool) (e
 		"see deploy/manual/runbooks/HoldfastDataMissing.md", len(copied.Damaged))
 }
 
-// checkClaims looks for the batches of a new backup's withdrawals. A backup must not fail because L1 is down, so it
+// checkClaims looks for the batches of a new backup's withdrawals. A backup is also made while L1 is down, and it
 // then looks for those of the paid ones too.
 func checkClaims(
 	ctx context.Context, a *app.App, cfg *config.Config, b *recovery.Backup,
@@ -127,8 +128,12 @@ func checkClaims(
 }
 
 func claimsError(claims recovery.BackupClaims) error {
-	if claims.Unprovable == 0 || !claims.Unpaid {
+	if claims.Unprovable == 0 {
 		return nil
+	}
+	if !claims.Unpaid {
+		return fmt.Errorf("the backup lacks the batches of %d withdrawals, and L1 did not say whether those are paid: "+
+			"make another backup when L1 answers", claims.Unprovable)
 	}
 	return exitcode.Inconsistentf("the backup lacks the batches of %d unclaimed withdrawals: "+
 		"see deploy/manual/runbooks/HoldfastDataMissing.md", claims.Unprovable)
@@ -170,7 +175,8 @@ func newBackupVerify(a *app.App) *cobra.Command {
 		Long: `Verify reads a backup from a file, a directory or a bucket. It builds the state, recomputes
 every root, and compares each payload with its header. It needs no cluster, no
 configuration and no L1, and exits with status 5 if the backup is damaged, or lacks the
-batch of a withdrawal that was unclaimed when it was made.`,
+batch of a withdrawal that was unclaimed when it was made. If that was unknown then, the
+status is 1.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return backupstore.Read(cmd.Context(), args[0], func(b *recovery.Backup) error {
 				if err := b.Verify(cmd.Context(), offline.MachineConfig()); err != nil {

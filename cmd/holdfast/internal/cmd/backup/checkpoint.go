@@ -65,7 +65,8 @@ func newCheckpointList(a *app.App) *cobra.Command {
 		Use: "list", Short: "List the archive's checkpoints, newest first", Args: cli.NoArgs,
 		Annotations: cli.Traits(cli.OnlyReads),
 		Long: `List shows the archive's checkpoints. ON L1 says whether the contract holds a checkpoint's
-batch now, and is "unknown" if L1 does not answer.`,
+batch now, and is "unknown" if L1 does not answer. The command then exits with status 1,
+as it does if a manifest cannot be read.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return offline.WithCheckpoints(cmd.Context(), a, file,
 				func(cfg *config.Config, cs *recovery.Checkpoints) error {
@@ -79,7 +80,10 @@ batch now, and is "unknown" if L1 does not answer.`,
 							manifests = append(manifests, l.Manifest)
 						}
 					}
-					onL1 := checkpointsOnL1(cmd.Context(), a, file, cfg.Anchoring(), manifests)
+					onL1, unknown := checkpointsOnL1(cmd.Context(), a, file, cfg.Anchoring(), manifests)
+					if unread := len(list) - len(manifests); unread > 0 {
+						unknown = errors.Join(unknown, fmt.Errorf("%d manifests cannot be read", unread))
+					}
 					docs := make([]map[string]any, len(list))
 					for i, l := range list {
 						docs[i] = map[string]any{"name": l.Name}
@@ -92,7 +96,7 @@ batch now, and is "unknown" if L1 does not answer.`,
 						docs[i]["chunks"], docs[i]["sequence"], docs[i]["l1"] = len(m.Chunks), m.Sequence, m.L1
 						docs[i]["on_l1"] = onL1[m]
 					}
-					return a.Print(map[string]any{"checkpoints": docs}, func(w io.Writer) {
+					err = a.Print(map[string]any{"checkpoints": docs}, func(w io.Writer) {
 						output.Row(w, "NAME", "BATCH", "BYTES", "MADE", "BY", "ON L1")
 						for _, l := range list {
 							if l.Err != nil {
@@ -104,6 +108,7 @@ batch now, and is "unknown" if L1 does not answer.`,
 								m.Node, onL1[m])
 						}
 					})
+					return errors.Join(err, unknown)
 				})
 		},
 	}
@@ -126,7 +131,7 @@ const onL1Timeout = 10 * time.Second
 // manifest knows only what was so when it was written.
 func checkpointsOnL1(
 	ctx context.Context, a *app.App, file string, anchoring bool, manifests []*recovery.Manifest,
-) map[*recovery.Manifest]string {
+) (map[*recovery.Manifest]string, error) {
 	onL1, unasked := map[*recovery.Manifest]string{}, "no"
 	if anchoring {
 		unasked = "unknown"
@@ -135,7 +140,7 @@ func checkpointsOnL1(
 		onL1[m] = unasked
 	}
 	if !anchoring || len(manifests) == 0 {
-		return onL1
+		return onL1, nil
 	}
 	chain := onchain.Flags{Config: file, Timeout: onL1Timeout}
 	err := chain.WithChain(ctx, a, true, func(ctx context.Context, _ *layer1.Client, c *layer1.Contract) error {
@@ -149,9 +154,9 @@ func checkpointsOnL1(
 		return nil
 	})
 	if err != nil {
-		a.Progress("warning: L1 does not say which batches it holds: %v", err)
+		return onL1, &exitcode.Error{Code: exitcode.Failed, Err: fmt.Errorf("ask L1 which batches it holds: %w", err)}
 	}
-	return onL1
+	return onL1, nil
 }
 
 func holdsCheckpoint(ctx context.Context, c *layer1.Contract, m *recovery.Manifest) (bool, error) {

@@ -42,10 +42,7 @@ func newWithdrawalsList(a *app.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if resp.L1Error != nil {
-				a.Progress("warning: L1 does not say which are paid: %s", resp.GetL1Error())
-			}
-			return a.Print(output.Document(resp), func(w io.Writer) {
+			err = a.Print(output.Document(resp), func(w io.Writer) {
 				names := a.Shown(cmd.Context())
 				head := a.HeadNamer(cmd.Context())
 				output.Row(w, "WITHDRAWAL", "ASSET", "AMOUNT", "ADDRESS", "BATCH", "HEAD", "PAID")
@@ -60,6 +57,10 @@ func newWithdrawalsList(a *app.App) *cobra.Command {
 						output.DashZero(x.GetBatch()), head(x.GetHead()), paid)
 				}
 			})
+			if err == nil && resp.L1Error != nil {
+				err = fmt.Errorf("the list is incomplete, because L1 does not say which are paid: %s", resp.GetL1Error())
+			}
+			return err
 		},
 	}
 	c.Flags().StringVar(&address, "address", "", "only withdrawals to this L1 address")

@@ -3,6 +3,8 @@ package clustercmd
 import (
 	"context"
 	"encoding/hex"
+	"errors"
+	"fmt"
 	"io"
 	"strconv"
 	"time"
@@ -39,15 +41,15 @@ func newAudit(a *app.App) *cobra.Command {
 				return followAudit(cmd.Context(), a, after)
 			}
 			resp, err := readAudit(cmd.Context(), a, after, limit)
-			if err != nil {
+			if resp == nil {
 				return err
 			}
-			return a.Print(output.Document(resp), func(w io.Writer) {
+			return errors.Join(err, a.Print(output.Document(resp), func(w io.Writer) {
 				auditRows(w, resp.GetEntries(), true)
 				output.Row(w)
 				output.Row(w, strconv.FormatUint(resp.GetCount(), 10)+" entries ever made",
 					"digest "+hex.EncodeToString(resp.GetDigest()))
-			})
+			}))
 		},
 	}
 	c.Flags().Uint64Var(&after, "after", 0, "only entries after this number")
@@ -56,13 +58,14 @@ func newAudit(a *app.App) *cobra.Command {
 	return c
 }
 
-// readAudit reads the trail page by page. If the archive fails, it warns and continues with what the replica keeps.
+// readAudit reads the trail page by page. If the archive fails, it returns what the replica keeps, with an error.
 func readAudit(ctx context.Context, a *app.App, after uint64, limit uint32) (*pb.AuditResponse, error) {
 	var all []*pb.AuditEntry
+	var leftOut error
 	for req := (&pb.AuditRequest{After: after, Limit: limit, Archived: true}); ; {
 		resp, err := remote.Ask(ctx, a.Cluster, pb.NewAuditServiceClient, pb.AuditServiceClient.Audit, req)
 		if wire.ErrorDetails(err).Reason == wire.ReasonRefused && req.GetArchived() {
-			a.Progress("warning: entries are left out: %v", err)
+			leftOut = fmt.Errorf("entries are left out: %w", err)
 			req.Archived = false
 			continue
 		}
@@ -73,7 +76,7 @@ func readAudit(ctx context.Context, a *app.App, after uint64, limit uint32) (*pb
 		all = append(all, page...)
 		if len(page) == 0 || page[len(page)-1].GetNumber() == resp.GetCount() || len(all) == int(limit) {
 			resp.Entries = all
-			return resp, nil
+			return resp, leftOut
 		}
 		req.After = page[len(page)-1].GetNumber()
 		if limit > 0 {
@@ -89,8 +92,11 @@ func followAudit(ctx context.Context, a *app.App, after uint64) error {
 		if ctx.Err() != nil {
 			return nil //nolint:nilerr // an interrupt is how following ends
 		}
-		if err != nil {
+		if resp == nil {
 			return err
+		}
+		if err != nil { // new entries come from the replica, so following continues
+			a.Progress("%v", err)
 		}
 		if err := printAuditLines(a.Printer, resp.GetEntries(), first); err != nil {
 			return err

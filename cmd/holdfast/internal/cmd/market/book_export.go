@@ -46,9 +46,9 @@ checkpoint. Orders get new ids in the same priority. Sessions, withdrawals and t
 queue stay behind with the old history. Collected fees go to the account of --fees-to.
 
 A frozen contract pays its book out itself, and a snapshot may be older than the freeze.
-So for a history on contract 2, name the L1 with --config or --l1; without one, export can
-only warn. With one, it also says how much the contract holds beyond the book: withdrawals
-that nobody has claimed.`,
+So a history on contract 2 needs its L1, by --config or --l1. If that chain is gone for
+good, give --force instead. With an L1, export also says how much the contract holds beyond
+the book: withdrawals that nobody has claimed.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if from == "" || to == "" {
 				return exitcode.Usagef("--file must name a snapshot and --out a new file")
@@ -84,6 +84,7 @@ that nobody has claimed.`,
 	c.Flags().StringVar(&to, "out", "", "book to write; must not exist")
 	c.Flags().Uint64Var(&heir, "fees-to", 0, "account that gets the collected fees")
 	chain.Add(c.Flags(), true)
+	a.AddForce(c.Flags(), "export without an L1, although the contract may be frozen")
 	return c
 }
 
@@ -98,13 +99,13 @@ func checkNotFrozen(ctx context.Context, a *app.App, chain *onchain.Flags, snaps
 	if damaged != nil || s.ContractVersion < layer1.ContractVersion2 {
 		return nil // the export reports a damaged snapshot
 	}
+	if !chain.Named() {
+		return a.Pass(app.Guard{Refusal: "nothing was exported", Problems: []string{
+			"the contract may be frozen, and pay this book out itself; to ask L1, give --config, or --l1 and --contract",
+		}})
+	}
 	a.Progress("warning: anybody can still freeze the old contract, which then pays these balances out; " +
 		"run `holdfast contract sweep` before a new contract gets funds for them")
-	if !chain.Named() {
-		a.Progress("warning: L1 was not asked whether the contract is frozen already; " +
-			"to check that, give --config, or --l1 and --contract")
-		return nil
-	}
 	return chain.WithChain(ctx, a, true, func(ctx context.Context, _ *layer1.Client, c *layer1.Contract) error {
 		if c.Address() != s.Contract {
 			return exitcode.Usagef("the snapshot belongs to contract 0x%x, not to 0x%x", s.Contract, c.Address())

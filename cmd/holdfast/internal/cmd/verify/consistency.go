@@ -23,7 +23,8 @@ func newConsistency(a *app.App) *cobra.Command {
 rollup owes and what the contract can pay. It exits with status 5 if a batch diverges, is
 foreign or was reverted, if money is missing, or if the contract lists an asset with another
 token or unit than the rollup has. Lag is no inconsistency, and neither is an asset that
-the contract does not list.`,
+the contract does not list. It exits with status 1 if a verdict is unknown, as while L1
+does not answer.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			resp,
 				err := remote.Ask(cmd.Context(), a.Cluster, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency,
@@ -53,7 +54,7 @@ the contract does not list.`,
 			if err == nil && !resp.GetConsistent() {
 				err = exitcode.Inconsistentf("the layers differ; the detail of each verdict says what to do")
 			}
-			return err
+			return cmp.Or(err, unknownError(resp.GetVerdicts(), resp.GetSolvency()))
 		},
 	}
 }

@@ -4,6 +4,7 @@ package verifycmd
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/poll"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -28,9 +30,10 @@ func newVerifyLayers(a *app.App) *cobra.Command {
 		Long: "Layers compares, on the replica that answers, its state with the zkVM's, with DA, with L1,\n" +
 			"with the other replicas' and with the attestations of the trading core. It also counts\n" +
 			"again what the rollup owes, and compares that with what the contract can pay.\n" +
-			"It exits with status 5 where `holdfast verify consistency` would; lag is no inconsistency.",
+			"Like `holdfast verify consistency`, it exits with status 5 if layers differ, and with 1\n" +
+			"if one cannot be read. Lag is no inconsistency.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			result, err := app.AwaitResult(cmd.Context(), a, wait, (*client.Client).Verify)
+			result, err := compareLayers(cmd.Context(), a, wait)
 			if err != nil {
 				return err
 			}
@@ -50,11 +53,24 @@ func newVerifyLayers(a *app.App) *cobra.Command {
 			if err == nil && !result.GetConsistent() {
 				err = exitcode.Inconsistentf("the layers differ; %s", whereToLook(result.GetVerdicts()))
 			}
-			return err
+			return cmp.Or(err, unknownError(result.GetVerdicts(), result.GetSolvency()))
 		},
 	}
 	c.Flags().DurationVar(&wait, "wait", time.Minute, "how long to wait in all")
 	return c
+}
+
+// compareInterval is the pause before a comparison is repeated.
+const compareInterval = 500 * time.Millisecond
+
+// compareLayers has a replica compare the layers. It repeats a comparison that L1 has overtaken, for half of wait.
+func compareLayers(ctx context.Context, a *app.App, wait time.Duration) (*pb.VerifyResult, error) {
+	for began := time.Now(); ; poll.Pause(ctx, compareInterval) {
+		result, err := app.AwaitResult(ctx, a, wait-time.Since(began), (*client.Client).Verify)
+		if err != nil || !result.GetConsistent() || !overtaken(result.GetVerdicts()) || time.Since(began) > wait/2 {
+			return result, err
+		}
+	}
 }
 
 // whereToLook names the command that shows more about the verdicts' contradiction.
