@@ -74,8 +74,8 @@ func TestBeginWithABook(t *testing.T) {
 	}
 
 	stop := runNode(t, file, filepath.Join(dir, "node1", "data"))
-	mustRun(t, "asset", "register", "--asset", "9", "--token", "0x00000000000000000000000000000000000000a9", "--decimals", "0",
-		"--force", "--endpoints", endpoint) // the token has no code
+	mustRun(t, "asset", "register", "--asset", "9", "--token", "0x00000000000000000000000000000000000000a9",
+		"--decimals", "0", "--force", "--endpoints", endpoint) // the token has no code
 	claimTheBook(t, &anchoredReplica{chain: chain, endpoint: endpoint, config: file, contract: contract}, book)
 	before := reachFinalized(t, endpoint, 1)
 	best := fmt.Sprintf("order/1/bid/%d/%d", 10+49, 6+50) // the last record

@@ -11,16 +11,18 @@ import (
 func TestDepositInWholeUnits(t *testing.T) {
 	t.Parallel()
 	x, other := newBridgeFixture(t), newBridgeFixture(t)
-	register := func(at *bridgeFixture, asset, token, decimals, symbol string) {
+	register := func(at *bridgeFixture, asset, token, decimals, symbol string, more ...string) {
 		t.Helper()
-		mustRun(t, "market", "asset", "register", "--asset", asset, "--token", token, "--decimals", decimals,
-			"--symbol", symbol, "--endpoints", at.endpoint)
+		mustRun(t, append([]string{
+			"market", "asset", "register", "--asset", asset, "--token", token, "--decimals", decimals,
+			"--symbol", symbol, "--endpoints", at.endpoint,
+		}, more...)...)
 	}
 	register(x, "1", "eth", "9", "ETH")
 	mustRun(t, x.on(x.owner, "contract", "list-token", "--asset", "ETH", "--token", "eth", "--scale", "9")...)
 	mustRun(t, x.on(x.trader, "deposit", "1.5ETH")...)
 
-	register(other, "1", "eth", "12", "ETH")
+	register(other, "1", "eth", "12", "ETH", "--force")
 	at := func(endpoint string, args ...string) []string {
 		return append(args, "--config", x.config, "--endpoints", endpoint, "--key-file", x.trader)
 	}
