@@ -114,7 +114,7 @@ func (s *simulation) configOf(r *replica, dir string, user *process) *config.Con
 	if s.trusting {
 		c.Consistency.AcceptedSubmitters = []string{common.Address(s.submitter().Address()).Hex()}
 	}
-	c.Recovery.ConfirmDecisions, c.Recovery.Automatic = true, s.day.automatic
+	c.Recovery.Automatic = s.day.automatic
 	s.configureLayers(&c, user)
 	return &c
 }

@@ -108,7 +108,7 @@ func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains, doubt decide.Dou
 
 // recovered returns the facts that need no further reads.
 func (p *Plan) recovered(whole *fsm.Remains) decide.Recovered {
-	r := decide.Recovered{Newest: p.chain.last(), Confirm: p.config.ConfirmDecisions}
+	r := decide.Recovered{Newest: p.chain.last(), Confirm: !p.config.AcceptUnknownDecisions}
 	if d := p.learned.newest.Decisions; d != nil {
 		r.Decided = decidedBy(d, whole)
 		r.Own = r.Own && p.way != wayNewest // that plan has compared the state with L1, as the lost cluster's halts asked

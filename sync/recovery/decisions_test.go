@@ -83,7 +83,7 @@ func (w *world) copies() (c copies) {
 func (w *world) recoverBy(way string, from copies) (*world, *recovery.Report) {
 	w.t.Helper()
 	ctx, c := w.t.Context(), w.config(filepath.Join(w.t.TempDir(), "data"))
-	c.TakeOver, c.ConfirmDecisions, c.Genesis.MinVersion = nil, true, fsm.Version
+	c.TakeOver, c.AcceptUnknownDecisions, c.Genesis.MinVersion = nil, false, fsm.Version
 	var plan interface {
 		Run(context.Context) (*recovery.Report, error)
 	}
@@ -264,7 +264,7 @@ func TestAFormerKeysRollbackHoldsItsBatchBack(t *testing.T) {
 	w.record(prover)
 	for confirm, want := range map[bool]uint64{false: 2, true: 1} {
 		c := w.config(filepath.Join(t.TempDir(), "data"))
-		c.ConfirmDecisions = confirm
+		c.AcceptUnknownDecisions = !confirm
 		plan, err := recovery.PlanRestore(t.Context(), c, old.backup)
 		w.check(err)
 		w.check(plan.Check(t.Context()))

@@ -59,7 +59,10 @@ type Config struct {
 	Unfinal bool
 	// Evidence is an old node's data directory, which shows exactly what is lost; empty for none.
 	Evidence string
-	// ConfirmDecisions makes the cluster begin halted if the lost one's decisions cannot be known.
+	// AcceptUnknownDecisions lets the cluster trade and anchor at once although the lost one's halts, limits and
+	// settings may be incomplete. Without it such a cluster begins halted.
+	AcceptUnknownDecisions bool
+	// ConfirmDecisions has no effect.
 	ConfirmDecisions bool
 	// SaveEvery is how often the replay saves its state in case it is interrupted; 0 means 30 s.
 	SaveEvery time.Duration

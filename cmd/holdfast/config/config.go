@@ -166,7 +166,8 @@ type Recovery struct {
 	// are lost.
 	AcceptDataLoss bool `yaml:"accept_data_loss"`
 	// ConfirmDecisions makes a recovered cluster begin halted if its halts, limits and settings may be incomplete. It
-	// applies to the commands that recover and restore too. Without it, their report only warns.
+	// applies to the commands that recover and restore too. With false it trades and anchors at once, so L1 may pay
+	// a withdrawal that a lost halt had stopped.
 	ConfirmDecisions bool `yaml:"confirm_decisions"`
 }
 
@@ -479,6 +480,7 @@ func Default() Config {
 			Primary: "archive", Codec: "range", MaxBlobs: da.MaxBlobs, MaxCalldataBytes: 100_000, CensusInterval: 10 * time.Second,
 		},
 		Checkpoints: Checkpoints{Interval: time.Hour, Keep: 3},
+		Recovery:    Recovery{ConfirmDecisions: true},
 		Log:         Log{Level: "info", Format: "text"},
 		Traces:      Traces{PerSecond: 10},
 	}

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/holdfast-rollup/holdfast/rpc/client"
@@ -60,6 +61,10 @@ type recovered struct {
 	Lost     struct {
 		Text string `json:"text"`
 	} `json:"lost"`
+	Decisions struct {
+		Unknown  bool   `json:"unknown"`
+		HeldBack uint64 `json:"held_back"`
+	} `json:"decisions"`
 }
 
 // recoverCluster recovers one data directory from L1 and DA, gives each replica a copy, and starts them.
@@ -93,6 +98,30 @@ func (d *drill) recoverCluster(ctx context.Context, way []string) error {
 		if err = d.replicas.start(m); err != nil {
 			return err
 		}
+	}
+	if report.Decisions.Unknown {
+		return d.confirmDecisions(ctx, report.Decisions.HeldBack != 0)
+	}
+	return nil
+}
+
+// confirmDecisions ends the halts of a cluster whose recovery could not learn the last decisions, as its operator would
+// after a check. The last batch of a cluster that is lost under load can be newer than its record of the decisions.
+func (d *drill) confirmDecisions(ctx context.Context, heldBack bool) error {
+	endpoints := "--endpoints=" + strings.Join(d.replicas.endpoints(), ",")
+	if _, err := d.command(ctx, "cluster", "members", "list", "--wait", d.o.Settle.String(), endpoints); err != nil {
+		return err
+	}
+	causes := []string{"unknown_decisions"}
+	if heldBack {
+		causes = append(causes, "held_back")
+	}
+	for _, cause := range causes {
+		_, err := d.command(ctx, "cluster", "resume", "--scope=all", "--cause="+cause, "--reason=checked", endpoints)
+		if err != nil {
+			return err
+		}
+		d.event("the recovered cluster began halted (%s), and was resumed", cause)
 	}
 	return nil
 }

@@ -22,7 +22,6 @@ const (
 func Configure(c *config.Config) {
 	pace.Production(c, 1)
 	c.L1.Confirmations, c.L1.PollInterval = confirmations, 2*time.Second
-	c.Recovery.ConfirmDecisions = true
 	c.ZKVM.OverdueAfter = proofTime
 	c.Consistency.VerificationInterval = blockTime
 	// The proven head waits for a range to close and for its proof. Two hours of blocks match HoldfastProofsWaiting, and
@@ -32,7 +31,7 @@ func Configure(c *config.Config) {
 
 // Rehearses reports whether a cluster has the production settings, but development proofs on a development chain.
 func Rehearses(c *config.Config) bool {
-	return c.Recovery.ConfirmDecisions && c.ZKVM.RangeAge > 0 &&
+	return c.L1.Confirmations >= confirmations && c.ZKVM.RangeAge > 0 &&
 		c.ZKVM.Proofs == config.ProofsDevelopment && layer1.IsDevelopmentChain(c.L1.ChainID)
 }
 
