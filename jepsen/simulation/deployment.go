@@ -123,7 +123,10 @@ func (s *simulation) configureLayers(c *config.Config, user *process) {
 	for _, host := range s.l1.hosts {
 		c.L1.Endpoints = append(c.L1.Endpoints, config.Endpoint("http://"+host))
 	}
-	c.L1.Quorum, c.L1.Contract, c.L1.RequestTimeout = s.quorum, s.l1.address.Hex(), l1Timeout
+	c.L1.Contract, c.L1.RequestTimeout = s.l1.address.Hex(), l1Timeout
+	if s.quorum != c.L1.EffectiveQuorum() { // the other seeds rely on the default
+		c.L1.Quorum = s.quorum
+	}
 	c.L1.SubmitterKey.File, c.L1.ProverKey.File = s.keyFile(s.submitter()), s.keyFile(verifier)
 	c.L1.PollInterval, c.L1.Confirmations, c.L1.AnchorsInFlight = blockTime*3/4, anchorDepth, 3
 	c.DA.Archive, c.DA.Codec, c.ZKVM.GenesisVersion = user.archiveURL, "raw", uint32(s.program)

@@ -49,7 +49,7 @@ func TestEndpointOnAnAbandonedBranchIsLeft(t *testing.T) {
 			r.poll()
 			stuck := quirk.Before(t, r.chain.URL())
 			stuck.With(stuckAt(r.chain.Head().Number - behind))
-			r.useEndpoints(0, stuck.URL, r.proxy.URL)
+			r.useEndpoints(1, stuck.URL, r.proxy.URL)
 			r.poll()
 			r.mine(1)
 			r.poll()

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -28,7 +29,7 @@ type ClientConfig struct {
 	// ChainID that every endpoint must state.
 	ChainID uint64
 	// Quorum is how many endpoints must state the same before a block, a log or a state
-	// counts; with 0 or 1 the answer of one endpoint is enough.
+	// counts; 0 means a [Majority]. With 1 the answer of any one endpoint is enough.
 	Quorum int
 	// Timeout of one request to one endpoint; 0 means 5 s.
 	Timeout time.Duration
@@ -37,6 +38,12 @@ type ClientConfig struct {
 	// Logger; nil discards.
 	Logger *slog.Logger
 }
+
+// Majority returns the default quorum of so many endpoints. Of two it is both, because nothing tells which of them is
+// right if they differ.
+func Majority(endpoints int) int { return endpoints/2 + 1 }
+
+func (c *ClientConfig) quorum() int { return cmp.Or(c.Quorum, Majority(len(c.Endpoints))) }
 
 // Validate reports everything that is wrong with the configuration.
 func (c *ClientConfig) Validate() error {
@@ -47,6 +54,9 @@ func (c *ClientConfig) Validate() error {
 	for i, e := range c.Endpoints {
 		if _, ok := webURL(e); !ok {
 			errs = append(errs, fmt.Errorf("endpoint %d is not an http or https URL", i))
+		}
+		if first := slices.Index(c.Endpoints, e); first < i && c.quorum() > 1 {
+			errs = append(errs, fmt.Errorf("endpoint %d repeats endpoint %d, which would agree with itself", i, first))
 		}
 	}
 	if c.ChainID == 0 {
@@ -101,7 +111,7 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 		return nil, fmt.Errorf("L1 client configuration: %w", err)
 	}
 	r := &router{
-		chainID: cfg.ChainID, quorum: max(cfg.Quorum, 1), timeout: cmp.Or(cfg.Timeout, defaultRequestTimeout),
+		chainID: cfg.ChainID, quorum: cfg.quorum(), timeout: cmp.Or(cfg.Timeout, defaultRequestTimeout),
 		log: orDiscard(cfg.Logger),
 	}
 	for _, raw := range cfg.Endpoints {

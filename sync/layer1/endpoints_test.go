@@ -122,7 +122,7 @@ func TestLaggingEndpointIsLeft(t *testing.T) {
 	}
 	replay := quirk.Before(t, r.chain.URL())
 	r.pinHead(replay, old.Number)
-	r.useEndpoints(0, replay.URL, behind.URL)
+	r.useEndpoints(1, replay.URL, behind.URL)
 	r.mine(2)
 	r.poll()
 	if got := r.rep.cursors().Follow().Latest; got.Hash != r.chain.Head().Hash {
@@ -150,7 +150,7 @@ func TestStalledEndpointIsLeft(t *testing.T) {
 	r.pinHead(still, head.Number)
 	also := quirk.Before(t, good.URL()) // stands at the same head
 	r.pinHead(also, head.Number)
-	r.useEndpoints(0, still.URL, also.URL, good.URL())
+	r.useEndpoints(1, still.URL, also.URL, good.URL())
 	r.poll()
 	r.mine(3)
 	r.poll()
@@ -173,7 +173,7 @@ func TestSendsReachEveryEndpoint(t *testing.T) {
 		}
 		return quirk.Result(fmt.Sprintf(`"0x%x"`, [32]byte{1}))
 	}))
-	r.useEndpoints(0, keeper.URL, r.proxy.URL)
+	r.useEndpoints(1, keeper.URL, r.proxy.URL)
 	r.mustCommit(1, 1)
 	r.settle("committed", committed(1))
 	r.noAlarms()
@@ -201,7 +201,9 @@ func TestBlobsAreSentInTurn(t *testing.T) {
 		}))
 		urls = append(urls, front.URL)
 	}
-	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: urls, ChainID: r.chain.ChainID(), Timeout: 10 * time.Minute})
+	client, err := layer1.NewClient(layer1.ClientConfig{
+		Endpoints: urls, ChainID: r.chain.ChainID(), Quorum: 1, Timeout: 10 * time.Minute,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -415,7 +417,7 @@ func TestReceiptOfAnotherBranch(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	left := quirk.Before(t, r.chain.URL())
-	r.useEndpoints(0, r.proxy.URL, left.URL)
+	r.useEndpoints(1, r.proxy.URL, left.URL)
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
 	r.maintain()

@@ -321,7 +321,7 @@ func TestEndpointBelowFinality(t *testing.T) {
 		}
 		return withHash(block, [32]byte{7})
 	}))
-	r.useEndpoints(0, astray.URL, r.proxy.URL)
+	r.useEndpoints(1, astray.URL, r.proxy.URL)
 	r.mine(1)
 	r.poll()
 	r.poll()
@@ -351,7 +351,7 @@ func TestEndpointBehindWhatALeaderTookBack(t *testing.T) {
 	}
 	behind := quirk.Before(t, r.chain.URL())
 	r.pinHead(behind, r.rep.cursors().Follow().Finalized.Number-1)
-	r.useEndpoints(0, behind.URL, r.proxy.URL)
+	r.useEndpoints(1, behind.URL, r.proxy.URL)
 	r.poll()
 	r.poll()
 	r.onChain()
@@ -415,14 +415,14 @@ func TestFinalityReorgNamesItsExit(t *testing.T) {
 	r.poll()
 	liar := quirk.Before(t, r.chain.URL())
 	liar.With(otherHashes(7))
-	r.useEndpoints(0, liar.URL)
+	r.useEndpoints(1, liar.URL)
 	if err := r.follower.Poll(t.Context()); !errors.Is(err, layer1.ErrFinalityReorg) {
 		t.Fatalf("poll: %v", err)
 	}
 	if layer1.ReorgExit == "" {
 		t.Error("no exit")
 	}
-	r.useEndpoints(0, r.proxy.URL) // the exit: the endpoint is taken out
+	r.useEndpoints(1, r.proxy.URL) // the exit: the endpoint is taken out
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
 	r.finish()

@@ -199,7 +199,7 @@ func signer(t *testing.T, i int) *layer1.KeySigner {
 
 func newClient(t *testing.T, chainID uint64, endpoints ...string) *layer1.Client {
 	t.Helper()
-	c, err := layer1.NewClient(layer1.ClientConfig{Endpoints: endpoints, ChainID: chainID, Timeout: patience})
+	c, err := layer1.NewClient(layer1.ClientConfig{Endpoints: endpoints, ChainID: chainID, Quorum: 1, Timeout: patience})
 	if err != nil {
 		t.Fatal(err)
 	}

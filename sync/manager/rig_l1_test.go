@@ -21,7 +21,9 @@ import (
 // dialL1 returns a client that is closed with the test.
 func (r *rig) dialL1(timeout time.Duration, endpoints ...string) *layer1.Client {
 	r.t.Helper()
-	c, err := layer1.NewClient(layer1.ClientConfig{Endpoints: endpoints, ChainID: r.chain.ChainID(), Timeout: timeout})
+	c, err := layer1.NewClient(layer1.ClientConfig{
+		Endpoints: endpoints, ChainID: r.chain.ChainID(), Quorum: 1, Timeout: timeout,
+	})
 	r.check(err)
 	r.t.Cleanup(c.Close)
 	return c

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // Config is the whole configuration. Default returns the values of the keys that a file leaves out.
@@ -272,8 +273,8 @@ type Tolerance struct {
 type L1 struct {
 	// Endpoints are JSON-RPC URLs, the preferred one first.
 	Endpoints []Endpoint `yaml:"endpoints"`
-	// Quorum is how many of the endpoints must report the same blocks, logs and state. With 1 the replica trusts each
-	// of them, and leaves one that trails another.
+	// Quorum is how many of the endpoints must report the same blocks, logs and state; 0 for a majority. Two endpoints
+	// must then both answer, so list three, or one. With 1 any single endpoint can have a false deposit credited.
 	Quorum int `yaml:"quorum"`
 	// ChainID is the chain id that the endpoints must have.
 	ChainID uint64 `yaml:"chain_id" replicated:"true"`
@@ -320,6 +321,9 @@ type L1 struct {
 	// Read the caps with [L1.CapsInWei].
 	Exact struct{ Fee, Tip, BlobFee Gwei } `yaml:"-"`
 }
+
+// EffectiveQuorum returns how many endpoints must agree.
+func (l *L1) EffectiveQuorum() int { return cmp.Or(l.Quorum, layer1.Majority(len(l.Endpoints))) }
 
 // DA says where payloads are kept.
 type DA struct {
@@ -471,7 +475,7 @@ func Default() Config {
 			ReconciliationStrategy: string(consistency.L1Wins),
 		},
 		L1: L1{
-			ChainID: 1337, Quorum: 1, Confirmations: 1, PollInterval: 500 * time.Millisecond, MaxFeeGwei: 200, MaxTipGwei: 50, MaxBlobFeeGwei: 100,
+			ChainID: 1337, Confirmations: 1, PollInterval: 500 * time.Millisecond, MaxFeeGwei: 200, MaxTipGwei: 50, MaxBlobFeeGwei: 100,
 			RequestTimeout:   5 * time.Second,
 			BatchesPerAnchor: 8, AnchorsInFlight: 16, BlobWait: 2 * time.Minute, BlobWaitBatches: 64, BlobPatience: 250,
 		},
@@ -498,6 +502,9 @@ func (c *Config) InForce() Config {
 	r.HeartbeatTimeout, r.ElectionTimeout, r.SnapshotEntries = filled.HeartbeatTimeout, filled.ElectionTimeout, filled.SnapshotThreshold
 	r.SnapshotInterval, r.TrailingEntries, r.StallLimit, r.TransferIdleLimit = filled.SnapshotInterval, filled.TrailingLogs, filled.StallLimit, filled.TransferIdleLimit
 	r.Advertise, out.RPC.Advertise = cmp.Or(r.Advertise, r.Bind), cmp.Or(out.RPC.Advertise, out.RPC.Bind)
+	if c.Anchoring() {
+		out.L1.Quorum = c.L1.EffectiveQuorum()
+	}
 	return out
 }
 

@@ -178,8 +178,9 @@ func (c *Config) validateL1(v *validator) {
 	if !c.Anchoring() {
 		return
 	}
-	if n := len(c.L1.Endpoints); c.L1.Quorum < 1 || c.L1.Quorum > n {
-		v.fault("l1.quorum", fmt.Sprintf("is %d; must be 1 to the number of l1.endpoints, which is %d", c.L1.Quorum, n))
+	if n := len(c.L1.Endpoints); c.L1.Quorum < 0 || c.L1.Quorum > n {
+		v.fault("l1.quorum", fmt.Sprintf(
+			"is %d; must be 0 for a majority, or at most the number of l1.endpoints, which is %d", c.L1.Quorum, n))
 	}
 	for _, s := range []cursor.Setting{cursor.SettingMaxFee, cursor.SettingMaxTip, cursor.SettingMaxBlobFee} {
 		limit := c.L1.capOf(s)

@@ -61,6 +61,12 @@ func (x *examination) configurations(ctx context.Context) []Finding {
 	return out
 }
 
+// runsOtherRelease reports whether a member is known to run another release than this replica, as during an upgrade.
+func (x *examination) runsOtherRelease(m *member) bool {
+	own := x.view.own.status.GetVersion()
+	return own != "" && own != m.status.GetVersion()
+}
+
 // compare finds the replicas that have another value for a key.
 func (x *examination) compare(key string, here config.Values, running []*member, theirs []config.Values) (out []Finding) {
 	var others []string
@@ -70,6 +76,9 @@ func (x *examination) compare(key string, here config.Values, running []*member,
 		case !known || value == here[key]:
 		case m == x.view.own:
 			out = append(out, note(key, "the running replica has %s, and the configuration has %s: restart the replica to apply it", value, here[key]))
+		case config.Shared(key) && x.runsOtherRelease(m):
+			out = append(out, note(key, "it is %s here, and %s at %s, whose release may have another default",
+				here[key], value, m.id))
 		case config.Shared(key):
 			others = append(others, fmt.Sprintf("%s at %s", value, m.id))
 		}

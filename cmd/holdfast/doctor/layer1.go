@@ -45,7 +45,7 @@ func (x *examination) layer1(ctx context.Context) []Finding {
 			serving++
 		}
 	}
-	if need := max(1, x.cfg.L1.Quorum); serving < need {
+	if need := x.cfg.L1.EffectiveQuorum(); serving < need {
 		return append(out, note(contractKey, "not examined: this needs %d endpoint(s) that serve chain %d", need, x.cfg.L1.ChainID))
 	}
 	there, found := x.contract(ctx)

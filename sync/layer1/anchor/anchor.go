@@ -37,7 +37,7 @@ type Config struct {
 	ChainID   uint64
 	Contract  [20]byte
 	Timeout   time.Duration // of one request; 0 means a default
-	Quorum    int           // how many endpoints must agree; 0 means 1
+	Quorum    int           // how many endpoints must agree; 0 means a majority
 }
 
 // Batch is L1's record of one batch at one level.

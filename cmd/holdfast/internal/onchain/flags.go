@@ -41,7 +41,8 @@ func (f *Flags) AddNames(flags *pflag.FlagSet, contract bool) {
 	flags.StringVar(&f.Config, "config", "", "a replica's configuration, whose section l1 is used")
 	flags.StringSliceVar(&f.urls, "l1", nil,
 		"L1 JSON-RPC URLs (URL, env:NAME or file:PATH), instead of the configuration's")
-	flags.IntVar(&f.quorum, "l1-quorum", 0, "how many of the L1 URLs must agree (default: the configuration's, or 1)")
+	flags.IntVar(&f.quorum, "l1-quorum", 0,
+		"how many of the L1 URLs must agree (default: the configuration's, or a majority)")
 	flags.Uint64Var(&f.chainID, "chain-id", 1337, "with --l1: chain id of the L1")
 	if contract {
 		flags.StringVar(&f.contract, "contract", "", "with --l1: address of the contract")

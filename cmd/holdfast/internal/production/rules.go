@@ -125,6 +125,7 @@ func configRules(c *config.Config) []rule {
 	plain := func(k config.Key) bool { return k.File != "" || k.Env != "" }
 	const unencrypted, useSigner = "the key is not encrypted", "use a keystore or an external signer"
 	tolerance, wait := c.Consistency.ToleranceThreshold, c.ZKVM.RangeAge+proofTime
+	endpoints, quorum := len(c.L1.Endpoints), c.L1.EffectiveQuorum()
 	return []rule{
 		required("tls.directory", !c.TLS.Given(),
 			"without TLS every caller has every role", "use --tls, or issue certificates with `holdfast cluster tls`"),
@@ -146,8 +147,12 @@ func configRules(c *config.Config) []rule {
 			"a recovery that cannot learn the halts and limits starts trading without them", "remove the key"),
 		advised("raft.peers", countHosts(c.Raft.Peers) < 3,
 			"the loss of one machine stops the cluster", "give each of three or five replicas its own host"),
-		advised("l1.quorum", c.L1.Quorum < 2,
-			"the replicas trust one L1 endpoint about deposits", "name three providers in l1.endpoints, and set l1.quorum to 2"),
+		advised("l1.endpoints", endpoints == 1,
+			"the replicas trust one L1 endpoint about deposits", "name three providers"),
+		advised("l1.endpoints", endpoints == 2 && quorum == 2,
+			"deposits and anchoring wait while either of the two L1 endpoints fails", "name a third provider"),
+		advised("l1.quorum", quorum < layer1.Majority(endpoints),
+			"a minority of the L1 endpoints can have a false deposit credited", "remove the key"),
 	}
 }
 

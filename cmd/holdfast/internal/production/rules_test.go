@@ -13,7 +13,8 @@ import (
 func sound() *Deployment {
 	c := config.Default()
 	Configure(&c)
-	c.TLS.Directory, c.ZKVM.Proofs, c.L1.Quorum = "tls", "sp1", 2
+	c.TLS.Directory, c.ZKVM.Proofs = "tls", "sp1"
+	c.L1.Endpoints = []config.Endpoint{"http://a", "http://b", "http://c"}
 	c.L1.SubmitterKey, c.L1.ProverKey = config.Key{Keystore: "k"}, config.Key{Web3Signer: "https://signer"}
 	c.Raft.Peers = []config.Peer{{Address: "a:1"}, {Address: "b:1"}, {Address: "c:1"}}
 	p := layer1.DeployParams{
@@ -61,6 +62,8 @@ func TestRules(t *testing.T) {
 		{"consistency.tolerance_threshold", false, func(d *Deployment) { d.Config.Consistency.ToleranceThreshold.Batches = 69 }},
 		{"recovery.confirm_decisions", true, func(d *Deployment) { d.Config.Recovery.ConfirmDecisions = false }},
 		{"raft.peers", true, func(d *Deployment) { d.Config.Raft.Peers[2].Address = "a:2" }},
+		{"l1.endpoints", true, func(d *Deployment) { d.Config.L1.Endpoints = d.Config.L1.Endpoints[:1] }},
+		{"l1.endpoints", true, func(d *Deployment) { d.Config.L1.Endpoints = d.Config.L1.Endpoints[:2] }},
 		{"l1.quorum", true, func(d *Deployment) { d.Config.L1.Quorum = 1 }},
 	} {
 		d := sound()

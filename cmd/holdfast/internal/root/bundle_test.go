@@ -16,6 +16,7 @@ func TestSupportBundleHasNoSecrets(t *testing.T) {
 	const dead = "http://user:hunter2@127.0.0.1:1/v3/hunter2?key=hunter2"
 	x := startAnchoring(t, func(c *config.Config) {
 		c.L1.Endpoints, c.DA.Beacon = append(c.L1.Endpoints, dead), []config.Endpoint{dead}
+		c.L1.Quorum = 1
 	})
 	path := filepath.Join(t.TempDir(), "support.json")
 	line := []string{"doctor", "--config", x.config, "--bundle", path, "--endpoints", x.endpoint, "--timeout", "3s"}

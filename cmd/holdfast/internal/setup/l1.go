@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -100,7 +99,7 @@ func splitEndpoints(list string) (all []config.Endpoint) {
 	return all
 }
 
-// takeEndpoints writes the endpoints of --l1 into l1, with their majority as the quorum, and returns their client.
+// takeEndpoints writes the endpoints of --l1 into l1, and returns their client.
 func (f *Options) takeEndpoints(l1 *config.L1) (*layer1.Client, error) {
 	var urls []string
 	for _, name := range splitEndpoints(f.L1) {
@@ -108,13 +107,10 @@ func (f *Options) takeEndpoints(l1 *config.L1) (*layer1.Client, error) {
 		if err != nil {
 			return nil, err
 		}
-		if slices.Contains(urls, u) {
-			return nil, errors.New("an endpoint is named twice, and would agree with itself")
-		}
 		l1.Endpoints, urls = append(l1.Endpoints, name), append(urls, u)
 	}
-	l1.ChainID, l1.Quorum = f.ChainID, len(urls)/2+1
-	return layer1.NewClient(layer1.ClientConfig{Endpoints: urls, Quorum: l1.Quorum, ChainID: f.ChainID})
+	l1.ChainID = f.ChainID
+	return layer1.NewClient(layer1.ClientConfig{Endpoints: urls, ChainID: f.ChainID})
 }
 
 // awaitChain repeats the request until the L1 answers, for at most limit.
