@@ -1,6 +1,6 @@
 # A cluster for trial: three replicas, a development L1, Prometheus and Alertmanager. `docker compose up -d` in this
-# directory starts it, `docker compose down --volumes` removes it with all its state. The replicas speak plaintext on a
-# network of their own; nothing here is for money.
+# directory starts it, `docker compose down --volumes` removes it with all its state. The containers share one volume with
+# all certificates and keys; nothing here is for money.
 name: holdfast
 
 x-replica: &replica
@@ -13,7 +13,7 @@ x-replica: &replica
   tmpfs: [/tmp]
   volumes: ["cluster:/var/lib/holdfast"]
   environment: &environment
-    HOLDFAST_ENDPOINTS: node1:7101,node2:7101,node3:7101
+    HOLDFAST_CONTEXT: /var/lib/holdfast/cluster # the replicas' addresses, and the operator's certificate
     # Well-known keys of every anvil: anybody can spend from them.
     SUBMITTER_KEY: ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80
     PROVER_KEY: 59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d
@@ -31,7 +31,7 @@ services:
     user: "0"
     volumes: ["l1:/state"]
 
-  init: # writes the configurations and deploys the contract, once
+  init: # writes the configurations and certificates, and deploys the contract, once
     <<: *replica
     restart: "no"
     depends_on: [l1]
@@ -63,7 +63,11 @@ services:
     restart: unless-stopped
     command: [--config.file=/etc/prometheus/prometheus.yml, --storage.tsdb.path=/prometheus]
     ports: ["127.0.0.1:9090:9090"]
+    user: "0" # its certificate's key belongs to the replicas' user
+    depends_on:
+      init: {condition: service_completed_successfully}
     volumes:
+      - cluster:/var/lib/holdfast:ro
       - ./prometheus.yml:/etc/prometheus/prometheus.yml:ro
       - ../prometheus/rules:/etc/prometheus/rules:ro
       - prometheus:/prometheus

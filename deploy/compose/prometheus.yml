@@ -10,5 +10,10 @@ alerting:
         - targets: ["alertmanager:9093"]
 scrape_configs:
   - job_name: holdfast
+    scheme: https
+    tls_config:
+      ca_file: /var/lib/holdfast/cluster/clients/reader/ca.crt
+      cert_file: /var/lib/holdfast/cluster/clients/reader/tls.crt
+      key_file: /var/lib/holdfast/cluster/clients/reader/tls.key
     static_configs:
       - targets: ["node1:7201", "node2:7201", "node3:7201"]

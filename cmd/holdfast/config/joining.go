@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/shell"
 )
 
 // Joining returns the configuration file of a replica that joins a cluster. It is made from the configuration that a
@@ -50,7 +52,7 @@ func Joining(reported, name, address string, members []Peer) (string, error) {
 	if c.TLS.Given() {
 		text = fmt.Sprintf("# Make the replica's certificate, in this file's directory:\n"+
 			"# `holdfast cluster tls issue --authority CA_DIR --cluster %s --node %s --out %s`\n%s",
-			c.Node.Cluster, name, c.TLS.Directory, text)
+			c.Node.Cluster, name, shell.Word(c.TLS.Directory), text)
 	}
 	if strings.Contains(text, "****") {
 		text = "# Replace each **** by the value in another member's file: members do not show secrets.\n" + text

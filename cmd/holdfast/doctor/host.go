@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/shell"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 )
 
@@ -52,7 +53,7 @@ func (x *examination) certificate(context.Context) []Finding {
 	}
 	issue := "issue a new one: `holdfast cluster tls issue --authority DIR --cluster " + own.Cluster +
 		" --node " + own.ID + " --out DIR`, and set tls.directory to it"
-	rotate := "renew it: `holdfast cluster tls rotate --authority DIR " + dir + "`"
+	rotate := "renew it: `holdfast cluster tls rotate --authority DIR " + shell.Word(dir) + "`"
 	c, err := mtls.Inspect(dir)
 	if err != nil {
 		return []Finding{wrong(key, issue, "%v", err)}
@@ -83,7 +84,7 @@ func (x *examination) certificate(context.Context) []Finding {
 	if ip := net.ParseIP(host); x.cfg.HTTP.TLS && (ip == nil || !ip.IsUnspecified()) && c.Leaf.VerifyHostname(host) != nil {
 		out = append(out, note("http.tls", "the certificate does not name %s: programs that check the name, "+
 			"such as Prometheus, refuse it; `holdfast cluster tls issue --host %s` makes one with this name",
-			host, host))
+			host, shell.Word(host)))
 	}
 	return out
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/shell"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -193,7 +194,7 @@ func (x *examination) self(ctx context.Context) []Finding {
 		return []Finding{wrong(own.id, "see this replica's log, and restart it", "it runs, but its API does not answer at %s: %s", own.rpc, status.Convert(own.err).Message())}
 	case !x.view.member && x.cfg.Raft.Join:
 		return []Finding{note(own.id, "it is no member yet: `holdfast cluster members add %s %s` invites it",
-			own.id, cmp.Or(x.cfg.Raft.Advertise, x.cfg.Raft.Bind))}
+			own.id, shell.Word(cmp.Or(x.cfg.Raft.Advertise, x.cfg.Raft.Bind)))}
 	case !x.view.member:
 		return []Finding{wrong(own.id, "set raft.join: true, start it, and run `holdfast cluster members add`, "+
 			"or `holdfast cluster members replace`", "the cluster has no member of this name")}

@@ -3,9 +3,11 @@ package setup
 import (
 	"net"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 )
@@ -51,6 +53,11 @@ func (f *Options) hostOf(i int) string {
 	hosts := f.hosts()
 	return hosts[min(i, len(hosts)-1)]
 }
+
+// OffLoopback reports whether other machines may reach one of the replicas.
+func (f *Options) OffLoopback() bool { return slices.ContainsFunc(f.hosts(), offLoopback) }
+
+func offLoopback(host string) bool { return !cluster.IsLoopback(net.JoinHostPort(host, "0")) }
 
 // addr returns the address at which the others reach replica i.
 func (f *Options) addr(offset, i int) string {

@@ -30,7 +30,7 @@ type initReport struct {
 func printInit(out *output.Printer, f Options, dir string, report *initReport) error {
 	return out.Print(report, func(w io.Writer) {
 		for i, path := range report.Configs {
-			output.Row(w, fmt.Sprint("replica ", i+1), "holdfast node --config "+path)
+			output.Row(w, fmt.Sprint("replica ", i+1), "holdfast node --config "+shell.Word(path))
 		}
 		if report.Contract != "" {
 			output.Row(w, "contract", report.Contract)
@@ -53,7 +53,7 @@ func printInit(out *output.Printer, f Options, dir string, report *initReport) e
 		output.Row(w, "then", "export HOLDFAST_CONTEXT="+shell.Word(report.Context))
 		output.Row(w, "", "holdfast status")
 		if report.Book != nil && report.Contract != "" {
-			output.Row(w, "later", "holdfast contract fund --book "+f.Book+
+			output.Row(w, "later", "holdfast contract fund --book "+shell.Word(f.Book)+
 				" pays the balances of the book into the contract; list its assets first")
 		}
 	})

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -203,12 +202,12 @@ func (f *Options) replicaConfig(base *config.Config, i int) *config.Config {
 	c := *base
 	c.Node.ID, c.Node.DataDir = base.Raft.Peers[i].ID, dataDir
 	f.bind(&c, i)
+	open := offLoopback(f.hostOf(i))
 	if f.TLS {
-		c.TLS.Directory = tlsDirectoryName
+		c.TLS.Directory, c.HTTP.TLS = tlsDirectoryName, open
+	} else { // off loopback only by --tls=false
+		c.Raft.Insecure, c.HTTP.Insecure = open, open
 	}
-	ip := net.ParseIP(f.hostOf(i))
-	open := f.hostOf(i) != "localhost" && (ip == nil || !ip.IsLoopback())
-	c.Raft.Insecure, c.HTTP.Insecure, c.HTTP.TLS = open && !f.TLS, open && !f.TLS, open && f.TLS
 	return &c
 }
 

@@ -26,10 +26,9 @@ are on one machine. If --host names a host for each replica, copy each replica's
 directory to its own machine. Then --archive must name a place that all of them reach,
 such as a bucket.
 
-With --tls it makes a development authority in ca/, a certificate for each replica, and
-one for a client of each role in clients/. The context has the operator's; give another
-to --credentials. Without --tls the cluster speaks plaintext, which is for
-loopback.
+Off loopback, or with --tls, it makes an authority in ca/, a certificate for each replica,
+and one for a client of each role in clients/. The context has the operator's; give another
+to --credentials. Keep ca/ and clients/ off the replicas' machines.
 
 With --l1 it also uses or makes the submitter's and the prover's key. Unless --contract
 names a contract, it deploys one from the submitter's account, which needs funds. Without
@@ -58,6 +57,9 @@ is unsafe, and then deploys nothing. deploy/manual/operate/production.md leads t
 On a development chain, --production --proofs development is a rehearsal: its waits are 60
 times shorter, and --exit-deadline may be short.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if !cmd.Flags().Changed("tls") {
+				f.TLS = f.Production || f.OffLoopback()
+			}
 			if f.Production {
 				takeProductionDefaults(&f, cmd)
 			}
@@ -83,7 +85,8 @@ func addFlags(f *setup.Options, c *cobra.Command) {
 	c.Flags().StringVar(&f.Archive, "archive", "",
 		"URL or directory for payloads and checkpoints, which all replicas must reach (default: a directory in --dir)")
 	c.Flags().BoolVar(&f.Once, "once", false, "exit with status 0 and change nothing if --dir holds a cluster already")
-	c.Flags().BoolVar(&f.TLS, "tls", false, "mutual TLS, with a development authority")
+	c.Flags().BoolVar(&f.TLS, "tls", false, "mutual TLS, with a new authority (default: on, except on loopback); "+
+		"with --tls=false, whoever reaches a replica may do everything")
 	c.Flags().StringVar(&f.L1, "l1", "",
 		"L1 JSON-RPC URLs (URL, env:NAME or file:PATH), separated by commas; a majority of them must agree")
 	c.Flags().DurationVar(&f.Wait, "wait", 0, "how long to wait until the L1 answers")
@@ -103,9 +106,6 @@ func addFlags(f *setup.Options, c *cobra.Command) {
 
 // takeProductionDefaults changes the defaults of the flags that were not given.
 func takeProductionDefaults(f *setup.Options, c *cobra.Command) {
-	if !c.Flags().Changed("tls") {
-		f.TLS = true
-	}
 	if !c.Flags().Changed("proofs") {
 		f.Proofs.System = string(proof.SP1)
 	}
