@@ -22,6 +22,8 @@ import (
 var (
 	// ErrHistoryExists says that a new history would coexist with an old one.
 	ErrHistoryExists = errors.New("cluster: there is a history that these replicas do not hold")
+	// ErrUnsafeBeginning says that the deployment must be corrected before it gets a history.
+	ErrUnsafeBeginning = errors.New("cluster: no history begins")
 	// ErrWaitForVoters says that the leader begins no history before more voters have
 	// answered.
 	ErrWaitForVoters = errors.New("cluster: waiting for voters")
@@ -41,8 +43,8 @@ type Beginning struct {
 const beginInterval = time.Second
 
 // begin asks Config.Begin whether a new history may begin here. It reports whether an old
-// one was restored instead. ErrHistoryExists exits the process, because only an operator
-// can decide how to continue.
+// one was restored instead. ErrHistoryExists and ErrUnsafeBeginning exit the process, because
+// only an operator can decide how to continue.
 func (ls *leadership) begin(ctx context.Context, genesis *command.Genesis) (restored bool, err error) {
 	if ls.cfg.Begin == nil {
 		return false, nil
@@ -64,7 +66,7 @@ func (ls *leadership) begin(ctx context.Context, genesis *command.Genesis) (rest
 				return true, nil // a history arrived through the log meanwhile
 			}
 			continue
-		case errors.Is(err, ErrHistoryExists):
+		case errors.Is(err, ErrHistoryExists), errors.Is(err, ErrUnsafeBeginning):
 			ls.fatal(err)
 			return false, err
 		case err != nil:

@@ -74,7 +74,8 @@ type Config struct {
 	Genesis command.Genesis
 
 	// Begin, if set, tells a leader without a history how to begin one. It returns nil for a new history, or a function
-	// that writes a recovered one. ErrHistoryExists exits the process. After any other error, such as ErrWaitForVoters,
+	// that writes a recovered one. ErrHistoryExists and ErrUnsafeBeginning exit the process.
+	// After any other error, such as ErrWaitForVoters,
 	// the leader calls it again.
 	Begin func(ctx context.Context, b Beginning) (write func(io.Writer) error, err error)
 

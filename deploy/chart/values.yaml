@@ -17,13 +17,15 @@ archive:
   url: ""
   claim: ""
 
-# Anchoring. Without endpoints the cluster runs and anchors nothing. Chains other than 1337 and 31337 need proofs:
-# see examples/real-chain.yaml.
+# Anchoring. Without endpoints the cluster runs and anchors nothing. Every chain but 1337 and 31337 is a real one.
+# There the replicas take production's values, and need TLS, proofs and external signers: see examples/real-chain.yaml.
 l1:
+  # A majority of them must agree, so list three of different providers, or one.
   endpoints: []
   chainId: 1
   contract: ""
-  # Secret with the keys "submitter" and "prover", 64 hexadecimal digits each. External signers go into `config` instead.
+  # For development chains: a secret with the keys "submitter" and "prover", 64 hexadecimal digits each.
+  # External signers go into `config` instead.
   keysSecret: ""
 
 # Mutual TLS. Replica N reads the secret FULLNAME-N-tls, with tls.crt, tls.key and ca.crt; its certificate names the

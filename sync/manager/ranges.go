@@ -23,6 +23,7 @@ import (
 type RangePolicy struct {
 	MaxAge         time.Duration // since the seal of its first batch
 	MaxTransitions uint64        // which stand for the work of its proof; 0 for DefaultRangeTransitions
+	Optional       bool          // a contract that cannot verify ranges is no error
 }
 
 // DefaultRangeTransitions is about 7 billion cycles in full batches.
@@ -62,7 +63,7 @@ func (p *Prover) rangeStep(ctx context.Context) (bool, error) {
 	if !p.closesRanges(cur) {
 		// The first poll records L1's head before the contract's terms, and meanwhile every contract seems to be of
 		// version 1. A commit is recorded only after both.
-		if cur.Heads().Committed == 0 {
+		if cur.Heads().Committed == 0 || p.proofs.Ranges.Optional {
 			return false, nil
 		}
 		return false, CheckRanges(cur.ContractVersion())

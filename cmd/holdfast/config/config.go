@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
-// Config is the whole configuration. Default returns the values of the keys that a file leaves out.
+// Config is the whole configuration. Default returns the values of the keys that a file leaves out, and
+// ProductionDefault those on a real chain.
 type Config struct {
 	Node        Node        `yaml:"node"`
 	Disk        Disk        `yaml:"disk"`
@@ -276,7 +277,8 @@ type L1 struct {
 	// Quorum is how many of the endpoints must report the same blocks, logs and state; 0 for a majority. Two endpoints
 	// must then both answer, so list three, or one. With 1 any single endpoint can have a false deposit credited.
 	Quorum int `yaml:"quorum"`
-	// ChainID is the chain id that the endpoints must have.
+	// ChainID is the chain id that the endpoints must have. Every chain but 1337 and 31337 is a real one, on which some
+	// keys have [other defaults](../operate/production.md#deploy).
 	ChainID uint64 `yaml:"chain_id" replicated:"true"`
 	// Contract is the address of the Holdfast contract, 0x and 40 hex digits.
 	Contract string `yaml:"contract" replicated:"true"`
@@ -305,7 +307,7 @@ type L1 struct {
 	// CommitWait is how long after its seal a batch waits for others to share its commit, which saves gas; 0 for no wait.
 	// It waits as long again for later batches that are sealed and not executed yet. The wait ends with BatchesPerAnchor
 	// batches, an exit request, a half-full inbox, or `holdfast batch synchronize`.
-	CommitWait time.Duration `yaml:"commit_wait,omitempty"`
+	CommitWait time.Duration `yaml:"commit_wait"`
 	// AnchorsInFlight bounds the number of transactions of one kind that wait for a block.
 	AnchorsInFlight int `yaml:"anchors_in_flight"`
 	// BlobWait is the largest age of a batch whose commit waits for cheaper blobs; 0 for no limit of age.
@@ -397,10 +399,11 @@ type ZKVM struct {
 	Lease time.Duration `yaml:"lease"`
 	// OverdueAfter is how long a prover has a job before a second prover gets it too, and HoldfastProofStuck fires. Set it
 	// well above the time of a proof. 0 means 30m.
-	OverdueAfter time.Duration `yaml:"overdue_after,omitempty"`
+	OverdueAfter time.Duration `yaml:"overdue_after"`
 	// RangeAge makes one proof cover a range of batches. The leader closes a range this long after the seal of its first
-	// batch. 0 for one proof of each batch. Ranges need program 2 and contract 2.
-	RangeAge time.Duration `yaml:"range_age,omitempty"`
+	// batch. 0 for one proof of each batch. Ranges need program 2 and contract 2; on a real chain, contract 1
+	// ignores the key.
+	RangeAge time.Duration `yaml:"range_age"`
 	// RangeTransitions bounds the work of one proof: the leader closes a range that has so many transitions. 0 for 500,000.
 	RangeTransitions uint64 `yaml:"range_transitions,omitempty"`
 	// MaxInputsBytes bounds the inputs that this replica keeps on its disk for batches that wait for a prover. Beyond this

@@ -21,7 +21,7 @@ func (c *Config) YAML() (string, error) {
 // clusters get better defaults from later releases. Endpoints are not masked. The file always names its replica, because a
 // copy for another replica needs another name.
 func (c *Config) FileYAML() (string, error) {
-	defaults := Default()
+	defaults := c.defaults()
 	defaults.Node.ID = ""
 	changed := differences(reflect.ValueOf(c).Elem(), reflect.ValueOf(&defaults).Elem())
 	b, err := yaml.Marshal(changed)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 )
 
@@ -20,11 +21,10 @@ func (c *Config) validateZKVM(v *validator) {
 	}
 	v.oneOf("zkvm.proofs", z.Proofs, ProofsExecution, ProofsDevelopment,
 		cursor.ProofSP1.String(), cursor.ProofRiscZero.String(), cursor.ProofZiren.String())
-	development := c.L1.ChainID == 1337 || c.L1.ChainID == 31337
-	if c.Anchoring() && !development && (z.Proofs == ProofsExecution || z.Proofs == ProofsDevelopment) {
+	if c.OnRealChain() && (z.Proofs == ProofsExecution || z.Proofs == ProofsDevelopment) {
 		v.fault("zkvm.proofs", z.Proofs+" is for the development chains 1337 and 31337 only")
 	}
-	if z.Rehearsal && (z.Proofs == ProofsExecution || !development) {
+	if z.Rehearsal && (z.Proofs == ProofsExecution || !layer1.IsDevelopmentChain(c.L1.ChainID)) {
 		v.fault("zkvm.rehearsal", "needs a proof system in zkvm.proofs, and one of the development chains 1337 and 31337")
 	}
 	if z.GenesisVersion > guest.ProgramVersion {
@@ -35,7 +35,7 @@ func (c *Config) validateZKVM(v *validator) {
 		v.positive("zkvm.overdue_after", z.OverdueAfter)
 	}
 	v.notNegative("zkvm.range_age", z.RangeAge)
-	if z.RangeAge > 0 && z.Proofs == ProofsExecution {
+	if z.RangeAge > 0 && z.Proofs == ProofsExecution && !c.OnRealChain() { // there zkvm.proofs has the fault
 		v.fault("zkvm.range_age", "needs a proof system in zkvm.proofs")
 	}
 	if z.RangeTransitions > 0 && z.RangeAge == 0 {

@@ -40,14 +40,14 @@ type Options struct {
 	// Limit bounds each of the two rounds. The first round asks the replicas for their state, because the other checks
 	// depend on it.
 	Limit time.Duration
-	// Production makes a fault of what the cluster lacks for a real chain, also on a development chain.
+	// Production applies the rules for a real chain on a development chain too.
 	Production bool
 }
 
 // examination holds the facts that all parts need. It does not change while the parts run.
 type examination struct {
 	cfg         *config.Config
-	strict      bool // Options.Production
+	strict      bool // the rules for a real chain apply
 	directory   directory
 	view        view
 	l1          *layer1.Client // nil without an L1, or if l1Err is set
@@ -63,7 +63,7 @@ type directory struct {
 
 // Run runs all checks at the same time. Its findings are in the order in which an operator should mend them.
 func Run(ctx context.Context, o Options) []Finding {
-	x := &examination{cfg: o.Config, strict: o.Production, dialOptions: o.Credentials}
+	x := &examination{cfg: o.Config, strict: o.Production || o.Config.OnRealChain(), dialOptions: o.Credentials}
 	found := make(chan directory, 1)
 	go func() { found <- examineDirectory(o.Config) }() // so that Run does not wait for a disk that hangs
 	if x.dialOptions == nil {

@@ -24,8 +24,8 @@ import (
 // Invariant 12: if all replicas are empty and the contract holds a history, they are the remains of an old cluster, not a
 // new one. A voter that does not answer may hold transitions that L1 lacks, so the leader waits for it.
 
-// beginLimit bounds the wait for an answer of L1. Without an answer, a new history begins only if every other voter
-// has said that it is empty and the archive is empty too.
+// beginLimit bounds the wait for an answer of L1. Without an answer, a new history begins only on a development
+// chain, if every other voter has said that it is empty and the archive is empty too.
 const beginLimit = 5 * time.Second
 
 // join takes the state that a recovery has left for this replica in the archive, if there is one.
@@ -74,14 +74,19 @@ func (b *bootstrapper) begin(ctx context.Context, of cluster.Beginning) (func(io
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
+		if b.cfg.OnRealChain() {
+			return nil, waitForContract(err)
+		}
 		if err = mayBeginWithoutL1(ctx, of, b.layers.da.Archive(), err); err == nil {
 			b.log.Warn("L1 does not answer; every voter and the archive are empty: a new history begins")
 		}
 		return nil, err
 	}
 	if seen.State.LastCommitted == 0 && seen.State.LastRoot == ([32]byte{}) { // neither a batch nor an opening book
-		of.Genesis.ProgramVersion, err = FirstProgram(limited, contract, b.cfg)
-		return nil, err
+		if of.Genesis.ProgramVersion, err = FirstProgram(limited, contract, b.cfg); err != nil {
+			return nil, err
+		}
+		return nil, b.checkDeployment(ctx)
 	}
 	if err = b.mayRestore(of, seen.State.LastCommitted); err != nil {
 		return nil, err

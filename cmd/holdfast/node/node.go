@@ -89,6 +89,10 @@ func Run(ctx context.Context, o Options) (err error) {
 	defer stop(nil)
 	fatal := fatalHandler(log, stop)
 
+	if err = checkExposure(cfg); err != nil {
+		return err
+	}
+
 	// The sockets come first, because a port in use is the operator's commonest mistake.
 	sockets, err := listen(ctx, o)
 	if err != nil {

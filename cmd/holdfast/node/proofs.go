@@ -40,8 +40,11 @@ func openProofs(ctx context.Context, cfg *config.Config, l1 *manager.L1Config, l
 	}
 	p := &manager.ProofsConfig{
 		System: cfg.ZKVM.System(), Programs: programs, Verifier: registry, Inputs: store, Lease: cfg.ZKVM.Lease,
-		Ranges: manager.RangePolicy{MaxAge: cfg.ZKVM.RangeAge, MaxTransitions: cfg.ZKVM.RangeTransitions},
-		Grace:  cfg.ZKVM.Lease, Overdue: cmp.Or(cfg.ZKVM.OverdueAfter, 30*time.Minute),
+		Ranges: manager.RangePolicy{
+			MaxAge: cfg.ZKVM.RangeAge, MaxTransitions: cfg.ZKVM.RangeTransitions,
+			Optional: cfg.OnRealChain(), // ranges are the default there, whatever contract the cluster has
+		},
+		Grace: cfg.ZKVM.Lease, Overdue: cmp.Or(cfg.ZKVM.OverdueAfter, 30*time.Minute),
 		Rehearsal: cfg.ZKVM.Rehearsal,
 	}
 	if cfg.ZKVM.Proofs == config.ProofsDevelopment {
@@ -53,7 +56,7 @@ func openProofs(ctx context.Context, cfg *config.Config, l1 *manager.L1Config, l
 	ctx, cancel := context.WithTimeout(ctx, cfg.L1.RequestTimeout) // longer than checkLimit: a slow L1 must not skip this check
 	defer cancel()
 	contract := layer1.NewContract(l1.Client, l1.Contract)
-	if p.Ranges.MaxAge > 0 {
+	if p.Ranges.MaxAge > 0 && !p.Ranges.Optional {
 		terms, _ := contract.Terms(ctx, layer1.Latest) // if L1 is down, the duty says it later
 		if err = manager.CheckRanges(terms.Version); err != nil {
 			return nil, err

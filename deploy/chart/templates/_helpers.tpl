@@ -35,7 +35,9 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- fail "serviceMonitor.credentialsSecret would give Prometheus the operator's key: name a secret with the role reader" }}
 {{- end }}
 {{- if not .Values.envFrom }}{{/* its variables may set any key */}}
-{{- include "holdfast.checkAnchoring" (include "holdfast.config" (dict "root" . "index" 0) | fromYaml) }}
+{{- $config := include "holdfast.config" (dict "root" . "index" 0) | fromYaml }}
+{{- include "holdfast.checkAnchoring" $config }}
+{{- include "holdfast.checkRealChain" (dict "root" . "l1" ($config.l1 | default dict)) }}
 {{- end }}
 {{- end }}
 
@@ -52,6 +54,23 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 {{- if and $l1.endpoints (not (and $l1.submitter_key $l1.prover_key)) }}
 {{- fail "anchoring needs keys: set l1.keysSecret, or config.l1.submitter_key and config.l1.prover_key" }}
+{{- end }}
+{{- end }}
+
+{{- /* Takes the root and a configuration's section l1. The replicas check the contract and the other keys. */}}
+{{- define "holdfast.checkRealChain" -}}
+{{- if and .l1.endpoints (not (has (int (.l1.chain_id | default 1337)) (list 1337 31337))) }}
+{{- if not .root.Values.tls.enabled }}
+{{- fail "a real chain needs tls.enabled: without it, whoever reaches a pod can withdraw any balance" }}
+{{- end }}
+{{- /* A cluster that has a history keeps running with plain keys, and `holdfast doctor` fails. */}}
+{{- if not .root.Release.IsUpgrade }}
+{{- range list .l1.submitter_key .l1.prover_key }}
+{{- if or .env .file }}
+{{- fail "a real chain needs external signers instead of plain keys: see examples/real-chain.yaml" }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}
 

@@ -20,13 +20,16 @@ import (
 // TermsFlags are the terms of a new contract of version 2.
 type TermsFlags struct {
 	Rollup   bool
+	offChain bool // the explicit opposite of Rollup
 	deadline time.Duration
 	treasury string
 }
 
-// Add adds the flags of AddRollupFlags, and --treasury.
+// Add adds the flags of AddRollupFlags, --off-chain-data and --treasury.
 func (f *TermsFlags) Add(flags *pflag.FlagSet) {
 	AddRollupFlags(flags, &f.Rollup, &f.deadline)
+	flags.BoolVar(&f.offChain, "off-chain-data", false,
+		"the contract does not demand the data on L1; a real chain needs this or --rollup")
 	flags.StringVar(&f.treasury, "treasury", "",
 		"address that gets the fees after a freeze; it cannot be changed later (default: the owner)")
 }
@@ -50,7 +53,7 @@ func (f *TermsFlags) Apply(p *layer1.DeployParams) error {
 	if f.treasury != "" && p.Treasury == ([20]byte{}) {
 		return exitcode.Usagef("--treasury is the zero address, which cannot be paid")
 	}
-	if p.ContractVersion == layer1.ContractVersion1 && (*f != TermsFlags{}) {
+	if p.ContractVersion == layer1.ContractVersion1 && (*f != TermsFlags{offChain: f.offChain}) {
 		return exitcode.Usagef("--rollup, --exit-deadline and --treasury need --program 2")
 	}
 	if err := p.Validate(); err != nil {
@@ -59,9 +62,23 @@ func (f *TermsFlags) Apply(p *layer1.DeployParams) error {
 	return nil
 }
 
-// WarnOfDeployment warns of the risks of a deployment that is valid.
-func WarnOfDeployment(out *output.Printer, p layer1.DeployParams, chainID uint64) {
-	for _, lack := range production.TermLacks(p, chainID) {
+// CheckData refuses contradicting flags for the place of the data. If demanded, one of them must be given.
+func (f *TermsFlags) CheckData(demanded bool) error {
+	if f.Rollup == f.offChain && (demanded || f.Rollup) {
+		return exitcode.Usagef("give one of --rollup and --off-chain-data; the contract keeps that choice for good. " +
+			"A rollup pays for its data on L1; with data off chain, users can exit only if somebody has a copy")
+	}
+	return nil
+}
+
+// Check refuses a deployment that is unsafe on a real chain, and warns of the lacks that are tolerated.
+func Check(out *output.Printer, d *production.Deployment) error {
+	tolerated, err := d.Check()
+	for _, lack := range tolerated {
 		out.Progress("warning: %s", lack)
 	}
+	if err != nil {
+		return exitcode.Usagef("nothing was deployed, because %v", err)
+	}
+	return nil
 }

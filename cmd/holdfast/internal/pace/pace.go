@@ -12,8 +12,7 @@ import (
 // by speed, which is 1 except in a run in compressed time.
 func Production(c *config.Config, speed float64) {
 	scaled := func(d time.Duration) time.Duration { return time.Duration(float64(d) / speed) }
-	c.Batches.MaxAge = scaled(time.Minute)
-	c.L1.CommitWait = scaled(2 * time.Minute)
-	c.L1.BlobWait = scaled(4 * time.Minute) // of the oldest batch too, so it includes the wait for more batches
-	c.ZKVM.RangeAge = scaled(10 * time.Minute)
+	full := config.ProductionDefault()
+	c.Batches.MaxAge, c.ZKVM.RangeAge = scaled(full.Batches.MaxAge), scaled(full.ZKVM.RangeAge)
+	c.L1.CommitWait, c.L1.BlobWait = scaled(full.L1.CommitWait), scaled(full.L1.BlobWait)
 }

@@ -13,12 +13,12 @@ import (
 
 // Deployment has the facts about a cluster and its contract, planned or existing, that the rules judge.
 type Deployment struct {
-	Config   *config.Config
+	Config   *config.Config      // nil for a contract alone
 	Contract layer1.DeployParams // roles and terms, with the defaults filled in
 
-	ImportsOpen bool
-	NoSpare     bool // a program version depends on one verifier, which somebody can withdraw
-	OwnerIsKey  bool // the owner's account has no code, so it is no multisig
+	InUse      bool // the contract has a batch or a deposit
+	NoSpare    bool // a program version depends on one verifier, which somebody can withdraw
+	OwnerIsKey bool // the owner's account has no code, so it is no multisig
 
 	// Under a delayed owner, Contract.Owner and OwnerIsKey are about its admin.
 	NoSpareKey []layer1.Role // that it cannot replace at once
@@ -26,8 +26,7 @@ type Deployment struct {
 	NextOwner  bool          // it has approved another owner, who would not have to wait
 }
 
-// Read reads the deployment of a configuration's contract. It takes imports to be open unless the history began with a
-// book: only a replica knows whether they were closed later.
+// Read reads the deployment of a configuration's contract.
 func Read(ctx context.Context, client *layer1.Client, cfg *config.Config) (*Deployment, error) {
 	c := layer1.NewContract(client, cfg.ContractAddress())
 	seen, err := c.Inspect(ctx, 0, layer1.Latest)
@@ -38,21 +37,18 @@ func Read(ctx context.Context, client *layer1.Client, cfg *config.Config) (*Depl
 	if err != nil {
 		return nil, err
 	}
-	genesis, err := c.GenesisRoot(ctx, seen.Block)
-	if err != nil {
-		return nil, err
-	}
 	s := seen.State
 	owner, delayed, err := c.DelayedOwnerAt(ctx, s.Owner, seen.Block.View())
 	if err != nil {
 		return nil, err
 	}
 	d, err := Planned(ctx, client, cfg, layer1.DeployParams{
-		Owner: cmp.Or(owner.Admin, s.Owner), Submitter: s.Submitter, Prover: s.Prover, Guardian: s.Guardian, GenesisRoot: genesis,
+		Owner: cmp.Or(owner.Admin, s.Owner), Submitter: s.Submitter, Prover: s.Prover, Guardian: s.Guardian,
 		ContractVersion: terms.Version, ProgramDelay: terms.ProgramDelay, ExitDeadline: terms.ExitDeadline,
 		Treasury: terms.Treasury, Rollup: terms.Rollup,
 	})
 	if err == nil {
+		d.InUse = s.LastCommitted > 0 || s.InboxLength > 0
 		d.NoSpare, err = lacksSpare(ctx, c)
 	}
 	if err == nil && delayed {
@@ -68,7 +64,7 @@ func Planned(ctx context.Context, client *layer1.Client, cfg *config.Config, p l
 	if err != nil {
 		return nil, fmt.Errorf("look at the owner's account: %w", err)
 	}
-	return &Deployment{Config: cfg, Contract: p, ImportsOpen: p.GenesisRoot == [32]byte{}, OwnerIsKey: !multisig}, nil
+	return &Deployment{Config: cfg, Contract: p, OwnerIsKey: !multisig}, nil
 }
 
 func lacksSpare(ctx context.Context, c *layer1.Contract) (bool, error) {

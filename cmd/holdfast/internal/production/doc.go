@@ -1,8 +1,7 @@
-// Package production says what a cluster on a real chain needs. `holdfast init --production` refuses what breaks one
-// of its rules, and `holdfast doctor` lists it.
+// Package production says what a cluster on a real chain needs. `holdfast init`, `holdfast contract deploy` and the
+// first leader of a new history refuse what breaks one of its rules, and `holdfast doctor` lists it.
 //
-//	production.Configure(&cfg) // the settings for 12-second blocks
-//	deployment, err := production.Read(ctx, client, &cfg)
+//	deployment, err := production.Read(ctx, client, cfg)
 //	for _, lack := range deployment.Lacks() {
 //		fmt.Println(lack.Key, lack.Found, lack.Remedy)
 //	}
@@ -10,5 +9,5 @@
 // # Adding a rule
 //
 // Add a row to one of the tables in rules.go, a case to TestRules, and a line to deploy/manual/operate/production.md.
-// If the rule needs a new fact, add a field to [Deployment], and set it in [Read] and in init.
+// If the rule needs a new fact, add a field to [Deployment], and set it in [Read] and [Planned].
 package production

@@ -14,7 +14,6 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/prover"
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -95,8 +94,7 @@ func (x *exchange) providers(of func(i int) quirk.Quirk) (urls []string) {
 }
 
 func (x *exchange) settings(urls []string) *config.Config {
-	c := config.Default()
-	production.Configure(&c)
+	c := config.ProductionDefault()
 	for _, url := range urls {
 		c.L1.Endpoints = append(c.L1.Endpoints, config.Endpoint(url))
 	}

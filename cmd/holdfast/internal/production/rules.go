@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
@@ -35,35 +36,60 @@ func advised(key string, broken bool, found, remedy string) rule {
 	return rule{Lack{Key: key, Found: found, Remedy: remedy, Advice: true}, broken}
 }
 
-func lacks(rules []rule) (out []Lack) {
+// Lacks returns everything that the deployment lacks for a real chain.
+func (d *Deployment) Lacks() []Lack { return slices.Concat(d.contractLacks(), d.configLacks()) }
+
+// Check returns an error that lists the lacks for which a deployment is refused, and also returns the others. A contract
+// in use is refused for nothing: its terms are permanent, and its users need replicas to get their money out.
+func (d *Deployment) Check() (tolerated []Lack, _ error) {
+	judged := d.Lacks()
+	if d.InUse {
+		tolerated, judged = d.contractLacks(), d.configLacks()
+	}
+	var refused strings.Builder
+	for _, lack := range judged {
+		if lack.Advice {
+			tolerated = append(tolerated, lack)
+		} else {
+			fmt.Fprintf(&refused, "\n  %s: %s", lack.Key, lack)
+		}
+	}
+	if refused.Len() > 0 {
+		return tolerated, fmt.Errorf("this is unsafe on a real chain:%s", &refused)
+	}
+	return tolerated, nil
+}
+
+func (d *Deployment) contractLacks() []Lack {
+	return d.lacks(slices.Concat(termRules(&d.Contract), d.contractRules()))
+}
+
+func (d *Deployment) configLacks() []Lack {
+	if d.Config == nil {
+		return nil
+	}
+	rehearsal := advised("rehearsal", Rehearses(d.Config), RehearsalNotice, "never give it real money")
+	return d.lacks(append(configRules(d.Config), rehearsal))
+}
+
+// lacks returns the rules that are broken. A rehearsal is excused its proofs and its waits.
+func (d *Deployment) lacks(rules []rule) (out []Lack) {
+	var excused []string
+	if d.Config != nil && Rehearses(d.Config) {
+		excused = []string{"zkvm.proofs", "batches.max_age", "exit deadline"}
+	}
 	for _, r := range rules {
-		if r.broken {
+		if r.broken && !slices.Contains(excused, r.Key) {
 			out = append(out, r.Lack)
 		}
 	}
 	return out
 }
 
-// Lacks returns everything that the deployment lacks for a real chain.
-func (d *Deployment) Lacks() []Lack {
-	rules := slices.Concat(termRules(&d.Contract, false), d.contractRules(), configRules(d.Config))
-	if Rehearses(d.Config) {
-		rules = slices.DeleteFunc(rules, func(r rule) bool {
-			return slices.Contains([]string{"zkvm.proofs", "batches.max_age", "exit deadline"}, r.Key)
-		})
-		rules = append(rules, advised("rehearsal", true, RehearsalNotice, "never give it real money"))
-	}
-	return lacks(rules)
-}
+// orMove ends the remedy for a term that a contract keeps for good.
+const orMove = "; a running cluster moves by deploy/manual/runbooks/contract-migration.md"
 
-// TermLacks returns the lacks in a new contract's roles and terms. Every deployment warns of them.
-func TermLacks(given layer1.DeployParams, chainID uint64) []Lack {
-	p := given.WithDefaults(chainID)
-	return lacks(termRules(&p, layer1.IsDevelopmentChain(chainID)))
-}
-
-// termRules allows a development chain its defaults: no program delay, and a short exit deadline.
-func termRules(p *layer1.DeployParams, development bool) []rule {
+func termRules(p *layer1.DeployParams) []rule {
 	hot := func(account [20]byte) bool { return account == p.Submitter || account == p.Prover }
 	exits := p.ContractVersion >= layer1.ContractVersion2
 	const orRoles = ", or with `holdfast contract roles`"
@@ -78,15 +104,15 @@ func termRules(p *layer1.DeployParams, development bool) []rule {
 			"the guardian is a key that the replicas hold, so whoever breaks into one can also pause and revert",
 			"name another with --guardian"+orRoles),
 		required("treasury", exits && hot(p.Treasury),
-			"the treasury is a key that the replicas hold, and cannot be changed", "name another with --treasury"),
-		required("program delay",
-			exits && p.ProgramDelay <= p.ExitDeadline+layer1.ClaimsHold && (!development || p.ProgramDelay != 0),
+			"the treasury is a key that the replicas hold, and cannot be changed",
+			"name another with --treasury"+orMove),
+		required("program delay", exits && p.ProgramDelay <= p.ExitDeadline+layer1.ClaimsHold,
 			"users have no exit window before a new verifier decides about payments",
 			"the program delay of "+p.ProgramDelay.String()+" must exceed the exit deadline of "+p.ExitDeadline.String()+
 				" and a pause's hold on claims of "+layer1.ClaimsHold.String()+" together"),
-		required("exit deadline", exits && !development && p.ExitDeadline < layer1.ClaimsHold,
+		required("exit deadline", exits && p.ExitDeadline < layer1.ClaimsHold,
 			"after an outage or a pause of "+p.ExitDeadline.String()+", the exit deadline, anybody can freeze the contract for good",
-			"name at least "+layer1.ClaimsHold.String()+" with --exit-deadline"),
+			"name at least "+layer1.ClaimsHold.String()+" with --exit-deadline"+orMove),
 	}
 }
 
@@ -95,13 +121,10 @@ func (d *Deployment) contractRules() []rule {
 	return []rule{
 		required("contract version", !exits,
 			"contract 1 has no exits, spare verifiers or proofs of ranges",
-			"deploy with --program 2; a running cluster moves by deploy/manual/runbooks/contract-migration.md"),
+			"deploy with --program 2, or 2:KEY"+orMove),
 		required("spare verifier", d.NoSpare,
 			"a program version has one verifier, which its makers can withdraw",
-			"schedule a spare with `holdfast contract verifier --schedule`"),
-		required("imports", d.ImportsOpen,
-			"imports are open, so a client can create balances that nobody deposited",
-			"the first deposit or order closes them, and so does the transition end_import"),
+			"name a spare with --spare-verifier, or schedule one with `holdfast contract verifier --schedule`"),
 		advised("owner", d.OwnerIsKey,
 			"the owner is a single key, and its thief can take all funds or end the exchange",
 			"use a multisig, behind `holdfast contract owner deploy`"),
@@ -128,12 +151,12 @@ func configRules(c *config.Config) []rule {
 	endpoints, quorum := len(c.L1.Endpoints), c.L1.EffectiveQuorum()
 	return []rule{
 		required("tls.directory", !c.TLS.Given(),
-			"without TLS every caller has every role", "use --tls, or issue certificates with `holdfast cluster tls`"),
+			"without TLS every caller has every role", "leave out --tls=false, or issue certificates with `holdfast cluster tls`"),
 		required("http.insecure", c.HTTP.Insecure && !c.HTTP.TLS, "HTTP may be plaintext off loopback", "set http.tls instead"),
 		required("zkvm.proofs", config.Caveat(c.ZKVM.Proofs) != "" || c.ZKVM.Rehearsal,
 			"L1 verifies no real proof", "name a proof system, such as --proofs sp1"),
 		required("zkvm.range_age", c.ZKVM.RangeAge == 0,
-			"every batch needs a proof and a verification of its own", "set it to 10m, on contract 2"),
+			"every batch needs a proof and a verification of its own", "set it to 10m"),
 		required("l1.submitter_key", plain(c.L1.SubmitterKey), unencrypted, useSigner),
 		required("l1.prover_key", plain(c.L1.ProverKey), unencrypted, useSigner),
 		required("batches.max_age", c.Batches.MaxAge < blockTime,

@@ -11,8 +11,7 @@ import (
 
 // sound returns a deployment that lacks nothing.
 func sound() *Deployment {
-	c := config.Default()
-	Configure(&c)
+	c := config.ProductionDefault()
 	c.TLS.Directory, c.ZKVM.Proofs = "tls", "sp1"
 	c.L1.Endpoints = []config.Endpoint{"http://a", "http://b", "http://c"}
 	c.L1.SubmitterKey, c.L1.ProverKey = config.Key{Keystore: "k"}, config.Key{Web3Signer: "https://signer"}
@@ -40,10 +39,11 @@ func TestRules(t *testing.T) {
 		{"guardian", false, func(d *Deployment) { d.Contract.Guardian = d.Contract.Submitter }},
 		{"treasury", false, func(d *Deployment) { d.Contract.Treasury = d.Contract.Submitter }},
 		{"program delay", false, func(d *Deployment) { d.Contract.ProgramDelay = 0 }},
+		{"program delay", false, func(d *Deployment) { d.Contract.ProgramDelay = 21 * 24 * time.Hour }},
+		{"program delay", false, func(d *Deployment) { d.Contract.ExitDeadline = 30 * 24 * time.Hour }},
 		{"exit deadline", false, func(d *Deployment) { d.Contract.ExitDeadline = time.Hour }},
 		{"contract version", false, func(d *Deployment) { d.Contract.ContractVersion = 1 }},
 		{"spare verifier", false, func(d *Deployment) { d.NoSpare = true }},
-		{"imports", false, func(d *Deployment) { d.ImportsOpen = true }},
 		{"owner", true, func(d *Deployment) { d.OwnerIsKey = true }},
 		{"owner", true, func(d *Deployment) { d.NoSpareKey = []layer1.Role{layer1.RoleGuardian} }},
 		{"owner", true, func(d *Deployment) { d.ShortDelay = true }},
@@ -76,8 +76,25 @@ func TestRules(t *testing.T) {
 		found[[2]string{c.key, got[0].Found}] = true
 	}
 	d := sound()
-	if all := slices.Concat(termRules(&d.Contract, false), d.contractRules(), configRules(d.Config)); len(found) != len(all) {
+	if all := slices.Concat(termRules(&d.Contract), d.contractRules(), configRules(d.Config)); len(found) != len(all) {
 		t.Errorf("the cases break %d of %d rules", len(found), len(all))
+	}
+}
+
+// Money in a contract must stay recoverable, so only what the configuration can correct is refused for one in use.
+func TestAContractInUseIsNotRefused(t *testing.T) {
+	d := sound()
+	d.Contract.Treasury = d.Contract.Submitter
+	if _, err := d.Check(); err == nil {
+		t.Error("a new contract may pay its fees to the replicas' key")
+	}
+	d.InUse = true
+	if tolerated, err := d.Check(); err != nil || len(tolerated) != 1 {
+		t.Errorf("in use: %v, %v", tolerated, err)
+	}
+	d.Config.L1.Confirmations = 1
+	if _, err := d.Check(); err == nil {
+		t.Error("a contract in use excuses the configuration")
 	}
 }
 

@@ -18,17 +18,6 @@ const (
 	rehearsalSpeed = 60
 )
 
-// Configure writes the settings for a chain with 12-second blocks into c.
-func Configure(c *config.Config) {
-	pace.Production(c, 1)
-	c.L1.Confirmations, c.L1.PollInterval = confirmations, 2*time.Second
-	c.ZKVM.OverdueAfter = proofTime
-	c.Consistency.VerificationInterval = blockTime
-	// The proven head waits for a range to close and for its proof. Two hours of blocks match HoldfastProofsWaiting, and
-	// 4,096 full batches are an hour at 20,000 transitions a second.
-	c.Consistency.ToleranceThreshold = config.Tolerance{Batches: 4096, Blocks: uint64(2 * time.Hour / blockTime)}
-}
-
 // Rehearses reports whether a cluster has the production settings, but development proofs on a development chain.
 func Rehearses(c *config.Config) bool {
 	return c.L1.Confirmations >= confirmations && c.ZKVM.RangeAge > 0 &&

@@ -56,11 +56,12 @@ type podVolume struct {
 
 // namespace holds what deploy/manual/operate/deploy.md has an operator create, and runs the pods of a release.
 type namespace struct {
-	t       *testing.T
-	dir     string
-	base    int                          // replica N has the ports of init's replica N+1
-	objects map[string]map[string]string // the files of each secret and config map
-	stops   []func()                     // of the pods
+	t        *testing.T
+	dir      string
+	base     int                          // replica N has the ports of init's replica N+1
+	objects  map[string]map[string]string // the files of each secret and config map
+	stops    []func()                     // of the pods
+	settings []string                     // as for --set, for every replica
 }
 
 func newNamespace(t *testing.T) *namespace {
@@ -181,9 +182,10 @@ func (n *namespace) start(spec *podSpec, i int) {
 			n.t.Setenv(e.Name, n.object(ref.Name)[ref.Key])
 		}
 	}
-	n.stops = append(n.stops, runNode(n.t, home+config, filepath.Join(home, "data"),
-		"da.archive="+filepath.Join(n.dir, "archive"), "disk.slow_limit=1m",
-		"raft.heartbeat_timeout=2s", "raft.election_timeout=2s")) // no elections because a machine is busy
+	n.stops = append(n.stops, runNode(n.t, home+config, filepath.Join(home, "data"), append([]string{
+		"da.archive=" + filepath.Join(n.dir, "archive"), "disk.slow_limit=1m",
+		"raft.heartbeat_timeout=2s", "raft.election_timeout=2s", // no elections because a machine is busy
+	}, n.settings...)...))
 }
 
 // onLoopback moves the addresses and files of pod i's configuration to this machine.

@@ -12,8 +12,6 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
-	"github.com/holdfast-rollup/holdfast/sync/zkvm"
-	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/specimen"
 )
 
 const (
@@ -87,43 +85,48 @@ func TestChartElectsALeader(t *testing.T) {
 // With the example for a real chain, the replicas accept SP1's key and commit a batch on a chain with that id. They
 // come back after the loss of all volumes.
 func TestChartAnchorsOnARealChain(t *testing.T) {
-	key := filepath.Join(specimen.Directory(t), "sp1_v6.1.0_groth16_vk.hex")
-	program, err := zkvm.SP1Key(1)
-	if err != nil {
-		t.Fatal(err)
-	}
+	key := sp1KeyFile(t, "v6.1.0")
 	chain := startChain(t, embedded.Config{
 		ChainID: 11155111, Interval: 100 * time.Millisecond,
 		SafeDepth: 2, FinalizedDepth: 4,
 	})
-	x := initReplica(t, chain, "--chain-id", "11155111", "--proofs", "sp1", "--proof-key", key, "--program", program)
+	c := &realChain{
+		Chain: chain, t: t, l1: []string{"--l1", chain.URL(), "--chain-id", "11155111"},
+		proofs: []string{"--proofs", "sp1", "--proof-key", key},
+	}
+	contract := mustRun(t, c.contract("deploy", "--verifier", c.deployVerifier()["adapter"].(string), "--off-chain-data",
+		"--submitter", devAddress(0), "--prover", devAddress(1), "--guardian", devAddress(3))...)["contract"]
 	n := newNamespace(t)
-	n.objects["book-l1-keys"] = map[string]string{"submitter": n.read(x.keys[0]), "prover": n.read(x.keys[1])}
 	n.objects["book-proof-keys"] = map[string]string{"groth16_vk.bin": n.read(key)}
 	n.issue("sequencer", "--client", "sequencer", "--role", "sequencer")
-	r := mustRender(t, chartExample(t, "real-chain"), fmt.Sprintf("l1: {endpoints: [%q], contract: %q}", chain.URL(), x.contract),
-		fmt.Sprintf("archive: {url: %q}", filepath.Join(n.dir, "archive")))
+	keystore := func(key int) string { // stands in for the example's signer
+		files := strings.NewReplacer("keystore=", "keystore: ", ",passphrase=", ", passphrase: ").Replace(keystoreOf(t, key))
+		return `{web3signer: "", account: "", ` + files + "}"
+	}
+	r := mustRender(t, chartExample(t, "real-chain"), fmt.Sprintf("l1: {endpoints: [%q], contract: %q}", chain.URL(), contract),
+		fmt.Sprintf("archive: {url: %q}", filepath.Join(n.dir, "archive")),
+		fmt.Sprintf("config: {l1: {submitter_key: %s, prover_key: %s}}", keystore(0), keystore(1)))
+	n.settings = []string{"batches.max_age=12s", "l1.commit_wait=0s"} // the shortest waits that a real chain allows
 	flags := n.form(r, 3)
 	mustRun(t, slices.Concat([]string{
 		"asset", "register", "--asset", "1", "--token", "eth",
-		"--decimals", "9", "--wait", "committed",
+		"--decimals", "9",
 	},
 		flags, []string{"--credentials", n.dir + "/sequencer"})...)
+	mustRun(t, append([]string{"batch", "synchronize", "--until", "committed"}, flags...)...)
 
 	// The operator's machine has the ConfigMap, and none of the pods' files.
 	for i, stop := range n.stops {
 		stop()
-		if err = os.RemoveAll(filepath.Join(n.dir, fmt.Sprint("book-", i))); err != nil {
+		if err := os.RemoveAll(filepath.Join(n.dir, fmt.Sprint("book-", i))); err != nil {
 			t.Fatal(err)
 		}
 	}
-	t.Setenv("SUBMITTER_KEY", "")
-	t.Setenv("PROVER_KEY", "")
 	config, text := filepath.Join(n.dir, "book-0.yaml"), strings.ReplaceAll(n.objects["book"]["book-0.yaml"], "/var/lib/holdfast", n.dir)
-	if err = os.WriteFile(config, []byte(n.onLoopback(text, 0)), 0o600); err != nil {
+	if err := os.WriteFile(config, []byte(n.onLoopback(text, 0)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	mustRun(t, "recover", "--config", config, "--key-file", x.keys[0], "--accept-data-loss")
+	mustRun(t, "recover", "--config", config, "--key-file", writeKey(t, embedded.DevKey(3)), "--accept-data-loss")
 	if assets := mustRun(t, append([]string{"asset", "list"}, n.form(r, 3)...)...)["assets"].([]any); len(assets) != 1 {
 		t.Errorf("the recovered cluster has the assets %v", assets)
 	}
@@ -206,18 +209,24 @@ func TestChartPassesValuesOn(t *testing.T) {
 // The chart refuses what no replica would start with, and names what is missing.
 func TestChartRefuses(t *testing.T) {
 	const l1 = "l1: {endpoints: ['https://l1.example'], contract: '0x11', keysSecret: keys}"
+	const proofs = "config: {zkvm: {proofs: sp1, keys: [k], program: [{version: 2}]}}"
 	for want, values := range map[string][]string{
 		"give either archive":     {},
 		"replicas must be":        {onAVolume, "replicas: 4"},
 		"l1.contract must be":     {onAVolume, l1, "l1: {contract: ''}"},
 		"chain 1 needs proofs":    {onAVolume, l1},
 		"need config.zkvm.keys":   {onAVolume, l1, "config: {zkvm: {proofs: sp1}}"},
+		"needs tls.enabled":       {onAVolume, l1, proofs, "tls: {enabled: false}"},
+		"needs external signers":  {onAVolume, l1, proofs},
 		"anchoring needs keys":    {onAVolume, l1, "l1: {chainId: 1337, keysSecret: ''}"},
 		"Prometheus the operator": {onAVolume, "{tls: {ownKeyOnly: true}, serviceMonitor: {enabled: true}}"},
 	} {
 		if _, err := render(t, false, values...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", want, err)
 		}
+	}
+	if _, err := render(t, true, onAVolume, l1, proofs); err != nil {
+		t.Errorf("the upgrade of a cluster with plain keys: %v", err)
 	}
 	mustRender(t, onAVolume, l1, "l1: {chainId: 31337}")
 	mustRender(t, onAVolume, l1, "envFrom: [{configMapRef: {name: proofs}}]") // HOLDFAST_ZKVM_PROOFS may be there

@@ -1,7 +1,6 @@
 package root
 
 import (
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -12,7 +11,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
@@ -101,7 +99,6 @@ func TestInitOfVersion2(t *testing.T) {
 		return report, cfg
 	}
 	mustRefuse(t, exitcode.Usage, "need --program 2", initialize("--rollup", "--program", "1")...)
-	mustRefuse(t, exitcode.OK, "warning: the owner is a key that the replicas hold", initialize()...)
 	report, deployed := configured("--rollup", "--owner", devAddress(2), "--guardian", devAddress(3))
 	address := report["contract"].(string)
 	_, joined := configured("--contract", address)
@@ -146,33 +143,4 @@ func TestInitOfVersion2(t *testing.T) {
 			t.Errorf("spares %+v, %v; report %v", spares, err, made)
 		}
 	})
-}
-
-func TestDeploymentWarnings(t *testing.T) {
-	const day = 24 * time.Hour
-	type params = layer1.DeployParams
-	for _, c := range []struct {
-		name  string
-		chain uint64
-		edit  func(*params)
-		want  string // the one warning; empty for none
-	}{
-		{"the defaults", 1, func(*params) {}, ""},
-		{"the defaults for development", 1337, func(*params) {}, ""},
-		{"a hot owner", 1, func(p *params) { p.Owner, p.Treasury = p.Prover, [20]byte{5} }, "the owner is a key"},
-		{"a hot treasury", 1, func(p *params) { p.Treasury = p.Submitter }, "the treasury is a key"},
-		{"one account", 1, func(p *params) { p.ContractVersion, p.Guardian = 1, p.Owner }, "owner and guardian"},
-		{"a delay that a pause uses up", 1, func(p *params) { p.ProgramDelay = 21 * day }, "no exit window"},
-		{"a second more", 1, func(p *params) { p.ProgramDelay = 21*day + time.Second }, ""},
-		{"a long deadline", 1, func(p *params) { p.ExitDeadline = 30 * day }, "no exit window"},
-		{"a short delay for development", 1337, func(p *params) { p.ProgramDelay = time.Minute }, "no exit window"},
-		{"a short deadline", 1, func(p *params) { p.ExitDeadline = time.Hour }, "anybody can freeze"},
-	} {
-		p := params{Owner: [20]byte{1}, Guardian: [20]byte{2}, Submitter: [20]byte{3}, Prover: [20]byte{4}, ContractVersion: 2}
-		c.edit(&p)
-		got := production.TermLacks(p, c.chain)
-		if len(got) != min(len(c.want), 1) || !strings.Contains(fmt.Sprint(got), c.want) {
-			t.Errorf("%s: %q, want %q", c.name, got, c.want)
-		}
-	}
 }

@@ -49,7 +49,7 @@ func TestExitStatus(t *testing.T) {
 		{"verify record account/1", exitcode.Usage, "--l1 URL"},
 		{"verify proof nowhere.json", exitcode.NotFound, "no such file"},
 		{"init --replicas 2", exitcode.Usage, "1, 3 or 5"},
-		{"init --l1 http://127.0.0.1:1 --chain-id 1", exitcode.Usage, "development chain"},
+		{"init --l1 http://127.0.0.1:1 --chain-id 1", exitcode.Usage, "--proof-key"},
 		{"init --l1 http://127.0.0.1:1 --chain-id 1 --proofs development", exitcode.Usage, "development chain"},
 		{"init --l1 http://127.0.0.1:1 --proofs moon", exitcode.Usage, "--proofs"},
 		{"init --l1 http://127.0.0.1:1 --proofs sp1", exitcode.Usage, "--proof-key"},

@@ -48,11 +48,11 @@ func TestUnprovableDeploymentsAreRefused(t *testing.T) {
 	sp1 := []string{"--proofs", "sp1", "--proof-key", sp1KeyFile(t, "v6.1.0")}
 	chain := startChain(t, embedded.Config{Interval: 50 * time.Millisecond, ChainID: 5, FinalizedDepth: 2})
 	l1, key := []string{"--l1", chain.URL(), "--chain-id", "5"}, writeKey(t, embedded.DevKey(0))
+	signers := realChainFlags(t)
 	initialize := func(args ...string) []string {
 		return slices.Concat([]string{
 			"init", "--replicas", "1", "--dir", filepath.Join(t.TempDir(), "c"), "--base-port", strconv.Itoa(basePort(t)),
-			"--submitter-key", key, "--prover-key", writeKey(t, embedded.DevKey(1)),
-		}, l1, args)
+		}, signers, l1, args)
 	}
 	configOf := func(report map[string]any) string { return report["configs"].([]any)[0].(string) }
 	own, err := zkvm.SP1Key(zkvm.ProgramVersion)
@@ -75,6 +75,11 @@ func TestUnprovableDeploymentsAreRefused(t *testing.T) {
 		t.Errorf("doctor about another key: %q", got)
 	}
 
+	// Contract 1 has no spare for a gateway. Only a development chain still gets one.
+	chain = startChain(t, embedded.Config{Interval: 50 * time.Millisecond, FinalizedDepth: 2})
+	l1 = []string{"--l1", chain.URL()}
+	signers = []string{"--submitter-key", key, "--prover-key", writeKey(t, embedded.DevKey(1))}
+	made = mustRun(t, initialize(sp1...)...)["verifier"].(map[string]any)
 	client := dialChain(t, chain)
 	verifier, _ := config.ParseAddress(made["verifier"].(string))
 	gateway, err := layer1.Transact(t.Context(), client, signerOf(t, 2), nil, nil, testdata.Gateway(verifier))

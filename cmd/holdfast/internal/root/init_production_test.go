@@ -30,8 +30,16 @@ func keystoreOf(t *testing.T, key int) string {
 	return "keystore=" + store + ",passphrase=" + passphrase
 }
 
-// Init --production sends nothing while anything is unsafe. What it writes lacks nothing, and doctor lists the lacks of
-// a cluster that plain init wrote.
+// realChainFlags are the signers, roles and terms that init demands on a real chain. Key 0 submits, and key 2 owns.
+func realChainFlags(t *testing.T) []string {
+	t.Helper()
+	return []string{
+		"--submitter-key", keystoreOf(t, 0), "--prover-key", keystoreOf(t, 1),
+		"--owner", devAddress(2), "--guardian", devAddress(3), "--rollup",
+	}
+}
+
+// On a real chain, init sends nothing while anything is unsafe, and what it writes lacks nothing.
 func TestInitForProduction(t *testing.T) {
 	t.Parallel()
 	chain := startChain(t, embedded.Config{Interval: 50 * time.Millisecond, ChainID: 5, FinalizedDepth: 2})
@@ -41,7 +49,7 @@ func TestInitForProduction(t *testing.T) {
 			"--l1", chain.URL(), "--chain-id", "5", "--proof-key", sp1KeyFile(t, "v6.1.0"),
 		}, args...)
 	}
-	flags := []string{"--production", "--submitter-key", keystoreOf(t, 0), "--prover-key", keystoreOf(t, 1)}
+	flags := []string{"--submitter-key", keystoreOf(t, 0), "--prover-key", keystoreOf(t, 1)}
 	if _, err := zkvm.SP1Key(zkvm.NewestVersion); errors.Is(err, zkvm.ErrNoKey) {
 		mustRefuse(t, exitcode.Usage, "this build has no SP1 key", plain(append(flags, "--rollup")...)...)
 		flags = append(flags, "--custom-prover", "--program", fmt.Sprintf("%d:0x%064x", zkvm.NewestVersion, 1))
@@ -63,7 +71,6 @@ func TestInitForProduction(t *testing.T) {
 		"with each name once":                  safe("--rollup", "--prover-key", "keystore=a,password=b"),
 		"need each other":                      safe("--rollup", "--prover-key", "web3signer=http://127.0.0.1:1"),
 		"which nobody published":               safe("--rollup", "--proof-key", localKey),
-		"with --production":                    plain("--off-chain-data"),
 	} {
 		mustRefuse(t, exitcode.Usage, says, args...)
 	}
@@ -83,28 +90,11 @@ func TestInitForProduction(t *testing.T) {
 	for _, r := range []map[string]any{report, joined} {
 		file := r["configs"].([]any)[0].(string)
 		cfg, err := config.Load(config.Sources{File: file})
-		if err != nil || cfg.DA.Primary != "calldata" || cfg.ZKVM.GenesisVersion != zkvm.NewestVersion {
+		if err != nil || cfg.DA.Primary != "calldata" || cfg.L1.Confirmations != 3 || cfg.ZKVM.GenesisVersion != zkvm.NewestVersion {
 			t.Errorf("configured %+v, %v", cfg, err)
 		}
-		if lacks := findings(t, "production", "wrong", "--production", "--config", file); lacks != "" {
+		if lacks := findings(t, "production", "wrong", "--config", file); lacks != "" {
 			t.Errorf("it lacks:\n%s", lacks)
-		}
-	}
-
-	report = mustRun(t, plain("--proofs", "sp1", "--program", "1",
-		"--submitter-key", writeKey(t, embedded.DevKey(0)), "--prover-key", writeKey(t, embedded.DevKey(1)))...)
-	file := report["configs"].([]any)[0].(string)
-	defer runNode(t, file, filepath.Join(t.TempDir(), "data"))()
-	endpoints := []string{"--endpoints", report["endpoints"].([]any)[0].(string)}
-	mustRun(t, append(endpoints, "members", "list", "--wait", "1m")...)
-	mustRun(t, append(endpoints, "asset", "register", "--asset", "1", "--token", "eth", "--decimals", "9", "--wait", "sealed")...)
-	if faults := findings(t, "production", "wrong", "--config", file); faults != "" {
-		t.Errorf("faults without --production:\n%s", faults)
-	}
-	notes, faults := findings(t, "production", "note", "--config", file), findings(t, "production", "wrong", "--production", "--config", file)
-	for _, lack := range []string{"owner: the owner is a key", "contract version:", "imports: imports are open", "tls.directory:", "zkvm.range_age:"} {
-		if !strings.Contains(notes, lack) || !strings.Contains(faults, lack) {
-			t.Errorf("want %q among the notes\n%s\nand the faults\n%s", lack, notes, faults)
 		}
 	}
 }

@@ -109,8 +109,8 @@ func TestProgramsOnAChainOfValue(t *testing.T) {
 	made := mustRun(t, by("verifier", "--proofs", string(s.System), "--proof-key", s.KeyFile,
 		"--program", "0x00"+strings.Repeat("ab", 31), "--custom-prover")...)
 	adapter := made["adapter"].(string)
-	at := mustRun(t, by("deploy", "--verifier", adapter, "--submitter", output.AddressText(embedded.DevAddress(1)),
-		"--prover", output.AddressText(embedded.DevAddress(2)))...)["contract"].(string)
+	address := (&realChain{Chain: chain, t: t}).deployFirstContract(adapter)
+	at := output.AddressText(address)
 	schedule := func(verifier string) []string {
 		return by("program", "schedule", "--version", "2", "--verifier", verifier, "--contract", at)
 	}
@@ -119,10 +119,6 @@ func TestProgramsOnAChainOfValue(t *testing.T) {
 		t.Errorf("a verifier without its adapter: status %d, %s", code, errs)
 	}
 	mustRun(t, schedule(adapter)...)
-	address, err := config.ParseAddress(at)
-	if err != nil {
-		t.Fatal(err)
-	}
 	c := layer1.NewContract(client, address)
 	first, err1 := c.Program(t.Context(), 1)
 	second, err2 := c.Program(t.Context(), 2)

@@ -25,7 +25,7 @@ type InitialBook struct {
 	Imported fsm.Imported
 }
 
-// readInitialBook reads --book. Init calls it before it writes or sends anything. Under --production the default is the
+// readInitialBook reads --book. Init calls it before it writes or sends anything. In production the default is the
 // empty book, after which imports are closed.
 func readInitialBook(out *output.Printer, f *Options, dir string, report *initReport) (*InitialBook, error) {
 	if f.Book == "" && !f.Production {
@@ -58,18 +58,25 @@ func (b *InitialBook) root() [32]byte {
 	return b.Imported.Root
 }
 
-// fits refuses a contract that was created with another root or already holds batches.
-func (b *InitialBook) fits(ctx context.Context, c *layer1.Contract) error {
+// bookFor returns the book with which replicas begin on an existing contract. It refuses --book if the contract was
+// created with another root or already holds batches. Production's empty book is only a default, and is dropped then.
+func (f *Options) bookFor(ctx context.Context, c *layer1.Contract, b *InitialBook) (*InitialBook, error) {
+	if b == nil {
+		return nil, nil
+	}
 	root, begun, err := bookfile.GenesisOnL1(ctx, c)
 	switch {
 	case err != nil:
-		return err
+		return nil, err
+	case root == b.Imported.Root && !begun:
+		return b, nil
+	case f.Book == "":
+		return nil, nil
 	case root != b.Imported.Root:
-		return exitcode.Usagef("--contract was created with root %x, the book has %x: deploy another with --genesis-root, or leave out --contract", root, b.Imported.Root)
-	case begun:
-		return exitcode.Usagef("--contract holds batches already: continue their history with `holdfast recover l1`")
+		return nil, exitcode.Usagef("--contract was created with root %x, the book has %x: "+
+			"deploy another with --genesis-root, or leave out --contract", root, b.Imported.Root)
 	}
-	return nil
+	return nil, exitcode.Usagef("--contract holds batches already: continue their history with `holdfast recover`")
 }
 
 func (f *Options) dataPath(dir string, i int) string {

@@ -33,60 +33,64 @@ const (
 
 // l1Timeout bounds everything that init does on L1. least is --timeout.
 func (f *Options) l1Timeout(least time.Duration) time.Duration {
-	if f.Production || !layer1.IsDevelopmentChain(f.ChainID) {
+	if f.Production {
 		least = max(least, realChainInitTimeout)
 	}
 	return max(least, initTimeout) + f.Wait
 }
 
-// initL1 reads or makes the keys, reads or deploys the contract, and writes both into base.
+// initL1 reads or makes the keys, reads or deploys the contract, and writes both into base. It returns the book that
+// the replicas begin with.
 func initL1(
 	ctx context.Context, out *output.Printer, f Options, dir string, begin *InitialBook,
 	base *config.Config, report *initReport,
-) error {
+) (*InitialBook, error) {
 	client, err := f.takeEndpoints(&base.L1)
 	if err != nil {
-		return exitcode.Usagef("--l1: %v", err)
+		return nil, exitcode.Usagef("--l1: %v", err)
 	}
 	defer client.Close()
 	if err = awaitChain(ctx, client, f.Wait); err != nil {
-		return fmt.Errorf("ask the L1 for its chain: %w", err)
+		return nil, fmt.Errorf("ask the L1 for its chain: %w", err)
 	}
 	submitter, err := takeKey("--submitter-key", f.Keys[0], filepath.Join(dir, "submitter.key"), &base.L1.SubmitterKey)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	prover, err := takeKey("--prover-key", f.Keys[1], filepath.Join(dir, "prover.key"), &base.L1.ProverKey)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if submitter.Address() == prover.Address() {
-		return exitcode.Usagef("%v", layer1.ErrSharedAccount)
+		return nil, exitcode.Usagef("%v", layer1.ErrSharedAccount)
 	}
 	report.Submitter, report.Prover = output.AddressText(submitter.Address()), output.AddressText(prover.Address())
 	if err = checkFunded(ctx, client, submitter.Address(), prover.Address()); err != nil {
-		return err
+		return nil, err
 	}
 	warnOfBeacon(ctx, out, client, base)
 	if f.Contract == "" {
 		if f.Terms.Rollup && f.Beacon == "" {
 			base.DA.Primary = da.ProviderCalldata.String()
 		}
-		return initContract(ctx, out, &f, client, begin, base, submitter, prover.Address(), report)
+		return begin, initContract(ctx, out, &f, client, begin, base, submitter, prover.Address(), report)
 	}
 	base.L1.Contract, report.Contract = f.Contract, f.Contract
-	if err = joinContract(ctx, out, client, begin, base, submitter.Address(), prover.Address()); err != nil {
-		return err
+	if err = joinContract(ctx, out, client, base, submitter.Address(), prover.Address()); err != nil {
+		return nil, err
 	}
-	err = followTerms(ctx, layer1.NewContract(client, base.ContractAddress()), &f.Proofs, base)
-	if err != nil || !f.Production {
-		return err
+	contract := layer1.NewContract(client, base.ContractAddress())
+	if begin, err = f.bookFor(ctx, contract, begin); err != nil {
+		return nil, err
+	}
+	if err = followTerms(ctx, contract, &f.Proofs, base); err != nil || !f.Production {
+		return begin, err
 	}
 	d, err := production.Read(ctx, client, f.replicaConfig(base, 0))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return refuseLacks(out, d)
+	return begin, deploy.Check(out, d)
 }
 
 // nextEndpoint matches a comma between two endpoints. Any other comma is part of a URL.
@@ -241,8 +245,7 @@ func followTerms(
 
 // joinContract checks an existing contract. It only reports other roles, because the owner can still change them.
 func joinContract(
-	ctx context.Context, out *output.Printer, client *layer1.Client, begin *InitialBook,
-	base *config.Config, submitter, prover [20]byte,
+	ctx context.Context, out *output.Printer, client *layer1.Client, base *config.Config, submitter, prover [20]byte,
 ) error {
 	if err := onchain.CheckContractFlag(out, base.L1.Contract); err != nil {
 		return err
@@ -256,10 +259,7 @@ func joinContract(
 		out.Progress("the contract has another submitter or prover; before this cluster can anchor, the contract's owner must run `holdfast contract roles --submitter %s --prover %s`",
 			output.AddressText(submitter), output.AddressText(prover))
 	}
-	if err = probeContract(ctx, out, contract, now.State.LastCommitted > 0); err != nil || begin == nil {
-		return err
-	}
-	return begin.fits(ctx, contract)
+	return probeContract(ctx, out, contract, now.State.LastCommitted > 0)
 }
 
 // probeContract warns of each unusable verifier of an existing contract. It refuses a contract that has no other, unless

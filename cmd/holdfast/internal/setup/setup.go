@@ -20,7 +20,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
 	"github.com/holdfast-rollup/holdfast/sync/da"
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // Init overwrites nothing, because a lost key is lost money.
@@ -46,8 +45,7 @@ type Options struct {
 	Proofs   deploy.PolicyFlags
 	Terms    deploy.TermsFlags
 
-	Production bool
-	OffChain   bool // the explicit opposite of --rollup
+	Production bool // on every real chain, and in a rehearsal
 }
 
 func (f *Options) validate() error {
@@ -62,7 +60,7 @@ func (f *Options) validate() error {
 	}
 	_, submitter := keyReference("--submitter-key", f.Keys[0])
 	_, prover := keyReference("--prover-key", f.Keys[1])
-	if err := errors.Join(submitter, prover, f.validateProduction()); err != nil {
+	if err := errors.Join(submitter, prover); err != nil {
 		return err
 	}
 	if f.Beacon != "" && f.L1 == "" {
@@ -75,10 +73,13 @@ func (f *Options) validate() error {
 		return exitcode.Usagef("--owner is for a contract that init deploys: use it with --l1 and without --contract")
 	}
 	if (f.Guardian != "" || f.Terms != deploy.TermsFlags{}) && (f.L1 == "" || f.Contract != "") {
-		return exitcode.Usagef("--guardian, --rollup, --exit-deadline and --treasury are for a contract that init deploys: " +
-			"use them with --l1 and without --contract")
+		return exitcode.Usagef("--guardian, --rollup, --off-chain-data, --exit-deadline and --treasury are for a " +
+			"contract that init deploys: use them with --l1 and without --contract")
 	}
 	if err := f.Proofs.Validate(f.L1, f.Contract, f.ChainID); err != nil {
+		return err
+	}
+	if err := f.validateProduction(); err != nil {
 		return err
 	}
 	_, err := f.deployParams([20]byte{1}, [20]byte{2}) // any two accounts: the keys are not read yet
@@ -122,7 +123,7 @@ func Run(ctx context.Context, a *app.App, f Options) error {
 	if f.L1 != "" {
 		deployCtx, cancel := context.WithTimeout(ctx, f.l1Timeout(a.Timeout))
 		defer cancel()
-		if err = initL1(deployCtx, a.Printer, f, dir, begin, &base, report); err != nil {
+		if begin, err = initL1(deployCtx, a.Printer, f, dir, begin, &base, report); err != nil {
 			return err
 		}
 	}
@@ -154,7 +155,7 @@ func Run(ctx context.Context, a *app.App, f Options) error {
 func (f *Options) configuration(out *output.Printer, dir string) (base config.Config, err error) {
 	base = config.Default()
 	if f.Production {
-		production.Configure(&base)
+		base = config.ProductionDefault()
 	}
 	if f.Production && f.Proofs.System == config.ProofsDevelopment { // validate has refused that on other chains
 		production.Shorten(&base)
@@ -162,8 +163,7 @@ func (f *Options) configuration(out *output.Printer, dir string) (base config.Co
 	if err = f.Proofs.Configure(&base.ZKVM, f.ChainID); err != nil {
 		return base, err
 	}
-	locksMoney := f.Contract == "" && !layer1.IsDevelopmentChain(f.ChainID)
-	if err = f.Proofs.CheckProver(out, f.ChainID, locksMoney || f.Production); err != nil {
+	if err = f.Proofs.CheckProver(out, f.ChainID, f.Production); err != nil {
 		return base, err
 	}
 	if f.Beacon != "" {

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -39,8 +40,9 @@ func newContractDeploy(a *app.App) *cobra.Command {
 the execution-only adapter. Submitter and prover must be two accounts, because each
 needs nonces of its own. Owner and guardian default to the account that deploys.
 
-Program version 1 gets version 1 of the contract, from which users cannot get their
-money out without the operator.`,
+On a real chain it needs --rollup or --off-chain-data, and refuses the roles and terms that
+` + "`holdfast init`" + ` refuses. On a development chain, program version 1 gets version 1 of the
+contract, from which users cannot get their money out without the operator.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd.Context(), a) },
 	}
 	f.chain.Add(c.Flags(), false)
@@ -89,9 +91,36 @@ func (f *deployFlags) run(ctx context.Context, a *app.App) error {
 		if err := f.checkAdapters(ctx, a.Printer, client, &p); err != nil {
 			return err
 		}
-		deploy.WarnOfDeployment(a.Printer, p, client.ChainID())
+		if err := f.checkTerms(ctx, a.Printer, client, p); err != nil {
+			return err
+		}
 		return deployContract(ctx, a.Printer, client, signer, p, f.sign.Dry)
 	})
+}
+
+// checkTerms holds a contract for a real chain against the rules of package production.
+func (f *deployFlags) checkTerms(
+	ctx context.Context, out *output.Printer, client *layer1.Client, p layer1.DeployParams,
+) error {
+	realChain := !layer1.IsDevelopmentChain(client.ChainID())
+	if err := f.terms.CheckData(realChain); err != nil || !realChain {
+		return err
+	}
+	d, err := production.Planned(ctx, client, nil, p.WithDefaults(client.ChainID()))
+	if err != nil {
+		return err
+	}
+	if p.Verifier != ([20]byte{}) && p.Spare == ([20]byte{}) {
+		reader := layer1.NewContract(client, [20]byte{}) // it asks the adapter alone
+		first, failed := reader.Adapter(ctx, p.Verifier)
+		if failed == nil {
+			d.NoSpare, failed = reader.Withdrawable(ctx, first)
+		}
+		if failed != nil {
+			return failed
+		}
+	}
+	return deploy.Check(out, d)
 }
 
 // checkAdapters probes the adapters. It settles the program version by their keys, and the terms by that version.

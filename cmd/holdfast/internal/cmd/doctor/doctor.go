@@ -35,8 +35,8 @@ providers, the other members, their clocks, and differences between configuratio
 It exits with status 0 only if all is well. It lists faults in the order in which to fix
 them. --timeout bounds each part.
 
-It probes the contract's verifiers. Outside development chains it also notes what the
-cluster lacks by the rules of ` + "`holdfast init --production`" + `.
+It probes the contract's verifiers. On a real chain, whatever ` + "`holdfast init`" + ` would refuse
+is a fault too.
 
 It writes a small file to the data directory, unless a replica uses that, and an object
 to the archive, and removes both. It asks the members with the replica's own certificate,
@@ -75,7 +75,7 @@ or with --credentials.`,
 		},
 	}
 	flags.Add(c)
-	c.Flags().BoolVar(&production, "production", false, "count what is lacking for a real chain as a fault, on any chain")
+	c.Flags().BoolVar(&production, "production", false, "apply the rules for a real chain on a development chain too")
 	c.Flags().StringVar(&bundlePath, "bundle", "",
 		"new file for a support bundle: the findings, the configuration without secrets, and the state of --endpoints")
 	return c

@@ -2,15 +2,12 @@
 package initcmd
 
 import (
-	"cmp"
-	"strconv"
-
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/setup"
-	"github.com/holdfast-rollup/holdfast/sync/zkvm"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof"
 )
 
@@ -50,13 +47,14 @@ With --book the cluster begins with an existing order book, in the form that
 and creates the contract with its root. The archive keeps the book as the checkpoint of
 batch 0. Without this checkpoint a cluster cannot be recovered from L1.
 
---production makes --tls and --proofs sp1 the defaults, closes imports, and
-writes ranges, batches, confirmations and tolerances for 12-second blocks. It needs --owner,
+On a real chain, which is any --chain-id but 1337 and 31337, TLS and --proofs sp1 are the
+defaults, imports are closed, and the settings suit 12-second blocks. Init then needs --owner,
 --guardian, signers other than plain keys, and --rollup or --off-chain-data. It lists what
 is unsafe, and then deploys nothing. deploy/manual/operate/production.md leads through it.
-On a development chain, --production --proofs development is a rehearsal: its waits are 60
-times shorter, and --exit-deadline may be short.`,
+On a development chain, --production --proofs development is a rehearsal of all that: its
+waits are 60 times shorter, and --exit-deadline may be short.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			f.Production = f.Production || !layer1.IsDevelopmentChain(f.ChainID)
 			if !cmd.Flags().Changed("tls") {
 				f.TLS = f.Production || f.OffLoopback()
 			}
@@ -72,9 +70,7 @@ times shorter, and --exit-deadline may be short.`,
 
 func addFlags(f *setup.Options, c *cobra.Command) {
 	c.Flags().BoolVar(&f.Production, "production", false,
-		"write what a real chain needs, and refuse what is unsafe there")
-	c.Flags().BoolVar(&f.OffChain, "off-chain-data", false,
-		"with --production, instead of --rollup: the contract does not demand the data on L1")
+		"rehearse on a development chain, with the values and refusals that a real chain always has")
 	c.Flags().StringVar(&f.Beacon, "beacon", "",
 		"Beacon APIs of consensus clients, with commas (URL, env:NAME or file:PATH); the replicas then publish in blobs")
 	c.Flags().StringVar(&f.Dir, "dir", "holdfast", "directory to write to; must not hold a cluster yet")
@@ -97,8 +93,9 @@ func addFlags(f *setup.Options, c *cobra.Command) {
 	c.Flags().StringVar(&f.Book, "book", "",
 		"file with the order book to begin with (default: none, the cluster begins empty)")
 	c.Flags().StringVar(&f.Owner, "owner", "",
-		"owner of the new contract (default: the submitter, whose account the cluster sends from too)")
-	c.Flags().StringVar(&f.Guardian, "guardian", "", "guardian of the new contract (default: the owner)")
+		"owner of the new contract (default on a development chain: the submitter)")
+	c.Flags().StringVar(&f.Guardian, "guardian", "",
+		"guardian of the new contract (default on a development chain: the owner)")
 	c.Flags().StringVar(&f.Keys[0], "submitter-key", "", "signer of commits: "+setup.SignerForms+
 		", or a development key's file, or env:NAME for a variable that every replica has too (default: a new key)")
 	c.Flags().StringVar(&f.Keys[1], "prover-key", "", "the same for the key that signs verifications")
@@ -109,5 +106,4 @@ func takeProductionDefaults(f *setup.Options, c *cobra.Command) {
 	if !c.Flags().Changed("proofs") {
 		f.Proofs.System = string(proof.SP1)
 	}
-	f.Proofs.Program = cmp.Or(f.Proofs.Program, strconv.Itoa(zkvm.ProgramVersion)) // named, so that a contract of version 1 is refused
 }
