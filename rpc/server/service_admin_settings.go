@@ -27,6 +27,10 @@ func (a *adminService) ListSettings(ctx context.Context, req *pb.ListSettingsReq
 	for _, s := range cursor.Settings() {
 		resp.Settings = append(resp.Settings, a.setting(s))
 	}
+	limits := a.cfg.Machine.Status().Genesis.Limits // nobody can change these two
+	resp.Settings = append(resp.Settings,
+		&pb.Setting{Name: "versions.recent", Value: fmt.Sprint(limits.RecentVersions), Source: "genesis"},
+		&pb.Setting{Name: "versions.max_bytes", Value: fmt.Sprint(limits.RetainedBytes), Source: "genesis"})
 	resp.Settings = append(resp.Settings, a.withdrawalLimits()...)
 	return resp, nil
 }
@@ -62,7 +66,7 @@ func (a *adminService) ChangeSetting(ctx context.Context, req *pb.ChangeSettingR
 func (a *adminService) setting(s cursor.Setting) *pb.Setting {
 	genesis, c := a.cfg.Machine.Status().Genesis, a.cfg.Machine.Cursor()
 	source := "genesis"
-	value, ofGenesis := GenesisSetting(genesis.Limits, s)
+	value, ofGenesis := genesisSetting(genesis.Limits, s)
 	switch {
 	case s == cursor.SettingRecords:
 		value, source = c.DefaultRecords(), "default"
@@ -90,8 +94,8 @@ func (a *adminService) setting(s cursor.Setting) *pb.Setting {
 	return &pb.Setting{Name: s.Key(), Value: text, Source: source}
 }
 
-// GenesisSetting returns the value that the limits of a genesis have for a setting; ok is false if a genesis has none.
-func GenesisSetting(l command.Limits, s cursor.Setting) (value uint64, ok bool) {
+// genesisSetting returns the value that the limits of a genesis have for a setting; ok is false if a genesis has none.
+func genesisSetting(l command.Limits, s cursor.Setting) (value uint64, ok bool) {
 	value, ok = map[cursor.Setting]uint64{
 		cursor.SettingSessionInFlight: uint64(l.SessionInFlight), cursor.SettingSessions: uint64(l.Sessions),
 		cursor.SettingSessionExpiry: uint64(l.SessionExpiryMs),

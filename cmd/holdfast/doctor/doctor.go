@@ -120,6 +120,7 @@ func (x *examination) parts(ctx context.Context, limit time.Duration) []Finding 
 		{"recovery", x.recovery},
 		{"rebuild", x.rebuild},
 		{"members", x.members},
+		{"settings", x.settings},
 		{"money", x.money},
 		{"production", x.production},
 	}

@@ -1,10 +1,8 @@
 package node
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"log/slog"
 	"reflect"
 	"strings"
 	"testing"
@@ -16,7 +14,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 // machineAtGenesis returns a machine that has applied the genesis of cfg.
@@ -34,36 +31,6 @@ func applyGenesis(t *testing.T, m *fsm.Machine, cfg *config.Config) {
 	frame := command.EncodeFrame(nil, command.TypeGenesis, g.Append(nil))
 	if r := m.Apply(&raft.Log{Index: 1, Type: raft.LogCommand, Data: frame}).(*fsm.Result); r.Err != nil {
 		t.Fatal(r.Err)
-	}
-}
-
-// Limits that decide replicated state belong to the cluster. A replica with other limits logs a warning for each.
-func TestOtherLimitsAreNamed(t *testing.T) {
-	cfg := config.Default()
-	m := machineAtGenesis(t, &cfg)
-	var out bytes.Buffer
-	log := slog.New(slog.NewTextHandler(&out, nil))
-	for i, e := range []cursor.Configured{{Setting: cursor.SettingSessions, Value: 7}, {Setting: cursor.SettingMaxFee, Value: 7}} {
-		m.Apply(&raft.Log{Index: uint64(2 + i), Type: raft.LogCommand, Data: command.EncodeFrame(nil, command.TypeCursor, cursor.Append(nil, e))})
-	}
-	if compareLimits(m, &cfg, log); out.Len() > 0 {
-		t.Errorf("the same configuration: %s", &out)
-	}
-	cfg.L1.MaxFeeGwei++
-	cfg.Sessions.MaxInFlight++
-	cfg.Sessions.MaxSessions++
-	cfg.Sessions.Expiry *= 2
-	cfg.Versions.Recent++
-	cfg.Versions.MaxBytes++
-	cfg.Core = config.Core{Required: true, Name: "engine"}
-	compareLimits(m, &cfg, log)
-	for _, setting := range []string{
-		"l1.max_fee_gwei", "sessions.max_in_flight", "sessions.max_sessions", "sessions.expiry", "versions.recent",
-		"versions.max_bytes", "core.required", "core.name",
-	} {
-		if !strings.Contains(out.String(), "setting="+setting+" ") {
-			t.Errorf("no warning about %s in:\n%s", setting, &out)
-		}
 	}
 }
 

@@ -31,7 +31,8 @@ func New(a *app.App) *cobra.Command {
 		Annotations: cli.Traits(cli.OnlyReads),
 		Long: `Doctor checks everything that a replica's configuration names, before the replica starts
 or while it runs: disk, ports, certificate, L1 endpoints, contract, accounts, archive, DA
-providers, the other members, their clocks, and differences between configurations.
+providers, the other members, their clocks, differences between configurations, and keys
+of the file that the cluster's own values override.
 It exits with status 0 only if all is well. It lists faults in the order in which to fix
 them. --timeout bounds each part.
 
