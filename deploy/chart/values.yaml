@@ -30,16 +30,12 @@ l1:
 
 # Mutual TLS. Replica N reads the secret FULLNAME-N-tls, with tls.crt, tls.key and ca.crt; its certificate names the
 # replica: holdfast://CLUSTER/node/FULLNAME-N. Without TLS everybody who reaches the pods may do everything.
+# A replica sees only its own key, and reads a renewed certificate when its pod restarts.
 tls:
   enabled: true
-  # Recommended. A replica sees only its own key, and neither it nor Prometheus gets the operator's. It reads a renewed
-  # certificate when its pod restarts. If false, each replica can read every replica's key and the operator's.
-  ownKeyOnly: false
   # A volume that gives each pod its own tls.crt, tls.key and ca.crt, in place of the secrets: see
-  # examples/cert-manager.yaml. It implies ownKeyOnly, and renewals need no restart.
+  # examples/cert-manager.yaml. Renewals then need no restart.
   volume: {}
-  # Without ownKeyOnly: a secret of the same form for a client with the roles reader and operator, for commands in the pods.
-  operatorSecret: holdfast-operator-tls
 
 # More keys of the replicas' configuration (deploy/manual/reference/configuration.md), over those that the chart sets.
 config: {}
@@ -78,8 +74,7 @@ networkPolicy:
   monitoring:
     - namespaceSelector: {}
 
-# For the Prometheus operator. With TLS it needs a secret with a certificate of the role reader, and with
-# tls.ownKeyOnly that must not be the operator's.
+# For the Prometheus operator. With TLS it needs a secret with a certificate of the role reader.
 serviceMonitor:
   enabled: false
   interval: 15s
@@ -87,4 +82,4 @@ serviceMonitor:
   # The metrics' label job; empty for the release's name. The alert rules take one job for one cluster, so set it if
   # releases in different namespaces have the same name.
   job: ""
-  credentialsSecret: holdfast-operator-tls
+  credentialsSecret: holdfast-reader-tls

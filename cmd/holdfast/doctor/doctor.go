@@ -114,6 +114,7 @@ func (x *examination) parts(ctx context.Context, limit time.Duration) []Finding 
 		{"disk", x.disk},
 		{"ports", x.ports},
 		{"certificate", x.certificate},
+		{"keys", x.foreignKeys},
 		{"l1", x.layer1},
 		{"verifiers", x.verifiers},
 		{"payloads", x.payloads},

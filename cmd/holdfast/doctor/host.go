@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"net"
+	"os"
+	"path/filepath"
 	"syscall"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/shell"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 )
@@ -42,6 +45,23 @@ func tryPort(ctx context.Context, key, addr string) Finding {
 	}
 	_ = l.Close() // no connection was accepted
 	return good(key, "%s is free", addr)
+}
+
+// foreignKeys looks for the keys that init wrote for others, which stay next to a replica's directory if init ran on its
+// machine. Replicas that all share one machine are a trial, whose operator works there too.
+func (x *examination) foreignKeys(context.Context) (out []Finding) {
+	if !x.cfg.TLS.Given() || production.CountHosts(x.cfg.Raft.Peers) < 2 {
+		return nil
+	}
+	top := filepath.Dir(filepath.Dir(x.cfg.TLS.Directory))
+	for _, name := range []string{"ca/ca.key", "clients/operator/tls.key", "clients/sequencer/tls.key"} {
+		path := filepath.Join(top, name)
+		if _, err := os.Stat(path); err == nil {
+			out = append(out, wrong("keys", "move the directories ca and clients off the replicas' machines",
+				"whoever breaks into this replica also gets %s", path))
+		}
+	}
+	return out
 }
 
 // certificate checks the replica's credentials.

@@ -26,8 +26,5 @@ extraVolumes:
 extraVolumeMounts:
   - {name: proofs, mountPath: /etc/holdfast/proofs, readOnly: true}
 
-tls:
-  ownKeyOnly: true
 serviceMonitor:
   enabled: true
-  credentialsSecret: holdfast-reader-tls

@@ -20,18 +20,13 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{ include "holdfast.name" . }}.{{ .Release.Namespace }}.svc
 {{- end }}
 
-{{- /* Not empty if every pod gets all replicas' keys and the operator's. */}}
-{{- define "holdfast.sharedKeys" -}}
-{{- with .Values.tls }}{{ if and .enabled (not .ownKeyOnly) (not .volume) }}true{{ end }}{{ end }}
-{{- end }}
-
 {{- /* What cannot work is refused before anything is installed. */}}
 {{- define "holdfast.check" -}}
 {{- if not (has (int .Values.replicas) (list 1 3 5)) }}{{ fail "replicas must be 1, 3 or 5" }}{{ end }}
 {{- if not (has (int .Values.initialReplicas) (list 1 3 5)) }}{{ fail "initialReplicas must be 1, 3 or 5" }}{{ end }}
 {{- if eq (empty .Values.archive.url) (empty .Values.archive.claim) }}{{ fail "give either archive.url, a bucket, or archive.claim, a volume that all replicas share" }}{{ end }}
 {{- if and .Values.l1.endpoints (not .Values.l1.contract) }}{{ fail "l1.contract must be given with l1.endpoints: holdfast contract deploy makes one" }}{{ end }}
-{{- if and .Values.serviceMonitor.enabled .Values.tls.enabled (not (include "holdfast.sharedKeys" .)) (eq .Values.serviceMonitor.credentialsSecret .Values.tls.operatorSecret) }}
+{{- if and .Values.serviceMonitor.enabled .Values.tls.enabled (eq .Values.serviceMonitor.credentialsSecret "holdfast-operator-tls") }}{{/* an earlier default, which --reuse-values keeps */}}
 {{- fail "serviceMonitor.credentialsSecret would give Prometheus the operator's key: name a secret with the role reader" }}
 {{- end }}
 {{- if not .Values.envFrom }}{{/* its variables may set any key */}}
@@ -119,7 +114,7 @@ http:
   insecure: {{ not $tls }}
 {{- if $tls }}
 tls:
-  directory: /etc/holdfast/tls{{ if include "holdfast.sharedKeys" $root }}/{{ $self }}{{ end }}
+  directory: /etc/holdfast/tls
 {{- end }}
 da:
   archive: {{ $root.Values.archive.url | default "/var/lib/holdfast/archive" | quote }}

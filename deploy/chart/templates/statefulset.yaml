@@ -1,5 +1,4 @@
 {{- $name := include "holdfast.name" . }}
-{{- $shared := include "holdfast.sharedKeys" . }}
 {{- $tlsFiles := list "tls.crt" "tls.key" "ca.crt" }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -71,13 +70,9 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            # For commands in the pod: they ask this replica, which forwards calls that only the leader answers.
+            # For commands in a pod without TLS: they ask this replica, which forwards calls that only the leader answers.
             - name: HOLDFAST_ENDPOINTS
               value: $(POD_NAME).{{ include "holdfast.domain" . }}:7101
-            {{- if $shared }}
-            - name: HOLDFAST_CREDENTIALS
-              value: /etc/holdfast/operator
-            {{- end }}
             {{- with .Values.l1.keysSecret }}
             - name: SUBMITTER_KEY
               valueFrom: {secretKeyRef: {name: {{ . }}, key: submitter}}
@@ -91,7 +86,7 @@ spec:
             - {name: raft, containerPort: 7001}
             - {name: rpc, containerPort: 7101}
             - {name: http, containerPort: 7201}
-          {{- if or $shared (not .Values.tls.enabled) }}{{/* the command needs the operator's key; without it a leader hands over on SIGTERM */}}
+          {{- if not .Values.tls.enabled }}{{/* the command needs the operator's key; without it a leader hands over on SIGTERM */}}
           lifecycle:
             preStop: # a leader hands over while it still answers calls; SIGTERM comes afterwards
               exec:
@@ -122,10 +117,7 @@ spec:
             {{- if .Values.archive.claim }}
             - {name: archive, mountPath: /var/lib/holdfast/archive}
             {{- end }}
-            {{- if $shared }}
-            - {name: tls, mountPath: /etc/holdfast/tls, readOnly: true}
-            - {name: operator, mountPath: /etc/holdfast/operator, readOnly: true}
-            {{- else if and .Values.tls.enabled .Values.tls.volume }}
+            {{- if and .Values.tls.enabled .Values.tls.volume }}
             - {name: tls, mountPath: /etc/holdfast/tls, readOnly: true}
             {{- else if .Values.tls.enabled }}
             # All pods have the same volumes, so the mounts select this pod's files. They are single files, because
@@ -160,10 +152,6 @@ spec:
                   {{- end }}
             {{- end }}
           {{- end }}
-        {{- end }}
-        {{- if $shared }}
-        - name: operator
-          secret: {secretName: {{ .Values.tls.operatorSecret }}, defaultMode: 0440}
         {{- end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:

@@ -168,7 +168,7 @@ func configRules(c *config.Config) []rule {
 			"the usual wait for a proof counts as lag", "allow the batches and the blocks of zkvm.range_age and an hour"),
 		advised("recovery.confirm_decisions", !c.Recovery.ConfirmDecisions,
 			"a recovery that cannot learn the halts and limits starts trading without them", "remove the key"),
-		advised("raft.peers", countHosts(c.Raft.Peers) < 3,
+		advised("raft.peers", CountHosts(c.Raft.Peers) < 3,
 			"the loss of one machine stops the cluster", "give each of three or five replicas its own host"),
 		advised("l1.endpoints", endpoints == 1,
 			"the replicas trust one L1 endpoint about deposits", "name three providers"),
@@ -179,7 +179,8 @@ func configRules(c *config.Config) []rule {
 	}
 }
 
-func countHosts(peers []config.Peer) int {
+// CountHosts returns the number of machines that the peers' addresses name.
+func CountHosts(peers []config.Peer) int {
 	hosts := map[string]bool{}
 	for _, p := range peers {
 		host, _, _ := net.SplitHostPort(p.Address) // a valid configuration has no other form

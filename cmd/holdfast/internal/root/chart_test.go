@@ -17,7 +17,7 @@ import (
 const (
 	onAVolume = "archive: {claim: archive}"
 	// releasedValues removes the values that release 0.2.0 lacked, as `helm upgrade --reuse-values` does.
-	releasedValues = `{tls: {ownKeyOnly: null, volume: null}, serviceMonitor: {job: null}, extraVolumes: null,
+	releasedValues = `{tls: {volume: null}, serviceMonitor: {job: null}, extraVolumes: null,
   extraVolumeMounts: null, sidecars: null, serviceAccountName: null, podLabels: null}`
 )
 
@@ -67,7 +67,7 @@ func TestChartElectsALeader(t *testing.T) {
 		initial int
 		values  []string
 	}{
-		"own keys":     {3, []string{"{archive: {url: 's3://book?region=eu-west-1'}, tls: {ownKeyOnly: true}}"}},
+		"own keys":     {3, []string{"{archive: {url: 's3://book?region=eu-west-1'}}"}},
 		"cert-manager": {3, []string{onAVolume, chartExample(t, "cert-manager")}},
 		"released values": {3, []string{
 			onAVolume, releasedValues,
@@ -132,11 +132,13 @@ func TestChartAnchorsOnARealChain(t *testing.T) {
 	}
 }
 
-// With ownKeyOnly or a volume, a replica sees one private key, and nothing names the operator's.
+// A replica sees one private key, and nothing names the operator's, also with the values that release 0.5.0 had.
 func TestChartGivesEachPodItsOwnKey(t *testing.T) {
 	n := newNamespace(t)
-	const monitor = "serviceMonitor: {enabled: true, credentialsSecret: holdfast-reader-tls}"
-	for _, values := range []string{"tls: {ownKeyOnly: true}", chartExample(t, "cert-manager")} {
+	const monitor = "serviceMonitor: {enabled: true}"
+	for _, values := range []string{
+		"{}", "tls: {ownKeyOnly: false, operatorSecret: holdfast-operator-tls}", chartExample(t, "cert-manager"),
+	} {
 		r := mustRender(t, onAVolume, monitor, values)
 		spec, replicas := n.install(r)
 		for i := range replicas {
@@ -219,7 +221,7 @@ func TestChartRefuses(t *testing.T) {
 		"needs tls.enabled":       {onAVolume, l1, proofs, "tls: {enabled: false}"},
 		"needs external signers":  {onAVolume, l1, proofs},
 		"anchoring needs keys":    {onAVolume, l1, "l1: {chainId: 1337, keysSecret: ''}"},
-		"Prometheus the operator": {onAVolume, "{tls: {ownKeyOnly: true}, serviceMonitor: {enabled: true}}"},
+		"Prometheus the operator": {onAVolume, "serviceMonitor: {enabled: true, credentialsSecret: holdfast-operator-tls}"},
 	} {
 		if _, err := render(t, false, values...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", want, err)
