@@ -160,7 +160,7 @@ func rules() map[string]rule {
 		pb.AdminService_RetryAnchor_FullMethodName:        {role: RoleOperator, audited: true},
 		pb.AdminService_CancelAnchor_FullMethodName:       {role: RoleOperator, audited: true},
 		pb.AdminService_ChangeSetting_FullMethodName:      {role: RoleOperator, audited: true},
-		pb.AdminService_ListSettings_FullMethodName:       {role: RoleGuardian, members: true}, // doctor compares them with a replica's file
+		pb.AdminService_ListSettings_FullMethodName:       {role: RoleGuardian, members: true}, // for doctor
 		pb.AdminService_EndSessions_FullMethodName:        {role: RoleOperator, audited: true},
 		pb.AdminService_ListSessions_FullMethodName:       {role: RoleGuardian},                // not every reader may see the names of traders
 		pb.AdminService_SetLogLevel_FullMethodName:        {role: RoleOperator},                // not audited: it must work without a leader

@@ -478,8 +478,8 @@ func Default() Config {
 			ReconciliationStrategy: string(consistency.L1Wins),
 		},
 		L1: L1{
-			ChainID: 1337, Confirmations: 1, PollInterval: 500 * time.Millisecond, MaxFeeGwei: 200, MaxTipGwei: 50, MaxBlobFeeGwei: 100,
-			RequestTimeout:   5 * time.Second,
+			ChainID: 1337, Confirmations: 1, PollInterval: 500 * time.Millisecond, RequestTimeout: 5 * time.Second,
+			MaxFeeGwei: 200, MaxTipGwei: 50, MaxBlobFeeGwei: 100,
 			BatchesPerAnchor: 8, AnchorsInFlight: 16, BlobWait: 2 * time.Minute, BlobWaitBatches: 64, BlobPatience: 250,
 		},
 		ZKVM: ZKVM{Proofs: ProofsExecution, Lease: time.Minute, MaxInputsBytes: 16 << 30, Executor: ExecutorRun},

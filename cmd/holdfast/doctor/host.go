@@ -47,8 +47,8 @@ func tryPort(ctx context.Context, key, addr string) Finding {
 	return good(key, "%s is free", addr)
 }
 
-// foreignKeys looks for the keys that init wrote for others, which stay next to a replica's directory if init ran on its
-// machine. Replicas that all share one machine are a trial, whose operator works there too.
+// foreignKeys looks for the keys that init wrote for others, which stay next to a replica's directory if init ran on
+// its machine. Replicas that all share one machine are a trial, whose operator works there too.
 func (x *examination) foreignKeys(context.Context) (out []Finding) {
 	if !x.cfg.TLS.Given() || production.CountHosts(x.cfg.Raft.Peers) < 2 {
 		return nil

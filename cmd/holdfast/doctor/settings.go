@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/server"
 )
 
-// The genesis and `holdfast config set` override a replica's file. An operator who edits such a key in the file believes
-// in a limit that the cluster does not have.
+// The genesis and `holdfast config set` override a replica's file. An operator who edits such a key in the file
+// believes in a limit that the cluster does not have.
 
 // settings compares the configuration with the values that the cluster replicates.
 func (x *examination) settings(ctx context.Context) []Finding {
@@ -42,7 +42,7 @@ func (x *examination) settings(ctx context.Context) []Finding {
 }
 
 // overridden returns a fault for each key whose value in the configuration is not the cluster's. A key at its
-// default may yield to `holdfast config set`, but not to the genesis: its operator may have removed it to undo a choice.
+// default may yield to `holdfast config set`, but not to the genesis: it may have been removed to undo a choice.
 func overridden(cfg *config.Config, inForce []*pb.Setting) (out []Finding) {
 	configured, defaults := settingTexts(cfg), settingTexts(new(config.Default()))
 	for _, s := range inForce {

@@ -14,8 +14,9 @@ import (
 // running although it breaks one, because a stop would let exit requests expire and protect nobody. The exception is
 // plaintext off loopback, through which money can be taken for as long as the replica runs.
 
-var errOpenToAll = errors.New("raft.insecure: on a real chain whoever reaches this replica could withdraw any balance; " +
-	"issue certificates with `holdfast cluster tls`, and set tls.directory instead on all replicas")
+var errOpenToAll = errors.New(
+	"raft.insecure: on a real chain whoever reaches this replica could withdraw any balance; " +
+		"issue certificates with `holdfast cluster tls`, and set tls.directory instead on all replicas")
 
 // checkExposure refuses plaintext off loopback on a real chain.
 func checkExposure(cfg *config.Config) error {

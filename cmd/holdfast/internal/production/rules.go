@@ -39,8 +39,8 @@ func advised(key string, broken bool, found, remedy string) rule {
 // Lacks returns everything that the deployment lacks for a real chain.
 func (d *Deployment) Lacks() []Lack { return slices.Concat(d.contractLacks(), d.configLacks()) }
 
-// Check returns an error that lists the lacks for which a deployment is refused, and also returns the others. A contract
-// in use is refused for nothing: its terms are permanent, and its users need replicas to get their money out.
+// Check returns an error that lists the lacks for which a deployment is refused, and also returns the others. A
+// contract in use is refused for nothing: its terms are permanent, and its users need replicas to get their money out.
 func (d *Deployment) Check() (tolerated []Lack, _ error) {
 	judged := d.Lacks()
 	if d.InUse {
@@ -151,7 +151,8 @@ func configRules(c *config.Config) []rule {
 	endpoints, quorum := len(c.L1.Endpoints), c.L1.EffectiveQuorum()
 	return []rule{
 		required("tls.directory", !c.TLS.Given(),
-			"without TLS every caller has every role", "leave out --tls=false, or issue certificates with `holdfast cluster tls`"),
+			"without TLS every caller has every role",
+			"leave out --tls=false, or issue certificates with `holdfast cluster tls`"),
 		required("http.insecure", c.HTTP.Insecure && !c.HTTP.TLS, "HTTP may be plaintext off loopback", "set http.tls instead"),
 		required("zkvm.proofs", config.Caveat(c.ZKVM.Proofs) != "" || c.ZKVM.Rehearsal,
 			"L1 verifies no real proof", "name a proof system, such as --proofs sp1"),

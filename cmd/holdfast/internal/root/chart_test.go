@@ -103,7 +103,8 @@ func TestChartAnchorsOnARealChain(t *testing.T) {
 		files := strings.NewReplacer("keystore=", "keystore: ", ",passphrase=", ", passphrase: ").Replace(keystoreOf(t, key))
 		return `{web3signer: "", account: "", ` + files + "}"
 	}
-	r := mustRender(t, chartExample(t, "real-chain"), fmt.Sprintf("l1: {endpoints: [%q], contract: %q}", chain.URL(), contract),
+	r := mustRender(t, chartExample(t, "real-chain"),
+		fmt.Sprintf("l1: {endpoints: [%q], contract: %q}", chain.URL(), contract),
 		fmt.Sprintf("archive: {url: %q}", filepath.Join(n.dir, "archive")),
 		fmt.Sprintf("config: {l1: {submitter_key: %s, prover_key: %s}}", keystore(0), keystore(1)))
 	n.settings = []string{"batches.max_age=12s", "l1.commit_wait=0s"} // the shortest waits that a real chain allows

@@ -90,7 +90,8 @@ func TestInitForProduction(t *testing.T) {
 	for _, r := range []map[string]any{report, joined} {
 		file := r["configs"].([]any)[0].(string)
 		cfg, err := config.Load(config.Sources{File: file})
-		if err != nil || cfg.DA.Primary != "calldata" || cfg.L1.Confirmations != 3 || cfg.ZKVM.GenesisVersion != zkvm.NewestVersion {
+		if err != nil || cfg.DA.Primary != "calldata" || cfg.L1.Confirmations != 3 ||
+			cfg.ZKVM.GenesisVersion != zkvm.NewestVersion {
 			t.Errorf("configured %+v, %v", cfg, err)
 		}
 		if lacks := findings(t, "production", "wrong", "--config", file); lacks != "" {

@@ -97,7 +97,8 @@ func TestANewClusterOnARealChain(t *testing.T) {
 		return deploy(append([]string{"--guardian", devAddress(3), "--off-chain-data"}, args...)...)
 	}
 	verifier, _ := config.ParseAddress(made["verifier"].(string))
-	gateway, err := layer1.Transact(t.Context(), dialChain(t, c.Chain), signerOf(t, 2), nil, nil, testdata.Gateway(verifier))
+	client := dialChain(t, c.Chain)
+	gateway, err := layer1.Transact(t.Context(), client, signerOf(t, 2), nil, nil, testdata.Gateway(verifier))
 	if err != nil {
 		t.Fatal(err)
 	}

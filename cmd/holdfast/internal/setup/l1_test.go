@@ -14,7 +14,8 @@ func TestEndpointsOfInit(t *testing.T) {
 		"http://a/?chains=1,2":          "1 of 1",
 		"http://a,https://b":            "2 of 2",
 		"http://a, https://b,env:THIRD": "2 of 3",
-		"http://c,https://b,env:THIRD":  "L1 client configuration: endpoint 2 repeats endpoint 0, which would agree with itself",
+		"http://c,https://b,env:THIRD": "L1 client configuration: " +
+			"endpoint 2 repeats endpoint 0, which would agree with itself",
 	} {
 		var l1 config.L1
 		client, err := (&Options{L1: flag, ChainID: 1}).takeEndpoints(&l1)

@@ -12,7 +12,7 @@ import (
 // tlsDirectoryName is the name of a replica's directory of credentials, beside its configuration.
 const tlsDirectoryName = "tls"
 
-// initTLS makes a development authority, and credentials for every replica and for a client of each role.
+// initTLS makes an authority, and credentials for every replica and for a client of each role.
 func (f *Options) initTLS(dir string, cluster string, report *initReport) error {
 	now := time.Now()
 	authority, err := mtls.NewAuthority(cluster, now, certs.Days(certs.AuthorityDays))
