@@ -41,7 +41,7 @@ func (d *decoder) takeChainDefaults() {
 	general, ofChain := Default(), d.config.defaults()
 	for _, key := range Paths() {
 		value := valueAt(&ofChain, key)
-		if !d.given[key] && !reflect.DeepEqual(value.Interface(), valueAt(&general, key).Interface()) {
+		if !d.names(key) && !reflect.DeepEqual(value.Interface(), valueAt(&general, key).Interface()) {
 			valueAt(d.config, key).Set(value)
 		}
 	}

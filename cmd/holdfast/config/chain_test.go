@@ -18,6 +18,7 @@ func TestTheChainSelectsTheDefaults(t *testing.T) {
 		"a development chain":      {"  chain_id: 31337\n", "", 1, 0},
 		"a real chain":             {"  chain_id: 1\n", "", 3, 10 * time.Minute},
 		"named by an override":     {"", "l1.chain_id=1", 3, 10 * time.Minute},
+		"null asks for it":         {"  chain_id: 1\n  confirmations: null\n", "", 3, 10 * time.Minute},
 		"chosen":                   {"  chain_id: 1\n  confirmations: 1\n", "zkvm.range_age=0s", 1, 0},
 		"written by release 0.1.0": {"  chain_id: 1\n  confirmations: 1\n" + everyKey, "", 3, 10 * time.Minute},
 		"changed in that file":     {"  chain_id: 1\n  confirmations: 2\n" + everyKey, "", 2, 10 * time.Minute},

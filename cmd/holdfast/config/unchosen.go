@@ -13,11 +13,17 @@ import (
 const firstInitKeys = `node.shutdown_timeout raft.clean_up_voters rpc.keepalive_timeout rpc.fill_history
 	tls.reload_interval intake.slow_rate l1.blob_patience da.max_calldata_bytes zkvm.executor`
 
+// names reports whether a source has given the key.
+func (d *decoder) names(key string) bool {
+	_, ok := d.given[key]
+	return ok
+}
+
 // dropUnchosen treats the old defaults in a file of that release as left out. It runs before the overrides are read,
 // which are always choices.
 func (d *decoder) dropUnchosen() {
-	missing := func(key string) bool { return !d.given[key] }
-	if d.given["recovery.confirm_decisions"] || slices.ContainsFunc(strings.Fields(firstInitKeys), missing) {
+	missing := func(key string) bool { return !d.names(key) }
+	if d.names("recovery.confirm_decisions") || slices.ContainsFunc(strings.Fields(firstInitKeys), missing) {
 		return // a later release printed the file, or somebody wrote it
 	}
 	if d.config.L1.Quorum == 1 {
