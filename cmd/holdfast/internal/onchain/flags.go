@@ -87,7 +87,7 @@ func (f *Flags) Load(a *app.App, needContract bool) (*config.Config, error) {
 	return cfg, nil
 }
 
-// CheckContractFlag refuses a malformed --contract. A wrong checksum is only a warning, as in a configuration: every
+// CheckContractFlag refuses a malformed --contract. A wrong checksum is only a warning: every
 // command reads the contract before it pays, and finds none at a mistyped address.
 func CheckContractFlag(out *output.Printer, text string) error {
 	if _, err := config.ParseAddress(strings.ToLower(text)); err != nil {

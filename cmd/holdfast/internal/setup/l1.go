@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/deploy"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/poll"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
@@ -247,8 +246,8 @@ func followTerms(
 func joinContract(
 	ctx context.Context, out *output.Printer, client *layer1.Client, base *config.Config, submitter, prover [20]byte,
 ) error {
-	if err := onchain.CheckContractFlag(out, base.L1.Contract); err != nil {
-		return err
+	if _, err := config.ParseAddress(base.L1.Contract); err != nil {
+		return exitcode.Usagef("--contract %v", err)
 	}
 	contract := layer1.NewContract(client, base.ContractAddress())
 	now, err := contract.Inspect(ctx, 0, layer1.Latest)
