@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
@@ -47,6 +48,31 @@ func TestAMovedOrderKeepsWhatRemains(t *testing.T) {
 		}
 		if again := h.restart(testConfig()); again.m.Position() != h.m.Position() { // it replays the normalized form
 			t.Errorf("%s: a restart has %v instead of %v", name, again.m.Position(), h.m.Position())
+		}
+	}
+}
+
+// The fill and the amend are in one entry, so not even the leader could have read the size between them.
+func TestAnAmendDoesNotOfferAFillAgain(t *testing.T) {
+	for name, c := range map[string]struct {
+		version uint32
+		status  command.MarketStatus
+		want    state.Code
+	}{
+		"by default":      {fsm.BoundedAmends, 0, session.AmendAddsSize},
+		"if it says so":   {fsm.BoundedAmends, command.AddSize, state.Accepted},
+		"in an older log": {fsm.BoundedAmends - 1, 0, state.Accepted},
+	} {
+		h := newHarness(t, testConfig())
+		h.minVersion = c.version
+		f := h.begin(batch.PayloadTransitions)
+		ask := command.Transition{
+			Kind: command.Place, Market: 1, Account: 1, Side: command.Ask, Price: 1000, Size: 100, ClientID: 6,
+		}
+		bid := command.Transition{Kind: command.Place, Market: 1, Account: 2, Price: 1000, Size: 60}
+		cut := command.Transition{Kind: command.Amend, Account: 1, ClientID: 6, Size: 80, Status: c.status}
+		if got := h.submit(f.submission(ask), f.submission(bid), f.submission(cut)).Receipts[2]; got.Code != c.want {
+			t.Errorf("%s: %v with %d remaining", name, got.Code, got.Remaining)
 		}
 	}
 }

@@ -271,6 +271,8 @@ func (r *replica) admit(s *command.Submission) state.Code {
 		return state.WithdrawalLimit
 	case addsRecord(t) && r.fullFor(s.Session):
 		return state.StateFull
+	case r.minVersion >= BoundedAmends && !r.lease.checks(s.Session) && r.addsSizeUnasked(t):
+		return session.AmendAddsSize
 	}
 	return state.Accepted
 }
@@ -293,11 +295,8 @@ func (r *replica) withKeptValues(t *command.Transition) *command.Transition {
 			Status: t.Status &^ command.KeepFees,
 		}
 	case t.KeepsSize() && r.minVersion >= KeptSizes:
-		id, moved := t.Order, *t
-		if id == 0 {
-			id, _ = r.store.ClientOrder(t.Account, t.ClientID)
-		}
-		_, o, _ := r.store.Order(id)
+		moved := *t
+		o, _ := r.amendedOrder(t)
 		moved.Size, moved.STP = o.Remaining, t.STP&^command.KeepSize
 		return &moved
 	}
@@ -417,6 +416,9 @@ func (a *applier) applyActivate(c command.Activate, result *Result) error {
 		return nil
 	}
 	r.clamp(c.TimeMs)
+	if r.minVersion < StoppingSessions && c.MinVersion >= StoppingSessions {
+		r.sessions.StopAllOnRollback()
+	}
 	r.raiseMinVersion(c.MinVersion)
 	r.activations = append(r.activationsBefore(c.AtBatch), c)
 	r.cursor.Activation(c.AtBatch, fmt.Sprintf("minimum version %d, program version %d", c.MinVersion, c.ProgramVersion), r.at())

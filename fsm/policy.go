@@ -23,12 +23,15 @@ type Policy struct {
 	ClockMs   int64
 	StateFull bool
 	Outflows  []cursor.Outflow
+	// ForgetsIDs says that the newest lease has no quota of used client ids.
+	ForgetsIDs bool
 }
 
 // Policy returns the policies in the state that is read.
 func (r *Reader) Policy() Policy {
 	return Policy{
 		ClockMs: r.r.clockMs, StateFull: r.r.leaves >= r.r.maxRecords(), Outflows: r.r.cursor.Outflows(r.r.clockMs),
+		ForgetsIDs: r.r.forgetsIDs(),
 	}
 }
 
@@ -55,9 +58,18 @@ func (r *replica) fullFor(reference uint64) bool {
 // rejection, and would lose its lease by it, so it still waits.
 func (r *replica) checkSession(s *command.Submission) (answer session.Receipt, execute bool) {
 	if l := &r.lease; l.heldBy(s.Session) && r.minVersion >= SecondProtocol && (!l.Checked() || l.Cooperates()) {
+		if r.forgetsIDs() {
+			return r.sessions.CheckRecent(s, r.clockMs)
+		}
 		return r.sessions.CheckShared(s, r.clockMs)
 	}
 	return r.sessions.Check(s, r.clockMs)
+}
+
+// forgetsIDs reports whether the session table forgets its oldest used ids to take those of the newest lease.
+func (r *replica) forgetsIDs() bool {
+	id, _ := session.Split(r.lease.Session)
+	return r.minVersion >= RecentIDs && r.sessions.RefusesRecentIDs(id)
 }
 
 // declines reports whether the holder has rejected a submission itself, and may do so.

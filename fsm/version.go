@@ -4,7 +4,7 @@ package fsm
 // version that it supports. If a release writes anything new into the log or a
 // snapshot, it has the next version. It does so only after the replicated
 // minimum says that every replica can read it.
-const Version uint32 = 5
+const Version uint32 = 6
 
 // SessionOwners is the minimum version from which sessions have owners.
 const SessionOwners uint32 = 2
@@ -49,6 +49,17 @@ const HolderParks uint32 = 4
 
 // KeptSizes is the minimum version from which an amend may have command.KeepSize.
 const KeptSizes uint32 = 5
+
+// BoundedAmends is the minimum version from which the replicas reject an amend that adds size without command.AddSize.
+const BoundedAmends uint32 = 6
+
+// StoppingSessions is the minimum version whose activation makes all open sessions stop at a rollback. Leaders of
+// earlier releases asked for that only if the client did.
+const StoppingSessions uint32 = 6
+
+// RecentIDs is the minimum version from which a lease that refuses used ids for at most session.RecentIDsMs has no
+// quota of them.
+const RecentIDs uint32 = 6
 
 // MaxReceipts is how many unacknowledged receipts, and fills and reductions in them, all sessions keep together. It
 // holds from SessionOwners on.

@@ -42,6 +42,7 @@
 //	CancelAll      Account, Market (0 = all markets)                  one Cancel per order, by order id
 //	Amend          Account, Order or ClientID, Price (0 = unchanged), Order, Price (0 = unchanged), Size,
 //	               Size (the new remaining size), STP (with KeepSize) STP (0 when priority is kept)
+//	               (Status AddSize)
 //	Deposit        not by clients: Credit                             Account Asset Amount Inbox Address
 //	Withdraw       Account Asset Amount Address (Status FromFees)     the same, without Status
 //	RegisterAsset  Asset Decimals Address                             the same

@@ -83,6 +83,10 @@ const (
 // put in the order's remaining size before they execute it. No payload has the flag, and package state rejects it.
 const KeepSize = 0x80
 
+// AddSize is the Status of a submitted Amend whose Size may be above the order's remaining size. Without it the
+// replicas reject such an amend, except in checked mode. No payload has the flag, and package state ignores it.
+const AddSize = 0x10
+
 // MarketStatus says which transitions a market accepts.
 type MarketStatus uint8
 
@@ -110,6 +114,10 @@ type Transition struct {
 	STP      STP
 	Status   MarketStatus
 	Decimals uint8 // RegisterAsset: digits of one whole unit
+
+	// Explicit says that an UpdateMarket means its zero values: a fee of 0, or the status Open next to fees. The client
+	// refuses them otherwise, because they may be forgotten fields. Neither the log nor a payload has this field.
+	Explicit bool
 
 	MakerFee, TakerFee uint16 // in 1/100 bp (millionths) of the quote amount
 

@@ -11,12 +11,15 @@ import (
 
 // The order book frees a client id when its order is filled or cancelled. A session may ask the table to refuse used ids
 // for longer. Then an order that its client sends again after a timeout is not executed twice, whichever session the
-// client sends it in. The table never forgets an id early: at its bounds, orders of these sessions must wait,
-// or are rejected if the session is shared.
+// client sends it in. At the table's bounds, orders of these sessions must wait, or are rejected if the session is
+// shared. Only a shared session with a short period makes the table forget ids early: that is the sidecar's default,
+// which must not stop a busy trader.
 
 const (
 	// MaxRefuseMs is the longest time for which a session can ask the table to keep its client ids.
 	MaxRefuseMs = 24 * 60 * 60 * 1000
+	// RecentIDsMs is the longest period of a session for which the table forgets its oldest ids when it is full.
+	RecentIDsMs = 5 * 60 * 1000
 	// MaxUsed is how many used ids the table keeps.
 	MaxUsed = 1 << 20
 	// MaxUsedOfAccount is how many of them may belong to one account.
@@ -29,6 +32,15 @@ const (
 // ClientIDQuota rejects an order whose client id the table has no space for. No zkVM program knows this code, so its
 // number leaves those that follow the codes of package state free.
 const ClientIDQuota state.Code = 64
+
+// whenFull says what becomes of an order whose client id the table has no space for.
+type whenFull uint8
+
+const (
+	waitForSpace whenFull = iota
+	rejectBeyondQuota
+	forgetOldest
+)
 
 type clientID struct{ account, id uint64 }
 
@@ -59,8 +71,14 @@ func (t *Table) RefuseUsed(reference uint64, refuseMs int64) {
 	}
 }
 
+// RefusesRecentIDs reports whether a session refuses used client ids, and for at most RecentIDsMs.
+func (t *Table) RefusesRecentIDs(id uint64) bool {
+	i, ok := t.find(id)
+	return ok && t.sessions[i].refuseMs > 0 && t.sessions[i].refuseMs <= RecentIDsMs
+}
+
 // checkID fills in the answer for an order whose client id was used. It returns false if there is no room for another id.
-func (t *Table) checkID(place *command.Transition, nowMs int64, shared bool, answer *Receipt) bool {
+func (t *Table) checkID(place *command.Transition, nowMs int64, full whenFull, answer *Receipt) bool {
 	if place.Kind != command.Place || place.ClientID == 0 {
 		return true
 	}
@@ -69,10 +87,14 @@ func (t *Table) checkID(place *command.Transition, nowMs int64, shared bool, ans
 		answer.Code, answer.Order = state.DuplicateClientID, first
 		return true
 	}
+	if full == forgetOldest {
+		t.freeOldestIDs(nowMs)
+		return true
+	}
 	total, own := len(t.used.orders), t.used.accounts[place.Account]
 	fits := func(q IDQuota) bool { return total < q.Total && own < q.OfAccount }
 	quotas := IDQuotas()
-	if !shared {
+	if full == waitForSpace {
 		return fits(quotas[0])
 	}
 	if !slices.ContainsFunc(quotas[:], fits) {
@@ -158,6 +180,14 @@ func (t *Table) freeIDs(nowMs int64) {
 		n++
 	}
 	t.used.groups = slices.Delete(t.used.groups, 0, n)
+}
+
+// freeOldestIDs makes space for another id. It spares the ids that an earlier lease was promised for longer, which
+// IDQuotas has bounded.
+func (t *Table) freeOldestIDs(nowMs int64) {
+	for len(t.used.orders) >= MaxUsed && t.used.groups[0].untilMs < nowMs+RecentIDsMs {
+		t.freeIDs(t.used.groups[0].untilMs)
+	}
 }
 
 // ReleaseIDs frees the client ids of orders that a rollback removed: those whose accepted sequence number is above last.

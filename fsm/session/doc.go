@@ -48,7 +48,7 @@
 //     order of a session that refuses used ids is [WindowFull].
 //   - A submission that a rollback removed ([Table.Revert]) answers [Reverted] for ever: the removed ranges are kept after
 //     receipts, expiry and close.
-//   - A session may ask to be stopped by such a rollback ([Table.StopOnRollback]). The table then rejects its
+//   - A session can be stopped by such a rollback ([Table.StopOnRollback]). The table then rejects its
 //     submissions, until its owner acknowledges the rollback ([Table.Continue]).
 //   - A submission may have a key instead of a session ([NewKey]), and is then recorded by [Table.RecordKeyed]. The
 //     table gives it a sequence number of a reserved session. While the key is kept, a repetition gets the first

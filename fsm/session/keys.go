@@ -120,7 +120,7 @@ func (t *Table) checkKey(s *command.Submission, nowMs int64) (answer Receipt, ex
 			if k.retried == nil && first.weight() >= longReceipt {
 				used.retried = new(first)
 			}
-			if first.Status == Duplicate && first.fingerprint != fingerprint(&s.Transition) {
+			if first.Status == Duplicate && !first.hasFingerprintOf(&s.Transition) {
 				return Receipt{Session: t.keys.session, Status: Conflict}, false
 			}
 			return first.Receipt, false

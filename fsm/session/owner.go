@@ -125,11 +125,28 @@ func fingerprint(t *command.Transition) uint64 {
 	return max(h, 1)
 }
 
+// hasFingerprintOf reports whether a receipt belongs to a transition. Below minimum version 6, leaders logged the same
+// request without command.AddSize, and an omitted pair of fees without command.KeepFees. Its retry must still get the
+// first receipt. Only the answer depends on this, so replicas of both releases keep the same table.
+func (s *storedReceipt) hasFingerprintOf(t *command.Transition) bool {
+	if s.fingerprint == fingerprint(t) {
+		return true
+	}
+	earlier := *t
+	if t.Kind == command.Amend && s.Code != AmendAddsSize {
+		earlier.Status &^= command.AddSize
+	}
+	if t.Kind == command.UpdateMarket {
+		earlier.Status &^= command.KeepFees
+	}
+	return s.fingerprint == fingerprint(&earlier)
+}
+
 // matches reports whether a stored receipt can belong to a transition. Receipts from before sessions had owners have no
 // fingerprint, so they are compared by their effect.
 func (s *storedReceipt) matches(t *command.Transition) bool {
 	if s.fingerprint != 0 {
-		return s.fingerprint == fingerprint(t)
+		return s.hasFingerprintOf(t)
 	}
 	if s.Status != Executed || s.Code != state.Accepted {
 		return true

@@ -50,6 +50,10 @@ func (s Status) String() string {
 	return names[s]
 }
 
+// AmendAddsSize rejects an amend without command.AddSize whose size is above the order's remaining size; set by package
+// fsm. Like ClientIDQuota, it is unknown to the zkVM programs.
+const AmendAddsSize state.Code = 65
+
 // Receipt is the answer to one submission. Its Fills and Reductions must not be changed.
 type Receipt struct {
 	state.Receipt
@@ -261,16 +265,22 @@ func (t *Table) Close(reference uint64, nowMs int64) error {
 // Record: with the answer if that has a code, which rejects the submission, or else after it has applied the submission.
 // Otherwise the receipt is the answer. In all cases the answer has the session's id.
 func (t *Table) Check(s *command.Submission, nowMs int64) (answer Receipt, execute bool) {
-	return t.check(s, nowMs, false)
+	return t.check(s, nowMs, waitForSpace)
 }
 
 // CheckShared is Check for a session that carries the orders of all accounts. An order beyond [IDQuotas] does not make
 // it wait, but is rejected with ClientIDQuota.
 func (t *Table) CheckShared(s *command.Submission, nowMs int64) (answer Receipt, execute bool) {
-	return t.check(s, nowMs, true)
+	return t.check(s, nowMs, rejectBeyondQuota)
 }
 
-func (t *Table) check(s *command.Submission, nowMs int64, shared bool) (answer Receipt, execute bool) {
+// CheckRecent is CheckShared without quotas: a full table forgets its oldest used ids. The session must refuse them for
+// at most RecentIDsMs.
+func (t *Table) CheckRecent(s *command.Submission, nowMs int64) (answer Receipt, execute bool) {
+	return t.check(s, nowMs, forgetOldest)
+}
+
+func (t *Table) check(s *command.Submission, nowMs int64, full whenFull) (answer Receipt, execute bool) {
 	if s.Key.Stated() {
 		return t.checkKey(s, nowMs)
 	}
@@ -304,7 +314,7 @@ func (t *Table) check(s *command.Submission, nowMs int64, shared bool) (answer R
 		answer.Code = state.RollbackUnacknowledged
 		return answer, true
 	case sequence == r.next:
-		if t.full(r) || r.refuseMs > 0 && !t.checkID(&s.Transition, nowMs, shared, &answer) {
+		if t.full(r) || r.refuseMs > 0 && !t.checkID(&s.Transition, nowMs, full, &answer) {
 			answer.Status = WindowFull
 			return answer, false
 		}

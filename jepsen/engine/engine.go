@@ -86,6 +86,11 @@ func (e *Engine) execute(
 	return o, e.ledger.trades
 }
 
+// Resting finds an order by its client id.
+func (e *Engine) Resting(account, clientID uint64) (models.Order, bool) {
+	return e.book.Resting(account, clientID)
+}
+
 // Book copies the resting orders of a market, bids first, each side best first.
 func (e *Engine) Book(market uint32) []models.Order { return e.book.Book(market) }
 

@@ -279,7 +279,10 @@ func (l *load) writeRegister(s *client.Session, h *history.Session, id int) erro
 	l.value++
 	o := operation{Client: id, Register: rand.IntN(registers), Write: true, Value: l.value, Called: l.now()}
 	l.mu.Unlock()
-	t := command.Transition{Kind: command.Amend, Account: registerAccount + uint64(o.Register), ClientID: 1, Size: registerTick * o.Value}
+	t := command.Transition{
+		Kind: command.Amend, Account: registerAccount + uint64(o.Register), ClientID: 1, Size: registerTick * o.Value,
+		Status: command.AddSize,
+	}
 	r, err := l.submit(s, h, t)
 	if err != nil {
 		return err

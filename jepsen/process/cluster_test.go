@@ -271,7 +271,7 @@ func (c *cluster) adopt(report initReport, o options) {
 		endpoints = append(endpoints, r.rpc)
 	}
 	var err error
-	c.client, err = client.New(client.Config{Endpoints: endpoints, DialOptions: c.dial})
+	c.client, err = client.New(client.Config{Endpoints: endpoints, DialOptions: c.dial, ContinueAfterRollback: true})
 	must(c.t, err)
 	c.t.Cleanup(c.end)
 }

@@ -50,7 +50,7 @@ func (c *cluster) depositAndWithdraw(l *load) (payee func() (int64, error)) {
 	for _, t := range []command.Transition{
 		{Kind: command.CreateMarket, Market: 100, Asset: 100, Quote: quoteAsset, Tick: 1e9, Lot: 1},
 		{Kind: command.Place, Market: 100, Account: account, Side: command.Ask, Price: 1e9, Size: 300},
-		{Kind: command.UpdateMarket, Market: 100, Status: command.Halted},
+		{Kind: command.UpdateMarket, Market: 100, Status: command.Halted, Explicit: true},
 		{Kind: command.Withdraw, Account: account, Asset: 100, Amount: 5, Address: to},
 	} {
 		if r, failed := s.Submit(c.t.Context(), t); failed != nil || r.GetCode() != 0 {

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
@@ -79,6 +80,9 @@ func (s *simulation) answered(sub submission, receipt *pb.Receipt) {
 	if code == state.LeaseRequired && (!s.leased || sub.leased) || code == state.ClaimDiffers && !sub.claim.Stated() {
 		s.checks.fail("invariant 14: a %v is rejected with %v", sub.transition.Kind, code)
 	}
+	if code == state.RollbackUnacknowledged && s.minVersion >= fsm.StoppingSessions {
+		s.checks.fail("a session that continues after rollbacks was stopped")
+	}
 	s.acked.mu.Lock()
 	defer s.acked.mu.Unlock()
 	if receipt.GetStatus() == executed || receipt.GetStatus() == duplicate {
@@ -103,7 +107,7 @@ func (s *simulation) rpcAddresses() (all []string) {
 // connect returns a Go client of the cluster.
 func (s *simulation) connect(dial func(context.Context, string) (net.Conn, error)) (*rpcclient.Client, error) {
 	c := rpcclient.Config{
-		Endpoints: s.rpcAddresses(), TryTimeout: time.Second,
+		Endpoints: s.rpcAddresses(), TryTimeout: time.Second, ContinueAfterRollback: true,
 		DialOptions: []grpc.DialOption{grpc.WithContextDialer(dial)},
 	}
 	if s.refusesUsedIDs() {
@@ -171,7 +175,9 @@ func (c *client) retries(err error) bool {
 }
 
 func (c *client) open(ctx context.Context) error {
-	request := &pb.OpenSessionRequest{Nonce: []byte(c.sim.random.name()), Owner: "simulation"}
+	request := &pb.OpenSessionRequest{
+		Nonce: []byte(c.sim.random.name()), Owner: "simulation", ContinueAfterRollback: true,
+	}
 	c.lineage, c.next = c.sim.lineage.Load(), 1
 	return c.atLeader(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		r, err := pb.NewSequencerServiceClient(conn).OpenSession(ctx, request)

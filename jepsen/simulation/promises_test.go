@@ -53,9 +53,9 @@ func theftMutants() []quarry {
 		named("revert-unseen", "rule 5|l1_differs", plays(revertBetweenPolls), "the events of reverts are ignored",
 			"sync/layer1/reverts.go", "if b.HeaderHash != r.HeaderHash ||", "if true ||"),
 		named("old-backup-passes-as-current", "unknown_decisions|changes a decision",
-			drawn("restoreWithoutDecisions", "minVersion:5"), "a backup vouches for the last decisions",
+			drawn("restoreWithoutDecisions", "minVersion:6"), "a backup vouches for the last decisions",
 			"sync/recovery/internal/decide/sources.go", "recorded && s.Kind != Copy", "recorded || true"),
-		named("new-key-forgets-rollback", "held_back", drawn("loseClusterAndKey", "minVersion:5"),
+		named("new-key-forgets-rollback", "held_back", drawn("loseClusterAndKey", "minVersion:6"),
 			"unknown decisions hold no batch back", "sync/recovery/internal/decide/begin.go",
 			"len(r.Unverified) > 0 && (confirm", "false && (confirm"),
 	}

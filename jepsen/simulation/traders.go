@@ -122,6 +122,8 @@ func (s *simulation) nextTransitions() []command.Transition {
 		s.withdrawal(&ts[i])
 		if t := &ts[i]; t.Kind == command.Amend && t.Price != 0 && s.takesKeptSizes() && s.random.chance(50) {
 			t.Size, t.STP = 0, t.STP|command.KeepSize
+		} else if t.Kind == command.Amend && (!s.boundsAmends() || t.ClientID%2 == 0) {
+			t.Status = command.AddSize
 		}
 	}
 	if s.random.chance(6) {
@@ -135,10 +137,15 @@ func (d deployment) takesKeptSizes() bool {
 	return d.minVersion >= fsm.KeptSizes && (!d.leased || d.checked == 0)
 }
 
+// boundsAmends reports whether the replicas reject every amend that adds size without saying so.
+func (d deployment) boundsAmends() bool {
+	return d.minVersion >= fsm.BoundedAmends && (!d.leased || d.checked == 0)
+}
+
 // marketUpdate gives the first market other fees, and sometimes closes it until the next update.
 func (s *simulation) marketUpdate() command.Transition {
 	return command.Transition{
-		Kind: command.UpdateMarket, Market: s.traders.markets[0].Market,
+		Kind: command.UpdateMarket, Market: s.traders.markets[0].Market, Explicit: true,
 		MakerFee: uint16(s.random.below(20)), TakerFee: uint16(s.random.below(50)),
 		Status: pick(s.random, command.Open, command.Open, command.Open, command.Halted, command.CancelOnly),
 	}

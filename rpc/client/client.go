@@ -76,10 +76,13 @@ type Config struct {
 	// the repeated order is rejected with code duplicate_client_id, and its receipt names the first one. With 0 an id is free
 	// again as soon as its order rests no longer. The cluster's minimum version must be 2.
 	RefuseUsedIDs time.Duration
-	// StopOnRollback makes a session stop when a rollback removes one of its submissions. The cluster then rejects its
-	// submissions with code rollback_unacknowledged, until Session.AcknowledgeRollback. So none runs on a state that
-	// the program has not seen. The cluster's minimum version must be 3.
+	// A session stops when a rollback removes one of its submissions. The cluster then rejects its submissions with
+	// code rollback_unacknowledged, until Session.AcknowledgeRollback. So none runs on a state that the program has not
+	// seen. StopOnRollback refuses a cluster that is too old for that.
 	StopOnRollback bool
+	// ContinueAfterRollback opens sessions that do not stop, for a program whose submissions do not depend on its
+	// earlier ones.
+	ContinueAfterRollback bool
 	// L1 is the client's own view of L1. If it is nil, the client verifies nothing.
 	L1 AnchorReader
 	// Logger gets each failover at debug level; nil for none.

@@ -18,6 +18,9 @@ import (
 // usedIDMarginMs is how much longer than Holdfast the gate refuses a client id.
 const usedIDMarginMs = 1000
 
+// maxQueuedIDs is more used client ids than Holdfast ever keeps.
+const maxQueuedIDs = 3 * session.MaxUsed
+
 // policyGate applies the stream's Policy during one round.
 type policyGate struct {
 	refuseMs int64 // for how long a client id stays used; 0 if ids are not refused
@@ -72,9 +75,10 @@ func (g *policyGate) replace(p *pb.Policy) {
 	g.listed, g.own = g.expire(g.listed), g.expire(g.own)
 }
 
-// expire frees the ids at the head of a queue whose time has passed, and returns the rest.
+// expire frees the ids at the head of a queue whose time has passed, or which Holdfast has long forgotten for lack of
+// space. It returns the rest.
 func (g *policyGate) expire(queue []expiringID) []expiringID {
-	for ; len(queue) > 0 && queue[0].untilMs <= g.policy.GetTimeMs(); queue = queue[1:] {
+	for ; len(queue) > maxQueuedIDs || len(queue) > 0 && queue[0].untilMs <= g.policy.GetTimeMs(); queue = queue[1:] {
 		delete(g.used, queue[0].clientID)
 		if g.counts[queue[0].account]--; g.counts[queue[0].account] == 0 {
 			delete(g.counts, queue[0].account)

@@ -91,14 +91,14 @@ func (t *Tenure) Submit(ts []command.Transition, done func(Result)) error {
 
 // CheckTradable returns the error with which [Tenure.Submit] refuses a transition although it is well-formed, or nil.
 //
-// A core in checked mode is not given command.KeepSize. It may be older than that flag, and its wrong claim would then
-// let any trader end the lease.
+// A core in checked mode is not given an amend without a size. It may be older than such amends, and its wrong claim
+// would then let any trader end the lease.
 func CheckTradable(t *command.Transition, checked bool) error {
 	switch {
 	case t.Kind.FromInbox():
 		return errors.New("deposits and exit requests come from L1")
-	case checked && t.KeepsSize():
-		return errors.New("keep_size is not for checked mode: give the size that remains in the core")
+	case checked && t.Kind == command.Amend && t.Size == 0:
+		return errors.New("an amend needs a size in checked mode: give the size that remains in the core")
 	}
 	return nil
 }

@@ -30,6 +30,7 @@ const validForms = `
 {"cancelAll":{"account":1}}
 {"amend":{"account":1,"clientOrderId":1,"size":1}}
 {"amend":{"account":1,"clientOrderId":1,"price":1,"keepSize":true}}
+{"amend":{"account":1,"clientOrderId":1,"price":1}}
 {"withdraw":{"account":1,"asset":1,"amount":1,"address":"@"}}
 {"withdraw":{"fromFees":true,"asset":1,"amount":1,"address":"@"}}
 {"transfer":{"fromAccount":1,"toAccount":2,"asset":1,"amount":1}}
@@ -38,6 +39,7 @@ const validForms = `
 {"registerAsset":{"asset":1,"token":"@"}}
 {"createMarket":{"market":1,"base":1,"quote":2,"tick":1,"lot":1,"status":1}}
 {"updateMarket":{"market":1,"status":1}}
+{"updateMarket":{"market":1,"status":1,"makerFee":0,"takerFee":0}}
 {"updateMarket":{"market":1,"status":1,"keepFees":true}}
 {"importAccount":{"account":1,"address":"@"}}
 {"openAccount":{"account":1,"address":"@"}}

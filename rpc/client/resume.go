@@ -77,6 +77,7 @@ func (s *Session) resume(ctx context.Context, conn grpc.ClientConnInterface) (*p
 	c, at := s.client, s.resumedAt
 	resp, err := pb.NewSequencerServiceClient(conn).ResumeSession(ctx, &pb.ResumeSessionRequest{
 		Session: s.state.ID, NextSequence: at, RefuseUsedIdsMs: c.refuseMs(), StopOnRollback: c.cfg.StopOnRollback,
+		ContinueAfterRollback: c.cfg.ContinueAfterRollback,
 	})
 	switch next := resp.GetNextSequence(); { // 0 from a replica before version 3
 	case wire.ErrorDetails(err).Reason == wire.ReasonStaleSequence:

@@ -242,7 +242,7 @@ func TestUpdateMarketKeepsFees(t *testing.T) {
 			g := startGroup(t, options{replicas: 1, minVersion: version})
 			c, ctx := g.client(nil), within(t, time.Minute)
 			s := openWith(t, c, append(setup(),
-				command.Transition{Kind: command.UpdateMarket, Market: 1, MakerFee: 10, TakerFee: 20})...)
+				command.Transition{Kind: command.UpdateMarket, Market: 1, MakerFee: 10, TakerFee: 20, Explicit: true})...)
 			update := command.Transition{
 				Kind: command.UpdateMarket, Market: 1, Status: command.Halted | command.KeepFees,
 			}

@@ -64,11 +64,19 @@ func TestWatchOfFillsReportsARollback(t *testing.T) {
 	}
 	live, stranger := trades(3, 0, nil), trades(1, 99, nil)
 	fillsAlone := collect(t, 2, func(ctx context.Context, ready func(), fn func(*pb.Fill) error) error {
-		return c.WatchFills(ctx, 0, nil, ready, func(_ *pb.FillMark, f *pb.Fill) error { return fn(f) })
+		take := func(_ *pb.FillMark, f *pb.Fill) error { return fn(f) }
+		voided, ok := errors.AsType[*client.RollbackError](c.WatchFills(ctx, 0, nil, ready, take))
+		if !ok || voided.Rollback.GetToBatch() != 1 {
+			return errors.New("WatchFills has not reported the rollback")
+		}
+		return c.WatchFills(ctx, 0, voided.Mark, nil, take)
 	})
 	mustAccept(t, s, bid(100, 4, 72))
 	g.rollBack(1)
 	if err := c.AcknowledgeReverted(within(t, time.Minute), 1); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.AcknowledgeRollback(within(t, time.Minute), 1); err != nil {
 		t.Fatal(err)
 	}
 	last := bid(100, 10, 73)
@@ -179,6 +187,9 @@ func TestAnAcknowledgedRollbackIsStillReported(t *testing.T) {
 	if err != nil || all[2].GetTransition().GetClientOrderId() != 71 {
 		t.Fatalf("the reverted cancel is %v: %v", all[2], err)
 	}
+	if err = s.AcknowledgeRollback(within(t, time.Minute), 1); err != nil {
+		t.Fatal(err)
+	}
 	mustAccept(t, s, cancel)
 
 	if err = c.AcknowledgeReverted(within(t, time.Minute), 1); err != nil {
@@ -205,17 +216,11 @@ func TestAnAcknowledgedRollbackIsStillReported(t *testing.T) {
 	}
 }
 
-// With StopOnRollback no order trades with one whose cancel a rollback has removed, until the program says that it
-// knows.
+// No order trades with one whose cancel a rollback has removed, until the program says that it knows.
 func TestStopOnRollback(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1, minVersion: fsm.Version})
-	saved := openWith(t, g.client(nil), setup()...).State()
-	c, err := client.New(client.Config{Endpoints: g.endpoints(), TryTimeout: patientTry, StopOnRollback: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = c.Close() })
+	saved, c := openWith(t, continuingClient(t, g), setup()...).State(), g.client(nil)
 	for i, s := range []*client.Session{openWith(t, c), c.ResumeSession(saved)} {
 		mustAccept(t, s, ask(100, 10, 1))
 		kept := g.seal().Header.Number

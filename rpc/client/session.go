@@ -55,6 +55,7 @@ func (c *Client) OpenSession(ctx context.Context, owner string) (*Session, error
 	rand.Read(nonce)
 	req := &pb.OpenSessionRequest{
 		Nonce: nonce, Owner: owner, RefuseUsedIdsMs: c.refuseMs(), StopOnRollback: c.cfg.StopOnRollback,
+		ContinueAfterRollback: c.cfg.ContinueAfterRollback,
 	}
 	resp, err := ask(ctx, c.urgent, pb.NewSequencerServiceClient, pb.SequencerServiceClient.OpenSession, req)
 	if err == nil {
@@ -122,7 +123,7 @@ func (s *Session) advance(subs []byte, n int) {
 // State returns the state that ResumeSession needs.
 func (s *Session) State() SessionState { return s.state }
 
-// AcknowledgeRollback lets a session with Config.StopOnRollback continue. Call it when all submissions have their
+// AcknowledgeRollback lets a session continue that a rollback has stopped. Call it when all submissions have their
 // receipts, and the program has taken the rollbacks up to this number into account (see Client.WatchRevertedFrom). It
 // fails if a later rollback has stopped the session.
 func (s *Session) AcknowledgeRollback(ctx context.Context, rollback uint64) error {

@@ -36,14 +36,25 @@ func (c *Client) WatchTrades(
 	})
 }
 
-// WatchFills is WatchTrades without the rollbacks. A program that stores or sums up fills needs them, and uses
-// WatchTrades.
+// RollbackError ends WatchFills, because fills that it has reported may be void: those whose batch is above
+// Rollback.ToBatch. Undo them, and watch again after Mark.
+type RollbackError struct {
+	Mark     *pb.FillMark
+	Rollback *pb.Rollback
+}
+
+func (e *RollbackError) Error() string {
+	return fmt.Sprintf("rollback %d has voided the fills after batch %d",
+		e.Rollback.GetNumber(), e.Rollback.GetToBatch())
+}
+
+// WatchFills is WatchTrades for a function that takes only fills. A rollback ends it with a *RollbackError.
 func (c *Client) WatchFills(
 	ctx context.Context, account uint64, after *pb.FillMark, ready func(), fn func(*pb.FillMark, *pb.Fill) error,
 ) error {
 	return c.WatchTrades(ctx, account, after, ready, func(m *pb.WatchFillsResponse) error {
 		if m.GetFill() == nil {
-			return nil
+			return &RollbackError{Mark: m.GetMark(), Rollback: m.GetRollback()}
 		}
 		return fn(m.GetMark(), m.GetFill())
 	})

@@ -102,7 +102,7 @@ func rejectionRows(t *testing.T) (rows string) {
 		codes = append(codes, c)
 	}
 	when := rejections()
-	for _, c := range append(codes, session.ClientIDQuota) {
+	for _, c := range append(codes, session.ClientIDQuota, session.AmendAddsSize) {
 		name := wire.CodeName(c)
 		if when[name] == "" {
 			t.Errorf("nothing says when a transition is rejected as %s", name)
@@ -173,5 +173,7 @@ func rejections() map[string]string {
 		"funds_locked": "a forced exit comes before the cancels that free its balance; no client gets this " +
 			"code",
 		"client_id_quota": "the lease's session refuses used ids, and the account has too many of them",
+		"amend_adds_size": "the size of [an amend](../integrate/api.md#amends) without `addSize` is above what " +
+			"remains of the order",
 	}
 }

@@ -53,7 +53,7 @@ func (q *sequencerService) OpenSession(ctx context.Context, req *pb.OpenSessionR
 	}
 	open := command.SessionOpen{Nonce: [16]byte(req.GetNonce()), Owner: owner, TimeMs: q.cfg.Cluster.TimeMs()}
 	if err := cmp.Or(
-		q.checkRefusalVersion(req.GetRefuseUsedIdsMs()), q.checkStopVersion(req.GetStopOnRollback()),
+		q.checkRefusalVersion(req.GetRefuseUsedIdsMs()), q.checkStopOptions(req),
 	); err != nil {
 		return nil, err
 	}
@@ -74,14 +74,38 @@ func (q *sequencerService) OpenSession(ctx context.Context, req *pb.OpenSessionR
 	resp := &pb.OpenSessionResponse{
 		Session: info.ID, Reference: r.Session, Position: positionProto(r.Position), NextSequence: info.Next,
 		MaxInFlight: q.cfg.Machine.Status().Limits.SessionInFlight, Leader: q.cfg.NodeID,
-		RefuseUsedIdsMs: req.GetRefuseUsedIdsMs(), StopOnRollback: info.Stops || req.GetStopOnRollback(),
+		RefuseUsedIdsMs: req.GetRefuseUsedIdsMs(), StopOnRollback: req.GetStopOnRollback(),
 	}
 	if info.Resumed { // below the minimum version Cores, the machine's result is the reference of the present owner
-		resp.Reference, resp.Fenced, resp.StopOnRollback = session.Opener(info.ID), true, info.Stops
-	} else if req.GetStopOnRollback() {
-		_, err = q.proposeRollbackRule(ctx, command.SessionRollback{Session: r.Session, Stop: true})
+		resp.Reference, resp.Fenced = session.Opener(info.ID), true
+		return resp, nil
 	}
-	return resp, err
+	return resp, q.stopOnRollback(ctx, r.Session, req)
+}
+
+// stopOptions are the fields of a request that opens or resumes a session.
+type stopOptions interface {
+	GetStopOnRollback() bool
+	GetContinueAfterRollback() bool
+}
+
+func (q *sequencerService) checkStopOptions(req stopOptions) error {
+	if req.GetStopOnRollback() && req.GetContinueAfterRollback() {
+		return &wire.FieldError{Field: "continue_after_rollback", Problem: "must not be set with stop_on_rollback"}
+	}
+	return q.checkStopVersion(req.GetStopOnRollback())
+}
+
+// stopOnRollback makes a session stop at rollbacks, unless its client declines that or the cluster cannot do it yet.
+func (q *sequencerService) stopOnRollback(ctx context.Context, reference uint64, req stopOptions) error {
+	if req.GetContinueAfterRollback() || q.cfg.Machine.Status().MinVersion < fsm.Cores {
+		return nil
+	}
+	if info, _, err := q.sessionInfo(reference); err != nil || info.Stops {
+		return err
+	}
+	_, err := q.proposeRollbackRule(ctx, command.SessionRollback{Session: reference, Stop: true})
+	return err
 }
 
 // sessionInfo reads a session, and the position of the state that was read.
@@ -149,7 +173,7 @@ func (q *sequencerService) ResumeSession(ctx context.Context, req *pb.ResumeSess
 	}
 	if err := cmp.Or(
 		q.checkOwner(ctx, req.GetSession()), q.checkRefusalVersion(req.GetRefuseUsedIdsMs()),
-		q.checkStopVersion(req.GetStopOnRollback()), q.checkNextSequence(req),
+		q.checkStopOptions(req), q.checkNextSequence(req),
 	); err != nil {
 		return nil, err
 	}
@@ -190,10 +214,7 @@ func (q *sequencerService) takeOver(ctx context.Context, req *pb.ResumeSessionRe
 	if err != nil {
 		return 0, err
 	}
-	if req.GetStopOnRollback() {
-		_, err = q.proposeRollbackRule(ctx, command.SessionRollback{Session: r.Session, Stop: true})
-	}
-	return r.Session, err
+	return r.Session, q.stopOnRollback(ctx, r.Session, req)
 }
 
 func (q *sequencerService) CloseSession(ctx context.Context, req *pb.CloseSessionRequest) (*pb.CloseSessionResponse, error) {

@@ -232,6 +232,7 @@ func (q *sequencerService) submit(ctx context.Context, g *group) error {
 	if err := q.inFlight.admit(from, g.count); err != nil {
 		return err
 	}
+	q.boundAmends(g.subs)
 	err := q.cfg.Cluster.SubmitAsync(ctx, g.subs, g.acks, func(o cluster.Outcome) {
 		q.inFlight.release(from, g.count)
 		g.subs = nil

@@ -43,6 +43,10 @@ func TestSubmitOnceSaysWhatToChange(t *testing.T) {
 		{ask(20), ""},
 		{
 			command.Transition{Kind: command.Amend, Account: 7, ClientID: 20, Size: 30},
+			"less than this size remains, perhaps after a fill: give a smaller size or none, or allow it to add size",
+		},
+		{
+			command.Transition{Kind: command.Amend, Account: 7, ClientID: 20, Size: 30, Status: command.AddSize},
 			"the order needs more than it locks now, and account 7 has only 5 of asset 1 available",
 		},
 	} {

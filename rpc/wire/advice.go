@@ -6,6 +6,7 @@ import (
 	"math/big"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
@@ -29,6 +30,8 @@ func (r *Rejection) Advice() string {
 	switch {
 	case r.Code == state.Malformed && t.KeepsSize():
 		return "an amend without a size needs minimum version 5: give the size, or have the operator activate it"
+	case r.Code == session.AmendAddsSize, r.Code == state.Malformed && t.Kind == command.Amend: // the latter below 6
+		return "less than this size remains, perhaps after a fill: give a smaller size or none, or allow it to add size"
 	case r.Code == state.InvalidMarket:
 		return r.marketTerms()
 	case r.Code == state.InsufficientBalance && (t.Kind == command.Withdraw || t.Kind == command.Transfer):

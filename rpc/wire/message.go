@@ -47,6 +47,7 @@ func TransitionProto(t *command.Transition) (*pb.Transition, error) {
 		m.Kind = &pb.Transition_Amend{Amend: &pb.Amend{
 			Account: t.Account, OrderId: t.Order, ClientOrderId: t.ClientID, Price: t.Price, Size: t.Size,
 			SelfTradePrevention: stpProto(t.STP &^ command.KeepSize), KeepSize: t.KeepsSize(),
+			AddSize: t.Status&command.AddSize != 0,
 		}}
 	case command.ImportOrder:
 		m.Kind = &pb.Transition_ImportOrder{ImportOrder: &pb.ImportOrder{
@@ -68,14 +69,21 @@ func TransitionProto(t *command.Transition) (*pb.Transition, error) {
 			MakerFee: uint32(t.MakerFee), TakerFee: uint32(t.TakerFee), Status: StatusProto(t.Status),
 		}}
 	case command.UpdateMarket:
-		m.Kind = &pb.Transition_UpdateMarket{UpdateMarket: &pb.UpdateMarket{
-			Market: t.Market, MakerFee: uint32(t.MakerFee), TakerFee: uint32(t.TakerFee),
-			Status: StatusProto(t.Status &^ command.KeepFees), KeepFees: t.Status&command.KeepFees != 0,
-		}}
+		m.Kind = &pb.Transition_UpdateMarket{UpdateMarket: updateMarketProto(t)}
 	default:
 		return fundsProto(t)
 	}
 	return m, nil
+}
+
+func updateMarketProto(t *command.Transition) *pb.UpdateMarket {
+	m := &pb.UpdateMarket{
+		Market: t.Market, Status: StatusProto(t.Status &^ command.KeepFees), KeepFees: t.Status&command.KeepFees != 0,
+	}
+	if !m.GetKeepFees() || t.MakerFee != 0 || t.TakerFee != 0 {
+		m.MakerFee, m.TakerFee = new(uint32(t.MakerFee)), new(uint32(t.TakerFee))
+	}
+	return m
 }
 
 // fundsProto is TransitionProto for the kinds that open accounts and move funds.

@@ -11,6 +11,9 @@ func CodeName(code state.Code) string {
 	if code == session.ClientIDQuota {
 		return "client_id_quota"
 	}
+	if code == session.AmendAddsSize {
+		return "amend_adds_size"
+	}
 	return code.String()
 }
 

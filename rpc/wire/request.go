@@ -155,7 +155,7 @@ func ScanTransition(b []byte, into *command.Transition) bool {
 	t := NewScan(b)
 	kind := t.Tag()
 	body := NewScan(t.Bytes())
-	var c checker
+	c := checker{claimed: true} // a claim may follow, so an amend that depends on that goes to the generated code
 	switch kind {
 	case tagPlace:
 		var m pb.Place
@@ -234,6 +234,8 @@ func scanAmend(s *Scan, m *pb.Amend) {
 			m.SelfTradePrevention = pb.SelfTradePrevention(v)
 		case 7:
 			m.KeepSize = v != 0
+		case 8:
+			m.AddSize = v != 0
 		default:
 			s.Fail()
 		}
@@ -248,8 +250,12 @@ func AppendRequest(dst []byte, session uint64, submissions []byte, acknowledged 
 }
 
 // AppendSubmission checks s and appends it as a field of a request. The error is the one that the server would
-// return.
+// return, or refuses an UpdateMarket that lacks Explicit.
 func AppendSubmission(dst []byte, s *command.Submission) ([]byte, error) {
+	if t := &s.Transition; hasZeroValues(t) && !t.Explicit {
+		return nil, &FieldError{Field: "update_market", Problem: "would set a fee to 0 or open the market; " +
+			"set Explicit if that is meant, or add KeepFees to Status to change only the status"}
+	}
 	start := len(dst)
 	dst, outer := Open(dst, tagSubmission)
 	dst = AppendUvarint(dst, tagSequence, s.Sequence)
@@ -319,6 +325,9 @@ func appendFrequent(dst []byte, t *command.Transition) (_ []byte, ok bool) {
 		dst = AppendUvarint(dst, 6<<3, uint64(t.STP&^command.KeepSize)+1)
 		if t.KeepsSize() {
 			dst = AppendUvarint(dst, 7<<3, 1)
+		}
+		if t.Status&command.AddSize != 0 {
+			dst = AppendUvarint(dst, 8<<3, 1)
 		}
 	default:
 		return dst, false

@@ -37,11 +37,22 @@ func (e *FieldError) Under(path string) *FieldError {
 }
 
 // checker keeps the first fault; later checks of the same message are still safe to call.
-type checker struct{ err *FieldError }
+type checker struct {
+	err     *FieldError
+	claimed bool // a core has executed the transition, and its claim comes with it
+}
 
 func (c *checker) fail(field, format string, args ...any) {
 	if c.err == nil {
 		c.err = &FieldError{Field: field, Problem: fmt.Sprintf(format, args...)}
+	}
+}
+
+// omitted takes a field whose absence keeps a value. A core may have read it as 0 instead, and its state would then
+// differ from Holdfast's. So a transition with a claim must confirm the meaning.
+func (c *checker) omitted(field, confirmation string) {
+	if c.claimed {
+		c.fail(field, "must be given in checked mode, unless %s is set", confirmation)
 	}
 }
 
@@ -129,6 +140,9 @@ func AcceptedTransition(m *pb.Transition) (command.Transition, error) {
 	t := transition(&checker{err: &FieldError{}}, m) // a checker that has a fault records no other
 	if t.Kind == 0 {
 		return t, &FieldError{Field: "kind", Problem: "is unknown; upgrade this program"}
+	}
+	if t.Kind == command.UpdateMarket { // the history has the fees that were set, and older replicas leave out a 0
+		t.Status, t.Explicit = t.Status&^command.KeepFees, false
 	}
 	return t, nil
 }
@@ -223,8 +237,11 @@ func cancel(c *checker, m *pb.Cancel) command.Transition {
 func amend(c *checker, m *pb.Amend) command.Transition {
 	c.notZero("account", m.GetAccount())
 	c.orderID(m.GetOrderId(), m.GetClientOrderId())
-	if !m.GetKeepSize() {
-		c.notZero("size", m.GetSize())
+	if m.GetSize() == 0 && !m.GetKeepSize() {
+		c.omitted("size", "keep_size")
+		if m.GetPrice() == 0 {
+			c.fail("size", "must not be 0 without a new price; to remove the order, cancel it")
+		}
 	}
 	t := command.Transition{
 		Kind: command.Amend, Account: m.GetAccount(), Order: m.GetOrderId(), ClientID: m.GetClientOrderId(),
@@ -233,6 +250,9 @@ func amend(c *checker, m *pb.Amend) command.Transition {
 	// A size has precedence. A core of 0.4.0 may pass on a trader's unknown field, and claim acceptance.
 	if t.Size == 0 {
 		t.STP |= command.KeepSize
+	}
+	if m.GetAddSize() {
+		t.Status = command.AddSize
 	}
 	return t
 }
@@ -301,12 +321,27 @@ func updateMarket(c *checker, m *pb.UpdateMarket) command.Transition {
 		Kind: command.UpdateMarket, Market: m.GetMarket(), Status: c.status(m.GetStatus()),
 		MakerFee: c.fee("maker_fee", m.GetMakerFee()), TakerFee: c.fee("taker_fee", m.GetTakerFee()),
 	}
-	if m.GetKeepFees() {
+	switch maker, taker := m != nil && m.MakerFee != nil, m != nil && m.TakerFee != nil; {
+	case m.GetKeepFees():
 		if t.Status |= command.KeepFees; t.MakerFee != 0 || t.TakerFee != 0 {
 			c.fail("keep_fees", "must not be set together with a fee")
 		}
+	case !maker && !taker:
+		c.omitted("maker_fee", "keep_fees")
+		t.Status |= command.KeepFees
+	case !maker:
+		c.fail("maker_fee", "must be given together with taker_fee, also if it is 0")
+	case !taker:
+		c.fail("taker_fee", "must be given together with maker_fee, also if it is 0")
 	}
+	t.Explicit = hasZeroValues(&t)
 	return t
+}
+
+// hasZeroValues reports whether t is an UpdateMarket that sets a value which a forgotten field would have too.
+func hasZeroValues(t *command.Transition) bool {
+	return t.Kind == command.UpdateMarket && t.Status&command.KeepFees == 0 &&
+		(t.Status == command.Open || t.MakerFee == 0 || t.TakerFee == 0)
 }
 
 func importBalance(c *checker, m *pb.ImportBalance) command.Transition {
@@ -337,7 +372,7 @@ func Submission(session uint64, m *pb.Submission) (command.Submission, error) {
 }
 
 func submission(session uint64, m *pb.Submission) (command.Submission, *FieldError) {
-	c := &checker{}
+	c := &checker{claimed: m.GetClaim() != nil}
 	c.notZero("sequence", m.GetSequence())
 	t, claim := transition(c, m.GetTransition()), c.claim(m.GetClaim())
 	return command.Submission{Session: session, Sequence: m.GetSequence(), Transition: t, Claim: claim}, c.err

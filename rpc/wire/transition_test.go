@@ -62,7 +62,9 @@ func drawTransition(t *rapid.T) command.Transition {
 		order()
 		size()
 		stp()
-		x.Price = rapid.Uint64().Draw(t, "price")
+		if x.Price = rapid.Uint64().Draw(t, "price"); rapid.Bool().Draw(t, "adds size") {
+			x.Status = command.AddSize
+		}
 	case command.Deposit:
 		account()
 		asset()
@@ -87,6 +89,7 @@ func drawTransition(t *rapid.T) command.Transition {
 	case command.UpdateMarket:
 		market()
 		fees()
+		x.Explicit = x.Status == command.Open || x.MakerFee == 0 || x.TakerFee == 0
 	case command.ImportAccount, command.OpenAccount:
 		account()
 		x.Address = address
@@ -230,7 +233,7 @@ func TestMalformedIsRefusedByField(t *testing.T) {
 		"long address":        {&pb.Transition{Kind: &pb.Transition_ImportAccount{ImportAccount: &pb.ImportAccount{Account: 1, Address: append(addr, 0)}}}, "address"},
 		"zero amount":         {&pb.Transition{Kind: &pb.Transition_ImportBalance{ImportBalance: &pb.ImportBalance{Account: 1, Asset: 1}}}, "amount"},
 		"decimals":            {&pb.Transition{Kind: &pb.Transition_RegisterAsset{RegisterAsset: &pb.RegisterAsset{Asset: 1, Decimals: 256, Token: addr}}}, "decimals"},
-		"fee":                 {&pb.Transition{Kind: &pb.Transition_UpdateMarket{UpdateMarket: &pb.UpdateMarket{Market: 1, Status: 1, MakerFee: 65536}}}, "maker_fee"},
+		"fee":                 {&pb.Transition{Kind: &pb.Transition_UpdateMarket{UpdateMarket: &pb.UpdateMarket{Market: 1, Status: 1, MakerFee: new(uint32(65536))}}}, "maker_fee"},
 		"same assets":         {&pb.Transition{Kind: &pb.Transition_CreateMarket{CreateMarket: &pb.CreateMarket{Market: 1, Base: 2, Quote: 2, Tick: 1, Lot: 1, Status: 1}}}, "quote"},
 	}
 	for name, c := range cases {

@@ -148,7 +148,9 @@ func (r *run) start(ctx context.Context, dir string) error {
 		return err
 	}
 	r.atClose(func() error { anchors.Close(); return nil })
-	if r.client, err = client.New(client.Config{Endpoints: r.replicas.endpoints(), L1: anchors, Logger: r.log}); err != nil {
+	if r.client, err = client.New(client.Config{
+		Endpoints: r.replicas.endpoints(), L1: anchors, Logger: r.log, ContinueAfterRollback: true, // the load is random
+	}); err != nil {
 		return err
 	}
 	r.atClose(r.client.Close)

@@ -87,6 +87,7 @@ func anyOrder(r *rand.Rand) command.Transition {
 		t.Kind, t.ClientID = command.Cancel, id
 	case draw < 40:
 		t.Kind, t.ClientID, t.Price, t.Size, t.STP = command.Amend, id, price*r.Uint64N(2), size, stp
+		t.Status = command.AddSize
 	default:
 		t.Kind, t.ClientID, t.Price, t.Size, t.STP = command.Place, id, price, size, stp
 		t.Market, t.Side = 1+r.Uint32N(10)/9, command.Side(r.IntN(2))

@@ -76,8 +76,11 @@ var additions = map[protoreflect.FullName]addition{
 	"holdfast.v1.LeaseJobRequest.running_ms":  {version: 3},
 	"holdfast.v1.ReleaseLeaseRequest.failure": {version: 3},
 
-	// It permits what an older leader does anyway.
-	"holdfast.v1.ReconcileRequest.keep_disputed": {version: 4},
+	// They permit what an older leader does anyway.
+	"holdfast.v1.ReconcileRequest.keep_disputed":               {version: 4},
+	"holdfast.v1.Amend.add_size":                               {version: 6},
+	"holdfast.v1.OpenSessionRequest.continue_after_rollback":   {version: 6},
+	"holdfast.v1.ResumeSessionRequest.continue_after_rollback": {version: 6},
 
 	// The clients set it in every request, so a guard would stop trading. A follower checks it for an older leader.
 	OnceLineage: {version: 4},

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -85,9 +86,8 @@ func (r *reader) sendNews() error {
 
 // sameLimits ignores what a reader derives from the transitions, or can wait a heartbeat for.
 func sameLimits(a, b *fsm.Policy) bool {
-	return a.StateFull == b.StateFull && slices.EqualFunc(a.Outflows, b.Outflows, func(x, y cursor.Outflow) bool {
-		return x.Asset == y.Asset && x.Daily == y.Daily
-	})
+	same := func(x, y cursor.Outflow) bool { return x.Asset == y.Asset && x.Daily == y.Daily }
+	return a.StateFull == b.StateFull && a.ForgetsIDs == b.ForgetsIDs && slices.EqualFunc(a.Outflows, b.Outflows, same)
 }
 
 func (r *reader) policyProto() *pb.Policy {
@@ -99,6 +99,10 @@ func (r *reader) policyProto() *pb.Policy {
 		m.Withdrawals = append(m.Withdrawals, &pb.WithdrawalAllowance{
 			Asset: o.Asset, Daily: o.Daily, Available: o.Daily - min(o.Withdrawn, o.Daily),
 		})
+	}
+	if p.ForgetsIDs {
+		m.UsedIdQuotas = []*pb.UsedIdQuota{{Total: math.MaxUint32, OfAccount: math.MaxUint32}}
+		return m
 	}
 	for _, q := range session.IDQuotas() {
 		m.UsedIdQuotas = append(m.UsedIdQuotas, &pb.UsedIdQuota{Total: uint32(q.Total), OfAccount: uint32(q.OfAccount)})

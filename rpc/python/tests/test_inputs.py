@@ -46,7 +46,9 @@ def test_a_transition_is_malformed_exactly_if_a_replica_finds_it_so() -> None:
         verdict, text = line.split()
         assert (fault_of(json_format.Parse(text, pb.Transition())) is None) == (verdict == "valid"), line
     move = pb.Transition(amend=pb.Amend(account=1, order_id=1, price=1, keep_size=True))
-    assert "not for checked mode" in str(fault_of(move, checked=True))
+    assert "needs a size in checked mode" in str(fault_of(move, checked=True))
+    halt = pb.Transition(update_market=pb.UpdateMarket(market=1, status=pb.MARKET_STATUS_HALTED))
+    assert "unless keep_fees is set" in str(fault_of(halt, checked=True))
 
 
 def offer(gate: Gate, *transitions: pb.Transition) -> list[int]:

@@ -7,7 +7,7 @@ from rig import Devnet, Trader, bid, running
 
 async def test_a_rollback_reaches_everybody(devnet: Devnet, client: Client) -> None:
     await devnet.operate("cluster", "halt", "--scope", "anchoring", "--drain", "none", "--reason", "test")
-    session = await client.open_session("test", stop_on_rollback=True)
+    session = await client.open_session("test")
     kept = await session.submit(bid(1))
     await client.wait_for(kept, pb.HEAD_SEALED)
     lost = await session.submit(bid(2))

@@ -1,6 +1,6 @@
 // The checks that a replica makes before it executes a transition (rpc/wire/transition.go). A core must not see a
 // transition that fails them: if it accepted one, its state would differ from Holdfast's, and the lease would end.
-import type { Place, Transition } from './gen/index.js'
+import type { Place, Transition, UpdateMarket } from './gen/index.js'
 import { MarketStatus, OrderType, SelfTradePrevention, Side, TimeInForce } from './gen/index.js'
 
 /** What is wrong, or a falsy value. */
@@ -28,7 +28,7 @@ const oneOrder = ({ orderId, clientOrderId }: { orderId: bigint, clientOrderId: 
 const holder = (name: string, account: bigint, flag: string, fees: boolean): Fault =>
   !account !== fees && `give exactly one of ${name} and ${flag}`
 
-const fees = ({ makerFee, takerFee }: { makerFee: number, takerFee: number }): Fault =>
+const fees = ({ makerFee = 0, takerFee = 0 }: Pick<UpdateMarket, 'makerFee' | 'takerFee'>): Fault =>
   Math.max(makerFee, takerFee) > maxFee && `a fee is at most ${maxFee} hundredths of a basis point`
 
 function place(v: Place): Fault[] {
@@ -46,7 +46,7 @@ function faults({ case: kind, value: v }: Transition['kind']): Fault[] {
     case 'place': return place(v)
     case 'cancel': return [notZero(v, 'account'), oneOrder(v)]
     case 'cancelAll': return [notZero(v, 'account')]
-    case 'amend': return [notZero(v, 'account'), !v.keepSize && notZero(v, 'size'), oneOrder(v), stp(v)]
+    case 'amend': return [notZero(v, 'account'), !v.keepSize && !v.price && notZero(v, 'size'), oneOrder(v), stp(v)]
     case 'withdraw':
       return [
         holder('account', v.account, 'fromFees', v.fromFees), notZero(v, 'asset', 'amount'),
@@ -71,7 +71,9 @@ function faults({ case: kind, value: v }: Transition['kind']): Fault[] {
     case 'updateMarket':
       return [
         notZero(v, 'market'), fees(v), member('status', v.status, MarketStatus),
-        v.keepFees && v.makerFee + v.takerFee > 0 && 'keepFees must not be set together with a fee',
+        v.keepFees && (v.makerFee ?? 0) + (v.takerFee ?? 0) > 0 && 'keepFees must not be set together with a fee',
+        !v.keepFees && (v.makerFee === undefined) !== (v.takerFee === undefined)
+        && 'give both of makerFee and takerFee, also if one is 0, or neither',
       ]
     case 'importAccount': case 'openAccount': return [notZero(v, 'account'), address('address', v.address)]
     case 'importBalance': return [notZero(v, 'account', 'asset', 'amount')]
@@ -84,8 +86,11 @@ function faults({ case: kind, value: v }: Transition['kind']): Fault[] {
 
 /** Says why a sequencer refuses a transition from its traders; undefined if it does not. */
 export function faultOf({ kind }: Transition, checked = false): string | undefined {
-  if (checked && kind.case === 'amend' && kind.value.keepSize) { // the core may be older than the field
-    return 'keepSize is not for checked mode: give the size that remains in the core'
+  if (checked && kind.case === 'amend' && !kind.value.size) { // the core may be older than such amends
+    return 'an amend needs a size in checked mode: give the size that remains in the core'
+  }
+  if (checked && kind.case === 'updateMarket' && !kind.value.keepFees && kind.value.makerFee === undefined) {
+    return 'makerFee must be given in checked mode, unless keepFees is set' // the core may read it as 0
   }
   return faults(kind).find(fault => typeof fault === 'string')
 }

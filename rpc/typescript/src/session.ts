@@ -6,6 +6,7 @@ import type { Cluster } from './cluster.js'
 import { reasonOf, SessionLost } from './errors.js'
 import type { Receipt, TransitionSchema } from './gen/index.js'
 import { ReceiptStatus, SequencerService } from './gen/index.js'
+import { checkKeys } from './shape.js'
 import type { SubmitterOptions } from './submitter.js'
 import { Submitter } from './submitter.js'
 import { failover } from './transport.js'
@@ -19,7 +20,10 @@ export interface SessionState { id: bigint, next: bigint }
 export interface SessionOptions {
   /** Rejects a client order id for this long after its use, at most a day, also in other sessions with this option. */
   refuseUsedIdsMs?: number
-  /** After a rollback has removed one of its transitions, the session is rejected until `acknowledgeRollback`. */
+  /**
+   * After a rollback has removed one of its transitions, a session is rejected until `acknowledgeRollback`. With false
+   * it continues instead. With true, a cluster that is too old to stop it is refused.
+   */
   stopOnRollback?: boolean
 }
 
@@ -68,7 +72,7 @@ export class Session {
     return this.submitter.submit({ transition })
   }
 
-  /** Lets a session with `stopOnRollback` continue. Wait for the receipts of all its transitions first. */
+  /** Lets a session continue that a rollback has stopped. Wait for the receipts of all its transitions first. */
   async acknowledgeRollback(rollback: bigint): Promise<void> {
     await this.service.acknowledgeReverted({ rollback, session: this.granted.reference })
   }
@@ -83,12 +87,18 @@ export class Session {
   }
 }
 
-function requested({ refuseUsedIdsMs = 0, stopOnRollback = false }: SessionOptions) {
-  return { refuseUsedIdsMs: BigInt(Math.ceil(refuseUsedIdsMs)), stopOnRollback }
+function requested({ refuseUsedIdsMs = 0, stopOnRollback, ...others }: SessionOptions) {
+  checkKeys('SessionOptions', others, ['refuseUsedIdsMs', 'stopOnRollback'])
+  return {
+    refuseUsedIdsMs: BigInt(Math.ceil(refuseUsedIdsMs)), stopOnRollback: stopOnRollback ?? false,
+    continueAfterRollback: stopOnRollback === false,
+  }
 }
 
+interface Echo { refuseUsedIdsMs: bigint, stopOnRollback: boolean }
+
 /** A replica of an earlier release ignores the options that it does not know, and does not echo them. */
-function checkOptions(want: ReturnType<typeof requested>, got: ReturnType<typeof requested>) {
+function checkOptions(want: Echo, got: Echo) {
   if (got.refuseUsedIdsMs !== want.refuseUsedIdsMs) throw tooOld('refuse used client ids')
   if (want.stopOnRollback && !got.stopOnRollback) throw tooOld('stop a session on a rollback')
 }

@@ -73,7 +73,11 @@ func (p *player) submit(ctx context.Context, s *Step) (err error) {
 	stream := p.own.Session.Stream(ctx, client.StreamConfig{}, func(r client.Result) {
 		last = r.Receipts[len(r.Receipts)-1]
 	})
-	for group := range slices.Chunk(slices.Repeat([]command.Transition{s.Transition}, s.Times), wire.MaxGroup) {
+	t := s.Transition
+	if t.Kind == command.Amend { // the steps are written for checked mode, where an amend may always add size
+		t.Status = command.AddSize
+	}
+	for group := range slices.Chunk(slices.Repeat([]command.Transition{t}, s.Times), wire.MaxGroup) {
 		if err == nil {
 			err = stream.Send(ctx, group)
 		}

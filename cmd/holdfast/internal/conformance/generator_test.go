@@ -22,7 +22,7 @@ import (
 var update = flag.Bool("update", false, "rewrite rules.jsonl")
 
 const (
-	fileVersion = 2
+	fileVersion = 3
 	shownFills  = 8
 	maxFileSize = 300 << 10
 )

@@ -71,7 +71,7 @@ func Plan(g Goal, f Facts) (steps []Step, err error) {
 
 func withStatus(m *pb.Market, status command.MarketStatus) command.Transition {
 	return command.Transition{
-		Kind: command.UpdateMarket, Market: m.GetId(), Status: status,
+		Kind: command.UpdateMarket, Market: m.GetId(), Status: status, Explicit: true,
 		MakerFee: uint16(m.GetMakerFee()), TakerFee: uint16(m.GetTakerFee()),
 	}
 }

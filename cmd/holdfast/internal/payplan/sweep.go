@@ -179,7 +179,7 @@ func (s *Sweep) unlock() (steps []command.Transition) {
 		if t.Kind == command.CreateMarket {
 			steps = append(steps, command.Transition{
 				Kind: command.UpdateMarket, Market: t.Market, MakerFee: t.MakerFee, TakerFee: t.TakerFee,
-				Status: command.CancelOnly,
+				Status: command.CancelOnly, Explicit: true,
 			})
 		}
 	}

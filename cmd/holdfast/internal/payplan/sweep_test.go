@@ -58,7 +58,7 @@ func TestSweepEmptiesTheBook(t *testing.T) {
 		}
 	}
 	unlock := []step{
-		{Kind: command.UpdateMarket, Market: 3, MakerFee: 4, TakerFee: 5, Status: command.CancelOnly},
+		{Kind: command.UpdateMarket, Market: 3, MakerFee: 4, TakerFee: 5, Status: command.CancelOnly, Explicit: true},
 		{Kind: command.CancelAll, Account: 7},
 		{Kind: command.CancelAll, Account: 8},
 		{Kind: command.CancelAll, Account: 8},
@@ -120,7 +120,7 @@ func TestSweepFollowsTheHistory(t *testing.T) {
 	}
 	present := []Balance{{8, 2, 5}}
 	same(t, "steps", s.Plan(present), []step{
-		{Kind: command.UpdateMarket, Market: 3, Status: command.CancelOnly},
+		{Kind: command.UpdateMarket, Market: 3, Status: command.CancelOnly, Explicit: true},
 		{Kind: command.CancelAll, Account: 8},
 		command.NewTransfer(8, collector, 2, 5),
 	})

@@ -73,6 +73,9 @@ func (c *Cluster) accepted(r *Request) {
 	if r.transition.Kind == command.CancelAll && got.GetTimeMs() == 0 { // below minimum version 3, it lacks the count
 		start = c.l.earliestStart(before, after.at(got.GetAcceptedSequence()), r.transition)
 	}
+	if c.l.addsSizeUnasked(start, r.transition) {
+		c.l.failf("rule 4: amend %d adds size, and does not say so", got.GetAcceptedSequence())
+	}
 	end, o, trades := c.l.execute(start, r.transition)
 	if r.transition.Kind == command.Withdraw {
 		o.Order = start.withdrawals
@@ -137,6 +140,9 @@ func (c *Cluster) rejected(r *Request) {
 	if code == "withdrawal_limit" && c.mayExceedLimit(r.transition) {
 		return
 	}
+	if code == "rollback_unacknowledged" && c.mayStopSessions() {
+		return
+	}
 	before, after := c.around(r.receipt.GetIndex())
 	if first := r.original; code == "duplicate_client_id" && first != nil && first.accepted != nil &&
 		after.contains(first.accepted) {
@@ -144,12 +150,31 @@ func (c *Cluster) rejected(r *Request) {
 	}
 	var o models.Outcome
 	for _, n := range append([]*node{before}, after.after(before.sequence)...) {
+		if code == "amend_adds_size" && c.l.addsSizeUnasked(n, r.transition) {
+			return
+		}
 		if _, o, _ = c.l.execute(n, r.transition); slices.Contains(codes(o.Reason), code) {
 			return
 		}
 	}
 	c.l.failf("rule 4: a %v is rejected with %s after transition %d; the model says %q",
 		r.transition.Kind, code, before.sequence, cmp.Or(o.Reason, "accepted"))
+}
+
+// addsSizeUnasked reports whether an amend by client id would add size after a history, and does not say so.
+func (l *Ledger) addsSizeUnasked(after *node, t command.Transition) bool {
+	if t.Kind != command.Amend || t.Status == command.AddSize {
+		return false
+	}
+	o, rests := l.modelAt(after).Resting(t.Account, t.ClientID)
+	return rests && t.Size > o.Remaining
+}
+
+// mayStopSessions reports whether the cluster may have rolled back. The traders' sessions continue after that, unless
+// an activation has made them stop.
+func (c *Cluster) mayStopSessions() bool {
+	return len(c.rollbacks) > 0 || len(c.yields) > 0 || len(c.l.orphaned) > 0 ||
+		c.before != nil && c.before.mayStopSessions()
 }
 
 // Finality checks how a wait for a head has ended, for a request with a receipt. The head is the sealed one,

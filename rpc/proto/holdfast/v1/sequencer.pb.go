@@ -154,12 +154,15 @@ type OpenSessionRequest struct {
 	// session's period. The cluster rejects the repeated order with DUPLICATE_CLIENT_ID (code 14), and its receipt names the
 	// first order. Needs minimum version 2.
 	RefuseUsedIdsMs int64 `protobuf:"varint,3,opt,name=refuse_used_ids_ms,json=refuseUsedIdsMs,proto3" json:"refuse_used_ids_ms,omitempty"`
-	// Stops the session whenever a rollback removes one of its submissions, so that none runs on a state that the client
-	// has not seen. The cluster then rejects its submissions with rollback_unacknowledged (code 35), until the client
-	// calls AcknowledgeReverted with the session. Needs minimum version 3.
+	// Refuses the call if the cluster cannot stop the session, which it can from minimum version 3 on. A session stops
+	// whenever a rollback removes one of its submissions, so that none runs on a state that the client has not seen. The
+	// cluster then rejects its submissions with rollback_unacknowledged (code 35), until the client calls
+	// AcknowledgeReverted with the session.
 	StopOnRollback bool `protobuf:"varint,4,opt,name=stop_on_rollback,json=stopOnRollback,proto3" json:"stop_on_rollback,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The session does not stop at a rollback. For a client whose submissions do not depend on its earlier ones.
+	ContinueAfterRollback bool `protobuf:"varint,5,opt,name=continue_after_rollback,json=continueAfterRollback,proto3" json:"continue_after_rollback,omitempty"`
+	unknownFields         protoimpl.UnknownFields
+	sizeCache             protoimpl.SizeCache
 }
 
 func (x *OpenSessionRequest) Reset() {
@@ -220,6 +223,13 @@ func (x *OpenSessionRequest) GetStopOnRollback() bool {
 	return false
 }
 
+func (x *OpenSessionRequest) GetContinueAfterRollback() bool {
+	if x != nil {
+		return x.ContinueAfterRollback
+	}
+	return false
+}
+
 // OpenSessionResponse is an open session.
 type OpenSessionResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -236,7 +246,7 @@ type OpenSessionResponse struct {
 	Reference uint64 `protobuf:"varint,5,opt,name=reference,proto3" json:"reference,omitempty"`
 	// Echoes the request's value, to show that the replica supports the option.
 	RefuseUsedIdsMs int64 `protobuf:"varint,6,opt,name=refuse_used_ids_ms,json=refuseUsedIdsMs,proto3" json:"refuse_used_ids_ms,omitempty"`
-	// Whether the session stops on a rollback. A replica that does not know the option leaves it unset.
+	// Echoes the request's value, to show that the replica supports the option.
 	StopOnRollback bool `protobuf:"varint,7,opt,name=stop_on_rollback,json=stopOnRollback,proto3" json:"stop_on_rollback,omitempty"`
 	// The session's next sequence: 1, unless the call is a repetition.
 	NextSequence uint64 `protobuf:"varint,8,opt,name=next_sequence,json=nextSequence,proto3" json:"next_sequence,omitempty"`
@@ -346,13 +356,15 @@ type ResumeSessionRequest struct {
 	Session uint64 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
 	// As in OpenSessionRequest; 0 keeps the session's current setting.
 	RefuseUsedIdsMs int64 `protobuf:"varint,2,opt,name=refuse_used_ids_ms,json=refuseUsedIdsMs,proto3" json:"refuse_used_ids_ms,omitempty"`
-	// As in OpenSessionRequest; false keeps the session's current setting.
+	// As in OpenSessionRequest.
 	StopOnRollback bool `protobuf:"varint,3,opt,name=stop_on_rollback,json=stopOnRollback,proto3" json:"stop_on_rollback,omitempty"`
 	// The sequence that the caller will submit first; 0 if it takes the reply's. If the session has acknowledged that
 	// sequence, the caller's state is stale: the call fails with STALE_SEQUENCE, and fences nobody.
-	NextSequence  uint64 `protobuf:"varint,4,opt,name=next_sequence,json=nextSequence,proto3" json:"next_sequence,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	NextSequence uint64 `protobuf:"varint,4,opt,name=next_sequence,json=nextSequence,proto3" json:"next_sequence,omitempty"`
+	// Keeps a session from stopping that was opened with this option. A session that stops at rollbacks does so for good.
+	ContinueAfterRollback bool `protobuf:"varint,5,opt,name=continue_after_rollback,json=continueAfterRollback,proto3" json:"continue_after_rollback,omitempty"`
+	unknownFields         protoimpl.UnknownFields
+	sizeCache             protoimpl.SizeCache
 }
 
 func (x *ResumeSessionRequest) Reset() {
@@ -411,6 +423,13 @@ func (x *ResumeSessionRequest) GetNextSequence() uint64 {
 		return x.NextSequence
 	}
 	return 0
+}
+
+func (x *ResumeSessionRequest) GetContinueAfterRollback() bool {
+	if x != nil {
+		return x.ContinueAfterRollback
+	}
+	return false
 }
 
 // ResumeSessionResponse confirms that the caller now owns the session.
@@ -2405,7 +2424,7 @@ type AcknowledgeRevertedRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The newest rollback that the client has read to its end; this acknowledges all earlier ones too.
 	Rollback uint64 `protobuf:"varint,1,opt,name=rollback,proto3" json:"rollback,omitempty"`
-	// A session with stop_on_rollback, by its id or reference. If set, the call lets that session continue, and drops no
+	// A stopped session, by its id or reference. If set, the call lets that session continue, and drops no
 	// entries. It is refused if a later rollback has stopped the session. Wait for the receipts of all submissions in
 	// flight first: one that arrives after this call is executed.
 	Session       uint64 `protobuf:"varint,2,opt,name=session,proto3" json:"session,omitempty"`
@@ -2516,12 +2535,13 @@ var File_holdfast_v1_sequencer_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_sequencer_proto_rawDesc = "" +
 	"\n" +
-	"\x1bholdfast/v1/sequencer.proto\x12\vholdfast.v1\x1a\x1aholdfast/v1/finality.proto\x1a\x17holdfast/v1/state.proto\x1a\x17holdfast/v1/types.proto\"\x97\x01\n" +
+	"\x1bholdfast/v1/sequencer.proto\x12\vholdfast.v1\x1a\x1aholdfast/v1/finality.proto\x1a\x17holdfast/v1/state.proto\x1a\x17holdfast/v1/types.proto\"\xcf\x01\n" +
 	"\x12OpenSessionRequest\x12\x14\n" +
 	"\x05nonce\x18\x01 \x01(\fR\x05nonce\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\tR\x05owner\x12+\n" +
 	"\x12refuse_used_ids_ms\x18\x03 \x01(\x03R\x0frefuseUsedIdsMs\x12(\n" +
-	"\x10stop_on_rollback\x18\x04 \x01(\bR\x0estopOnRollback\"\xd0\x02\n" +
+	"\x10stop_on_rollback\x18\x04 \x01(\bR\x0estopOnRollback\x126\n" +
+	"\x17continue_after_rollback\x18\x05 \x01(\bR\x15continueAfterRollback\"\xd0\x02\n" +
 	"\x13OpenSessionResponse\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12\"\n" +
@@ -2531,12 +2551,13 @@ const file_holdfast_v1_sequencer_proto_rawDesc = "" +
 	"\x12refuse_used_ids_ms\x18\x06 \x01(\x03R\x0frefuseUsedIdsMs\x12(\n" +
 	"\x10stop_on_rollback\x18\a \x01(\bR\x0estopOnRollback\x12#\n" +
 	"\rnext_sequence\x18\b \x01(\x04R\fnextSequence\x12\x16\n" +
-	"\x06fenced\x18\t \x01(\bR\x06fenced\"\xac\x01\n" +
+	"\x06fenced\x18\t \x01(\bR\x06fenced\"\xe4\x01\n" +
 	"\x14ResumeSessionRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12+\n" +
 	"\x12refuse_used_ids_ms\x18\x02 \x01(\x03R\x0frefuseUsedIdsMs\x12(\n" +
 	"\x10stop_on_rollback\x18\x03 \x01(\bR\x0estopOnRollback\x12#\n" +
-	"\rnext_sequence\x18\x04 \x01(\x04R\fnextSequence\"\xf4\x02\n" +
+	"\rnext_sequence\x18\x04 \x01(\x04R\fnextSequence\x126\n" +
+	"\x17continue_after_rollback\x18\x05 \x01(\bR\x15continueAfterRollback\"\xf4\x02\n" +
 	"\x15ResumeSessionResponse\x12\x1c\n" +
 	"\treference\x18\x01 \x01(\x04R\treference\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12+\n" +

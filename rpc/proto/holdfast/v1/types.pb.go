@@ -1354,13 +1354,17 @@ type Amend struct {
 	ClientOrderId uint64 `protobuf:"varint,3,opt,name=client_order_id,json=clientOrderId,proto3" json:"client_order_id,omitempty"`
 	// New price, a multiple of the market's tick; 0 leaves it as it is.
 	Price uint64 `protobuf:"varint,4,opt,name=price,proto3" json:"price,omitempty"`
-	// New remaining size, a multiple of the market's lot; not 0, except with keep_size.
+	// New remaining size, a multiple of the market's lot. With 0 the order keeps the size that remains when the amend is
+	// executed, so a fill that the caller has not seen is not offered again.
 	Size uint64 `protobuf:"varint,5,opt,name=size,proto3" json:"size,omitempty"`
 	// How to treat a match of the amended order with an order of the same account.
 	SelfTradePrevention SelfTradePrevention `protobuf:"varint,6,opt,name=self_trade_prevention,json=selfTradePrevention,proto3,enum=holdfast.v1.SelfTradePrevention" json:"self_trade_prevention,omitempty"`
-	// If size is 0: the order keeps the size that remains when the amend is executed, so a fill that the caller has not
-	// seen is not offered again. Below minimum version 5, such an amend is malformed or invalid.
-	KeepSize      bool `protobuf:"varint,7,opt,name=keep_size,json=keepSize,proto3" json:"keep_size,omitempty"`
+	// Confirms that a size of 0 keeps the size. Only a submission with a claim needs it, because its core may have read
+	// the 0 differently. Below minimum version 5, an amend without a size is malformed or invalid.
+	KeepSize bool `protobuf:"varint,7,opt,name=keep_size,json=keepSize,proto3" json:"keep_size,omitempty"`
+	// Allows a size above the one that remains. Otherwise such an amend is rejected with amend_adds_size (code 65), except
+	// in checked mode, where the core knows what remains. Not set in the history.
+	AddSize       bool `protobuf:"varint,8,opt,name=add_size,json=addSize,proto3" json:"add_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1440,6 +1444,13 @@ func (x *Amend) GetSelfTradePrevention() SelfTradePrevention {
 func (x *Amend) GetKeepSize() bool {
 	if x != nil {
 		return x.KeepSize
+	}
+	return false
+}
+
+func (x *Amend) GetAddSize() bool {
+	if x != nil {
+		return x.AddSize
 	}
 	return false
 }
@@ -1781,20 +1792,20 @@ func (x *CreateMarket) GetStatus() MarketStatus {
 	return MarketStatus_MARKET_STATUS_UNSPECIFIED
 }
 
-// UpdateMarket sets a market's fees and status. A fee that is left out is 0, so use keep_fees to change only the
-// status.
+// UpdateMarket sets a market's status, and either both fees or neither. Without fees the market keeps its own. In the
+// history, an absent fee is 0.
 type UpdateMarket struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The market.
 	Market uint32 `protobuf:"varint,1,opt,name=market,proto3" json:"market,omitempty"`
 	// Fee of the resting side, in hundredths of a basis point.
-	MakerFee uint32 `protobuf:"varint,2,opt,name=maker_fee,json=makerFee,proto3" json:"maker_fee,omitempty"`
+	MakerFee *uint32 `protobuf:"varint,2,opt,name=maker_fee,json=makerFee,proto3,oneof" json:"maker_fee,omitempty"`
 	// Fee of the incoming side, in hundredths of a basis point.
-	TakerFee uint32 `protobuf:"varint,3,opt,name=taker_fee,json=takerFee,proto3" json:"taker_fee,omitempty"`
+	TakerFee *uint32 `protobuf:"varint,3,opt,name=taker_fee,json=takerFee,proto3,oneof" json:"taker_fee,omitempty"`
 	// New status of the market.
 	Status MarketStatus `protobuf:"varint,4,opt,name=status,proto3,enum=holdfast.v1.MarketStatus" json:"status,omitempty"`
-	// Keeps the market's fees; maker_fee and taker_fee must then be 0. Below minimum version 3 the transition is rejected
-	// as malformed.
+	// Confirms that the market keeps its fees, which must then be absent or 0. Only a submission with a claim needs it,
+	// because its core may have read absent fees as 0. Below minimum version 3, an update without fees is malformed.
 	KeepFees      bool `protobuf:"varint,5,opt,name=keep_fees,json=keepFees,proto3" json:"keep_fees,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1838,15 +1849,15 @@ func (x *UpdateMarket) GetMarket() uint32 {
 }
 
 func (x *UpdateMarket) GetMakerFee() uint32 {
-	if x != nil {
-		return x.MakerFee
+	if x != nil && x.MakerFee != nil {
+		return *x.MakerFee
 	}
 	return 0
 }
 
 func (x *UpdateMarket) GetTakerFee() uint32 {
-	if x != nil {
-		return x.TakerFee
+	if x != nil && x.TakerFee != nil {
+		return *x.TakerFee
 	}
 	return 0
 }
@@ -3548,7 +3559,7 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\x0fclient_order_id\x18\x03 \x01(\x04R\rclientOrderId\"=\n" +
 	"\tCancelAll\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x16\n" +
-	"\x06market\x18\x02 \x01(\rR\x06market\"\x81\x02\n" +
+	"\x06market\x18\x02 \x01(\rR\x06market\"\x9c\x02\n" +
 	"\x05Amend\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x19\n" +
 	"\border_id\x18\x02 \x01(\x04R\aorderId\x12&\n" +
@@ -3556,7 +3567,8 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\x05price\x18\x04 \x01(\x04R\x05price\x12\x12\n" +
 	"\x04size\x18\x05 \x01(\x04R\x04size\x12T\n" +
 	"\x15self_trade_prevention\x18\x06 \x01(\x0e2 .holdfast.v1.SelfTradePreventionR\x13selfTradePrevention\x12\x1b\n" +
-	"\tkeep_size\x18\a \x01(\bR\bkeepSize\"\x81\x01\n" +
+	"\tkeep_size\x18\a \x01(\bR\bkeepSize\x12\x19\n" +
+	"\badd_size\x18\b \x01(\bR\aaddSize\"\x81\x01\n" +
 	"\aDeposit\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\fR\aaddress\x12\x14\n" +
@@ -3581,13 +3593,17 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\x03lot\x18\x05 \x01(\x04R\x03lot\x12\x1b\n" +
 	"\tmaker_fee\x18\x06 \x01(\rR\bmakerFee\x12\x1b\n" +
 	"\ttaker_fee\x18\a \x01(\rR\btakerFee\x121\n" +
-	"\x06status\x18\b \x01(\x0e2\x19.holdfast.v1.MarketStatusR\x06status\"\xb0\x01\n" +
+	"\x06status\x18\b \x01(\x0e2\x19.holdfast.v1.MarketStatusR\x06status\"\xd6\x01\n" +
 	"\fUpdateMarket\x12\x16\n" +
-	"\x06market\x18\x01 \x01(\rR\x06market\x12\x1b\n" +
-	"\tmaker_fee\x18\x02 \x01(\rR\bmakerFee\x12\x1b\n" +
-	"\ttaker_fee\x18\x03 \x01(\rR\btakerFee\x121\n" +
+	"\x06market\x18\x01 \x01(\rR\x06market\x12 \n" +
+	"\tmaker_fee\x18\x02 \x01(\rH\x00R\bmakerFee\x88\x01\x01\x12 \n" +
+	"\ttaker_fee\x18\x03 \x01(\rH\x01R\btakerFee\x88\x01\x01\x121\n" +
 	"\x06status\x18\x04 \x01(\x0e2\x19.holdfast.v1.MarketStatusR\x06status\x12\x1b\n" +
-	"\tkeep_fees\x18\x05 \x01(\bR\bkeepFees\"C\n" +
+	"\tkeep_fees\x18\x05 \x01(\bR\bkeepFeesB\f\n" +
+	"\n" +
+	"_maker_feeB\f\n" +
+	"\n" +
+	"_taker_fee\"C\n" +
 	"\rImportAccount\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\fR\aaddress\"W\n" +
@@ -3922,6 +3938,7 @@ func file_holdfast_v1_types_proto_init() {
 		(*Transition_ReturnDeposit)(nil),
 		(*Transition_InboxExit)(nil),
 	}
+	file_holdfast_v1_types_proto_msgTypes[10].OneofWrappers = []any{}
 	file_holdfast_v1_types_proto_msgTypes[21].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

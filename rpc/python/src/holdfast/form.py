@@ -40,9 +40,11 @@ ADDRESS = {"withdraw": "address", "import_account": "address", "open_account": "
 
 def fault_of(transition: pb.Transition, checked: bool = False) -> str | None:
     """Says why a sequencer refuses a transition from its traders; None if it does not."""
-    if checked and transition.amend.keep_size:  # the core may be older than the field
-        return "keep_size is not for checked mode: give the size that remains in the core"
-    kind = transition.WhichOneof("kind")
+    kind, update = transition.WhichOneof("kind"), transition.update_market
+    if checked and kind == "amend" and not transition.amend.size:  # the core may be older than such amends
+        return "an amend needs a size in checked mode: give the size that remains in the core"
+    if checked and kind == "update_market" and not update.keep_fees and not update.HasField("maker_fee"):
+        return "maker_fee must be given in checked mode, unless keep_fees is set"  # the core may read it as 0
     if kind is None or kind not in REQUIRED:
         return "kind must be given, and must not be one that comes from L1"
     return next(faults(kind, getattr(transition, kind)), None)
@@ -68,11 +70,13 @@ def faults(kind: str, body: Any) -> Iterator[str]:
             yield "price must not be 0"
         case pb.Place(type=pb.ORDER_TYPE_MARKET) if body.price or body.time_in_force == pb.TIME_IN_FORCE_POST_ONLY:
             yield "a market order has no price, and cannot be post-only"
-        case pb.Amend(size=0, keep_size=False):
-            yield "size must not be 0"
+        case pb.Amend(size=0, price=0, keep_size=False):
+            yield "size must not be 0 without a new price; to remove the order, cancel it"
         case pb.RegisterAsset() if body.decimals > MAX_DECIMALS:
             yield f"decimals is {body.decimals}; at most {MAX_DECIMALS}"
         case pb.CreateMarket() | pb.UpdateMarket() if max(body.maker_fee, body.taker_fee) > MAX_FEE:
             yield f"a fee is at most {MAX_FEE} hundredths of a basis point"
         case pb.UpdateMarket(keep_fees=True) if body.maker_fee or body.taker_fee:
             yield "keep_fees must not be set together with a fee"
+        case pb.UpdateMarket(keep_fees=False) if body.HasField("maker_fee") != body.HasField("taker_fee"):
+            yield "give both of maker_fee and taker_fee, also if one is 0, or neither"

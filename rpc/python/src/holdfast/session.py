@@ -64,7 +64,7 @@ class Session:
         return await self._pipeline.put(submission)
 
     async def acknowledge_rollback(self, rollback: int) -> None:
-        """Lets a session with stop_on_rollback continue, once the program has handled the rollbacks up to this one."""
+        """Lets a stopped session continue, once the program has handled the rollbacks up to this one."""
         if not await self._pipeline.drain(self._cluster.timeout):  # a submission in flight could run afterwards
             raise UnknownOutcome(f"submission {self.state.next} of session {self._id} has no receipt yet")
         request = pb.AcknowledgeRevertedRequest(rollback=rollback, session=self._reference)

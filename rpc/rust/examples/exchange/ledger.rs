@@ -135,7 +135,7 @@ impl Exchange {
         let terms = &mut self.markets.get_mut(&t.market)?.terms;
         terms.status = t.status;
         if !t.keep_fees {
-            (terms.maker_fee, terms.taker_fee) = (t.maker_fee, t.taker_fee);
+            (terms.maker_fee, terms.taker_fee) = (t.maker_fee(), t.taker_fee());
         }
         Some(())
     }
