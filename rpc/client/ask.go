@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/hex"
 	"fmt"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -24,16 +26,21 @@ type Method[S, Q, A any] = func(service S, ctx context.Context, req *Q, opts ...
 //
 //	client.Ask(ctx, c, pb.NewAuditServiceClient, pb.AuditServiceClient.Audit, &pb.AuditRequest{})
 //
-// It repeats SubmitOnce for at most two minutes after a try that may have taken effect, because the cluster may forget
-// the key, and not at all without a key. Nor does a cluster that was recovered meanwhile execute the repetition. The
-// error then matches ErrUnknownOutcome.
+// It gives a SubmitOnce without a key a random one. It repeats the call for at most two minutes after a try that may
+// have taken effect, because the cluster may forget the key. Nor does a cluster that was recovered meanwhile execute
+// the repetition, even in a later call with that key. The error then matches ErrUnknownOutcome.
 func Ask[S, Q, A any](ctx context.Context, c *Client, service func(grpc.ClientConnInterface) S, method Method[S, Q, A], req *Q) (*A, error) {
 	if once, ok := any(req).(*pb.SubmitOnceRequest); ok {
-		if once.GetKey() != "" && len(once.GetLineage()) == 0 {
+		if once.GetKey() == "" {
+			once = proto.CloneOf(cmp.Or(once, &pb.SubmitOnceRequest{}))
+			once.Key = rand.Text()
+			req, _ = any(once).(*Q)
+		}
+		if len(once.GetLineage()) == 0 {
 			method = withinLineage(c, once, method)
 		}
-		method = whileKeyKept(once.GetKey(), method)
-		if until := once.GetWaitFor(); once.GetKey() != "" && (until == pb.Head_HEAD_UNSPECIFIED || until == pb.Head_HEAD_APPLIED) {
+		method = whileKeyKept(method)
+		if until := once.GetWaitFor(); until == pb.Head_HEAD_UNSPECIFIED || until == pb.Head_HEAD_APPLIED {
 			keyed := func(ctx context.Context, fn func(context.Context, grpc.ClientConnInterface) error) error {
 				return c.callLooking(ctx, false, fn)
 			}
@@ -47,7 +54,7 @@ func Ask[S, Q, A any](ctx context.Context, c *Client, service func(grpc.ClientCo
 const keyResendLimit = 2 * time.Minute
 
 // whileKeyKept returns a method that sends a transition again only while its key keeps it from running twice.
-func whileKeyKept[S, Q, A any](key string, method Method[S, Q, A]) Method[S, Q, A] {
+func whileKeyKept[S, Q, A any](method Method[S, Q, A]) Method[S, Q, A] {
 	var used time.Time // by the wall clock, which also runs while the machine sleeps
 	return func(service S, ctx context.Context, req *Q, opts ...grpc.CallOption) (*A, error) {
 		now := time.Now().Round(0)
@@ -56,9 +63,6 @@ func whileKeyKept[S, Q, A any](key string, method Method[S, Q, A]) Method[S, Q, 
 		}
 		resp, err := method(service, ctx, req, opts...)
 		if err != nil && used.IsZero() && perhapsApplied(err) {
-			if key == "" { // only the text, because a wrapped status would be retried
-				return nil, fmt.Errorf("%w: %s", ErrUnknownOutcome, tryError{err}.Error())
-			}
 			used = now
 		}
 		return resp, err
@@ -70,8 +74,12 @@ func whileKeyKept[S, Q, A any](key string, method Method[S, Q, A]) Method[S, Q, 
 func withinLineage[S, Q, A any](c *Client, once *pb.SubmitOnceRequest, method Method[S, Q, A]) Method[S, Q, A] {
 	once = proto.CloneOf(once)
 	once.Lineage = *cmp.Or(c.lineage.Load(), new(make([]byte, 16)))
+	first, sent := c.unsettled.lineageOf(once.GetKey())
+	if sent {
+		once.Lineage = first
+	}
 	named, _ := any(once).(*Q)
-	sent, began := false, time.Now().Round(0)
+	began := time.Now().Round(0)
 	return func(service S, ctx context.Context, _ *Q, opts ...grpc.CallOption) (*A, error) {
 		resp, err := method(service, ctx, named, opts...)
 		if d := wire.ErrorDetails(err); d.Reason == wire.ReasonLineageChanged {
@@ -92,9 +100,47 @@ func withinLineage[S, Q, A any](c *Client, once *pb.SubmitOnceRequest, method Me
 		if lineage := answer.GetPosition().GetLineage(); len(lineage) == len(once.GetLineage()) {
 			c.lineage.Store(new(bytes.Clone(lineage)))
 		}
-		sent = sent || err != nil && perhapsApplied(err)
+		if err == nil {
+			c.unsettled.forget(once.GetKey())
+		} else if perhapsApplied(err) {
+			sent = true
+			c.unsettled.keep(once.GetKey(), once.GetLineage())
+		}
 		return resp, err
 	}
+}
+
+// maxUnsettledKeys bounds the memory for keys whose callers have given up.
+const maxUnsettledKeys = 1 << 16
+
+// unsettledKeys has the lineage of each key whose transition may have run without an answer, for the caller's retry.
+type unsettledKeys struct {
+	mu       sync.Mutex
+	lineages map[string][]byte
+}
+
+func (u *unsettledKeys) lineageOf(key string) (lineage []byte, found bool) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	lineage, found = u.lineages[key]
+	return lineage, found
+}
+
+func (u *unsettledKeys) keep(key string, lineage []byte) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.lineages == nil {
+		u.lineages = map[string][]byte{}
+	}
+	if [16]byte(lineage) != [16]byte{} && len(u.lineages) < maxUnsettledKeys { // no cluster has the zero lineage
+		u.lineages[key] = lineage
+	}
+}
+
+func (u *unsettledKeys) forget(key string) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	delete(u.lineages, key)
 }
 
 // AskAt calls a method once, on exactly the replica at addr.

@@ -102,6 +102,8 @@ type Client struct {
 
 	lineage atomic.Pointer[[]byte] // the cluster's, as SubmitOnce last learned it
 
+	unsettled unsettledKeys
+
 	mu     sync.Mutex // guards the fields below; never held during a call
 	conns  map[string]*grpc.ClientConn
 	order  []string // endpoints, the preferred one first

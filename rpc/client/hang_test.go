@@ -132,7 +132,7 @@ func TestAWriteLeavesASilentReplica(t *testing.T) {
 		"the other one is elected":      {nil, follower, elected, "k", true},
 		"a third one is elected":        {nil, follower, &pb.StatusResponse{Id: "b", Leader: "c", Term: 3}, "k", true},
 		"the silent one never led":      {nil, leader, leader, "k", true},
-		"it is not safe to repeat":      {nil, leader, leader, "", false},
+		"the client chooses the key":    {nil, leader, leader, "", true},
 		"it has missed a third one":     {follower, follower, &pb.StatusResponse{Id: "b", Leader: "c", Term: 3}, "k", true},
 		"both addresses are one":        {leader, leader, leader, "k", false},
 		"the first has missed the news": {follower, follower, elected, "k", true},

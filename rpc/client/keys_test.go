@@ -77,8 +77,8 @@ func TestAWaitOutlastsTheRecordOfItsSubmission(t *testing.T) {
 	}
 }
 
-// Without a key each try that arrives is executed. So only a try that certainly had no effect is repeated.
-func TestATransitionWithoutAKeyIsNotResent(t *testing.T) {
+// Without a key each try that arrives would be executed.
+func TestATransitionWithoutAKeyGetsOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, err := client.New(client.Config{Endpoints: []string{"127.0.0.1:1"}}) // never dialed
 		if err != nil {
@@ -86,17 +86,19 @@ func TestATransitionWithoutAKeyIsNotResent(t *testing.T) {
 		}
 		defer func() { _ = c.Close() }()
 		failures, tries := []string{"connection error: refused", "the connection broke"}, 0
+		keys := map[string]bool{}
 		flaky := func(
-			pb.SequencerServiceClient, context.Context, *pb.SubmitOnceRequest, ...grpc.CallOption,
+			_ pb.SequencerServiceClient, _ context.Context, req *pb.SubmitOnceRequest, _ ...grpc.CallOption,
 		) (*pb.SubmitOnceResponse, error) {
+			keys[req.GetKey()] = true
 			if tries++; tries <= len(failures) {
 				return nil, status.Error(codes.Unavailable, failures[tries-1])
 			}
 			return &pb.SubmitOnceResponse{}, nil
 		}
 		_, err = client.Ask(t.Context(), c, pb.NewSequencerServiceClient, flaky, &pb.SubmitOnceRequest{})
-		if !errors.Is(err, client.ErrUnknownOutcome) || tries != len(failures) {
-			t.Errorf("%d tries: %v", tries, err)
+		if err != nil || tries != len(failures)+1 || len(keys) != 1 || keys[""] {
+			t.Errorf("%d tries with the keys %v: %v", tries, keys, err)
 		}
 	})
 }
@@ -130,6 +132,10 @@ func TestAKeyIsNotResentToARecoveredCluster(t *testing.T) {
 		_, err = client.Ask(t.Context(), c, pb.NewSequencerServiceClient, replica, &pb.SubmitOnceRequest{Key: "b"})
 		if !errors.Is(lost, client.ErrUnknownOutcome) || err != nil || executed != "ab" {
 			t.Errorf("executed %q: %v, then %v", executed, lost, err)
+		}
+		_, err = client.Ask(t.Context(), c, pb.NewSequencerServiceClient, replica, &pb.SubmitOnceRequest{Key: "a"})
+		if !errors.Is(err, client.ErrUnknownOutcome) || executed != "ab" {
+			t.Errorf("the caller's own retry: executed %q: %v", executed, err)
 		}
 	})
 }

@@ -19,11 +19,11 @@ export async function submitThenWait(
   transport: Transport, request: SubmitOnceRequest, tryTimeoutMs: number, options: Options,
 ) {
   const { signal, timeoutMs, header, values } = options
-  const { key, waitFor } = request, began = performance.now()
+  const { waitFor } = request, began = performance.now()
   const submit = (input: SubmitOnceRequest) =>
     transport.unary(SequencerService.method.submitOnce, signal, timeoutMs, header, input, values)
   const valid = waitFor in Head && request.waitMs >= 0n // the replica refuses others
-  if (key === '' || waitFor === Head.UNSPECIFIED || !valid) return submit(request)
+  if (waitFor === Head.UNSPECIFIED || !valid) return submit(request)
 
   const response = await submit({ ...request, waitFor: Head.APPLIED, waitMs: 1n })
   const { message, message: { receipt, position } } = response

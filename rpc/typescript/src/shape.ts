@@ -1,8 +1,7 @@
 // Plain JavaScript has no compiler that finds a mistyped field, and the protobuf library drops one that it does not
-// know. Programs rely on that when they pass objects with fields of their own, so it stays, except where it would make
-// a cancelAll name all markets.
-import type { DescMessage } from '@bufbuild/protobuf'
-import { CancelAllSchema, TransitionSchema } from './gen/index.js'
+// know. The request would then mean something else: a cancelAll with `marketId` would name all markets.
+import type { DescField, DescMessage } from '@bufbuild/protobuf'
+import { ScalarType } from '@bufbuild/protobuf'
 
 type Fields = Record<string, unknown>
 
@@ -16,47 +15,40 @@ export function checkKeys(what: string, object: object, known: string[]) {
   }
 }
 
-/** Throws if a request has a cancelAll that names all markets, and was perhaps meant for one. */
-export function checkCancels(schema: DescMessage, init: unknown) {
-  if (!isFields(init)) return
-  if (schema.typeName === TransitionSchema.typeName) {
-    const { kind } = init
-    if (isFields(kind) && kind.case === 'cancelAll' && isFields(kind.value)) checkCancelAll(init, kind, kind.value)
-    return
-  }
-  for (const { localName, message } of schema.fields) {
-    if (!message) continue
-    const value = init[localName]
-    if (Array.isArray(value)) for (const item of value) checkCancels(message, item)
-    else checkCancels(message, value)
+/** Throws if a message, or one within it, has a field that its type lacks, or a value of another type. */
+export function checkShape(schema: DescMessage, init: unknown) {
+  if (!isFields(init) || Array.isArray(init)) throw new TypeError(`a ${schema.name} must be an object`)
+  checkKeys(schema.name, init, schema.members.map(({ localName }) => localName))
+  for (const member of schema.members) {
+    const value = init[member.localName]
+    if (value === undefined || value === null) continue
+    if (member.kind === 'field') {
+      checkField(member, value)
+      continue
+    }
+    const what = `${schema.name}.${member.localName}`, cases = member.fields.map(({ localName }) => localName)
+    if (!isFields(value)) throw new TypeError(`${what} must be an object`)
+    checkKeys(what, value, ['case', 'value'])
+    const field = member.fields.find(({ localName }) => localName === value.case)
+    if (field) checkField(field, value.value)
+    else if (value.case !== undefined) throw new TypeError(`the case of ${what} must be one of: ${cases.join(', ')}`)
   }
 }
 
-/** Other words for a market, and its misspellings. */
-const marketWord = /^(m[arke]{3,5}t|marke|markte|mkt|symbol|sym|pair|instrument|inst|ticker|product|(order)?book)s?$/
-
-/** Whether a key such as `marketId` or `trading_pair` names a market. `marketValue` and `repair` do not. */
-function namesMarket(key: string): boolean {
-  const words = key.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase().match(/[a-z]+/g)?.join(' ') ?? ''
-  const subject = words.replace(/ ?(id|idx|index|no|num|number|name|code|key)s?$/, '').split(' ').pop() ?? ''
-  return marketWord.test(subject)
+function checkField(field: DescField, value: unknown) {
+  if (field.fieldKind === 'map') return
+  for (const item of field.fieldKind === 'list' && Array.isArray(value) ? value as unknown[] : [value]) {
+    if (field.message) checkShape(field.message, item)
+    else if (!fits(field.scalar, item)) throw new TypeError(`${field.localName} has a value of the wrong type`)
+  }
 }
 
-const isZero = (value: unknown) =>
-  value === 0 || value === 0n || (typeof value === 'string' && value.trim() !== '' && Number(value) === 0)
-
-/** Whether a value can stand for one market, and not for all or none. */
-const selects = (value: unknown) => Boolean(value) && value !== true && !isZero(value)
-
-function checkCancelAll(transition: Fields, kind: Fields, cancel: Fields) {
-  const { market } = cancel
-  // A program that writes 0 means all markets. In a created message, 0 may be just the default.
-  if (Number(market) || (isZero(market) && !('$typeName' in cancel))) return
-  if (!isZero(market ?? 0)) throw new TypeError('the market of a cancelAll must be a whole number')
-  const suspect = Object.entries(cancel).filter(([key, value]) => namesMarket(key) && selects(value))
-  const known = CancelAllSchema.fields.map(({ localName }) => localName)
-  checkKeys('a cancelAll for all markets', Object.fromEntries(suspect), known)
-  if ([kind.market, transition.market].some(selects)) {
-    throw new TypeError('the market of a cancelAll belongs in its value')
-  }
+/** The library would read '' as 0, and 'false' as true. `scalar` is undefined for an enum. */
+function fits(scalar: ScalarType | undefined, value: unknown): boolean {
+  if (scalar === ScalarType.BOOL) return typeof value === 'boolean'
+  if (scalar === ScalarType.STRING) return typeof value === 'string'
+  if (scalar === ScalarType.BYTES) return typeof value === 'object'
+  if (scalar === ScalarType.DOUBLE || scalar === ScalarType.FLOAT) return typeof value === 'number'
+  if (typeof value === 'string') return /^-?\d+$/.test(value)
+  return typeof value === 'bigint' || Number.isSafeInteger(value)
 }

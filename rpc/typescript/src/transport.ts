@@ -8,15 +8,15 @@ import { messageOf, metadataOf, perhapsApplied, reasonOf, UnknownOutcome } from 
 import type { SubmitOnceRequest } from './gen/index.js'
 import { SequencerService } from './gen/index.js'
 import { submitThenWait } from './once.js'
-import { checkCancels } from './shape.js'
+import { checkShape } from './shape.js'
 
 /**
- * A request's bytes. It throws for a mistyped cancelAll, and for what cannot be encoded, such as a negative size: the
+ * A request's bytes. It throws for a mistyped field, and for what cannot be encoded, such as a negative size: the
  * transport would report that like a broken connection.
  */
 export function encoded<D extends DescMessage>(schema: D, request: MessageInitShape<D>): Uint8Array {
   try {
-    checkCancels(schema, request)
+    checkShape(schema, request)
     return toBinary(schema, create(schema, request))
   } catch (error) {
     throw invalidArgument(error)
@@ -44,8 +44,7 @@ const reads = /^(Get|List)|Status$|^(Audit|Config|Finality|ProofQueue|SubmitLate
 const isRead = ({ name, parent }: DescMethod) => reads.test(name) || parent.name === 'VerifyService'
 
 /** Whether a write has the same effect however often it arrives. */
-function isIdempotent({ name, parent }: DescMethod, request: object): boolean {
-  if (name === 'SubmitOnce') return 'key' in request && request.key !== ''
+function isIdempotent({ name, parent }: DescMethod): boolean {
   return ['SequencerService', 'HolderService', 'CoreService'].includes(parent.name) && name !== 'Release'
 }
 
@@ -63,6 +62,7 @@ export function failover(cluster: Cluster): Transport {
       const call = (request: typeof input) => plain.unary(method, signal, timeoutMs, header, request, values)
       if (method.parent.typeName !== SequencerService.typeName || method.name !== 'SubmitOnce') return call(input)
       const request = frozen(method.input, input) as unknown as SubmitOnceRequest
+      request.key ||= randomKey()
       const response = await submitThenWait(plain, request, cluster.tryTimeoutMs, { signal, timeoutMs, header, values })
       const lineage = response.message.position?.lineage
       if (lineage?.length) lineages.set(cluster, Uint8Array.from(lineage))
@@ -71,18 +71,29 @@ export function failover(cluster: Cluster): Transport {
   }
 }
 
+/** Unlike crypto.randomUUID, this also works in a page that was loaded without TLS. */
+const randomKey = () => Array.from(crypto.getRandomValues(new Uint32Array(4)), word => word.toString(36)).join('-')
+
 /** Each cluster's lineage, as SubmitOnce last learned it. */
 const lineages = new WeakMap<Cluster, Uint8Array>()
 
+/** The lineage of each key whose transition may have run without an answer, for the caller's own retry. */
+const unsettledKeys = new WeakMap<Cluster, Map<string, Uint8Array>>()
+
+/** Bounds the memory for keys whose callers have given up. */
+const maxUnsettledKeys = 1 << 16
+
 /**
- * Names the lineage in each try of a request with a key, because a recovery may keep a transition and lose its key. The
+ * Names the lineage in each try of a request, because a recovery may keep a transition and lose its key. The
  * client learns the lineage from answers, and follows it only while no try may have taken effect.
  */
 function withinLineage(cluster: Cluster, request: SubmitOnceRequest) {
-  if (request.key === '' || request.lineage.length > 0) return undefined
-  request.lineage = lineages.get(cluster) ?? new Uint8Array(16)
+  if (request.lineage.length > 0) return undefined
+  const unsettled = unsettledKeys.get(cluster) ?? new Map<string, Uint8Array>(), first = unsettled.get(request.key)
+  unsettledKeys.set(cluster, unsettled)
+  request.lineage = first ?? lineages.get(cluster) ?? new Uint8Array(16)
   const began = Date.now()
-  return async <T>(send: () => Promise<T>, sentBefore: boolean) => {
+  const follow = async <T>(send: () => Promise<T>, sentBefore: boolean) => {
     try {
       return await send()
     } catch (error) {
@@ -94,13 +105,25 @@ function withinLineage(cluster: Cluster, request: SubmitOnceRequest) {
       return await send()
     }
   }
+  return async <T>(send: () => Promise<T>, sentBefore: boolean) => {
+    try {
+      const answer = await follow(send, sentBefore || first !== undefined)
+      unsettled.delete(request.key)
+      return answer
+    } catch (error) {
+      const doubtful = perhapsApplied(ConnectError.from(error)) && request.lineage.some(Boolean)
+      if (doubtful && unsettled.size < maxUnsettledKeys) unsettled.set(request.key, request.lineage)
+      if (first && reasonOf(error) === 'LINEAGE_CHANGED') throw unknown(SequencerService.method.submitOnce, error)
+      throw error
+    }
+  }
 }
 
 function repeating(cluster: Cluster): Transport {
   return {
     async unary(method, signal, timeoutMs, header, input, values) {
       const request = frozen(method.input, input), waitMs = 'waitMs' in request ? Number(request.waitMs) : 0
-      const repeatable = isRead(method) || isIdempotent(method, request)
+      const repeatable = isRead(method) || isIdempotent(method)
       const totalMs = timeoutMs ?? cluster.timeoutMs + waitMs
       // A call that is sent only once may take all of the time.
       const tryTimeoutMs = repeatable ? cluster.tryTimeoutMs + waitMs : totalMs

@@ -79,7 +79,14 @@ test('a key is not resent to a recovered cluster', async () => {
   })
   await expect(replica.submitOnce({ key: 'a' })).rejects.toThrow(UnknownOutcome)
   await replica.submitOnce({ key: 'b' })
+  await expect(replica.submitOnce({ key: 'a' })).rejects.toThrow(UnknownOutcome) // the caller's own retry
   expect(keys).toBe('ab')
+})
+
+test('a transition without a key gets one', async () => {
+  const keys: string[] = []
+  await sequencer(({ key }) => keys.push(key) === 1 ? restartAfter(0) : executed).submitOnce({})
+  expect(keys).toEqual([expect.stringMatching(/.{16}/), keys[0]])
 })
 
 for (const [name, later, recoveredAgo, resent] of [

@@ -29,42 +29,35 @@ function untyped() {
 
 const cancelAll = (value: unknown) => ({ kind: { case: 'cancelAll', value } }) as TransitionInit
 
-test('a mistyped field never widens a cancel', async () => {
+test('a mistyped field is refused', async () => {
   const { client, received } = untyped(), session = await client.openSession('test')
+  const of = (kind: string, value: unknown) => ({ kind: { case: kind, value } })
   for (const [transition, message] of [
     [cancelAll({ account: 1n, marketId: 2 }), 'has no field "marketId"; its fields are: account, market'],
     [cancelAll({ $typeName: 'holdfast.v1.CancelAll', account: 1n, market: 0, Market: 2 }), 'no field "Market"'],
-    ...['market_id', 'marketID', 'MARKETID', 'markets', 'markt', 'marekt', 'symbol', 'tradingPair', 'instrument_name']
-      .map(key => [cancelAll({ account: 1n, reason: 'margin', [key]: 2 }), `no field "${key}"`]),
-    ...['', ' ', false, [], NaN].map(market => [cancelAll({ account: 1n, market }), 'must be a whole number']),
-    [{ kind: { case: 'cancelAll', value: { account: 1n }, market: 2 } }, 'belongs in its value'],
-    [{ kind: { case: 'cancelAll', value: { account: 1n } }, market: 2 }, 'belongs in its value'],
+    ...['', ' ', false, [], NaN].map(market => [cancelAll({ account: 1n, market }), 'market has a value of the wrong']),
+    [{ kind: { case: 'cancelAll', value: { account: 1n }, market: 2 } }, 'no field "market"'],
+    [{ kind: { case: 'cancelAll', value: { account: 1n } }, market: 2 }, 'no field "market"'],
+    [of('amend', { account: 1n, orderId: 1n, price: 2n, sise: 1n }), 'no field "sise"'],
+    [of('amend', { account: 1n, orderId: 1n, size: 1n, addSize: 'false' }), 'addSize has a value of the wrong'],
+    [of('place', { account: 1n, clientId: 1n }), 'no field "clientId"'],
+    [of('place', { account: 1n, size: 2 ** 60 }), 'size has a value of the wrong'],
+    [of('cancel_all', { account: 1n }), 'must be one of'],
   ] as [TransitionInit, string][]) {
     await expect(session.submit(transition)).rejects.toThrow(message)
     await expect(client.service(SequencerService).submitOnce({ key: 'k', transition })).rejects.toThrow(message)
     await expect(client.service(SequencerService).submitOne({ submission: { transition } })).rejects.toThrow(message)
   }
+  await expect(client.openSession('test', { refuseUsedIds: 5 } as never)).rejects.toThrow('no field "refuseUsedIds"')
   expect(received).toEqual([])
 })
 
-test('fields of a program that widen nothing are dropped', async () => {
+test('a number may be text, and an absent field undefined or null', async () => {
   const { client, received } = untyped(), session = await client.openSession('test')
-  await session.submit(cancelAll({ account: 1, market: '2', note: 'mine' }))
+  await session.submit(cancelAll({ account: 1, market: '2' }))
   await session.submit(cancelAll({ account: 1n, market: undefined }))
   await session.submit(cancelAll({ account: 1n, market: null }))
-  await session.submit({ kind: { case: 'cancel', value: { account: 1n, orderId: 3n, note: 'mine' } } } as never)
-  expect(received).toMatchObject([{ market: 2 }, { market: 0 }, { market: 0 }, { orderId: 3n }])
-})
-
-test('a cancel for all markets takes a record that names no market', async () => {
-  const { client, received } = untyped(), session = await client.openSession('test')
-  const transitions = [
-    { reason: 'margin', id: 4, at: new Date(0) }, { marketValue: 5, marketMaker: 'a', repair: 1, marker: 2 },
-    { allMarkets: true }, { marketId: 0, symbol: null }, { market: 0, symbol: 'A-B' }, { market: '00' },
-  ].map(own => cancelAll({ account: 1n, ...own }))
-  transitions.push({ kind: { case: 'cancelAll', value: { account: 1n }, market: undefined }, market: 0 } as TransitionInit)
-  for (const transition of transitions) await session.submit(transition)
-  expect(received).toMatchObject(transitions.map(() => ({ account: 1n, market: 0 })))
+  expect(received).toMatchObject([{ market: 2 }, { market: 0 }, { market: 0 }])
 })
 
 test('a transition is malformed exactly if a replica finds it so', () => {
@@ -73,7 +66,7 @@ test('a transition is malformed exactly if a replica finds it so', () => {
     .map(json => `${faultOf(fromJsonString(TransitionSchema, json)) ? 'invalid' : 'valid'} ${json}`)
   expect(got).toEqual(want)
   const move = fromJsonString(TransitionSchema, '{"amend":{"account":1,"orderId":1,"price":1,"keepSize":true}}')
-  expect(faultOf(move, true)).toContain('not for checked mode')
+  expect(faultOf(move, true)).toContain('needs a size in checked mode')
 })
 
 function read(content: string | Buffer) {

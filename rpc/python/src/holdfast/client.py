@@ -24,6 +24,7 @@ from .session import Session, SessionState
 from .watch import outlasts_timeouts
 
 FOLLOW_SILENCE = 5.0  # a replica sends caught_up every second
+MAX_UNSETTLED_KEYS = 1 << 16  # bounds the memory for keys whose callers have given up
 KEY_RESEND = 120.0  # well below the five minutes for which a cluster keeps every idempotency key
 
 
@@ -75,6 +76,7 @@ class Client:
         directory = None if credentials is None else Path(credentials)
         self._cluster = Cluster(addresses, directory, timeout, try_timeout, keep_learning if learn_members else None)
         self._lineage = bytes(16)  # as submit_once last learned it
+        self._unsettled: dict[str, bytes] = {}  # the lineage of each key that may have run without an answer
 
     async def __aenter__(self) -> Self:
         return self
@@ -98,26 +100,36 @@ class Client:
         """
         return await self._cluster.call(attempt, timeout=timeout)
 
-    async def open_session(self, owner: str, *, refuse_used_ids: float = 0, stop_on_rollback: bool = False) -> Session:
-        """Opens a session. The owner is a name for people and logs; pb.OpenSessionRequest describes the options."""
+    async def open_session(
+        self, owner: str, *, refuse_used_ids: float = 0, stop_on_rollback: bool | None = None
+    ) -> Session:
+        """Opens a session. The owner is a name for people and logs; pb.OpenSessionRequest describes the options.
+
+        A rollback stops the session until Session.acknowledge_rollback, unless stop_on_rollback is False. With True,
+        a cluster that is too old for that is refused.
+        """
         request = pb.OpenSessionRequest(
             nonce=os.urandom(16),
             owner=owner,
             refuse_used_ids_ms=milliseconds(refuse_used_ids),
-            stop_on_rollback=stop_on_rollback,
+            stop_on_rollback=bool(stop_on_rollback),
+            continue_after_rollback=stop_on_rollback is False,
         )
         opened = await self.call(lambda channel: pb.SequencerServiceStub(channel).OpenSession(request))
-        if not opened.reference or opened.stop_on_rollback != stop_on_rollback:
+        if not opened.reference or (stop_on_rollback and not opened.stop_on_rollback):
             raise CallError(StatusCode.FAILED_PRECONDITION, "the replica is too old for such a session; upgrade it")
         return Session(self._cluster, SessionState(opened.session, 1), opened)
 
-    async def resume_session(self, state: SessionState) -> Session:
+    async def resume_session(self, state: SessionState, *, stop_on_rollback: bool = True) -> Session:
         """Continues a session, and fences its previous owner at once.
 
         First submit again, in the same order, the transitions that had no receipt: those that have run get their first
-        receipts. If state.next is 0, the session continues after all that have run.
+        receipts. If state.next is 0, the session continues after all that have run. A session that was opened with
+        stop_on_rollback=False needs that here too.
         """
-        request = pb.ResumeSessionRequest(session=state.id, next_sequence=state.next)
+        request = pb.ResumeSessionRequest(
+            session=state.id, next_sequence=state.next, continue_after_rollback=not stop_on_rollback
+        )
         try:
             resumed = await self.call(lambda channel: pb.SequencerServiceStub(channel).ResumeSession(request))
         except CallError as error:
@@ -136,10 +148,12 @@ class Client:
         """Submits a transition without a session. Under one key it runs once; the default is a random key.
 
         The cluster may forget a key after five minutes. So whatever the timeout, resending ends after two.
-        It also ends if the cluster was recovered meanwhile. To repeat the call, pass the `key` and the `lineage` of
-        its UnknownOutcome: a cluster of another lineage then executes nothing, and the outcome stays unknown.
+        It also ends if the cluster was recovered meanwhile. To repeat the call, pass the `key` of its UnknownOutcome,
+        and in another Client also its `lineage`. A cluster of another lineage then executes nothing, and the outcome
+        stays unknown.
         """
         request = pb.SubmitOnceRequest(transition=transition, key=key or str(uuid.uuid4()))
+        lineage = lineage or self._unsettled.get(request.key)
         request.lineage, began = lineage or self._lineage, time.time()
         sent = False  # an attempt may have taken effect
 
@@ -163,6 +177,8 @@ class Client:
                     request.lineage, sent = self._lineage, earlier
                 else:
                     self._lineage = answer.position.lineage or self._lineage
+                    sent = False
+                    self._unsettled.pop(request.key, None)
                     return answer.receipt
 
         async def attempt(channel: Channel) -> pb.Receipt:
@@ -176,6 +192,9 @@ class Client:
             return await self._cluster.call(attempt, submits=True, resend_for=KEY_RESEND)
         except UnknownOutcome as error:
             raise UnknownOutcome(f"{error}; the key is {request.key!r}", request.key, request.lineage) from error
+        finally:  # also if the caller is cancelled, as by a timeout of its own
+            if sent and any(request.lineage) and len(self._unsettled) < MAX_UNSETTLED_KEYS:
+                self._unsettled[request.key] = request.lineage
 
     async def wait_for(self, receipt: pb.Receipt, head: pb.Head.ValueType) -> pb.Finality:
         """Waits until a submission has reached a head, or never will: the result's outcome says which.
