@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/sidecar"
+	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -33,6 +34,7 @@ func newCoreRun(a *app.App) *cobra.Command {
 	var engine string
 	var cfg client.CoreConfig
 	var dms deadMansSwitch
+	var refuseUsed time.Duration
 	mode := sidecar.Following
 	c := &cobra.Command{
 		Use: "run NAME", Short: "Connect a matching engine in any language, until interrupted",
@@ -49,7 +51,7 @@ lease, says why, and exits with status 1. Have a supervisor start it again.`,
 		Example: "  holdfast cluster core run a --engine ./engine\n" +
 			"  holdfast cluster core run b --engine unix:/run/engine.sock --mode checked --standby",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cfg.Name, cfg.DeadMansSwitch = args[0], pb.DeadMansSwitch(dms)
+			cfg.Name, cfg.DeadMansSwitch, a.RefuseUsed = args[0], pb.DeadMansSwitch(dms), refuseUsed
 			if err := arg.CheckCoreName(cfg.Name); err != nil {
 				return err
 			}
@@ -80,7 +82,8 @@ lease, says why, and exits with status 1. Have a supervisor start it again.`,
 	f.Var(arg.Choice[deadMansSwitch]{Value: &dms, All: []deadMansSwitch{0, 1, 2}}, "dead-mans-switch",
 		"what happens to the markets if no successor takes the lease: none, cancel-only or cancel-all")
 	f.DurationVar(&cfg.Grace, "grace", 10*time.Second, "how long the dead man's switch waits for a successor")
-	f.DurationVar(&a.RefuseUsed, "refuse-used", 0, "reject a client id that its account has used within this time")
+	f.DurationVar(&refuseUsed, "refuse-used", session.RecentIDsMs*time.Millisecond,
+		"reject a client id that its account has used within this time; with 0, a repeated order may trade twice")
 	return c
 }
 
