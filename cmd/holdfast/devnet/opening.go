@@ -101,7 +101,7 @@ func (o *Opening) Write(w io.Writer) error {
 		m := o.Markets[0]
 		// The price is too low for an immediate trade.
 		fmt.Fprintf(&b, "\nPlace an order and follow the trades over HTTP:\n"+
-			`curl --json '{"transition":{"place":{"market":%d,"account":"%d","side":"SIDE_BID",`+
+			`curl --json '{"key":"my-first","transition":{"place":{"market":%d,"account":"%d","side":"SIDE_BID",`+
 			`"type":"ORDER_TYPE_LIMIT","timeInForce":"TIME_IN_FORCE_GTC","price":"%d","size":"%d"}}}' `+
 			"http://%s/v1/transitions\ncurl -N http://%[5]s/v1/watch/fills\n",
 			m.GetId(), exampleAccount, m.GetTick(), m.GetLot(), o.HTTP[0])
@@ -184,7 +184,7 @@ func (o *Opening) commands(catalog units.Catalog) (lines []string) {
 	}
 	return append(lines,
 		commandLine("deposit", m.Quote.WithSymbol("5000")),
-		commandLine("order", "place", "buy", size, "--market", m.Symbol, "--account", account),
+		commandLine("order", "place", "buy", size, "--market", m.Symbol, "--account", account, "--type", "market"),
 		commandLine("withdraw", size, "--account", account),
 		commandLine("claim", "all"))
 }

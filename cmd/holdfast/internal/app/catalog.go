@@ -139,6 +139,9 @@ func (a *App) AssetAmount(
 
 // SizeAndPrice returns an order's size and price in base units.
 func (a *App) SizeAndPrice(ctx context.Context, market uint32, size, price units.Amount) (s, p uint64, err error) {
+	if err = CheckUnmixed(size, price); err != nil {
+		return 0, 0, err
+	}
 	l := cursor.Listing{Market: true, ID: market}
 	base := func(c units.Catalog) units.Asset { return c.Market(market).Base }
 	quote := func(c units.Catalog) units.Asset { return c.Market(market).Quote }

@@ -1,9 +1,25 @@
 package app
 
-// A user who writes one symbol may think that all numbers of the command are whole units. So a command that mixes
-// symbols and bare amounts says how it read the latter, whichever comes first.
+// A user who writes one amount with its symbol may think that all numbers of the command are whole units:
+// `sell 10ETH --price 60000` would offer ether for 0.06 USDC. So a command refuses amounts of both forms. If only an
+// asset or a market is named by its symbol, the command says how it read a bare amount, whichever comes first.
 
-import "github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
+import (
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
+)
+
+// CheckUnmixed refuses two amounts of which only one has a unit. 0 is the same in every unit.
+func CheckUnmixed(x, y units.Amount) error {
+	if x.IsBase() {
+		x, y = y, x
+	}
+	if x.Symbol() == "" || x.IsZero() || !y.IsBase() || !y.Typed() || y.IsZero() {
+		return nil
+	}
+	return exitcode.Usagef("%s has a unit, and %s has none: write every amount with its symbol, "+
+		"or every amount in base units", x, y)
+}
 
 // bareAmount is an amount that was typed in base units.
 type bareAmount struct {

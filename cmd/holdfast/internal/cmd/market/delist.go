@@ -69,6 +69,9 @@ submit, unless --end-lease is given.` + arg.AmountHelp,
 
 // readTerms converts the replacement's tick and lot, which are amounts of the old market's assets.
 func readTerms(ctx context.Context, a *app.App, g *delist.Goal, tick, lot arg.AmountFlag) error {
+	if err := app.CheckUnmixed(tick.Amount, lot.Amount); err != nil {
+		return err
+	}
 	old, err := remote.Ask(ctx, a.Cluster, pb.NewStateServiceClient, pb.StateServiceClient.GetMarket,
 		&pb.GetMarketRequest{Market: g.Market})
 	if err == nil && !tick.IsZero() {

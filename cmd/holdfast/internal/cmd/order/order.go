@@ -36,10 +36,9 @@ func newOrderPlace(a *app.App) *cobra.Command {
 	var price arg.AmountFlag
 	c := &cobra.Command{
 		Use: "place buy|sell SIZE", Short: "Place an order", Args: cli.ExactArgs("buy|sell", "SIZE"),
-		Long: `Place buys or sells SIZE, an amount of the market's base asset, for an account. With --price
-it is a limit order, and without one a market order. A price is an amount of the quote
-asset for one whole base asset. ` + "`holdfast market show`" + ` shows the smallest steps of sizes and prices.` +
-			arg.AmountHelp + submission.PriceHelp,
+		Long: `Place buys or sells SIZE, an amount of the market's base asset, for an account. A limit order
+needs --price, an amount of the quote asset for one whole base asset. With --type market the order
+takes any price. ` + "`holdfast market show`" + ` shows the smallest steps of sizes and prices.` + arg.AmountHelp,
 		Example: "  holdfast order place buy 0.01ETH --market ETH-USDC --account 7 --price 2000USDC",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			side := map[string]command.Side{"buy": command.Bid, "sell": command.Ask}
@@ -61,8 +60,8 @@ asset for one whole base asset. ` + "`holdfast market show`" + ` shows the small
 				(t.ClientID == 0 || a.RefuseUsed < time.Second || a.RefuseUsed > session.MaxRefuseMs*time.Millisecond) {
 				return exitcode.Usagef("--refuse-used needs --client-id, and a time from 1s to 24h")
 			}
-			if !cmd.Flags().Changed("price") {
-				t.Type = command.Market
+			if cmd.Flags().Changed("price") == (t.Type == command.Market) {
+				return exitcode.Usagef("give either --price for a limit order, or --type market to take any price")
 			}
 			if t.Market, err = a.MarketID(cmd.Context(), market); err != nil {
 				return err
@@ -80,7 +79,16 @@ asset for one whole base asset. ` + "`holdfast market show`" + ` shows the small
 	s.Add(c.Flags())
 	c.Flags().Var(&market, "market", "the market's id or symbol")
 	c.Flags().Var(&account, "account", "the id of the account that trades, or its L1 address")
-	c.Flags().Var(&price, "price", "limit price; without it the order takes the best prices at once")
+	c.Flags().Var(&price, "price", "limit price")
+	c.Flags().Var(arg.Choice[command.OrderType]{
+		Value: &t.Type, All: []command.OrderType{command.Limit, command.Market},
+	}, "type", "limit, or market to take the best prices at once, however bad they are")
+	placeFlags(c, a, &t)
+	return c
+}
+
+// placeFlags adds the options of a new order.
+func placeFlags(c *cobra.Command, a *app.App, t *command.Transition) {
 	c.Flags().Uint64Var(&t.ClientID, "client-id", 0, "your own id for the order, unique among the account's resting orders")
 	c.Flags().DurationVar(&a.RefuseUsed, "refuse-used", 0,
 		"refuse the client id for this long, also after a fill, so that repeating the command cannot trade twice")
@@ -89,7 +97,6 @@ asset for one whole base asset. ` + "`holdfast market show`" + ` shows the small
 	}, "tif",
 		"the part that does not trade at once: gtc leaves it in the book, ioc drops it, fok trades all or nothing, post_only never trades at once")
 	selfTradeFlag(c, &t.STP)
-	return c
 }
 
 func selfTradeFlag(c *cobra.Command, mode *command.STP) {
@@ -117,13 +124,14 @@ func newOrderAmend(a *app.App) *cobra.Command {
 	t := command.Transition{Kind: command.Amend}
 	var account arg.Account
 	var price arg.AmountFlag
+	var addSize bool
 	c := &cobra.Command{
 		Use: "amend [SIZE]", Short: "Change the remaining size of an order, or its price",
 		Long: `Amend gives an order a new remaining SIZE. Only a smaller size at the same price keeps the
 order's place in the queue. Any other change gives it a new id.
 
-To move an order, give only --price. It then keeps the size that remains at that moment, so a fill
-that you have not seen is not offered again. That needs minimum version 5.` + arg.AmountHelp + submission.PriceHelp,
+A fill that you have not seen is never offered again: a SIZE above what remains is rejected without
+--add-size. To move an order, give only --price. It then keeps the size that remains.` + arg.AmountHelp,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 && !price.IsZero() {
 				return nil
@@ -136,6 +144,9 @@ that you have not seen is not offered again. That needs minimum version 5.` + ar
 			}
 			if err = checkOrderName(&t); err != nil {
 				return err
+			}
+			if addSize {
+				t.Status = command.AddSize
 			}
 			var size units.Amount
 			if len(args) == 0 {
@@ -165,6 +176,7 @@ that you have not seen is not offered again. That needs minimum version 5.` + ar
 	s.Add(c.Flags())
 	orderNameFlags(c, &t, &account)
 	c.Flags().Var(&price, "price", "the new price; 0 keeps the old one")
+	c.Flags().BoolVar(&addSize, "add-size", false, "allow a SIZE above the size that remains")
 	selfTradeFlag(c, &t.STP)
 	return c
 }
