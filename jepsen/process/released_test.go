@@ -18,6 +18,9 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
+// lastRelease is 0.5.0, the only release that may run next to this build.
+const lastRelease = "e12bc50"
+
 // releasedBuild builds a release from the repository's history, with the Go that its operators have. Its JSON, HTTP and
 // TLS are then those that today's replicas meet in an upgrade.
 func releasedBuild(t *testing.T, commit string) string {
@@ -26,7 +29,9 @@ func releasedBuild(t *testing.T, commit string) string {
 	program := filepath.Join(src, "holdfast")
 	cmd := exec.CommandContext(t.Context(), "go", "-C", src, "build", "-buildvcs=false",
 		"-o", program, "./cmd/holdfast")
-	cmd.Env = append(cmd.Environ(), "GOTOOLCHAIN=go1.26.10")
+	if commit != lastRelease {
+		cmd.Env = append(cmd.Environ(), "GOTOOLCHAIN=go1.26.10")
+	}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", cmd, err, out)
 	}
@@ -39,7 +44,7 @@ func releasedBuild(t *testing.T, commit string) string {
 // Nothing acknowledged is lost.
 func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	skipWithoutRunbooks(t)
-	oldest, old := releasedBuild(t, release020), releasedBuild(t, release040)
+	oldest, old := releasedBuild(t, release020), releasedBuild(t, lastRelease)
 	page := rollingPage(t)
 	before, handOver, healthy, use, after := page[0], page[1], page[2], page[3], page[4]
 	c, l := underLoad(t, options{program: oldest, guarded: true})
@@ -48,6 +53,7 @@ func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	if out, err := c.runLine(c.commandLine("cluster upgrade activate")); err != nil {
 		t.Fatalf("activate the version of 0.3.0: %v\n%s", err, out)
 	}
+	c.restartEach(l, c.awaitLeader(), handOver, healthy, releasedBuild(t, release040))
 	c.restartEach(l, c.awaitLeader(), handOver, healthy, old) // replicas may be only one version apart
 	c.awaitCommit()
 	leader := c.awaitLeader()
@@ -62,8 +68,8 @@ func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	first := c.followersOf(leader)[0]
 	c.restart(l, first, binary(t))
 	lead(first)
-	if out, err := c.runLine("holdfast cluster upgrade activate --minimum 5 --endpoints " + first.rpc); err == nil ||
-		!strings.Contains(out, "version 4") {
+	if out, err := c.runLine("holdfast cluster upgrade activate --minimum 6 --endpoints " + first.rpc); err == nil ||
+		!strings.Contains(out, "version 5") {
 		t.Errorf("a minimum that two members do not have: %v\n%s", err, out)
 	}
 	killed(c, l, first, 0)
@@ -95,12 +101,12 @@ func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	c.checkRecovered(l)
 }
 
-// In a cluster of 0.4.0 and this build, each of them leads, anchors, and resyncs the other after the loss of its disk.
+// In a cluster of 0.5.0 and this build, each of them leads, anchors, and resyncs the other after the loss of its disk.
 func TestRollingUpgradeFromTheLastRelease(t *testing.T) {
 	skipWithoutRunbooks(t)
 	page := rollingPage(t)
 	handOver, healthy := page[1], page[2]
-	c, l := underLoad(t, options{program: releasedBuild(t, release040)})
+	c, l := underLoad(t, options{program: releasedBuild(t, lastRelease)})
 	c.awaitCommit()
 	pair := c.followersOf(c.awaitLeader())
 	c.restart(l, pair[0], binary(t))
