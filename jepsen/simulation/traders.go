@@ -122,8 +122,8 @@ func (s *simulation) nextTransitions() []command.Transition {
 		s.withdrawal(&ts[i])
 		if t := &ts[i]; t.Kind == command.Amend && t.Price != 0 && s.takesKeptSizes() && s.random.chance(50) {
 			t.Size, t.STP = 0, t.STP|command.KeepSize
-		} else if t.Kind == command.Amend && (!s.boundsAmends() || t.ClientID%2 == 0) {
-			t.Status = command.AddSize
+		} else if t.Kind == command.Amend && s.boundsAmends() && t.ClientID%2 == 1 {
+			t.Status &^= command.AddSize
 		}
 	}
 	if s.random.chance(6) {

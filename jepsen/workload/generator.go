@@ -250,6 +250,7 @@ func (m *Market) cancelOldest(t *command.Transition) {
 func (m *Market) amend(t *command.Transition) {
 	b := m.at(m.recent())
 	t.Kind, t.Account, t.ClientID = command.Amend, b.account, b.clientID
+	t.Status = command.AddSize // the generator sees no fills, so its size may be above what remains
 	if m.random.below(3) == 0 {
 		t.Price = tick * m.price(b.market, b.side, false)
 	} else {

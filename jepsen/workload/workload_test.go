@@ -40,7 +40,7 @@ func generator(tb testing.TB, seed uint64, o workload.Options) *workload.Market 
 
 // A seed pins the generator's flow. Figures that name seed 1 mean this flow.
 func TestGeneratorIsPinned(t *testing.T) {
-	const want = "a26867f0c6110bc33865a67ffba6a21063d4aebfe9647db2324d247dde581b0c"
+	const want = "e7dda596767ef283059a50b5758888990301608aff38c7634df808f148ff1771"
 	if got := flowHash(generator(t, 1, workload.Options{}), 100_000); got != want {
 		t.Errorf("hash of the first 100,000 transitions of seed 1 is %s, want %s", got, want)
 	}
