@@ -122,6 +122,9 @@ func (x *Exchange) Apply(t *command.Transition) Outcome {
 			return Outcome{Reason: NoMarket}
 		}
 		b.status = t.Status
+		recorded := *t
+		recorded.Explicit = false // no payload has it
+		t = &recorded
 	case command.Deposit, command.Withdraw, command.RegisterAsset, command.ImportAccount, command.ImportBalance,
 		command.EndImport, command.Transfer, command.OpenAccount, command.Return, command.InboxExit:
 		// Money and its registers are not modelled.
