@@ -1362,7 +1362,7 @@ type Amend struct {
 	// Confirms that a size of 0 keeps the size. Only a submission with a claim needs it, because its core may have read
 	// the 0 differently. Below minimum version 5, an amend without a size is malformed or invalid.
 	KeepSize bool `protobuf:"varint,7,opt,name=keep_size,json=keepSize,proto3" json:"keep_size,omitempty"`
-	// Allows a size above the one that remains. Otherwise such an amend is rejected with amend_adds_size (code 65), except
+	// Allows a size above what remains. Otherwise such an amend is rejected with amend_adds_size (code 65), except
 	// in checked mode, where the core knows what remains. Not set in the history.
 	AddSize       bool `protobuf:"varint,8,opt,name=add_size,json=addSize,proto3" json:"add_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
