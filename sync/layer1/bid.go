@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"math/big"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/ethereum/go-ethereum/params"
@@ -126,6 +127,9 @@ func (s *single) fees(ctx context.Context) (fees, error) {
 	}
 	gwei := func(n int64) *big.Int { return big.NewInt(n * params.GWei) }
 	from, a := s.signer.Address(), auction{call: s.call, earlier: s.attempts, market: fees{tip: tip, fee: baseFee}}
+	if s.rival != nil {
+		a.earlier = append(slices.Clone(a.earlier), s.call.transaction(new(big.Int), 0, *s.rival))
+	}
 	least := a.least(leastBump) // so only the tip ends the bidding
 	a.caps.tip = maxBig(gwei(singleMaxTip), times(tip, 2))
 	a.caps.fee = maxBig(maxBig(gwei(singleMaxFee), least.fee), feeCap(baseFee, tip))
@@ -137,8 +141,11 @@ func (s *single) fees(ctx context.Context) (fees, error) {
 	}
 	if s.urgent {
 		a.caps.tip = maxBig(a.caps.tip, gwei(urgentMaxTip))
+		if s.rival != nil {
+			a.caps.tip = maxBig(a.caps.tip, bump(s.rival.tip, blobBump))
+		}
 		high := a
-		high.market = fees{tip: maxBig(times(tip, 4), gwei(urgentTip)), fee: times(baseFee, 2)}
+		high.market = fees{tip: maxBig(times(tip, 4), gwei(urgentTip)), fee: times(baseFee, 2), blob: a.market.blob}
 		if f, failed := s.client.bid(ctx, from, high); failed == nil && s.client.mayAfford(ctx, from, a, f) {
 			return f, nil
 		}

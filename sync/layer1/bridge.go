@@ -120,16 +120,26 @@ func (c *Contract) Approve(ctx context.Context, signer Signer, token [20]byte, a
 // zero) for an account, and returns its index in the queue. A token's owner must
 // have approved it.
 func (c *Contract) Deposit(ctx context.Context, signer Signer, token, account [20]byte, amount *big.Int) (uint64, Receipt, error) {
-	data, value := c.binding.PackDepositToken(token, account, amount), (*big.Int)(nil)
-	if token == ([20]byte{}) {
-		data, value = c.binding.PackDepositETH(account), amount
-	}
-	r, err := c.transact(ctx, signer, value, data)
+	o := c.depositOrder(token, account, amount)
+	r, err := c.Send(ctx, signer, o)
 	if err != nil {
-		return 0, r, fmt.Errorf("deposit: %w", err)
+		return 0, r, err
 	}
+	index, err := c.DepositIndex(ctx, r)
+	return index, r, err
+}
+
+func (c *Contract) depositOrder(token, account [20]byte, amount *big.Int) Order {
+	if token == ([20]byte{}) {
+		return Order{Name: "deposit", Data: c.binding.PackDepositETH(account), Value: amount}
+	}
+	return Order{Name: "deposit", Data: c.binding.PackDepositToken(token, account, amount)}
+}
+
+// DepositIndex returns the index in the queue of a mined deposit.
+func (c *Contract) DepositIndex(ctx context.Context, r Receipt) (uint64, error) {
 	index, found := uint64(0), false
-	err = c.scan(ctx, query{from: r.Block, to: r.Block}, func(logs []types.Log) (bool, error) {
+	err := c.scan(ctx, query{from: r.Block, to: r.Block}, func(logs []types.Log) (bool, error) {
 		deposits, derr := c.depositsIn(logs)
 		for _, d := range deposits {
 			if d.tx == common.Hash(r.TxHash) {
@@ -139,9 +149,9 @@ func (c *Contract) Deposit(ctx context.Context, signer Signer, token, account [2
 		return found, derr
 	})
 	if found {
-		return index, r, nil
+		return index, nil
 	}
-	return 0, r, fmt.Errorf("deposit: %w", &SentError{TxHash: r.TxHash, Err: cmp.Or(err, ErrInboxLogs)})
+	return 0, fmt.Errorf("deposit: %w", &SentError{TxHash: r.TxHash, Err: cmp.Or(err, ErrInboxLogs)})
 }
 
 // Claim has a withdrawal of a verified batch paid to a recipient. Any signer may have

@@ -117,6 +117,11 @@ func replacementUnderpriced(message string) bool {
 	return containsAny(message, "replacement", "couldnotreplace", "replaceapooled")
 }
 
+// otherPool says whether a node refused a transaction because the account has one of the other type, blob or plain.
+func otherPool(message string) bool {
+	return containsAny(message, "alreadyreserved", "pendingtxsofothertype")
+}
+
 // nonceUsed says whether a node refused a transaction because the chain has used its nonce, perhaps by this transaction.
 func nonceUsed(message string) bool {
 	return containsAny(message, "noncetoolow", "nonceistoolow", "nonceforaccounttoolow", "oldnonce", "noncealreadyused")

@@ -5,17 +5,10 @@ package layer1
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
-	"slices"
 
-	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/ethereum/go-ethereum/rlp"
-	"github.com/gofrs/flock"
-
-	"github.com/holdfast-rollup/holdfast/cluster/durable"
-	"github.com/holdfast-rollup/holdfast/sync/usercache"
 )
 
 type (
@@ -39,57 +32,37 @@ func tell(ctx context.Context, format string, args ...any) {
 	}
 }
 
-// journal is the locked file of one call. A nil journal notes nothing. Its errors are ignored, because a full disk must
-// not keep a guardian from acting.
-type journal struct {
-	path string
-	lock *flock.Flock
-	call [32]byte
-}
-
-func digestOf(c content) [32]byte {
-	return sha256.Sum256(fmt.Appendf(nil, "%t %x %s %x %x", c.creates, c.to, c.value, c.data, c.hashes))
-}
-
-func openJournal(ctx context.Context, chain uint64, from [20]byte, c content) *journal {
+func journalDir(ctx context.Context) string {
 	home, _ := ctx.Value(journalKey{}).(journalHome)
-	if usercache.Make(home.dir) != nil {
-		return nil
-	}
-	j := &journal{call: digestOf(c)}
-	j.path = filepath.Join(home.dir, fmt.Sprintf("pending-%d-%x-%x", chain, from, j.call))
-	j.lock = flock.New(j.path + ".lock")
-	if locked, _ := j.lock.TryLock(); !locked { // two runs at the same time mean two transactions
-		return nil
-	}
-	return j
+	return home.dir
 }
 
-func (j *journal) read() (attempts []*types.Transaction) {
-	if j == nil {
-		return nil
+// accountName names the signer's account in notes. Development chains share their ids, and often their genesis, so
+// their first block tells them apart.
+func (s *single) accountName(ctx context.Context) (string, error) {
+	chain := s.client.ChainID()
+	if journalDir(ctx) == "" || !IsDevelopmentChain(chain) {
+		return fmt.Sprintf("%d-%x", chain, s.signer.Address()), nil
 	}
-	raw, _ := os.ReadFile(j.path)
-	other := func(tx *types.Transaction) bool { return digestOf(contentOf(tx)) != j.call }
-	if rlp.DecodeBytes(raw, &attempts) != nil || slices.ContainsFunc(attempts, other) {
-		return nil
+	first, err := s.client.Block(ctx, AtNumber(1))
+	if pruned(err) || errors.Is(err, ErrBehind) { // a new chain has no such block yet
+		first, err = Block{}, nil
 	}
-	return attempts
+	return fmt.Sprintf("%d-%x-%x", chain, first.Hash[:8], s.signer.Address()), err
 }
 
-func (j *journal) write(attempts []*types.Transaction) {
-	if j != nil {
-		raw, _ := rlp.EncodeToBytes(attempts)
-		_ = durable.WriteFile(j.path, raw, 0o600)
+func noteName(account, call string) string {
+	return fmt.Sprintf("pending-%s-%x", account, sha256.Sum256([]byte(call)))
+}
+
+// readNote takes over the attempts of an earlier run. A damaged note counts as a lost one.
+func (s *single) readNote() {
+	if rlp.DecodeBytes(s.note.Read(), &s.attempts) != nil {
+		s.attempts = nil
 	}
 }
 
-func (j *journal) close(pending bool) {
-	if j == nil {
-		return
-	}
-	if !pending {
-		_, _ = os.Remove(j.path), os.Remove(j.lock.Path())
-	}
-	_ = j.lock.Close()
+func (s *single) writeNote() {
+	raw, _ := rlp.EncodeToBytes(s.attempts)
+	s.note.Write(raw)
 }

@@ -14,6 +14,8 @@ import (
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/types"
+
+	"github.com/holdfast-rollup/holdfast/sync/usercache"
 )
 
 const (
@@ -24,7 +26,7 @@ const (
 	outbidAfter = 2
 	// receiptWithin is for how many blocks a receipt may be missing although the nonce is used.
 	receiptWithin = 64
-	// justMined is for how many blocks a mined transaction counts as the result of a second run.
+	// justMined is for how many blocks a mined change of state counts as the result of a second run.
 	justMined = 25
 	// resignLimit bounds the signature of a replacement, for which a signer may ask a person.
 	resignLimit = 30 * time.Second
@@ -47,72 +49,128 @@ type single struct {
 	sidecar *types.BlobTxSidecar // nil without blobs
 	urgent  bool
 	// repeatable says that the call sets a state which may be undone at any time, and that a second one does no harm.
-	repeatable bool
+	repeatable  bool
+	pays        bool // it belongs to a Payment
+	allowRepeat bool // of a Payment
 
-	journal  *journal
+	note     *usercache.Note
 	nonce    uint64
 	attempts []*types.Transaction // the newest last
+	lastBid  fees                 // of the newest attempt, even if that was refused
 	taken    bool                 // an endpoint has accepted the newest
+	refusal  error                // of the last send
 	sent     time.Time
 	bidAt    uint64 // the block from which the newest has waited
 	free     Block  // the last head at which the nonce was free
 	freeAt   time.Time
 	stuck    error // why the newest was not outbid
+
+	contested bool  // an emergency competes with another transaction for its nonce
+	rival     *fees // what that transaction is assumed to offer
 }
 
-func (s *single) run(ctx context.Context) (_ Receipt, err error) {
-	s.journal = openJournal(ctx, s.client.ChainID(), s.signer.Address(), s.call)
-	defer func() { s.journal.close(is[*SentError](err)) }()
-	if s.attempts = s.journal.read(); len(s.attempts) > 0 {
-		if err = s.resume(ctx); err != nil {
-			return Receipt{}, s.unknown(err)
-		}
-	}
-	if len(s.attempts) == 0 {
-		if s.nonce, err = s.client.freeNonce(ctx, s.signer.Address()); err == nil {
-			err = s.begin(ctx)
-		}
-	}
+// run sends a call that is no [Payment], or continues an earlier run's attempts at it.
+func (s *single) run(ctx context.Context) (Receipt, error) {
+	account, err := s.accountName(ctx)
 	if err != nil {
 		return Receipt{}, err
 	}
-	return s.await(ctx)
+	c := s.call
+	s.note, _ = usercache.OpenNote(journalDir(ctx),
+		noteName(account, fmt.Sprintf("%t %x %s %x %x", c.creates, c.to, c.value, c.data, c.hashes)))
+	if s.readNote(); len(s.attempts) > 0 {
+		err = s.resume(ctx)
+	}
+	var r Receipt
+	if err == nil {
+		r, err = s.complete(ctx)
+	}
+	s.note.Close(is[*SentError](err))
+	return r, err
 }
 
-// resume continues the attempts of an earlier run. It forgets them only if their nonce is used, and none has just
-// succeeded: a user who has seen the transaction pending cannot keep it from being mined before the second run.
+// complete sends the first attempt unless there is one, and waits for the receipt.
+func (s *single) complete(ctx context.Context) (r Receipt, err error) {
+	for {
+		switch {
+		case len(s.attempts) > 0:
+		case s.urgent:
+			err = s.beginEmergency(ctx)
+		default:
+			if s.nonce, err = s.client.freeNonce(ctx, s.signer.Address()); err == nil {
+				err = s.begin(ctx)
+			}
+		}
+		if err != nil {
+			return Receipt{}, err
+		}
+		if r, err = s.await(ctx); !errors.Is(err, errOvertaken) {
+			return r, err
+		}
+		s.attempts, s.rival, s.sidecar, s.call.hashes, err = nil, nil, nil, nil, nil
+	}
+}
+
+// mined returns the head, and the account's next nonce there.
+func (s *single) mined(ctx context.Context) (head Block, next uint64, err error) {
+	if head, err = s.client.Block(ctx, Latest); err == nil {
+		next, err = s.client.minedNonce(ctx, s.signer.Address(), head)
+	}
+	return head, next, err
+}
+
+// resume continues the attempts of an earlier run. It drops them only if it is safe to send the call anew.
 func (s *single) resume(ctx context.Context) error {
 	tx := s.newest()
 	s.nonce = tx.Nonce()
-	head, err := s.client.Block(ctx, Latest)
-	if err != nil {
-		return err
-	}
-	next, err := s.client.minedNonce(ctx, s.signer.Address(), head)
-	if err != nil {
-		return err
-	}
-	if next <= s.nonce {
-		s.call.gas, s.bidAt = tx.Gas(), 1 // it has waited long enough
-		tell(ctx, "continuing the pending transaction %s, which an earlier run has noted in %s", tx.Hash(), s.journal.path)
-		if err = s.send(ctx); err != nil && replacementUnderpriced(err.Error()) && !s.urgent {
-			return fmt.Errorf("another transaction waits at its nonce: %w", err)
-		}
-		return nil
-	}
-	switch r, err := s.receipt(ctx, s.attempts); {
-	case errors.Is(err, ErrNotFound):
-		tell(ctx, "warning: an earlier run's transaction %s may have done the same: %v", tx.Hash(), errNonceUsed)
+	head, next, err := s.mined(ctx)
+	switch {
 	case err != nil:
-		return err
-	case r.Success && r.Block+justMined >= head.Number && !s.repeatable:
-		tell(ctx, "nothing is sent, because the same transaction of an earlier run has just been mined, as %#x", r.TxHash)
-		s.taken = true
-		return nil
-	case r.Success:
-		tell(ctx, "warning: an earlier run's transaction %#x has done the same, in block %d", r.TxHash, r.Block)
+		return s.unknown(err)
+	case next > s.nonce:
+		return s.settle(ctx, head)
 	}
-	s.attempts = nil
+	s.call, s.bidAt, s.contested = contentOf(tx), 1, s.urgent // it has waited long enough
+	if s.call.blobs() && s.sidecar == nil {
+		if err = s.carryEmptyBlob(ctx); err != nil {
+			return s.unknown(err)
+		}
+	}
+	tell(ctx, "continuing the pending transaction %s of an earlier run", tx.Hash())
+	if err = s.send(ctx); err == nil || !replacementUnderpriced(err.Error()) {
+		return nil
+	}
+	if !s.urgent {
+		return s.unknown(fmt.Errorf("another transaction waits at its nonce: %w", err))
+	}
+	_ = s.outbidRival(ctx) // after a failure, await keeps sending the earlier attempt
+	return nil
+}
+
+// settle decides about the attempts of an earlier run whose nonce is used. A successful payment or creation is this
+// run's result at any age. Any other call changes a state that others may have changed back since. It must then neither
+// pass for done nor silently undo their change, so the run fails, and the next one sends the call.
+func (s *single) settle(ctx context.Context, head Block) error {
+	r, err := s.receipt(ctx, s.attempts)
+	missing := errors.Is(err, ErrNotFound)
+	switch {
+	case s.repeatable, err == nil && !r.Success, missing && s.allowRepeat:
+		s.attempts = nil
+		return nil
+	case missing && s.pays:
+		return fmt.Errorf("%w: transaction %s: %w", ErrMayRepeat, s.newest().Hash(), errNonceUsed)
+	case missing:
+		return fmt.Errorf("nothing was sent, because an earlier run's transaction %s may have done the same: %w; "+
+			"check on L1, and run the command again to send a new one", s.newest().Hash(), errNonceUsed)
+	case err != nil:
+		return s.unknown(err)
+	case !s.pays && !s.call.creates && r.Block+justMined < head.Number:
+		return fmt.Errorf("nothing was sent, because an earlier run's transaction %#x did the same in block %d; "+
+			"run the command again to send a new one", r.TxHash, r.Block)
+	}
+	tell(ctx, "nothing is sent, because an earlier run's transaction %#x did the same in block %d; "+
+		"this is its result, and the next run sends a new one", r.TxHash, r.Block)
+	s.taken = true
 	return nil
 }
 
@@ -139,13 +197,13 @@ func (s *single) attempt(ctx, signing context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.attempts = append(s.attempts, tx)
-	s.journal.write(s.attempts)
+	s.attempts, s.lastBid = append(s.attempts, tx), f
+	s.writeNote()
 	if err = s.send(ctx); !definitelyRefused(err) {
 		return nil
 	}
 	s.attempts = s.attempts[:len(s.attempts)-1]
-	s.journal.write(s.attempts)
+	s.writeNote()
 	return err
 }
 
@@ -153,14 +211,14 @@ func (s *single) newest() *types.Transaction { return s.attempts[len(s.attempts)
 
 func (s *single) send(ctx context.Context) error {
 	tx := s.newest()
-	if s.sidecar != nil {
+	if len(tx.BlobHashes()) > 0 {
 		tx = tx.WithBlobTxSidecar(s.sidecar)
 	}
 	raw, err := tx.MarshalBinary()
 	if err == nil {
 		err = s.client.SendRaw(ctx, raw)
 	}
-	s.taken, s.sent = err == nil || knownOrNonceUsed(err.Error()), time.Now()
+	s.taken, s.sent, s.refusal = err == nil || knownOrNonceUsed(err.Error()), time.Now(), err
 	return err
 }
 
@@ -172,7 +230,7 @@ func (s *single) await(ctx context.Context) (receipt Receipt, err error) {
 			_ = s.send(ctx)
 		}
 		receipt, last = s.look(ctx)
-		return last == nil || errors.Is(last, errNonceUsed)
+		return last == nil || errors.Is(last, errNonceUsed) || errors.Is(last, errOvertaken)
 	})
 	switch {
 	case last != nil:
@@ -219,7 +277,11 @@ func (s *single) look(ctx context.Context) (Receipt, error) {
 	next, err := s.client.minedNonce(ctx, s.signer.Address(), head)
 	if err != nil || next > s.nonce {
 		r, missing := s.receipt(ctx, s.attempts)
-		if err == nil && errors.Is(missing, ErrNotFound) && head.Number > s.free.Number+receiptWithin {
+		switch {
+		case err != nil || !errors.Is(missing, ErrNotFound):
+		case s.overtaken(ctx):
+			missing = errOvertaken
+		case head.Number > s.free.Number+receiptWithin:
 			missing = errNonceUsed
 		}
 		return r, missing

@@ -26,6 +26,9 @@ func miningChain(t *testing.T) (*embedded.Chain, *quirk.Endpoint, *layer1.Client
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = chain.Close() })
+	if _, err = chain.Mine(1); err != nil { // notes name a development chain by its first block
+		t.Fatal(err)
+	}
 	e := quirk.Before(t, chain.URL())
 	return chain, e, newClient(t, chain.ChainID(), e.URL)
 }

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/big"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"strconv"
@@ -118,7 +119,7 @@ type Chain struct {
 	mu      sync.Mutex // guards the head and the fields below; nothing is called out while it is held
 	stalled bool
 	closed  bool
-	salt    uint64 // makes blocks of different branches differ
+	salt    uint64 // makes blocks of different branches and chains differ
 }
 
 // Start brings the chain up. The context bounds the start only; Close ends it.
@@ -128,7 +129,7 @@ func Start(ctx context.Context, cfg Config) (*Chain, error) {
 	}
 	cfg.ChainID = cmp.Or(cfg.ChainID, DefaultChainID)
 	cfg.BlobRetention = cmp.Or(cfg.BlobRetention, 512)
-	c := &Chain{cfg: cfg, log: cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))}
+	c := &Chain{cfg: cfg, salt: rand.Uint64(), log: cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))}
 	var lc net.ListenConfig
 	ln, err := lc.Listen(ctx, "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(cfg.Port)))
 	if err != nil {

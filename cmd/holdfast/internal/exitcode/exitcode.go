@@ -64,7 +64,7 @@ func Of(err error) int {
 		return own.Code
 	case is[*config.FaultsError](err), is[*bench.OptionError](err):
 		return Usage
-	case errors.Is(err, client.ErrUnknownOutcome), is[*layer1.SentError](err):
+	case errors.Is(err, client.ErrUnknownOutcome), is[*layer1.SentError](err), errors.Is(err, layer1.ErrMayRepeat):
 		return Unknown
 	case errors.Is(err, client.ErrProofFailed):
 		return Inconsistent

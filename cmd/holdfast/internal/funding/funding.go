@@ -13,7 +13,10 @@ import (
 	"io"
 	"math/big"
 
+	"github.com/spf13/pflag"
+
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
@@ -28,6 +31,14 @@ type Flags struct {
 	Book  string
 	Asset uint32
 	Units uint64
+
+	allowRepeat bool
+}
+
+// Add adds the flags of an order, and --allow-repeat.
+func (f *Flags) Add(flags *pflag.FlagSet) {
+	f.OrderFlags.Add(flags)
+	arg.AddAllowRepeat(flags, &f.allowRepeat)
 }
 
 // funding is the payment for one asset.
@@ -35,6 +46,8 @@ type funding struct {
 	Holding
 	units  uint64
 	amount *big.Int // the same in the token's smallest units
+	// payment is set for a given amount. A second run needs no guard otherwise, because it pays only what is missing.
+	payment *layer1.Payment
 }
 
 // fundingDocument describes a payment, or in a dry run a planned one.
@@ -52,7 +65,7 @@ type fundingDocument struct {
 }
 
 // Pay pays for one asset after the other.
-func Pay(ctx context.Context, a *app.App, f *Flags, x *onchain.Wallet, book *Imports) error {
+func Pay(ctx context.Context, a *app.App, f *Flags, x *onchain.Wallet, book *Imports) (err error) {
 	names := a.Known()
 	plan, err := planFunding(ctx, f, x, book, names)
 	if err != nil {
@@ -60,9 +73,12 @@ func Pay(ctx context.Context, a *app.App, f *Flags, x *onchain.Wallet, book *Imp
 	}
 	docs := []fundingDocument{}
 	for i := range plan {
-		doc, err := fundAsset(ctx, a, f.Dry, x, &plan[i])
-		if err != nil {
-			return err
+		if payment := plan[i].payment; payment != nil {
+			defer func() { payment.Close(err == nil) }()
+		}
+		doc, failed := fundAsset(ctx, a, f.Dry, x, &plan[i])
+		if failed != nil {
+			return failed
 		}
 		docs = append(docs, doc)
 	}
@@ -111,11 +127,7 @@ func planFunding(
 		found = true
 		asset, due := names.Asset(h.Asset), h.Unfunded()
 		if f.Units != 0 {
-			if book.Source == FromBook && f.Units > due {
-				return nil, exitcode.Usagef("--amount is %s, but of asset %d only %s are missing",
-					asset.Format(f.Units), h.Asset, asset.Quantity(due))
-			}
-			due = f.Units
+			return planPart(ctx, f, x, book, h, asset)
 		}
 		switch {
 		case due == 0:
@@ -127,12 +139,41 @@ func planFunding(
 		if err != nil {
 			return nil, err
 		}
-		plan = append(plan, funding{h, due, amount})
+		plan = append(plan, funding{Holding: h, units: due, amount: amount})
 	}
 	if !found && f.Asset != 0 {
 		return nil, onchain.NotListed(f.Asset)
 	}
 	return plan, nil
+}
+
+// planPart returns the one payment of --amount. It looks for an earlier run first, because that run has changed what is
+// missing and what the account has.
+func planPart(
+	ctx context.Context, f *Flags, x *onchain.Wallet, book *Imports, h Holding, asset units.Asset,
+) (_ []funding, err error) {
+	if !h.Listed {
+		return nil, onchain.NotListed(h.Asset)
+	}
+	p := funding{Holding: h, units: f.Units, amount: h.Amount(f.Units)}
+	if !f.Dry {
+		if p.payment, err = x.Contract.OpenFunding(ctx, x.Signer, h.Listing, f.Units, f.allowRepeat); err != nil {
+			return nil, err
+		}
+		if p.payment.Continues() {
+			return []funding{p}, nil
+		}
+	}
+	if due := h.Unfunded(); book.Source == FromBook && f.Units > due {
+		err = exitcode.Usagef("--amount is %s, but of asset %d only %s are missing",
+			asset.Format(f.Units), h.Asset, asset.Quantity(due))
+	} else {
+		_, err = x.Covers(ctx, h.Token, asset, f.Units)
+	}
+	if err != nil && p.payment != nil {
+		p.payment.Close(false)
+	}
+	return []funding{p}, err
 }
 
 func fundAsset(ctx context.Context, a *app.App, dry bool, x *onchain.Wallet, p *funding) (fundingDocument, error) {
@@ -148,13 +189,26 @@ func fundAsset(ctx context.Context, a *app.App, dry bool, x *onchain.Wallet, p *
 		}
 		return doc, err
 	}
-	what := a.Known().Asset(p.Asset).Describe(p.units)
-	if err := onchain.AllowPayment(ctx, a.Printer, x, what, p.amount, p.Address); err != nil {
-		return doc, err
-	}
-	r, err := onchain.SendOrder(ctx, a.Printer, x, o)
+	r, err := p.send(ctx, a, x, o)
 	doc.Tx, doc.Block, doc.GasUsed = "0x"+hex.EncodeToString(r.TxHash[:]), r.Block, r.GasUsed
 	return doc, err
+}
+
+func (p *funding) send(ctx context.Context, a *app.App, x *onchain.Wallet, o layer1.Order) (layer1.Receipt, error) {
+	if p.payment == nil || !p.payment.Continues() {
+		what := a.Known().Asset(p.Asset).Describe(p.units)
+		if err := onchain.AllowPayment(ctx, a.Printer, x, what, p.amount, p.Address); err != nil {
+			return layer1.Receipt{}, err
+		}
+	}
+	if p.payment == nil {
+		return onchain.SendOrder(ctx, a.Printer, x, o)
+	}
+	r, err := p.payment.Send(ctx)
+	if err != nil {
+		return r, fmt.Errorf("%s: %w", o.Name, err)
+	}
+	return r, nil
 }
 
 // estimateFunding returns the contract's estimate, or a zero one if the contract has no sufficient allowance for the

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/submission"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -27,6 +28,8 @@ func reportError(a *app.App, err error) int {
 	code := exitcode.Of(err)
 	lines := []string{errorText(err)}
 	switch hint := nextStep(err, code); {
+	case errors.Is(err, layer1.ErrMayRepeat), errors.Is(err, submission.ErrMayRepeat):
+		lines = append(lines, "check whether it did; to send this one in any case, add --allow-repeat")
 	case hint != "":
 		lines = append(lines, hint)
 	case code == exitcode.Unreachable && *a.Asked:

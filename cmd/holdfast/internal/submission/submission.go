@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"time"
 
 	"github.com/spf13/pflag"
 
@@ -22,7 +21,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
-	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 // A command that changes the order book submits one transition, in a session of its own. If the cluster rejects the
@@ -33,6 +31,8 @@ type Request struct {
 	What string // for messages: "the order", "market 3"
 	wait string
 
+	movesMoney, allowRepeat bool
+
 	Size, Price units.Amount // of an order, as they were typed
 	Amended     *pb.Order    // the order that an amendment with symbols changes
 }
@@ -40,6 +40,13 @@ type Request struct {
 // Add adds --until.
 func (s *Request) Add(flags *pflag.FlagSet) {
 	flags.StringVar(&s.wait, "until", "applied", "head to wait for: applied, "+arg.BatchHeadsText())
+}
+
+// AddForMoney is Add for a transition that a second run must not repeat by accident. It also adds --allow-repeat.
+func (s *Request) AddForMoney(flags *pflag.FlagSet) {
+	s.Add(flags)
+	s.movesMoney = true
+	arg.AddAllowRepeat(flags, &s.allowRepeat)
 }
 
 // Run submits t and calls show with the receipt.
@@ -55,11 +62,7 @@ func (s *Request) Run(ctx context.Context, a *app.App, t command.Transition, sho
 		return err
 	}
 	return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
-		r, err := s.submit(ctx, c, t, head)
-		if err != nil {
-			return err
-		}
-		return show(r)
+		return s.submit(ctx, a, c, t, head, show)
 	})
 }
 
@@ -72,50 +75,64 @@ func (s *Request) Print(
 	})
 }
 
-// submit returns the receipt of an accepted transition that has reached the head. It returns an error at once while
+// submit shows the receipt of an accepted transition that has reached the head. It returns an error at once while
 // intake is halted, because the client would retry for as long as the halt lasts.
 func (s *Request) submit(
-	ctx context.Context, c *client.Client, t command.Transition, head pb.Head,
-) (*pb.Receipt, error) {
+	ctx context.Context, a *app.App, c *client.Client, t command.Transition, head pb.Head, show func(*pb.Receipt) error,
+) error {
 	halts, err := remote.IntakeHalts(ctx, c)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if len(halts) > 0 {
-		return nil, remote.HaltedError(halts)
+		return remote.HaltedError(halts)
 	}
-	session, err := c.OpenSession(ctx, wire.CommandLine)
+	x, err := s.begin(ctx, a, c, t)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	r, _, err := session.SubmitAndWait(ctx, t, head)
+	r, _, err := x.SubmitAndWait(ctx, t, head)
 	if r == nil && errors.Is(err, client.ErrUnknownOutcome) {
-		at := session.State()
-		return nil, fmt.Errorf("%w; `holdfast batch finality submission/%d/%d` shows the outcome", err, at.ID, at.Next)
+		x.end(ctx, false)
+		at := x.State()
+		return fmt.Errorf("%w; `holdfast batch finality submission/%d/%d` shows the outcome", err, at.ID, at.Next)
 	}
-	closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
-	defer cancel()
-	_ = session.Close(closing) // if this fails, the session expires
+	if r == nil {
+		x.end(ctx, !x.continued)
+		return err
+	}
+	if err = s.explain(ctx, c, t, head, r, err); err == nil {
+		err = show(r)
+	}
+	// A script repeats a command that failed, even if only the wait for the head did.
+	x.end(ctx, err == nil || !client.Accepted(r) || !x.guarded)
+	return err
+}
+
+// explain returns the error for a receipt that is a rejection, or whose wait for the head has failed with err.
+func (s *Request) explain(
+	ctx context.Context, c *client.Client, t command.Transition, head pb.Head, r *pb.Receipt, err error,
+) error {
 	switch {
 	case r.GetRemainingOrders() > 0 && !client.Accepted(r):
-		return nil, fmt.Errorf("the cluster rejected %s: %s; orders left in halted markets: %d",
+		return fmt.Errorf("the cluster rejected %s: %s; orders left in halted markets: %d",
 			s.What, r.GetCodeName(), r.GetRemainingOrders())
-	case r != nil && !client.Accepted(r) && r.GetOrderId() != 0:
-		return nil, fmt.Errorf("the cluster rejected %s: %s; order %d has used the id",
+	case !client.Accepted(r) && r.GetOrderId() != 0:
+		return fmt.Errorf("the cluster rejected %s: %s; order %d has used the id",
 			s.What, r.GetCodeName(), r.GetOrderId())
 	case r.GetCode() == uint32(state.LeaseRequired):
-		return nil, fmt.Errorf("the cluster rejected %s: %s; `holdfast cluster core status` shows who may trade",
+		return fmt.Errorf("the cluster rejected %s: %s; `holdfast cluster core status` shows who may trade",
 			s.What, r.GetCodeName())
-	case r != nil && !client.Accepted(r):
+	case !client.Accepted(r):
 		reason := r.GetCodeName()
 		if advice := s.advise(ctx, c, t, state.Code(r.GetCode())); advice != "" {
 			reason += "; " + advice
 		}
-		return nil, fmt.Errorf("the cluster rejected %s: %s", s.What, reason)
-	case r != nil && err != nil:
-		return nil, &exitcode.Error{Code: exitcode.Failed, Err: fmt.Errorf("%s is accepted, but has not reached %s: %w; "+
+		return fmt.Errorf("the cluster rejected %s: %s", s.What, reason)
+	case err != nil:
+		return &exitcode.Error{Code: exitcode.Failed, Err: fmt.Errorf("%s is accepted, but has not reached %s: %w; "+
 			"`holdfast batch finality transition/%d --until %s` waits longer",
 			s.What, output.NameOf(head), err, r.GetAcceptedSequence(), output.NameOf(head))}
 	}
-	return r, err
+	return nil
 }

@@ -65,7 +65,7 @@ fee account, for example to pay a rebate. It needs program version 2.` + arg.Amo
 			})
 		},
 	}
-	s.Add(c.Flags())
+	s.AddForMoney(c.Flags())
 	c.Flags().Var(&debit, "from", "id or L1 address of the account to debit")
 	c.Flags().Var(&credit, "to", "id or L1 address of the account to credit")
 	c.Flags().BoolVar(&fromFees, "from-fees", false, "debit the fee account")

@@ -31,6 +31,7 @@ func New(a *app.App) *cobra.Command {
 	var named arg.Reference
 	var account string
 	var wait time.Duration
+	var allowRepeat bool
 	c := &cobra.Command{
 		Use: "deposit AMOUNT", Short: "Queue a deposit on L1, for development", Args: cli.ExactArgs("AMOUNT"),
 		Annotations: cli.Traits(cli.TakesL1),
@@ -67,7 +68,7 @@ func New(a *app.App) *cobra.Command {
 				if account == "" {
 					to.address = x.Signer.Address()
 				}
-				return sendDeposit(ctx, a, x, asset, units, to.address, func() (*uint64, string) {
+				return sendDeposit(ctx, a, x, asset, units, to.address, allowRepeat, func() (*uint64, string) {
 					// Not ctx: the wait may go beyond the time limit of L1.
 					return depositAccount(cmd.Context(), a.Cluster, output.AddressText(to.address),
 						x.Now.State.Lineage, wait)
@@ -76,6 +77,7 @@ func New(a *app.App) *cobra.Command {
 		},
 	}
 	w.add(c)
+	arg.AddAllowRepeat(c.Flags(), &allowRepeat)
 	c.Flags().Var(&named, "asset", arg.AssetHelp)
 	c.Flags().StringVar(&account, "account", "", "L1 address or id of the account to credit; by default the key's own")
 	c.Flags().DurationVar(&wait, "wait-account", 0, "how long to wait for a first deposit to open its account")
@@ -84,8 +86,8 @@ func New(a *app.App) *cobra.Command {
 
 func sendDeposit(
 	ctx context.Context, a *app.App, x *onchain.Wallet, asset uint32, units uint64,
-	to [20]byte, account func() (*uint64, string),
-) error {
+	to [20]byte, allowRepeat bool, account func() (*uint64, string),
+) (err error) {
 	token, err := x.Contract.Token(ctx, asset, layer1.Latest)
 	if err != nil {
 		return err
@@ -93,18 +95,21 @@ func sendDeposit(
 	if !token.Listed {
 		return onchain.NotListed(asset)
 	}
-	if !token.Open {
-		return fmt.Errorf("the contract takes no deposits of asset %d: its owner closed them with `holdfast contract deposits close`", asset)
-	}
-	amount, err := x.Covers(ctx, token, a.Known().Asset(asset), units)
+	payment, err := x.Contract.OpenDeposit(ctx, x.Signer, token, to, units, allowRepeat)
 	if err != nil {
 		return err
 	}
-	if err = onchain.AllowPayment(ctx, a.Printer, x, a.Known().Asset(asset).Describe(units),
-		amount, token.Address); err != nil {
-		return err
+	defer func() { payment.Close(err == nil) }()
+	if !payment.Continues() {
+		if err = allowDeposit(ctx, a, x, token, asset, units); err != nil {
+			return err
+		}
 	}
-	index, receipt, err := x.Contract.Deposit(ctx, x.Signer, token.Address, to, amount)
+	receipt, err := payment.Send(ctx)
+	if err != nil {
+		return fmt.Errorf("deposit: %w", err)
+	}
+	index, err := x.Contract.DepositIndex(ctx, receipt)
 	if err != nil {
 		return err
 	}
@@ -129,6 +134,20 @@ func sendDeposit(
 		output.Row(w, "credited to", credit)
 		output.Row(w, "account", accountText)
 	})
+}
+
+// allowDeposit checks that the contract takes the deposit and that the account has the amount, and approves a token.
+func allowDeposit(
+	ctx context.Context, a *app.App, x *onchain.Wallet, token layer1.Token, asset uint32, units uint64,
+) error {
+	if !token.Open {
+		return fmt.Errorf("the contract takes no deposits of asset %d: its owner closed them with `holdfast contract deposits close`", asset)
+	}
+	amount, err := x.Covers(ctx, token, a.Known().Asset(asset), units)
+	if err != nil {
+		return err
+	}
+	return onchain.AllowPayment(ctx, a.Printer, x, a.Known().Asset(asset).Describe(units), amount, token.Address)
 }
 
 // awaitCredit waits until the cluster has credited the deposits of an asset up to an L1 block, and reports whether it

@@ -71,7 +71,7 @@ contract pay the amount to the address.` + arg.AmountHelp,
 			})
 		},
 	}
-	s.Add(c.Flags())
+	s.AddForMoney(c.Flags())
 	c.Flags().Var(&account, "account", "the account's id or L1 address")
 	c.Flags().BoolVar(&fees, "from-fees", false, "debit the fee account, to pay fees out")
 	c.Flags().Var(&asset, "asset", arg.AssetHelp)
