@@ -90,8 +90,9 @@ type Imported struct {
 	Markets  uint64
 	Orders   uint64
 	Assets   []ImportedAsset // in the book's order
-	// Warnings name what fails no import: symbols that were left out, and accounts with the zero address.
-	Warnings []string
+	// Doubts name what no new history should begin with: symbols that were left out, and accounts with the zero address.
+	// They fail no import, because an existing history may have begun with them.
+	Doubts []string
 }
 
 // ImportedAsset is an asset of a book.
@@ -101,8 +102,7 @@ type ImportedAsset struct {
 	Supply   uint64
 	Decimals uint8
 	Symbol   string
-
-	line uint64
+	Line     uint64 // of its record
 }
 
 // ImportBook executes a book on the empty state and ends the import. The replayer that it returns is at batch 0. The
@@ -160,7 +160,7 @@ func (i *importer) add(record *book.Record) error {
 		}
 		i.out.Assets = append(i.out.Assets, ImportedAsset{
 			ID: t.Asset, Token: t.Address, Supply: record.Supply, Decimals: t.Decimals,
-			Symbol: i.name(cursor.Listing{ID: t.Asset}, record), line: record.Line,
+			Symbol: i.name(cursor.Listing{ID: t.Asset}, record), Line: record.Line,
 		})
 	case command.CreateMarket:
 		i.name(cursor.Listing{Market: true, ID: t.Market}, record)
@@ -186,8 +186,8 @@ func (i *importer) name(l cursor.Listing, record *book.Record) string {
 	}
 	err := i.r.cursor.Apply(cursor.Named{Listing: l, Symbol: record.Symbol}, cursor.Context{})
 	if refused, ok := errors.AsType[*cursor.IllegalError](err); ok {
-		warning := fmt.Sprintf("line %d: %s gets no symbol: %v", record.Line, l, refused.Reason)
-		i.out.Warnings = append(i.out.Warnings, warning)
+		doubt := fmt.Sprintf("line %d: %s cannot have this symbol: %v", record.Line, l, refused.Reason)
+		i.out.Doubts = append(i.out.Doubts, doubt)
 	}
 	return i.r.cursor.Symbol(l)
 }
@@ -208,12 +208,13 @@ func (i *importer) flush() error {
 func (i *importer) finish() error {
 	for _, a := range i.out.Assets {
 		if held, _ := i.r.store.Asset(a.ID); held.Supply != a.Supply {
-			return &book.LineError{Line: a.line, Reason: fmt.Errorf("%w: asset %d has a supply of %d, its balances sum up to %d", ErrBook, a.ID, a.Supply, held.Supply)}
+			return &book.LineError{Line: a.Line, Reason: fmt.Errorf("%w: asset %d has a supply of %d, its balances sum up to %d", ErrBook, a.ID, a.Supply, held.Supply)}
 		}
 	}
 	if i.keyless > 0 {
-		i.out.Warnings = append(i.out.Warnings, fmt.Sprintf("line %d: the account has the zero address (%d accounts in all). "+
-			"Nobody can force an exit from such an account, and a freeze locks its balances for good", i.firstKeyless, i.keyless))
+		i.out.Doubts = append(i.out.Doubts, fmt.Sprintf("line %d: the account has the zero address (%d accounts in all). "+
+			"Nobody can force an exit from such an account, and a freeze locks its balances for good: "+
+			"give it its owner's address", i.firstKeyless, i.keyless))
 	}
 	if err := i.apply(&command.Transition{Kind: command.EndImport}); err != nil {
 		return err

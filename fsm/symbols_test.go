@@ -102,8 +102,8 @@ func TestABookHasSymbolsOutsideItsRoot(t *testing.T) {
 	p, got, err := fsm.ImportBook(testConfig(), strings.NewReader("holdfast book 1\nasset,1,0,ETH,5,ETH\n"+
 		"asset,symbol,id,decimals,token,supply\nasset,eth,2,0,"+usdc+",0\nasset,1INCH,3,0,"+other+",0\n"+
 		"market,1,1,2,1,1,0,0,open,ETH-USDC\n"+rest))
-	if err != nil || got.Root != plain.Root || len(got.Warnings) != 1 {
-		t.Fatalf("root %x, want %x; warnings %q; %v", got.Root, plain.Root, got.Warnings, err)
+	if err != nil || got.Root != plain.Root || len(got.Doubts) != 1 {
+		t.Fatalf("root %x, want %x; doubts %q; %v", got.Root, plain.Root, got.Doubts, err)
 	}
 	genesis := command.Genesis{
 		Lineage: [16]byte{1}, PayloadKind: uint8(batch.PayloadTransitions), Limits: command.DefaultLimits(),
@@ -123,10 +123,10 @@ func TestABookHasSymbolsOutsideItsRoot(t *testing.T) {
 	}
 }
 
-func TestBookWarnsOfTheZeroAddress(t *testing.T) {
+func TestTheZeroAddressInABookIsADoubt(t *testing.T) {
 	text := fmt.Sprintf("holdfast book 1\naccount,1,0x%040d\naccount,2,0x%040d\naccount,3,0x%040d\nend,3\n", 1, 0, 0)
 	_, got, err := fsm.ImportBook(fsm.Config{}, strings.NewReader(text))
-	if err != nil || len(got.Warnings) != 1 || !strings.HasPrefix(got.Warnings[0], "line 3: the account has the zero address (2 ") {
-		t.Errorf("warnings %q; %v", got.Warnings, err)
+	if err != nil || len(got.Doubts) != 1 || !strings.HasPrefix(got.Doubts[0], "line 3: the account has the zero address (2 ") {
+		t.Errorf("doubts %q; %v", got.Doubts, err)
 	}
 }

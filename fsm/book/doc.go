@@ -44,11 +44,12 @@
 //
 // A book from a database or a spreadsheet is read as people save it, if its text has only one meaning:
 //
-//   - text in any form that package textfile reads, with lines of at most textfile.MaxLine bytes;
+//   - text that package textfile reads, with line ends of Unix or Windows, and lines
+//     of at most textfile.MaxLine bytes;
 //   - semicolons, tabs or pipes as separators, cells in quotes, white space around them, names in any letter case;
 //   - blank lines, rows of separators alone, empty cells at the end of a row, lines above the title;
-//   - a line of column names, such as order,PRICE,SIZE,SIDE,…: the columns of that kind then have that order, and columns
-//     with other names are not read;
+//   - a line of column names, such as order,PRICE,SIZE,SIDE,…: the columns of that kind then have that order. Any
+//     other column is an error;
 //   - buy and sell for bid and ask, and eth for the zero address as a TOKEN;
 //   - numbers with marks between thousands, a fraction of zeros, an exponent, a plus sign or an apostrophe before them.
 //

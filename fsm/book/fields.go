@@ -40,6 +40,12 @@ func (f *fields) record(layouts []layout) (r Record) {
 		f.fail(extra, "%q follows the last column of %s: remove it, or put a number in quotes that has the separator within", clip(f.row[extra]), f.layout.name)
 		return r
 	}
+	for cell, text := range f.row {
+		if text != "" && !f.layout.reads(cell) {
+			f.fail(cell, "%q is in a column without a name: remove it", clip(text))
+			return r
+		}
+	}
 	switch f.layout.name {
 	case "asset":
 		t.Kind = command.RegisterAsset

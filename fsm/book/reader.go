@@ -147,17 +147,14 @@ func (r *Reader) wrapError(err error) error {
 	if wrong, ok := errors.AsType[*textfile.LineError](err); ok {
 		return &LineError{Line: wrong.Line, Reason: malformed(wrong.Problem)}
 	}
-	if errors.Is(err, textfile.ErrNotText) {
-		return r.errorf("%v", err)
-	}
 	if _, ok := errors.AsType[*LineError](err); ok || err == nil || errors.Is(err, io.EOF) {
 		return err
 	}
 	return fmt.Errorf("book: %w", err)
 }
 
-// header reads a line of column names, which set the columns of that kind for the lines after it. Columns with other
-// names are not read. A line of column names has no digit, and every record has one.
+// header reads a line of column names, which set the columns of that kind for the lines after it.
+// A line of column names has no digit, and every record has one.
 func (r *Reader) header() (bool, error) {
 	if slices.ContainsFunc(r.row, func(cell string) bool { return strings.ContainsAny(cell, "0123456789") }) {
 		return false, nil
@@ -184,12 +181,34 @@ func (r *Reader) header() (bool, error) {
 		switch {
 		case missing == "":
 			r.layouts[i] = l
-			return true, nil
+			return true, r.checkAllRead(&l)
 		case l.word == 0 && len(l.columns) > 0:
 			return false, r.errorf("the column names of %s have no %q: add it", l.name, missing)
 		}
 	}
 	return false, nil
+}
+
+// reads reports whether a cell, from 0, is part of the layout's records.
+func (l *layout) reads(cell int) bool {
+	return cell == l.word || slices.Contains(l.columns, cell) || cell == l.symbol && l.hasSymbol()
+}
+
+// checkAllRead refuses a named column that the layout does not read. A column such as FILLED or STATUS changes what its
+// rows mean, and the root of an import is permanent.
+func (r *Reader) checkAllRead(l *layout) error {
+	for cell, name := range r.row {
+		if name == "" || l.reads(cell) {
+			continue
+		}
+		problem := fmt.Sprintf("is none of %s", strings.Join(l.kind.columns, ", "))
+		if slices.ContainsFunc(r.row[:cell], func(other string) bool { return columnName(other) == columnName(name) }) {
+			problem = "is given twice"
+		}
+		return &LineError{Line: r.table.Line(), Column: cell + 1, Reason: malformed(fmt.Sprintf(
+			"the column %q of %s %s: work its meaning into the other columns, and remove it", clip(name), l.name, problem))}
+	}
+	return nil
 }
 
 var withoutSeparators = strings.NewReplacer(" ", "", "_", "", "-", "")

@@ -6,9 +6,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 )
 
-// Text in UTF-16 or Windows-1252 comes out as UTF-8 with line feeds. A workbook is refused with advice.
+// Text with a byte order mark comes out as UTF-8 with line feeds. Windows-1252 is refused.
 func Example() {
-	for _, content := range []string{"\xff\xfeo\x00k\x00\r\x00\n\x00", "caf\xe9\r\n", "PK\x03\x04"} {
+	for _, content := range []string{"\xff\xfeo\x00k\x00\r\x00\n\x00", "\ufeffcafé\r\n", "caf\xe9"} {
 		text, err := textfile.Decode([]byte(content))
 		if err != nil {
 			fmt.Println(err)
@@ -20,6 +20,6 @@ func Example() {
 	// Output:
 	// "ok\n"
 	// "café\n"
-	// the file is not text: it is a workbook or a zip archive: save the sheet as CSV, or unpack the archive
+	// line 1: the file is not text in UTF-8: save it as UTF-8, and a spreadsheet as CSV UTF-8
 	// node1\nforged line
 }

@@ -2,6 +2,7 @@ package textfile
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -37,8 +38,9 @@ type Table struct {
 
 // lineLimiter fails a read that takes more bytes than a line may have.
 type lineLimiter struct {
-	in   io.Reader
-	left int
+	in    io.Reader
+	left  int
+	lines uint64 // that were read completely
 }
 
 func (a *lineLimiter) Read(p []byte) (int, error) {
@@ -47,6 +49,7 @@ func (a *lineLimiter) Read(p []byte) (int, error) {
 	}
 	n, err := a.in.Read(p[:min(len(p), a.left)])
 	a.left -= n
+	a.lines += uint64(bytes.Count(p[:n], []byte("\n")))
 	return n, err
 }
 
@@ -54,17 +57,19 @@ func (a *lineLimiter) Read(p []byte) (int, error) {
 // line is in lower case and without the separators and quotes around it. OpenTable returns an error of begins unchanged. If
 // no line matches, the error is a *LineError.
 func OpenTable(in io.Reader, first string, begins func(line string) (bool, error)) (*Table, error) {
-	text, err := NewReader(in)
-	if err != nil {
-		return nil, err
-	}
-	buffered := bufio.NewReaderSize(text, MaxLine)
+	buffered := bufio.NewReaderSize(newReader(in), MaxLine)
 	head, err := buffered.Peek(MaxLine)
+	if line := notTextAt(head, err); line > 0 {
+		return nil, &LineError{Line: line, Problem: ErrNotText.Error()}
+	}
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
 	if len(head) == 0 {
 		return nil, &LineError{Line: 1, Problem: "the file is empty: export it again"}
+	}
+	if !bytes.Contains(head, []byte("\n")) && bytes.Contains(head, []byte("\r")) {
+		return nil, &LineError{Line: 1, Problem: "lines end with a carriage return alone: save the file as CSV UTF-8"}
 	}
 	t := &Table{}
 	rest := string(head)
@@ -118,6 +123,9 @@ func (t *Table) Next() ([]string, error) {
 		if wrong, ok := errors.AsType[*csv.ParseError](err); ok {
 			return nil, &LineError{Line: t.above + uint64(wrong.StartLine), Problem: "a cell has a quote that does not enclose it: " +
 				"write each cell without quotes, or put the whole cell in quotes and double those within"}
+		}
+		if notTextAt(nil, err) > 0 {
+			return nil, &LineError{Line: t.above + t.source.lines + 1, Problem: ErrNotText.Error()}
 		}
 		if errors.Is(err, errLongLine) {
 			return nil, &LineError{Line: max(t.line, t.above) + 1, Problem: err.Error()}

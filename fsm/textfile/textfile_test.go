@@ -2,15 +2,12 @@ package textfile_test
 
 import (
 	"errors"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/iotest"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/charmap"
 	utf "golang.org/x/text/encoding/unicode"
 
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
@@ -29,32 +26,19 @@ func encode(t *testing.T, text string, order utf.Endianness, bom utf.BOMPolicy) 
 
 // Every way to save a text gives the same text.
 func TestEncodingsAndLineEnds(t *testing.T) {
-	western, err := charmap.Windows1252.NewEncoder().String(sample)
-	if err != nil {
-		t.Fatal(err)
-	}
 	crlf := strings.ReplaceAll(sample, "\n", "\r\n")
 	for name, saved := range map[string]string{
-		"UTF-8":                     sample,
-		"byte order mark":           "\ufeff" + sample,
-		"Windows line ends":         crlf,
-		"Windows, byte order mark":  "\ufeff" + crlf,
-		"old Mac line ends":         strings.ReplaceAll(sample, "\n", "\r"),
-		"two kinds of line end":     strings.Replace(sample, "\n", "\r\n", 1),
-		"Excel's Unicode text":      encode(t, crlf, utf.LittleEndian, utf.UseBOM),
-		"UTF-16, big endian":        encode(t, sample, utf.BigEndian, utf.UseBOM),
-		"UTF-16 without a mark":     encode(t, sample, utf.LittleEndian, utf.IgnoreBOM),
-		"big endian without a mark": encode(t, sample, utf.BigEndian, utf.IgnoreBOM),
-		"Windows-1252":              western,
+		"UTF-8":                    sample,
+		"byte order mark":          "\ufeff" + sample,
+		"Windows line ends":        crlf,
+		"Windows, byte order mark": "\ufeff" + crlf,
+		"old Mac line ends":        strings.ReplaceAll(sample, "\n", "\r"),
+		"two kinds of line end":    strings.Replace(sample, "\n", "\r\n", 1),
+		"Excel's Unicode text":     encode(t, crlf, utf.LittleEndian, utf.UseBOM),
+		"UTF-16, big endian":       encode(t, sample, utf.BigEndian, utf.UseBOM),
 	} {
-		for _, in := range []io.Reader{strings.NewReader(saved), iotest.OneByteReader(strings.NewReader(saved))} {
-			r, err := textfile.NewReader(in)
-			if err != nil {
-				t.Fatalf("%s: %v", name, err)
-			}
-			if got, err := io.ReadAll(r); err != nil || string(got) != sample {
-				t.Errorf("%s: %q, %v", name, got, err)
-			}
+		if got, err := textfile.Decode([]byte(saved)); err != nil || string(got) != sample {
+			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
 }
@@ -72,13 +56,15 @@ func TestLongText(t *testing.T) {
 	}
 }
 
-// A binary file is refused with advice on how to get text, and a large one for its size.
+// Any other encoding is refused with its line, and a large file for its size.
 func TestRefused(t *testing.T) {
-	for begins, says := range map[string]string{
-		"PK\x03\x04rest": "save the sheet as CSV", "\x1f\x8b\x08": "gunzip", "\xfd7zXZ\x00": "unxz", "abc\x00\x01": "zero bytes",
+	for content, line := range map[string]string{
+		"a\nB\xf6rse\n": "line 2:", "\ufeffa\n\n\xe4\xe0": "line 3:", "PK\x03\x04\x14\x00": "line 1:", "a\xc3": "line 1:",
+		encode(t, "a\nb", utf.LittleEndian, utf.IgnoreBOM): "line 1:",
 	} {
-		if _, err := textfile.Decode([]byte(begins)); !errors.Is(err, textfile.ErrNotText) || !strings.Contains(err.Error(), says) {
-			t.Errorf("%q: %v", begins, err)
+		_, err := textfile.Decode([]byte(content))
+		if !errors.Is(err, textfile.ErrNotText) || !strings.HasPrefix(err.Error(), line) {
+			t.Errorf("%q: %v", content, err)
 		}
 	}
 	path := filepath.Join(t.TempDir(), "f")
@@ -90,17 +76,6 @@ func TestRefused(t *testing.T) {
 	}
 	if text, err := textfile.Read(path, 5); err != nil || string(text) != "12345" {
 		t.Errorf("got %q, %v", text, err)
-	}
-}
-
-func TestValue(t *testing.T) {
-	for _, text := range []string{"a b", " a b\n", "\"a b\"\n", "'a b'", "\u201ca b\u201d", "\u00a0a b\u200b\n\n", "\" a b \""} {
-		if got := textfile.Value([]byte(text)); got != "a b" {
-			t.Errorf("%q: got %q", text, got)
-		}
-	}
-	if got := textfile.Value([]byte(`a"b"`)); got != `a"b"` {
-		t.Errorf("quotes inside: got %q", got)
 	}
 }
 

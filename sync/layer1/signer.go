@@ -12,7 +12,6 @@ import (
 	"log/slog"
 	"math/big"
 	"os"
-	"slices"
 	"strings"
 
 	"github.com/ethereum/go-ethereum/accounts/keystore"
@@ -71,13 +70,13 @@ func LoadRawKey(path string) (*KeySigner, error) {
 	return s, nil
 }
 
-// ParseRawKey reads a key of 64 hexadecimal digits, with or without 0x. White space or quotes around it are ignored. No error
+// ParseRawKey reads a key of 64 hexadecimal digits, with or without 0x. White space around it is ignored. No error
 // repeats the text.
 func ParseRawKey(text []byte) (key [32]byte, err error) {
 	if text, err = textfile.Decode(text); err != nil {
 		return key, err
 	}
-	value := textfile.Value(text)
+	value := textfile.Trim(string(text))
 	digits := strings.TrimPrefix(strings.TrimPrefix(value, "0x"), "0X")
 	if n, derr := hex.Decode(key[:], []byte(digits[:min(len(digits), 64)])); derr == nil && n == 32 && len(digits) == 64 {
 		return key, nil
@@ -95,7 +94,7 @@ func ParseRawKey(text []byte) (key [32]byte, err error) {
 	case words > 1:
 		err = fmt.Errorf("it holds %d words: %s", words, want)
 	case strings.Trim(digits, "0123456789abcdefABCDEF") != "":
-		err = errors.New("it holds a character that is no hexadecimal digit: " + want)
+		err = errors.New("it holds a character that is no hexadecimal digit, such as a quote: " + want)
 	default:
 		err = fmt.Errorf("it holds %d hexadecimal digits: %s", len(digits), want)
 	}
@@ -122,29 +121,15 @@ func LoadKeystore(path, passphrasePath string) (*KeySigner, error) {
 	if err = checkKeystore(raw); err != nil {
 		return nil, fmt.Errorf("%w %s: read it as a keystore: %w", ErrKeyFile, path, err)
 	}
-	var key *keystore.Key
-	for _, p := range passphrases(passphrase) {
-		if key, err = keystore.DecryptKey(raw, p); !errors.Is(err, keystore.ErrDecrypt) {
-			break
-		}
-	}
+	key, err := keystore.DecryptKey(raw, strings.TrimRight(string(passphrase), "\r\n"))
 	if errors.Is(err, keystore.ErrDecrypt) {
-		return nil, fmt.Errorf("%w %s: the passphrase in %s does not open it", ErrKeyFile, path, passphrasePath)
+		return nil, fmt.Errorf("%w %s: the passphrase in %s does not open it; every byte before the final line end "+
+			"counts, so remove any quotes, spaces or byte order mark around it", ErrKeyFile, path, passphrasePath)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w %s: read it as a keystore: %w", ErrKeyFile, path, err)
 	}
 	return newKeySigner(key.PrivateKey), nil
-}
-
-// passphrases returns the passphrases that a file may mean: its bytes without the line end, the same as decoded text, and that
-// text without white space and quotes around it. The keystore's checksum shows which one is right.
-func passphrases(content []byte) []string {
-	out := []string{strings.TrimRight(string(content), "\r\n")}
-	if text, err := textfile.Decode(content); err == nil {
-		out = append(out, strings.TrimRight(string(text), "\n"), textfile.Trim(string(text)), textfile.Value(text))
-	}
-	return slices.Compact(out)
 }
 
 // WriteRawKey creates a development key file that LoadRawKey accepts. An

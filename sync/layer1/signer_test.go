@@ -54,14 +54,15 @@ func TestRawKey(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	for _, saved := range []string{"0x" + text + "\n", "0X" + strings.ToUpper(text), "\ufeff" + text + "\r\n", " \"" + text + "\" \n\n", "'0x" + text + "'\r"} {
+	for _, saved := range []string{"0x" + text + "\n", "0X" + strings.ToUpper(text), "\ufeff" + text + "\r\n", " " + text + " \n\n"} {
 		if s, err := layer1.LoadRawKey(writeFile(t, 0o600, saved)); err != nil || s.Address() != embedded.DevAddress(1) {
 			t.Errorf("%q: %v, %v", strings.ReplaceAll(saved, text, "KEY"), s, err)
 		}
 	}
 	for saved, says := range map[string]string{
 		`{"crypto":{}}`: "keystore", "-----BEGIN EC PRIVATE KEY-----": "PEM", strings.Repeat("legal ", 12): "mnemonic",
-		text + "\n" + text: "2 words", text + "00": "66 hexadecimal digits", "PK\x03\x04": "not text",
+		text + "\n" + text: "2 words", text + "00": "66 hexadecimal digits", "PK\x03\x04\x00": "not text",
+		`"` + text + `"`: "such as a quote",
 	} {
 		if _, err := layer1.LoadRawKey(writeFile(t, 0o600, saved)); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("want %q: %v", says, err)
@@ -85,15 +86,14 @@ func TestKeystore(t *testing.T) {
 	if err != nil || s.Address() != embedded.DevAddress(2) {
 		t.Fatalf("got %v, %v", s, err)
 	}
-	for _, saved := range []string{"\ufeffcorrect horse\r\n", "\"correct horse\"\n", " correct horse \n"} {
-		if _, err = layer1.LoadKeystore(writeFile(t, 0o600, "\ufeff"+string(blob)), writeFile(t, 0o600, saved)); err != nil {
-			t.Errorf("%q: %v", saved, err)
-		}
+	_, err = layer1.LoadKeystore(writeFile(t, 0o600, "\ufeff"+string(blob)), writeFile(t, 0o600, "correct horse\r\n"))
+	if err != nil {
+		t.Errorf("saved on Windows: %v", err)
 	}
 	if _, err = layer1.LoadKeystore(writeFile(t, 0o600, hex.EncodeToString(raw[:])), path); err == nil || !strings.Contains(err.Error(), "plain key") {
 		t.Errorf("a plain key as a keystore: %v", err)
 	}
-	for name, pass := range map[string]string{"wrong": "incorrect horse", "empty": ""} {
+	for name, pass := range map[string]string{"wrong": "incorrect horse", "quoted": `"correct horse"`, "empty": ""} {
 		if _, err := layer1.LoadKeystore(path, writeFile(t, 0o600, pass)); !errors.Is(err, layer1.ErrKeyFile) {
 			t.Errorf("%s passphrase: %v", name, err)
 		}

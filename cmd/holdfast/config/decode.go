@@ -22,47 +22,31 @@ import (
 type decoder struct {
 	config *Config
 	dir    string // where relative paths begin
-	strict bool   // forms that only release 0.1.0 accepted are faults
 	warn   func(Fault)
 	faults []Fault
 
 	source string            // the file or the override that is being read
 	inFile bool              // the source is a file
-	given  map[string]bool   // paths of the given keys
-	texts  map[string]string // the texts that were read, by path
-	typed  map[string]string // the file's texts with the typographic characters around them, by path
+	given  map[string]string // the sources of the given keys, by path
 }
 
 func newDecoder(c *Config, dir string, warn func(Fault)) *decoder {
 	if warn == nil {
 		warn = func(Fault) {}
 	}
-	return &decoder{config: c, dir: dir, warn: warn, given: map[string]bool{}, texts: map[string]string{}}
+	return &decoder{config: c, dir: dir, warn: warn, given: map[string]string{}}
 }
 
 // file reads the text of a configuration file.
 func (d *decoder) file(name, text string) {
-	plain, line := plainSyntax(text)
-	if line == 0 {
-		d.document(name, text)
-		return
-	}
-	asTyped := newDecoder(new(Config), d.dir, nil)
-	asTyped.document(name, text)
-	if _, err := yamltext.Parse(plain); err != nil && len(asTyped.faults) == 0 {
-		d.document(name, text) // the characters are inside a value of several lines
-		return
-	}
-	d.warn(Fault{
-		Path: "(file)", Source: fmt.Sprintf("%s:%d", name, line),
-		Problem: "has typographic quotes or spaces around a key or a value, which are read as plain ones: replace them",
-	})
-	d.typed = asTyped.texts
-	d.document(name, plain)
-}
-
-func (d *decoder) document(name, text string) {
 	d.source, d.inFile = name, true
+	if i := slices.IndexFunc(strings.Split(text, "\n"), hiddenSyntax.MatchString); i >= 0 {
+		d.faults = append(d.faults, Fault{
+			Path: "(file)", Source: fmt.Sprintf("%s:%d", name, i+1),
+			Problem: "has a no-break or zero-width space before a key or a value: replace it by a plain space",
+		})
+		return
+	}
 	file, err := yamltext.Parse(text, parser.AllowDuplicateMapKey())
 	switch {
 	case err != nil:
@@ -72,7 +56,10 @@ func (d *decoder) document(name, text string) {
 	case len(file.Docs) == 1 && file.Docs[0].Body != nil && file.Docs[0].Body.Type() != ast.NullType:
 		d.object(file.Docs[0].Body, reflect.ValueOf(d.config).Elem(), "")
 	default:
-		d.warn(Fault{Path: "(file)", Source: name, Problem: "has no keys, so all have their defaults"})
+		d.faults = append(d.faults, Fault{
+			Path: "(file)", Source: name,
+			Problem: "has no keys: restore its content, or write {} for a new single replica with all defaults",
+		})
 	}
 }
 
@@ -123,11 +110,10 @@ func (d *decoder) object(n ast.Node, v reflect.Value, path string) {
 		at := join(path, key)
 		field, ok := fieldByKey(v, key)
 		switch {
-		case !ok && d.retired(it.Key(), it.Value(), at):
 		case !ok:
 			d.fault(it.Key(), at, "unknown key; "+suggestKey(v, path, key))
-		case seen[key] > 0 && !d.continuesInit(it.Value(), at):
-			d.fault(it.Key(), at, fmt.Sprintf("is given twice; line %d has it too: remove one", seen[key]))
+		case seen[key] > 0:
+			d.fault(it.Key(), at, fmt.Sprintf("is given twice; line %d has it too: remove one, or merge them", seen[key]))
 		default:
 			d.value(it.Value(), field, at)
 		}
@@ -164,22 +150,20 @@ func cutLast(path string) (section, key string) {
 }
 
 func (d *decoder) value(n ast.Node, v reflect.Value, path string) {
-	d.given[path] = true
+	d.given[path] = d.at(n, path, "").Source
 	switch {
 	case n.Type() == ast.NullType && n.GetToken().Type != yamltoken.ImplicitNullType: // null asks for the default
 	case n.Type() == ast.NullType && isSection(v):
-		d.warn(d.at(n, path, "has no keys, so all have their defaults: indent its keys by two spaces, or remove the line"))
+		d.fault(n, path, "has no keys: indent its keys by two spaces, or remove the line")
 	case n.Type() == ast.NullType:
-		d.warn(d.at(n, path, "has no value, so it keeps its default: give it one, or remove the line"))
+		d.fault(n, path, "has no value: give it one, or remove the line")
 	case isSection(v):
 		d.object(n, v, path)
 	case v.Type() == reflect.TypeFor[Key]():
 		d.key(n, v, path)
 	case v.Kind() == reflect.Slice:
-		defer d.tolerate(len(d.faults), n, v, path)
 		d.list(n, v, path)
 	default:
-		defer d.tolerate(len(d.faults), n, v, path)
 		d.scalar(n, v, path)
 	}
 }
@@ -191,7 +175,7 @@ func (d *decoder) key(n ast.Node, v reflect.Value, path string) {
 		return
 	}
 	for i, name := range keys(v) {
-		d.reconcileText(n, v.Field(i), join(path, name))
+		d.checkText(n, join(path, name), v.Field(i).String())
 	}
 }
 
@@ -211,6 +195,9 @@ func (d *decoder) scalar(n ast.Node, v reflect.Value, path string) {
 	case *ast.AliasNode:
 		d.fault(n, path, "must be a value, not an alias: write the value again")
 		return
+	case *ast.TagNode:
+		d.fault(n, path, "must be a plain value: remove the tag, which begins with !")
+		return
 	default:
 		d.fault(n, path, "must be one value, not a list or a section")
 		return
@@ -219,21 +206,17 @@ func (d *decoder) scalar(n ast.Node, v reflect.Value, path string) {
 }
 
 func (d *decoder) setScalar(n ast.Node, v reflect.Value, path, text string) {
-	if v.Kind() != reflect.String {
-		text = plainPunctuation.Replace(text)
-	}
 	_, key := cutLast(path)
 	var err error
-	limit, isCap := d.config.L1.feeCaps()[path]
-	if isCap {
+	if limit, isCap := d.config.L1.feeCaps()[path]; isCap {
 		err = limit.set(key, text)
 	} else {
 		err = setText(v, key, text)
 	}
 	if err != nil {
 		d.fault(n, path, err.Error())
-	} else if !isCap || limit.value().Wei == 0 {
-		d.reconcile(n, v, path)
+	} else if v.Kind() == reflect.String {
+		d.checkText(n, path, text)
 	}
 }
 

@@ -7,15 +7,13 @@
 //	})
 //	cfg.Node.ID, cfg.Batches.MaxAge // node2, 250ms
 //
-// The package's example runs this. Without any source, or with an empty file, the result is a single replica on loopback
-// without L1.
+// The package's example runs this. Without any source the result is a single replica on loopback without L1.
 //
 // # Duties of the caller
 //
-//   - Show the whole error of [Load]. It is a [*FaultsError] with all faults at once, each with the path of its key. Unknown keys
-//     are faults.
-//   - Show the warnings ([Sources.Warn]): unknown HOLDFAST_ variables, retired keys, and forms that releases read
-//     differently.
+//   - Show the whole error of [Load]. It is a [*FaultsError] with all faults at once, each with the path of its key. Unknown keys,
+//     misspelt variables, keys without a value and an empty file are faults.
+//   - Show the warnings ([Sources.Warn]): for example of HOLDFAST_ variables that resemble no key.
 //   - Call [Config.Validate] on a configuration that was built or changed in code.
 //   - Show people only [Config.Masked] or [Config.YAML], which hide the access keys in URLs.
 //

@@ -23,5 +23,5 @@ func Example() {
 	// node2 250ms
 	// the configuration has 2 fault(s):
 	//   batches.max_aeg (--set): unknown key; did you mean batches.max_age?
-	//   log.format: is "xml"; must be text or json
+	//   log.format (--set): is "xml"; must be text or json
 }

@@ -53,23 +53,19 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, text := range map[string]string{
-		"Windows line ends":    strings.ReplaceAll(saved, "\n", "\r\n"),
-		"old Mac line ends":    strings.ReplaceAll(saved, "\n", "\r"),
-		"byte order mark":      "\ufeff" + saved,
-		"UTF-16":               utf16,
-		"Windows-1252":         "# B\xf6rse\n" + saved,
-		"no line end":          strings.TrimSuffix(saved, "\n"),
-		"curly quotes":         strings.ReplaceAll(saved, `"`, "\u201d"),
-		"no-break space":       strings.Replace(saved, "id: node2", "id:\u00a0node2", 1),
-		"document marker":      "---\n" + saved,
-		"a unit":               strings.Replace(saved, "1073741824", "1GiB", 1),
-		"a unit behind space":  strings.Replace(saved, "1073741824", "1024 MiB", 1),
-		"bytes in words":       strings.Replace(saved, "1073741824", "1073741.824 kB", 1),
-		"a number in quotes":   strings.Replace(saved, "1073741824", `"1073741824"`, 1),
-		"a duration in words":  strings.Replace(saved, "250ms", "0.25 seconds", 1),
-		"an address unquoted":  strings.Replace(saved, `"0x0102030405060708090a0b0c0d0e0f1011121314"`, "0x0102030405060708090a0b0c0d0e0f1011121314", 1),
-		"a list of one":        strings.Replace(saved, "endpoints:\n    - http", "endpoints: http", 1),
-		"nothing behind a key": strings.Replace(saved, "disk:", "rpc:\n  max_rate:\ndisk:", 1),
+		"Windows line ends":   strings.ReplaceAll(saved, "\n", "\r\n"),
+		"old Mac line ends":   strings.ReplaceAll(saved, "\n", "\r"),
+		"byte order mark":     "\ufeff" + saved,
+		"UTF-16":              utf16,
+		"no line end":         strings.TrimSuffix(saved, "\n"),
+		"document marker":     "---\n" + saved,
+		"a unit":              strings.Replace(saved, "1073741824", "1GiB", 1),
+		"a unit behind space": strings.Replace(saved, "1073741824", "1024 MiB", 1),
+		"bytes in words":      strings.Replace(saved, "1073741824", "1073741.824 kB", 1),
+		"a number in quotes":  strings.Replace(saved, "1073741824", `"1073741824"`, 1),
+		"a duration in words": strings.Replace(saved, "250ms", "0.25 seconds", 1),
+		"an address unquoted": strings.Replace(saved, `"0x0102030405060708090a0b0c0d0e0f1011121314"`, "0x0102030405060708090a0b0c0d0e0f1011121314", 1),
+		"a list of one":       strings.Replace(saved, "endpoints:\n    - http", "endpoints: http", 1),
 	} {
 		if text == saved {
 			t.Fatalf("%s changes nothing", name)
@@ -112,7 +108,7 @@ func TestFaultsSayWhatToDo(t *testing.T) {
 		"raft:\n  join: maybe\n":                                 `is "maybe"; must be true or false`,
 		"raft:\n  bind: [127.0.0.1:1]\n":                         "must be one value",
 		"l1:\n  endpoints: http://a, http://b\n":                 "must be a list: write [A, B]",
-		"PK\x03\x04":                                             "save the sheet as CSV",
+		"PK\x03\x04\x00":                                         "not text in UTF-8",
 	} {
 		_, err := config.Load(config.Sources{File: write(t, text)})
 		if err == nil || !strings.Contains(err.Error(), says) {
@@ -142,16 +138,22 @@ func TestUnits(t *testing.T) {
 	}
 }
 
-// An unknown HOLDFAST_ variable gives a warning, unless a command reads it or Kubernetes sets it.
+// A misspelt HOLDFAST_ variable is a fault. A deployment's own gives a warning, and one of a command or of Kubernetes none.
 func TestUnknownVariable(t *testing.T) {
 	for name, says := range map[string]string{
-		"HOLDFAST_RPC_BNID": "HOLDFAST_RPC_BNID (environment): is not the variable of a key, and is ignored; did you mean HOLDFAST_RPC_BIND?",
-		"HOLDFAST_LOGLEVEL": "did you mean HOLDFAST_LOG_LEVEL?",
-		"HOLDFAST_RPC_PORT": "not the variable of a key",
-		"HOLDFAST_HOME":     "is ignored; `holdfast config print` shows the keys",
-		"HOLDFAST_ZQ":       "not the variable of a key",
+		"HOLDFAST_RPC_BNID":  "HOLDFAST_RPC_BNID (environment): is not the variable of a key; did you mean HOLDFAST_RPC_BIND?",
+		"HOLDFAST_LOGLEVEL":  "did you mean HOLDFAST_LOG_LEVEL?",
+		"HOLDFAST_RPC_PORT":  "not the variable of a key",
+		"HOLDFAST_QUORUM":    "did you mean HOLDFAST_L1_QUORUM?",
+		"HOLDFAST_l1_quorum": "did you mean HOLDFAST_L1_QUORUM?",
+		"HOLDFAST_LI_QUOROM": "did you mean HOLDFAST_L1_QUORUM?",
 	} {
-		if _, warnings := warned(t, config.Sources{Env: []string{name + "=1"}}); !strings.Contains(warnings, says) {
+		if _, err := config.Load(config.Sources{Env: []string{name + "=1"}}); err == nil || !strings.Contains(err.Error(), says) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	for _, name := range []string{"HOLDFAST_HOME", "HOLDFAST_VERSION", "HOLDFAST_OWNER_KEY", "HOLDFAST_SUBMITTER_KEY"} {
+		if _, warnings := warned(t, config.Sources{Env: []string{name + "=1"}}); !strings.Contains(warnings, "is ignored") {
 			t.Errorf("%s: %q", name, warnings)
 		}
 	}
@@ -163,39 +165,6 @@ func TestUnknownVariable(t *testing.T) {
 	src := config.Sources{File: path, Env: append(env, "HOLDFAST_MY_L1=1"), Arguments: []string{"--l1=env:HOLDFAST_MY_L1"}}
 	if _, warnings := warned(t, src); warnings != "" {
 		t.Error(warnings)
-	}
-}
-
-// A retired key works, with a warning that names its place and its present name.
-func TestRetiredKeys(t *testing.T) {
-	var warnings []string
-	src := config.Sources{
-		File: write(t, "checks:\n  interval: 3s\n  stall: 1m\nproofs: {policy: development}\n"),
-		Env:  []string{"HOLDFAST_CHECKS_TOLERANCE_BATCHES=7"},
-		Warn: func(f config.Fault) { warnings = append(warnings, f.String()) },
-	}
-	c, err := config.Load(src)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if c.Consistency.VerificationInterval != 3*time.Second || c.Consistency.ToleranceThreshold.Batches != 7 || c.ZKVM.Proofs != "development" {
-		t.Errorf("got %+v, %q", c.Consistency, c.ZKVM.Proofs)
-	}
-	want := []string{
-		"checks.interval (node.yaml:2): is now consistency.verification_interval: rename it",
-		"checks.stall (node.yaml:3): has no effect: remove it",
-		"proofs.policy (node.yaml:4): is now zkvm.proofs: rename it",
-		"checks.tolerance_batches (HOLDFAST_CHECKS_TOLERANCE_BATCHES): is now consistency.tolerance_threshold.batches: rename it",
-	}
-	if diff := cmp.Diff(want, warnings); diff != "" {
-		t.Error(diff)
-	}
-	both := write(t, "consistency: {verification_interval: 2s}\nchecks: {interval: 3s}\n")
-	if c, err = config.Load(config.Sources{File: both}); err != nil || c.Consistency.VerificationInterval != 2*time.Second {
-		t.Errorf("beside its present name: %v", err)
-	}
-	if _, err = config.Load(config.Sources{File: write(t, "checks: {every: 3s}\n")}); err == nil {
-		t.Error("an unknown key in a section that is retired was accepted")
 	}
 }
 

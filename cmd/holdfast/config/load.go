@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -51,7 +52,7 @@ type Sources struct {
 	// Arguments are the arguments of the command. If one of them names a variable as env:NAME, this variable is not a
 	// mistyped key.
 	Arguments []string
-	// Warn is called with each key, value or variable that works but should be changed. It may be nil.
+	// Warn is called with each key or variable that does no harm but may be a mistake. It may be nil.
 	Warn func(Fault)
 }
 
@@ -75,14 +76,16 @@ func Load(src Sources) (*Config, error) {
 	}
 	d.environment(src.Env)
 	d.flags(src.Set)
-	d.warnOfUnknownVariables(src)
-	d.warnOfTipCap()
-	d.warnOfChecksums()
+	d.checkVariables(src)
+	d.checkChecksums()
 	d.warnOfMissingProgram()
 	c.Rebase(dir)
 	faults := d.faults
 	if invalid, ok := errors.AsType[*FaultsError](c.Validate()); ok {
 		faults = append(faults, withoutRepeats(invalid.Faults, faults)...)
+	}
+	for i, f := range faults {
+		faults[i].Source = cmp.Or(f.Source, d.given[f.Path])
 	}
 	if len(faults) > 0 {
 		return nil, &FaultsError{Faults: faults}
@@ -136,6 +139,15 @@ func fieldByKey(v reflect.Value, key string) (reflect.Value, bool) {
 		return reflect.Value{}, false
 	}
 	return v.Field(i), true
+}
+
+// valueAt returns the value of an existing key.
+func valueAt(c *Config, path string) reflect.Value {
+	v := reflect.ValueOf(c).Elem()
+	for key := range strings.SplitSeq(path, ".") {
+		v, _ = fieldByKey(v, key)
+	}
+	return v
 }
 
 func join(path, key string) string {

@@ -3,6 +3,7 @@ package config
 // Environment variables override the file, and flags override both.
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
@@ -12,7 +13,6 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
-	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile/yamltext"
 )
 
@@ -29,22 +29,22 @@ func variable(path string) string {
 func otherVariables() []string {
 	return []string{
 		"ENDPOINTS", "CREDENTIALS", "CONTEXT",
-		"BATCH", "HEADER_HASH", "MAX_PROOF_BYTES", "PROGRAM", "PROGRAM_VERSION", "PUBLIC_VALUES", "SYSTEM",
-		"ANVIL", "BOOK_OUT", "ETHREX", "EVERY_BYTE", "EXPORTED", "FAILOVER_ROUNDS", "FIGURES", "GETH", "HOSTS_INSIDE", "IMAGE", "L1",
-		"PIPELINE", "PROCESS_KEEP", "PROFILE", "PROVER_SP1", "RECONCILIATIONS", "RUNBOOKS", "SCAN_BLOCKS", "SHARED",
-		"SIM_SEED", "SIM_SEEDS", "TEST_FILE_LIMIT", "TMPFS", "TREE_LEAVES",
+		"ATTEMPT", "BATCH", "FIRST_BATCH", "HEADER_HASH", "MAX_PROOF_BYTES", "PROGRAM", "PROGRAM_VERSION",
+		"PUBLIC_VALUES", "SYSTEM",
+		"ANVIL", "BINARY", "BOOK_OUT", "CGROUP", "CHECKOUT", "ETHREX", "EVERY_BYTE", "EXPORTED", "FAILOVER_ROUNDS",
+		"FIGURES", "GETH", "GROTH16_KEY", "GROTH16_PROOF", "HELM", "HOSTS_INSIDE", "IMAGE", "L1", "MUTANT",
+		"PACKAGE_TIMES", "PEERS_INSIDE", "PIPELINE", "PLANTED", "PROCESS_KEEP", "PROFILE", "PROOF_DIR", "PROVER_FLAGS",
+		"PROVER_SP1", "RECONCILIATIONS", "RELEASE", "RUNBOOKS", "RUST_LOAD", "S3", "SCAN_BLOCKS", "SCHEDULE", "SHARED",
+		"SIM_SEED", "SIM_SEEDS", "SP1_X86", "TEST_FILE_LIMIT", "TMPFS", "TREE_LEAVES", "TYPESCRIPT", "WEB",
 	}
 }
 
 // serviceVariable matches the variables that Kubernetes adds for a service whose name begins with holdfast.
 var serviceVariable = regexp.MustCompile(`^HOLDFAST_([A-Z0-9_]+_)?(SERVICE_HOST=|SERVICE_PORT(_[A-Z0-9_]+)?=|PORT=[a-z]+://|PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?=)`)
 
-// variables maps environment variables to their keys, including retired keys.
+// variables maps environment variables to their keys.
 func variables() map[string]string {
 	out := map[string]string{}
-	for old := range retired() {
-		out[variable(old)] = old
-	}
 	for _, p := range Paths() {
 		out[variable(p)] = p
 	}
@@ -61,9 +61,10 @@ func (d *decoder) environment(env []string) {
 	}
 }
 
-// warnOfUnknownVariables reports variables that begin with HOLDFAST_ and that nothing reads, so that a mistyped one is
-// noticed. They are no faults, because a deployment may have its own.
-func (d *decoder) warnOfUnknownVariables(src Sources) {
+// checkVariables looks at the variables that begin with HOLDFAST_ and that nothing reads. One that resembles a key is a
+// fault, because that key would silently keep another value. Any other may be a deployment's own, and must not keep a
+// replica from starting or a guardian from pausing.
+func (d *decoder) checkVariables(src Sources) {
 	paths, named := variables(), d.config.namedVariables(src.Arguments)
 	var known []string // without the prefix, which would make any two names look alike
 	for _, name := range slices.Sorted(maps.Keys(paths)) {
@@ -71,16 +72,40 @@ func (d *decoder) warnOfUnknownVariables(src Sources) {
 	}
 	for _, kv := range src.Env {
 		name, _, _ := strings.Cut(kv, "=")
-		short, ours := strings.CutPrefix(name, envPrefix)
+		short, ours := strings.CutPrefix(strings.ToUpper(name), envPrefix)
 		if !ours || paths[name] != "" || slices.Contains(otherVariables(), short) || slices.Contains(named, name) || serviceVariable.MatchString(kv) {
 			continue
 		}
-		problem := "is not the variable of a key, and is ignored; `holdfast config print` shows the keys"
-		if near := nearest(short, known); near != "" {
-			problem = fmt.Sprintf("is not the variable of a key, and is ignored; did you mean %s?", envPrefix+near)
+		f := Fault{Path: name, Source: "environment"}
+		if meant := meantVariable(short, known); meant != "" {
+			f.Problem = fmt.Sprintf("is not the variable of a key; did you mean %s? Correct or unset it", envPrefix+meant)
+			d.faults = append(d.faults, f)
+		} else {
+			f.Problem = "is not the variable of a key, and is ignored; `holdfast config print` shows the keys"
+			d.warn(f)
 		}
-		d.warn(Fault{Path: name, Source: "environment", Problem: problem})
 	}
+}
+
+// meantVariable returns the known variable that a name misspells, names without its section, or shares a section with.
+// It returns "" if there is none.
+func meantVariable(name string, known []string) string {
+	if strings.HasSuffix(name, "_KEY") && !strings.HasPrefix(name, "L1_") {
+		return "" // a likely place for a secret that only another configuration names
+	}
+	distance := func(a, b string) int { return cmp.Compare(editDistance(name, a), editDistance(name, b)) }
+	if best := slices.MinFunc(known, distance); editDistance(name, best) <= max(2, len(name)/4) {
+		return best
+	}
+	section, _, _ := strings.Cut(name, "_")
+	related := slices.DeleteFunc(slices.Clone(known), func(k string) bool {
+		own, key, _ := strings.Cut(k, "_")
+		return key != name && own != section
+	})
+	if len(related) == 0 {
+		return ""
+	}
+	return slices.MinFunc(related, distance)
 }
 
 // namedVariables returns the variables that the configuration or an argument names as the place of a key or a URL.
@@ -114,33 +139,21 @@ func (d *decoder) flags(sets []string) {
 // override decodes the value of a variable or a flag, and stores it.
 func (d *decoder) override(source, path, value string) {
 	d.source, d.inFile = source, false
-	if now, old := retired()[path]; old {
-		if now == "" {
-			d.warn(d.at(nil, path, "has no effect: remove it"))
-			return
-		}
-		d.warn(d.at(nil, path, "is now "+now+": rename it"))
-		path = now
-	}
 	if !slices.Contains(Paths(), path) {
 		d.fault(nil, path, d.unknownKey(path))
 		return
 	}
-	d.given[path] = true
+	d.given[path] = source
 	var n ast.Node // nil unless the value is YAML
 	if file, err := yamltext.Parse(value); err == nil && len(file.Docs) == 1 {
 		n = file.Docs[0].Body
 	}
-	switch v, text := valueAt(d.config, path), textfile.Value([]byte(value)); {
+	switch v := valueAt(d.config, path); {
 	case v.Kind() == reflect.String:
-		if v.SetString(text); text != value {
-			d.differs(nil, v, path, value, "release 0.1.0 took the quotes or spaces around it as part of it")
-		}
+		d.setScalar(nil, v, path, value)
 	case v.Kind() != reflect.Slice && v.Type() != reflect.TypeFor[Key]():
-		defer d.tolerate(len(d.faults), n, v, path)
-		d.setScalar(n, v, path, text)
+		d.setScalar(n, v, path, strings.TrimSpace(value))
 	case n == nil || n.Type() == ast.NullType:
-		defer d.tolerate(len(d.faults), n, v, path)
 		d.fault(n, path, "must have the form of YAML, such as [A, B] or {file: PATH}")
 	default:
 		d.value(n, v, path)

@@ -18,7 +18,7 @@ type Secret struct{ File, Env string }
 // maxSecretFile is above the length of any key or URL.
 const maxSecretFile = 64 << 10
 
-// Read returns the secret without surrounding white space and quotes.
+// Read returns the secret without surrounding white space.
 func (s Secret) Read() (string, error) {
 	switch {
 	case s.File != "":
@@ -35,9 +35,12 @@ func (s Secret) Read() (string, error) {
 }
 
 func nonEmpty(v, from string) (string, error) {
-	v = textfile.Value([]byte(v))
+	v = textfile.Trim(v)
 	if v == "" {
 		return "", fmt.Errorf("read secret: %s is empty", from)
+	}
+	if isQuoted(v) {
+		return "", fmt.Errorf("read secret: %s has quotes around its value: remove them", from)
 	}
 	return v, nil
 }

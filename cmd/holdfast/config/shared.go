@@ -97,7 +97,6 @@ func PlainValue(key, text string) (string, error) {
 	}
 	c := Default()
 	d := newDecoder(&c, "", nil)
-	d.strict = true // release 0.1.0 had no settings
 	if d.override("", key, text); len(d.faults) > 0 {
 		return "", fmt.Errorf("%s %s", key, d.faults[0].Problem)
 	}

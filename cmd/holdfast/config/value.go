@@ -58,6 +58,9 @@ var term = regexp.MustCompile(`^([0-9]*\.?[0-9]+)\s*([a-zA-Zµ]+)\s*`)
 // decimal matches a number without a unit.
 var decimal = regexp.MustCompile(`^-?\d+(\.\d+)?([eE][+-]?\d{1,2})?$`)
 
+// grouped matches a number that is a thousand times larger in many countries.
+var grouped = regexp.MustCompile(`^[1-9]\d{0,2}\.\d{3}$`)
+
 // timeUnit returns the length of a unit by one of its names, or 0 for an unknown name.
 func timeUnit(name string) time.Duration {
 	if len(name) > 1 {
@@ -122,6 +125,9 @@ func parseNumber(key, text string) (*big.Int, error) {
 	digits := strings.TrimPrefix(strings.TrimSpace(text), "+")
 	if n, ok := new(big.Int).SetString(literal.Unpadded(digits), 0); ok {
 		return n, nil
+	}
+	if grouped.MatchString(digits) {
+		return nil, fmt.Errorf("is %q, whose point can separate thousands or decimals; must be %s", text, want)
 	}
 	factor := int64(1)
 	if parts := term.FindStringSubmatch(digits); countsBytes(key) && parts != nil && len(parts[0]) == len(digits) {

@@ -10,13 +10,14 @@ const keys = ['endpoints', 'credentials', 'config', 'l1', 'chain-id', 'contract'
 
 const maxBytes = 64 << 10
 
-/** Editors on Windows save UTF-16 with a byte order mark, or Windows-1252. */
+/** Editors on Windows save UTF-16 with a byte order mark. Anything else must be UTF-8. */
 function decode(bytes: Buffer): string {
   const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)] ?? 'utf-8'
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes)
   } catch {
-    return new TextDecoder('windows-1252').decode(bytes)
+    const line = new TextDecoder(encoding).decode(bytes).split('\n').findIndex(text => text.includes('\ufffd')) + 1
+    throw new Error(`line ${line}: the file is not text in UTF-8: save it as UTF-8`)
   }
 }
 

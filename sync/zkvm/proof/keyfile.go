@@ -38,7 +38,7 @@ func DecodeText(b []byte) ([]byte, bool) {
 	if err != nil {
 		return nil, false
 	}
-	text := textfile.Value(decoded)
+	text := textfile.Trim(string(decoded))
 	if len(text) == 0 {
 		return nil, false
 	}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/offline"
@@ -66,8 +67,24 @@ func (d *Document) Rows(w io.Writer) {
 	}
 }
 
-// Read imports a book file into a state of its own, which no replica runs.
+// Read imports the book of a new history into a state of its own, which no replica runs. It also refuses values that
+// the rules allow, but that nobody could correct afterwards.
 func Read(out *output.Printer, path string) (*fsm.Replayer, fsm.Imported, error) {
+	state, imported, err := ReadExisting(out, path)
+	doubts := imported.Doubts
+	for _, x := range imported.Assets {
+		if why := (units.Asset{Symbol: x.Symbol, Decimals: x.Decimals}).Cramped(); why != "" {
+			doubts = append(doubts, fmt.Sprintf("line %d: asset %d: %s", x.Line, x.ID, why))
+		}
+	}
+	if len(doubts) > 0 {
+		return nil, fsm.Imported{}, exitcode.Usagef("%s: %s; nothing was imported", path, strings.Join(doubts, "\n  "))
+	}
+	return state, imported, err
+}
+
+// ReadExisting is Read for a book that a history has begun with or has exported, whose values are facts by now.
+func ReadExisting(out *output.Printer, path string) (*fsm.Replayer, fsm.Imported, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, fsm.Imported{}, fmt.Errorf("open the book: %w", err)
@@ -77,14 +94,6 @@ func Read(out *output.Printer, path string) (*fsm.Replayer, fsm.Imported, error)
 	state, imported, err := fsm.ImportBook(offline.MachineConfig(), f)
 	if _, wrong := errors.AsType[*book.LineError](err); wrong {
 		err = exitcode.Usagef("%s: %w; nothing was imported: correct that line and begin again", path, err)
-	}
-	for _, warning := range imported.Warnings {
-		out.Progress("warning: %s: %s", path, warning)
-	}
-	for _, x := range imported.Assets {
-		if why := (units.Asset{Symbol: x.Symbol, Decimals: x.Decimals}).Cramped(); why != "" {
-			out.Progress("warning: %s: asset %d: %s", path, x.ID, why)
-		}
 	}
 	return state, imported, err
 }

@@ -36,7 +36,7 @@ func ReadImports(out *output.Printer, path string) (*Imports, error) {
 	if path == "" {
 		return &Imports{}, nil
 	}
-	_, imported, err := bookfile.Read(out, path)
+	_, imported, err := bookfile.ReadExisting(out, path)
 	return &Imports{Source: FromBook, Assets: imported.Assets, Root: imported.Root}, err
 }
 

@@ -162,7 +162,7 @@ func (h *Flags) WatcherOptions(ctx context.Context, a *app.App, chain *onchain.F
 		return o, err
 	}
 	o.Book = func() (*fsm.Replayer, error) {
-		state, _, failed := bookfile.Read(a.Printer, h.book)
+		state, _, failed := bookfile.ReadExisting(a.Printer, h.book)
 		return state, failed
 	}
 	if _, err = os.Stat(h.book); err != nil {

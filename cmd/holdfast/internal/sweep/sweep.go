@@ -84,7 +84,7 @@ func (s *sweep) check(ctx context.Context) (err error) {
 		Contract: x.Contract.Address(),
 	}
 	if s.Book != "" {
-		_, imported, failed := bookfile.Read(s.app.Printer, s.Book)
+		_, imported, failed := bookfile.ReadExisting(s.app.Printer, s.Book)
 		if failed != nil {
 			return failed
 		}

@@ -32,13 +32,14 @@ def read_context(place: Path) -> tuple[list[str], Path | None]:
 
 
 def decode(content: bytes) -> str:
-    """Editors on Windows save UTF-16 with a byte order mark, or Windows-1252."""
+    """Editors on Windows save UTF-16 with a byte order mark. Anything else must be UTF-8."""
     if len(content) > MAX_BYTES:
         raise ValueError(f"it has more than {MAX_BYTES} bytes")
     try:
         return content.decode("utf-16" if content[:2] in (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE) else "utf-8-sig")
-    except UnicodeDecodeError:
-        return content.decode("cp1252")
+    except UnicodeDecodeError as error:
+        line = error.object.count(b"\n", 0, error.start) + 1
+        raise ValueError(f"line {line}: the file is not text in UTF-8: save it as UTF-8") from None
 
 
 def parse(source: str) -> dict[str, yaml.Node]:

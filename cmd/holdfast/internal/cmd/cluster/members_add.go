@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/shell"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -116,7 +117,7 @@ func (f *addFlags) showConfig(out *output.Printer, text string) error {
 		}
 		_, err = file.WriteString(text)
 		err = cmp.Or(err, file.Close())
-		out.Progress("start the replica with `holdfast node --config %s`", f.write)
+		out.Progress("start the replica with `holdfast node --config %s`", shell.Word(f.write))
 		return err
 	case f.promote:
 		out.Progress("start the replica with this configuration:\n%s", text)

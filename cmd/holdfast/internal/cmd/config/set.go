@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/shell"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -69,7 +70,7 @@ func newConfigSet(a *app.App) *cobra.Command {
 				return exitcode.Usagef("%v", err)
 			}
 			if value == "" {
-				return exitcode.Usagef("the value is empty; `holdfast config unset %s` removes a value", args[0])
+				return exitcode.Usagef("the value is empty; `holdfast config unset %s` removes a value", shell.Word(args[0]))
 			}
 			return changeSetting(cmd.Context(), a, args[0], value)
 		},

@@ -48,7 +48,8 @@ Files that a database or a spreadsheet saved are fine: UTF-8 or "Unicode text",
 with semicolons, tabs or pipes, cells in quotes, blank rows, a title above, and
 numbers such as "1,234,567.00". A line of column names (order,PRICE,SIZE,SIDE,…)
 gives that kind's columns another order. A value that could mean two things, such
-as 1,234, is an error that names its place.
+as 1,234, is an error that names its place. So is any other column, an account with
+the zero address, and an asset whose decimals leave the contract too little capacity.
 
 Each asset, market and account stands before the records that name it. A balance
 includes the amount that its account's orders lock. A SUPPLY is the sum of its asset's
@@ -84,7 +85,7 @@ created with this book's root.`,
 			if err != nil {
 				return err
 			}
-			state, imported, err := bookfile.Read(a.Printer, args[0])
+			state, imported, err := bookfile.ReadExisting(a.Printer, args[0])
 			if err != nil {
 				return err
 			}
