@@ -22,7 +22,7 @@ const (
 	rivalBids = 8
 )
 
-// errOvertaken says that the transaction which a pause was to replace has been mined instead.
+// errOvertaken says that the transaction which an emergency was to replace has been mined instead.
 var errOvertaken = errors.New("another transaction of the account has used the nonce")
 
 // beginEmergency sends the first attempt at the account's lowest unused nonce.
@@ -117,10 +117,10 @@ func (s *single) carryEmptyBlob(ctx context.Context) error {
 	return err
 }
 
-// overtaken reports whether a pause whose nonce is used must be sent again. The contract refuses a second pause, so an
-// estimate tells that from a receipt which is only late.
+// overtaken reports whether an emergency whose nonce is used must be sent again. The contract refuses a second pause
+// or revert, so an estimate tells that from a receipt which is only late.
 func (s *single) overtaken(ctx context.Context) bool {
-	if !s.contested || !s.repeatable {
+	if !s.contested {
 		return false
 	}
 	_, err := s.client.estimateCall(ctx, callOf(&s.call.to, nil, s.call.data).args(s.signer.Address()))
