@@ -43,8 +43,8 @@ It asks nothing else. The first four bytes of the proof name the version.
 Give --program, --public and --proof as hexadecimal digits, with or without 0x, or as the name of a file. A value that
 begins with 0x is never a file name. Verify recognizes a file by its content: hexadecimal digits in pairs (0x and white
 space do not matter), a JSON string of them, or a JSON object with such a string under program, vkey or imageId,
-publicValues, public_values or journal, proof or seal. Other text is refused, and a binary file is the bytes themselves.
-Use --encoding raw for bytes that could be taken for text.
+publicValues, public_values or journal, proof or seal. Any other content is the bytes themselves. Use --encoding for a
+file whose bytes could be taken for text.
 
 Exit status: 0 if the proof holds; 1 if it does not; 2 if the proof, its statement or the key is malformed or not supported.`
 
@@ -221,10 +221,6 @@ func decodeFile(content []byte, encoding string, members []string) ([]byte, erro
 	}
 	if encoding == "json" {
 		return nil, fmt.Errorf("no JSON with hexadecimal digits in pairs as a string, or in an object under %s", strings.Join(members, " or "))
-	}
-	if _, err := textfile.Decode(content); err == nil && len(content) > 0 {
-		return nil, errors.New("it is text, but neither hexadecimal digits in pairs nor JSON with such digits: " +
-			"correct it, or give --encoding raw if these are the bytes themselves")
 	}
 	return content, nil
 }
