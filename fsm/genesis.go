@@ -212,9 +212,10 @@ func (i *importer) finish() error {
 		}
 	}
 	if i.keyless > 0 {
-		i.out.Doubts = append(i.out.Doubts, fmt.Sprintf("line %d: the account has the zero address (%d accounts in all). "+
-			"Nobody can force an exit from such an account, and a freeze locks its balances for good: "+
-			"give it its owner's address", i.firstKeyless, i.keyless))
+		i.out.Doubts = append(i.out.Doubts, fmt.Sprintf(
+			"line %d: the account has the zero address (%d accounts in all). "+
+				"Nobody can force an exit from such an account, and a freeze locks its balances for good: "+
+				"give it its owner's address", i.firstKeyless, i.keyless))
 	}
 	if err := i.apply(&command.Transition{Kind: command.EndImport}); err != nil {
 		return err

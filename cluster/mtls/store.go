@@ -163,7 +163,8 @@ func readFiles(dir string) (f files, err error) {
 		path := filepath.Join(dir, file.name)
 		info, err := os.Stat(path)
 		if err == nil && file.name == KeyFile && info.Mode().Perm()&0o007 != 0 {
-			err = fmt.Errorf("%w: %s is open to everybody on this host: take the others' permissions away with chmod o=", ErrMaterial, path)
+			err = fmt.Errorf("%w: %s is open to everybody on this host: take the others' permissions away with chmod o=",
+				ErrMaterial, path)
 		}
 		if err == nil {
 			*file.into, err = textfile.Read(path, maxFile)

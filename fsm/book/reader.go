@@ -206,7 +206,8 @@ func (r *Reader) checkAllRead(l *layout) error {
 			problem = "is given twice"
 		}
 		return &LineError{Line: r.table.Line(), Column: cell + 1, Reason: malformed(fmt.Sprintf(
-			"the column %q of %s %s: work its meaning into the other columns, and remove it", clip(name), l.name, problem))}
+			"the column %q of %s %s: work its meaning into the other columns, and remove it",
+			clip(name), l.name, problem))}
 	}
 	return nil
 }

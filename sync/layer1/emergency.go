@@ -49,8 +49,8 @@ func (s *single) beginEmergency(ctx context.Context) error {
 	return s.begin(ctx)
 }
 
-// stuckNonce returns the nonce that an emergency takes. A pause takes the lowest unused one at once. Any other emergency
-// first gives each pending transaction one block, because that transaction may be a pause.
+// stuckNonce returns the nonce that an emergency takes. A pause takes the lowest unused one at once. Any other
+// emergency first gives each pending transaction one block, because that transaction may be a pause.
 func (s *single) stuckNonce(ctx context.Context, free uint64) (uint64, error) {
 	head, next, err := s.mined(ctx)
 	if err != nil || next >= free || s.repeatable {

@@ -1,7 +1,7 @@
 package layer1
 
-// The contract refuses a second claim, exit or refund, but it takes any number of equal deposits. So a command that pays
-// has two defences against repeating an interrupted run: that run's note, and without the note the contract's events.
+// The contract refuses a second claim, exit or refund, but it takes any number of equal deposits. So a payment has
+// two defences against repeating an interrupted run: that run's note, and without the note the contract's events.
 
 import (
 	"context"

@@ -113,7 +113,7 @@ func (d *decoder) object(n ast.Node, v reflect.Value, path string) {
 		case !ok:
 			d.fault(it.Key(), at, "unknown key; "+suggestKey(v, path, key))
 		case seen[key] > 0:
-			d.fault(it.Key(), at, fmt.Sprintf("is given twice; line %d has it too: remove one, or merge them", seen[key]))
+			d.fault(it.Key(), at, fmt.Sprintf("is given twice; line %d has it too: merge the two", seen[key]))
 		default:
 			d.value(it.Value(), field, at)
 		}

@@ -11,8 +11,8 @@
 //
 // # Duties of the caller
 //
-//   - Show the whole error of [Load]. It is a [*FaultsError] with all faults at once, each with the path of its key. Unknown keys,
-//     misspelt variables, keys without a value and an empty file are faults.
+//   - Show the whole error of [Load]. It is a [*FaultsError] with all faults at once, each with its key.
+//     Unknown keys, misspelt variables, keys without a value and an empty file are faults.
 //   - Show the warnings ([Sources.Warn]): for example of HOLDFAST_ variables that resemble no key.
 //   - Call [Config.Validate] on a configuration that was built or changed in code.
 //   - Show people only [Config.Masked] or [Config.YAML], which hide the access keys in URLs.

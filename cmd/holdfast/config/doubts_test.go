@@ -94,8 +94,8 @@ func TestLeadingZerosAreDecimal(t *testing.T) {
 
 func TestAProgramKeyBelowTheGenesisVersionGivesAWarning(t *testing.T) {
 	for version, warns := range map[string]bool{"1": true, "2": false, "3": false} {
-		_, warnings := warned(t, config.Sources{File: write(t, "zkvm:\n  genesis_version: 2\n  proofs: sp1\n  keys: [vk]\n"+
-			"  program: [{version: "+version+", key: '0x"+strings.Repeat("01", 32)+"'}]\n")})
+		_, warnings := warned(t, config.Sources{File: write(t, "zkvm:\n  genesis_version: 2\n"+
+			"  proofs: sp1\n  keys: [vk]\n  program: [{version: "+version+", key: '0x"+strings.Repeat("01", 32)+"'}]\n")})
 		if strings.Contains(warnings, "no key of program version 2") != warns {
 			t.Errorf("with the key of version %s: warnings %q", version, warnings)
 		}

@@ -138,7 +138,8 @@ func TestUnits(t *testing.T) {
 	}
 }
 
-// A misspelt HOLDFAST_ variable is a fault. A deployment's own gives a warning, and one of a command or of Kubernetes none.
+// A misspelt HOLDFAST_ variable is a fault. A deployment's own gives a warning, and one of a command or of
+// Kubernetes none.
 func TestUnknownVariable(t *testing.T) {
 	for name, says := range map[string]string{
 		"HOLDFAST_RPC_BNID":  "HOLDFAST_RPC_BNID (environment): is not the variable of a key; did you mean HOLDFAST_RPC_BIND?",
@@ -148,12 +149,14 @@ func TestUnknownVariable(t *testing.T) {
 		"HOLDFAST_l1_quorum": "did you mean HOLDFAST_L1_QUORUM?",
 		"HOLDFAST_LI_QUOROM": "did you mean HOLDFAST_L1_QUORUM?",
 	} {
-		if _, err := config.Load(config.Sources{Env: []string{name + "=1"}}); err == nil || !strings.Contains(err.Error(), says) {
+		_, err := config.Load(config.Sources{Env: []string{name + "=1"}})
+		if err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 	for _, name := range []string{"HOLDFAST_HOME", "HOLDFAST_VERSION", "HOLDFAST_OWNER_KEY", "HOLDFAST_SUBMITTER_KEY"} {
-		if _, warnings := warned(t, config.Sources{Env: []string{name + "=1"}}); !strings.Contains(warnings, "is ignored") {
+		_, warnings := warned(t, config.Sources{Env: []string{name + "=1"}})
+		if !strings.Contains(warnings, "is ignored") {
 			t.Errorf("%s: %q", name, warnings)
 		}
 	}

@@ -78,7 +78,8 @@ func (d *decoder) checkVariables(src Sources) {
 		}
 		f := Fault{Path: name, Source: "environment"}
 		if meant := meantVariable(short, known); meant != "" {
-			f.Problem = fmt.Sprintf("is not the variable of a key; did you mean %s? Correct or unset it", envPrefix+meant)
+			f.Problem = fmt.Sprintf("is not the variable of a key; did you mean %s? Correct or unset it",
+				envPrefix+meant)
 			d.faults = append(d.faults, f)
 		} else {
 			f.Problem = "is not the variable of a key, and is ignored; `holdfast config print` shows the keys"

@@ -30,7 +30,7 @@ var plainPunctuation = strings.NewReplacer(
 // isQuoted reports whether a value begins with a quote that no parser has removed.
 func isQuoted(text string) bool { return strings.TrimLeft(text, quotes) != text }
 
-// checkText refuses a text with stray characters. No fault repeats a text other than a path, because it may be a secret.
+// checkText refuses a text with stray characters. A fault repeats only paths, because a text may be a secret.
 func (d *decoder) checkText(n ast.Node, path, text string) {
 	isPath := namesFile(path, text)
 	problem := ""
@@ -63,8 +63,8 @@ func (d *decoder) checkTwin(n ast.Node, path, text string) {
 		twin = fmt.Sprint(number.Value)
 	}
 	if twin != text && !d.holdsData(text) && d.holdsData(twin) {
-		d.fault(n, path, fmt.Sprintf("is %+q, which is missing or empty, but %+q has data: write that path, or rename it",
-			diskPath(text), diskPath(twin)))
+		d.fault(n, path, fmt.Sprintf("is %+q, which is missing or empty, but %+q has data: "+
+			"write that path, or rename it", diskPath(text), diskPath(twin)))
 	}
 }
 

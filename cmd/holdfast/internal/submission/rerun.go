@@ -113,7 +113,7 @@ func (x *attempt) write(n noted) {
 	x.note.Write(content)
 }
 
-// end closes the session if the user knows the transition's fate. Otherwise the next run needs the session and the note.
+// end closes the session if the user knows the transition's fate. Otherwise the next run needs it, and the note.
 func (x *attempt) end(ctx context.Context, known bool) {
 	if !known {
 		x.note.Close(true)

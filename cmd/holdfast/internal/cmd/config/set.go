@@ -70,7 +70,8 @@ func newConfigSet(a *app.App) *cobra.Command {
 				return exitcode.Usagef("%v", err)
 			}
 			if value == "" {
-				return exitcode.Usagef("the value is empty; `holdfast config unset %s` removes a value", shell.Word(args[0]))
+				return exitcode.Usagef("the value is empty; `holdfast config unset %s` removes a value",
+					shell.Word(args[0]))
 			}
 			return changeSetting(cmd.Context(), a, args[0], value)
 		},

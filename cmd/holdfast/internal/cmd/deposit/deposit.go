@@ -141,7 +141,8 @@ func allowDeposit(
 	ctx context.Context, a *app.App, x *onchain.Wallet, token layer1.Token, asset uint32, units uint64,
 ) error {
 	if !token.Open {
-		return fmt.Errorf("the contract takes no deposits of asset %d: its owner closed them with `holdfast contract deposits close`", asset)
+		return fmt.Errorf("the contract takes no deposits of asset %d: "+
+			"its owner closed them with `holdfast contract deposits close`", asset)
 	}
 	amount, err := x.Covers(ctx, token, a.Known().Asset(asset), units)
 	if err != nil {
