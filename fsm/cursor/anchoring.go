@@ -91,7 +91,7 @@ func (c *Cursor) anchorable(e Intent) error {
 		return ErrUnknownBatch
 	case e.Last > c.heads.Executed:
 		return ErrNotExecuted
-	case e.Last > c.Anchorable():
+	case c.CoreRequired() && e.Last > c.heads.Attested:
 		return ErrNotAttested
 	case e.Kind == Commit && e.Last > c.heads.Published:
 		return ErrNotPublished

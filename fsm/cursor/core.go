@@ -227,7 +227,7 @@ func (c *Cursor) FollowLease(holder string, held bool, confirmed uint64, at Cont
 	c.settleCore(at)
 }
 
-// CoreRequired reports whether a batch is anchored only once it is attested.
+// CoreRequired reports whether the cursor refuses to anchor an unattested batch. Displays want [Cursor.AwaitsCore].
 func (c *Cursor) CoreRequired() bool {
 	if value, given := c.Setting(SettingCoreRequired, 0); given {
 		return value == 1
@@ -262,14 +262,6 @@ func (c *Cursor) Attestations() []Attestation {
 	return slices.SortedFunc(slices.Values(c.core.statements), func(a, b Attestation) int {
 		return strings.Compare(a.Core, b.Core)
 	})
-}
-
-// Anchorable returns the newest batch that the trading core lets go to L1.
-func (c *Cursor) Anchorable() uint64 {
-	if c.CoreRequired() {
-		return c.heads.Attested
-	}
-	return c.heads.Sealed
 }
 
 func (r *coreRecord) empty() bool {

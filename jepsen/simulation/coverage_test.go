@@ -65,7 +65,7 @@ func due() map[string]int {
 	} {
 		set(manySeeds, "event", eventNames[rare])
 	}
-	set(fewSeeds, "duty", "anchor", "backup", "census", "checkpoint", "credit", "decisions", "execute", "follow",
+	set(fewSeeds, "duty", "anchor", "backup", "census", "checkpoint", "core", "credit", "decisions", "execute", "follow",
 		"mark", "notice", "publish", "range", "reconcile", "records", "refill", "report", "seal", "trail", "verdict")
 	set(manySeeds, "path", "damaged snapshot", "demotion during a transfer", "member replaced", "quarantine",
 		"snapshot from a peer", "endpoints behind a recovery")

@@ -69,7 +69,7 @@ func decisionsOf(m *fsm.Machine) decided {
 	at, cur := m.Status(), m.Cursor()
 	d := map[string]string{
 		"the minimum version": fmt.Sprint(at.MinVersion), "the program version": fmt.Sprint(at.ProgramVersion),
-		"that the core must attest": fmt.Sprint(cur.CoreRequired()),
+		"that the core must attest": fmt.Sprint(cur.AwaitsCore()),
 	}
 	if at.Lease.State != fsm.LeaseFree {
 		d[onlyLeaseTrades] = "true"

@@ -34,6 +34,7 @@ type deployment struct {
 	proved      bool        // finality needs proofs
 	ranged      bool        // one proof covers several batches, and commits wait for more batches too
 	leased      bool        // two sequencers compete, and anchors wait for a core's attestations
+	upgraded    bool        // the genesis does not require the core, so the leader's default must
 	engines     bool        // they run under the Go client's RunCore, instead of misbehaving
 	checked     int         // percent of the leases that are in checked mode
 	limited     bool        // an asset has a daily limit on withdrawals
@@ -78,6 +79,7 @@ func deploymentOf(seed uint64) deployment {
 		d.endpoints, d.quorum = pick(r, 1, 2, 2), 1
 	}
 	d.engines, d.trusting = d.leased && r.chance(40), r.chance(70)
+	d.upgraded = d.leased && r.chance(60)
 	return d
 }
 
@@ -103,7 +105,7 @@ func (s *simulation) configOf(r *replica, dir string, user *process) *config.Con
 	c.Batches.MaxTransitions, c.Consistency.VerificationInterval = 24, verificationInterval
 	c.Checkpoints.Batches, c.Checkpoints.Keep = 20, 4
 	if s.leased {
-		c.Core.Required, c.Core.Name = true, "follower"
+		c.Core.Name = "follower"
 	}
 	if s.earlyCredit {
 		c.Risk.ShallowDeposits, c.Risk.DepositDepth = true, 1

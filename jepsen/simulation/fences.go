@@ -40,7 +40,7 @@ func (s *simulation) probeCursor(cur *cursor.Cursor) error {
 	b, _ := cur.Batch(next)
 	var wrong string
 	switch {
-	case s.leased && b.LastSequence > s.vouched.Load():
+	case s.leased && (!s.upgraded || cur.CoreRequired()) && b.LastSequence > s.vouched.Load():
 		return fmt.Errorf("invariant 15: the cursor accepts a commit of batch %d, which no core has attested", next)
 	case next > min(cur.Heads().Executed, cur.Heads().Published):
 		wrong = "of a batch that is not executed and published"

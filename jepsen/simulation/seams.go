@@ -46,6 +46,7 @@ func (p seams) Cluster(c *cluster.Config, m *fsm.Machine) cluster.Machine {
 		stop(err)
 	}
 	c.Genesis.MinVersion = p.sim.minVersion // as if an earlier release had founded the cluster
+	c.Genesis.CoreRequired = c.Genesis.CoreRequired && !p.sim.upgraded
 	c.Seams = cluster.Seams{
 		Dial: p.dial, WrapLogStore: p.stores.wrapLog, WrapStable: p.stores.wrapStable, Space: p.stores.space,
 		MutateRoot:    p.misreport,

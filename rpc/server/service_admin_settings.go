@@ -76,7 +76,9 @@ func (a *adminService) setting(s cursor.Setting) *pb.Setting {
 		source = "default"
 	case s == cursor.SettingCoreRequired && genesis.CoreRequired:
 		value = 1
-	case s == cursor.SettingCoreRequired, s == cursor.SettingCoreName:
+	case s == cursor.SettingCoreRequired:
+		value, source = 1, "default"
+	case s == cursor.SettingCoreName:
 	case !ofGenesis:
 		value, source = a.cfg.Settings[s], "file"
 	}

@@ -52,6 +52,9 @@ func (c *coreService) Attest(ctx context.Context, req *pb.AttestRequest) (*pb.At
 		ev.Caller = from.who
 		event = cursor.AttestedBy(ev)
 	}
+	if err = c.requireCoreBefore(ctx, ev); err != nil {
+		return nil, err
+	}
 	r, err := c.cfg.Cluster.Propose(ctx, command.TypeCursor, cursor.Append(nil, event))
 	switch {
 	case err != nil:
@@ -65,6 +68,22 @@ func (c *coreService) Attest(ctx context.Context, req *pb.AttestRequest) (*pb.At
 	return &pb.AttestResponse{
 		Equal: a.Equal, Checksums: wire.Checksums(a.Own), Counted: a.Counted, Leader: c.cfg.NodeID,
 	}, nil
+}
+
+// requireCoreBefore makes the core required by default if an attestation begins a dispute, or could end one.
+func (c *coreService) requireCoreBefore(ctx context.Context, ev cursor.Attested) error {
+	next := &ev
+	if b, err := c.cfg.Machine.SealedHeader(ev.Batch); err == nil && b.Checksums != nil {
+		ev.Own = *b.Checksums
+	} else {
+		next = nil // the machine will refuse the attestation
+	}
+	setting, due := c.cfg.Machine.Cursor().RequireCore(next)
+	if !due {
+		return nil
+	}
+	_, err := record(ctx, c.cfg.Cluster, c.cfg.Machine, setting)
+	return err
 }
 
 func checkCoreName(field, name string) error {
@@ -180,10 +199,10 @@ func (c *coreService) noSuchBatch(hash cursor.Hash) error {
 func coreProto(c *cursor.Cursor) *pb.Cores {
 	statements := c.Attestations()
 	d, differed := c.LastDifference()
-	if !c.UsesCore() && len(statements) == 0 && !differed {
+	if !c.HasAttestedHead() && len(statements) == 0 && !differed {
 		return nil
 	}
-	out := &pb.Cores{Required: c.CoreRequired(), Counted: c.CountingCore()}
+	out := &pb.Cores{Required: c.AwaitsCore(), Counted: c.CountingCore()}
 	if differed {
 		out.LastDifference = &pb.CoreDifference{Core: d.Core, Batch: d.Batch, Detail: d.Detail, TimeMs: d.TimeMs}
 	}

@@ -264,7 +264,7 @@ func (v *verifyService) Layers(ctx context.Context, _ *pb.LayersRequest) (*pb.La
 		pb.Head_HEAD_EXECUTED, pb.Head_HEAD_PUBLISHED, pb.Head_HEAD_COMMITTED,
 		pb.Head_HEAD_PROVEN, pb.Head_HEAD_FINALIZED,
 	}
-	if c.UsesCore() {
+	if c.HasAttestedHead() {
 		lagging = append(lagging, pb.Head_HEAD_ATTESTED)
 	}
 	nowMs := agreedTimeMs(v.cfg.Cluster.Status().Clock)

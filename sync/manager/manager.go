@@ -74,6 +74,8 @@ type Config struct {
 	ExecutionPatience time.Duration
 	// Submitters are the accounts whose foreign batches are adopted without an operator once L1 has verified them.
 	Submitters [][20]byte
+	// CoreOptional lets batches go to L1 without the trading core's attestation, unless the cluster has chosen otherwise.
+	CoreOptional bool
 	// ExecutorPaused leaves out the execute duty, and so every step that needs an execution.
 	ExecutorPaused bool
 	// SealOnly leaves out the checker and every duty but seal: a benchmark measures the cost of the others against it.
@@ -211,6 +213,7 @@ func (m *Manager) duties() []duty.Loop {
 	}
 	ds = append(ds, m.publisher.publishDuties(m.continuity)...)
 	ds = append(ds, duty.Loop{Name: "trail", Idle: 100 * time.Millisecond, Step: (&trail{replica: m.replica}).step})
+	ds = append(ds, duty.Loop{Name: "core", Idle: 100 * time.Millisecond, Step: m.coreStep})
 	if m.parts.Memory != nil {
 		ds = append(ds, duty.Loop{Name: "records", Idle: time.Second, Step: m.recordLimitStep})
 	}

@@ -130,7 +130,7 @@ func describeHeads(cur *cursor.Cursor) string {
 	h := cur.ValidHeads()
 	text := fmt.Sprintf("sealed %d, executed %d, published %d, committed %d, proven %d, finalized %d",
 		h.Sealed, h.Executed, h.Published, h.Committed, h.Proven, h.Finalized)
-	if cur.UsesCore() {
+	if cur.HasAttestedHead() {
 		text += fmt.Sprintf(", attested %d", h.Attested)
 	}
 	if cur.Anchorable() < h.Sealed {

@@ -207,7 +207,7 @@ func (o outcome) limits() (out []string) {
 func (o outcome) safeguards() []string {
 	c := o.Decisions.Cursor
 	depth, _ := c.Setting(cursor.SettingDepositDepth, uint64(o.Decisions.Genesis.DepositDepth))
-	out := []string{fmt.Sprint("core.required ", c.CoreRequired()), fmt.Sprint("risk.deposit_depth ", depth)}
+	out := []string{fmt.Sprint("core.required ", c.AwaitsCore()), fmt.Sprint("risk.deposit_depth ", depth)}
 	if v, disputed := c.Dispute(); disputed {
 		out = append(out, fmt.Sprintf("the core's dispute of batch %d, if that is recovered", v.Batch))
 	}

@@ -428,8 +428,8 @@ type Program struct {
 
 // Core says how the sequencer's trading core takes part in the comparison of layers. It needs minimum version 3.
 type Core struct {
-	// Required makes anchoring wait until the core has attested a batch, and halts anchoring if the core's checksums
-	// differ. While no core attests, withdrawals wait too. Without it a difference is only reported.
+	// Required makes anchoring wait until the counted core, if there is one, has attested a batch, and halts anchoring if
+	// its checksums differ. While it does not attest, withdrawals wait too. With false a difference is only reported.
 	Required bool `yaml:"required" replicated:"true"`
 	// Name is the core whose attestations count while nobody holds the lease, at most 64 bytes; empty or "none" for no
 	// core.
@@ -473,6 +473,7 @@ func Default() Config {
 		Sessions: Sessions{MaxInFlight: 65536, MaxSessions: 65536, Expiry: 24 * time.Hour},
 		Versions: Versions{Recent: 8, MaxBytes: 1 << 30},
 		Batches:  Batches{MaxTransitions: 20000, MaxBytes: 600 << 10, MaxAge: time.Second},
+		Core:     Core{Required: true},
 		Consistency: Consistency{
 			VerificationInterval: time.Second, ToleranceThreshold: Tolerance{Batches: 16, Blocks: 32},
 			ReconciliationStrategy: string(consistency.L1Wins),

@@ -69,6 +69,8 @@ func managerConfig(cfg *config.Config, l *layers, m *metrics) manager.Config {
 
 		Submitters: acceptedSubmitters(cfg.Consistency.AcceptedSubmitters),
 
+		CoreOptional: !cfg.Core.Required,
+
 		CensusInterval: cfg.DA.CensusInterval,
 		Checkpoints: manager.CheckpointPolicy{
 			Interval: cfg.Checkpoints.Interval, Batches: cfg.Checkpoints.Batches, Keep: cfg.Checkpoints.Keep,

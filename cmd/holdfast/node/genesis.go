@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
@@ -40,7 +41,9 @@ func Genesis(cfg *config.Config) command.Genesis {
 			RecentVersions:  uint32(cfg.Versions.Recent), RetainedBytes: cfg.Versions.MaxBytes,
 		},
 		DepositDepth: cfg.Risk.DepositDepth, MinVersion: fsm.Version,
-		CoreRequired: cfg.Core.Required, CoreName: cfg.Core.Name,
+		// A genesis that requires a core stops anchoring while none is counted. A named core is always counted.
+		CoreRequired: cfg.Core.Required && cmp.Or(cfg.Core.Name, cursor.NoCore) != cursor.NoCore,
+		CoreName:     cfg.Core.Name,
 	}
 }
 

@@ -321,7 +321,7 @@ func (w writer) heads(c *cursor.Cursor, h cursor.Heads, now time.Time) {
 		{"proven", h.Proven},
 		{"finalized", h.Finalized},
 	}
-	if c.UsesCore() {
+	if c.HasAttestedHead() {
 		heads = append(heads, namedHead{"attested", h.Attested})
 	}
 	for _, head := range heads {

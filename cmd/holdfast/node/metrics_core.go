@@ -12,7 +12,7 @@ import (
 
 // cores reports the newest attestation of each trading core. The cursor keeps at most cursor.MaxCores of them.
 func (w writer) cores(c *cursor.Cursor, now time.Time) {
-	w.flag("core_required", "Whether a batch is anchored only once the trading core has attested it.", c.CoreRequired())
+	w.flag("core_required", "Whether a batch is anchored only once the trading core has attested it.", c.AwaitsCore())
 	age := math.Inf(1)
 	if d, differed := c.LastDifference(); differed {
 		age = max(0, now.Sub(time.UnixMilli(d.TimeMs)).Seconds())
