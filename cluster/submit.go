@@ -159,6 +159,9 @@ const guardRetry = 100 * time.Millisecond
 // a reason. Call it before the first Submit.
 func (n *Node) GuardIntake(refusal func() string) { n.commits.guard.Store(&refusal) }
 
+// BeganOnCopy reports whether the node has started on a data directory whose files are visibly copies.
+func (n *Node) BeganOnCopy() bool { return n.gate.BeganOnCopy() }
+
 // submit admits a call and queues it.
 func (cm *committer) submit(c *call) error {
 	if c.ctx.Err() != nil {

@@ -56,8 +56,8 @@ type Archive struct {
 	}
 }
 
-// OpenArchive opens the bucket at rawURL, for example file:///var/lib/holdfast/archive. A directory is created if it
-// is missing. Schemes other than file need their gocloud.dev driver linked in. Close closes the bucket.
+// OpenArchive opens the bucket at rawURL, for example file:///var/lib/holdfast/archive. A directory must exist, unless
+// the URL has create_dir=true. Schemes other than file need their gocloud.dev driver linked in. Close closes the bucket.
 func OpenArchive(ctx context.Context, rawURL string, options ArchiveOptions) (*Archive, error) {
 	u, err := url.Parse(rawURL)
 	if err != nil {

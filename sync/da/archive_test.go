@@ -350,7 +350,7 @@ func TestArchiveBoundsWhatItReads(t *testing.T) {
 // An archive in a directory has the same batches after it is opened again.
 func TestFileArchiveSurvivesReopening(t *testing.T) {
 	header, payload := sealed(1, 3000)
-	dir := filepath.Join(t.TempDir(), "made", "on", "demand")
+	dir := t.TempDir()
 	first := directory(t, dir)
 	ref, err := first.Publish(t.Context(), header, payload)
 	if err != nil {
@@ -392,7 +392,7 @@ func TestFileArchiveTakesConcurrentPublishers(t *testing.T) {
 // If the directory cannot be written, Publish fails with that cause.
 func TestFileArchiveSurfacesAnUnwritableDirectory(t *testing.T) {
 	header, payload := sealed(1, 300)
-	dir := filepath.Join(t.TempDir(), "archive")
+	dir := t.TempDir()
 	archive := directory(t, dir)
 	if err := os.Remove(dir); err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"net/http"
 	"net/url"
@@ -18,6 +19,10 @@ import (
 	"gocloud.dev/blob/fileblob" // file:// is the default archive
 	"gocloud.dev/gcerrors"
 )
+
+// ErrNoDirectory says that an archive's directory is missing. Making it would begin a second archive on the local disk
+// if the real one is only not mounted.
+var ErrNoDirectory = errors.New("mount it, or make an empty directory if the cluster is new or the archive is lost")
 
 // ArchiveDirectory returns the directory of an archive on the file system; local is false for another archive.
 func ArchiveDirectory(u *url.URL) (dir string, local bool) {
@@ -37,7 +42,6 @@ func withDriverOptions(u url.URL) string {
 	case fileblob.Scheme:
 		// Temporary files lie beside the object, so that the final rename neither crosses file systems nor escapes
 		// the directory's sync. There are no attribute files, because the object describes itself.
-		query.Set("create_dir", "1")
 		query.Set("no_tmp_dir", "1")
 		query.Set("metadata", "skip")
 	case "s3":
@@ -66,6 +70,9 @@ func hasNoSubdomains(endpoint string) bool {
 // ignored it, so an archive at the bucket's top level stays in use as long as there is none below the path.
 func openBucket(ctx context.Context, u *url.URL) (*connection, error) {
 	bucket, err := blob.OpenBucket(ctx, withDriverOptions(*u))
+	if dir, local := ArchiveDirectory(u); local && errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%w: %s does not exist: %w", ErrUnreachable, dir, ErrNoDirectory)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -65,11 +65,11 @@ func (a *Archive) tryLock(ctx context.Context, try func(*flock.Flock) (bool, err
 	if a.dir == "" {
 		return noRelease, nil
 	}
-	if err = a.Connect(ctx); err != nil { // creates the directory
+	if err = a.Connect(ctx); err != nil {
 		return nil, err
 	}
-	// Other users may read the file, so that their processes can lock it too.
-	lock := flock.New(filepath.Join(a.dir, holdFile), flock.SetPermissions(0o644))
+	// The group may read the file, so that its processes can lock it too.
+	lock := flock.New(filepath.Join(a.dir, holdFile), flock.SetPermissions(0o640))
 	wanted := make(chan bool, 1)
 	timeout := max(a.store.timeout, defaultArchiveTimeout)
 	held, err := abandonable(ctx, a.store.slots, timeout, func(context.Context, allowFunc) (bool, error) {

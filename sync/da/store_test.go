@@ -139,6 +139,12 @@ func TestShardedArchiveKeepsItsOldBatches(t *testing.T) {
 // If the directory is gone, its objects are not absent, and no write begins a new archive in its place.
 func TestArchiveWithoutItsDirectory(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "archive")
+	if _, err := da.OpenArchive(t.Context(), "file://"+dir, da.ArchiveOptions{}); !errors.Is(err, da.ErrNoDirectory) {
+		t.Fatalf("opening a missing directory: %v", err)
+	}
+	if err := os.Mkdir(dir, 0o750); err != nil {
+		t.Fatal(err)
+	}
 	archive := directory(t, dir)
 	if err := os.Remove(dir); err != nil {
 		t.Fatal(err)

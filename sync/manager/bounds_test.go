@@ -63,7 +63,7 @@ func TestOneReportOfThreeIsNoAgreement(t *testing.T) {
 
 func leaderWithDirectory(t *testing.T, minVersion uint32) (l *loneLeader, m *Manager, dir string) {
 	t.Helper()
-	dir = filepath.Join(t.TempDir(), "archive")
+	dir = t.TempDir()
 	l, m = newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "file://" + dir}, minVersion)
 	return l, m, dir
 }

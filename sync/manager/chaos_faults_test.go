@@ -268,7 +268,7 @@ func (c *chaos) archiveAway() (func(), string) {
 	return func() { c.mount(whole) }, "its directory"
 }
 
-// mount links a directory as the archive's parent, in one step: a writer that finds no archive makes a new one.
+// mount links a directory as the archive's parent, in one step.
 func (r *rig) mount(dir string) {
 	r.t.Helper()
 	link := filepath.Dir(r.archiveDir)

@@ -18,6 +18,7 @@ package manager_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -97,6 +98,7 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 		archiveDir: filepath.Join(t.TempDir(), "mounted", "archive"),
 	}
 	r.mount(t.TempDir())
+	r.check(os.Mkdir(r.archiveDir, 0o750))
 	switch c.random.IntN(4) {
 	case 0:
 		r.depth, r.finalized = 1, 12

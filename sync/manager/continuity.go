@@ -1,15 +1,16 @@
 package manager
 
 // What must hold here: a process takes no order as leader before it has looked for a later part of its history, or
-// has tried to for a few seconds. If it finds one, it takes none until an operator has decided.
+// has tried to for a few seconds. One that is known to run on a copy waits until the archive answers. If it finds a
+// later part, it takes none until an operator has decided.
 //
 // Replicas that all come back from backups agree with each other, so Raft cannot tell that they are behind. The
 // archive can: the last high-water mark is ahead of the state, which a mark of this history never is, unless the state
 // was rolled back since. L1 can too, if it holds a batch above the newest one. Each replica looks once, when it starts,
 // so a failover waits for nothing. After an operator's resume, the next mark supersedes the one that was ahead.
 //
-// While the archive is away, an older copy takes orders and may pass the mark. Its batches then contradict the mark,
-// which a later leader can see unless they were rolled back (oldercopy). Until the marks are read it puts nothing into
+// While the archive is away, an unrecognized copy takes orders and may pass the mark. Its batches then contradict the
+// mark, which a later leader can see unless they were rolled back (oldercopy). Until the marks are read it puts nothing into
 // the archive, and so nothing on L1.
 
 import (
@@ -162,7 +163,7 @@ func (c *continuity) gather(found *traces) oldercopy.Facts {
 		Mark:  oldercopy.Mark{Sequence: mark.Sequence, Batch: mark.Batch, Index: mark.Index, TimeMs: mark.TimeMs},
 		Index: s.Index, BeganIndex: s.Index, Sealed: s.Batch, Began: s.Heads.Applied, Applied: s.Heads.Applied,
 		Open: uint64(s.Open.Transitions), OpenFirstMs: s.Open.FirstTimeMs, Cut: s.Cut.Number != 0,
-		IntakeHalted: s.IntakeHalted,
+		IntakeHalted: s.IntakeHalted, OnCopy: c.parts.OnCopy,
 	}
 	if c.config.Strategy != "" && c.config.Strategy != consistency.AlertOnly {
 		f.L1Batch = found.l1Batch

@@ -102,6 +102,8 @@ type Parts struct {
 	// Snapshots takes the snapshots that become checkpoints. If it is nil, this replica makes no checkpoints and writes no
 	// marks.
 	Snapshots Snapshots
+	// OnCopy says that this replica has started on a copy of a data directory.
+	OnCopy bool
 	// Memory returns the bytes of memory that the smallest member has, or 0 if that is unknown. The default limit of
 	// records follows it. If it is nil, that limit stays as it is.
 	Memory func() uint64

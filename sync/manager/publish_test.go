@@ -181,7 +181,7 @@ func TestFrontierNoticesAnotherHistory(t *testing.T) {
 
 // Checkpoints fall due by the log's time. While the archive fails, the retries use one snapshot.
 func TestCheckpointScheduleAndOutage(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "archive")
+	dir := t.TempDir()
 	l, m := newLoneLeader(t, Config{Checkpoints: CheckpointPolicy{Interval: time.Hour}},
 		da.Config{Primary: da.ProviderArchive, ArchiveURL: "file://" + dir}, fsm.Version)
 	step := func(fails bool, snapshots int) {

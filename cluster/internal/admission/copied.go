@@ -59,8 +59,12 @@ func (g *Gate) detectCopy() error {
 		}
 	}
 	g.copied.Store(copied || recorded != "" && is != recorded)
+	g.beganOnCopy = g.copied.Load()
 	return err
 }
+
+// BeganOnCopy reports whether the directory's files were copies when this process started.
+func (g *Gate) BeganOnCopy() bool { return g.beganOnCopy }
 
 // mayBeCopy reports whether this replica must hear all voters before it takes part.
 func (g *Gate) mayBeCopy() bool {

@@ -86,13 +86,14 @@ type Gate struct {
 	exchange     Exchange
 	bootstrapped func()
 
-	copied     atomic.Bool                          // the directory's files are copies, and not adopted yet
-	unverified atomic.Bool                          // the others have not been asked for their records yet
-	asking     atomic.Int32                         // rounds of AskAgain in flight
-	uninvited  atomic.Bool                          // this replica is empty or has lost state, and waits
-	empty      atomic.Uint64                        // number of the directory while it may bootstrap, else 0
-	resync     atomic.Pointer[storage.RefillRecord] // the resync in progress, if any
-	wake       chan struct{}                        // another replica's status has changed
+	beganOnCopy bool                                 // set once, before the node starts
+	copied      atomic.Bool                          // the directory's files are copies, and not adopted yet
+	unverified  atomic.Bool                          // the others have not been asked for their records yet
+	asking      atomic.Int32                         // rounds of AskAgain in flight
+	uninvited   atomic.Bool                          // this replica is empty or has lost state, and waits
+	empty       atomic.Uint64                        // number of the directory while it may bootstrap, else 0
+	resync      atomic.Pointer[storage.RefillRecord] // the resync in progress, if any
+	wake        chan struct{}                        // another replica's status has changed
 
 	awaited  atomic.Pointer[string]         // the voters that a possible copy waits for
 	remedy   atomic.Pointer[string]         // what the operator can do while no leader can resync this replica

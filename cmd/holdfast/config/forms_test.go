@@ -212,7 +212,7 @@ func TestFileHoldsDifferences(t *testing.T) {
 	if diff := cmp.Diff(&c, moved, cmpopts.EquateEmpty()); diff != "" {
 		t.Error(diff)
 	}
-	if u := moved.ArchiveURL(); !strings.HasPrefix(u, "file://"+root+"/b/archive?") {
+	if u := moved.ArchiveURL(); u != "file://"+root+"/b/archive" {
 		t.Errorf("archive %s", u)
 	}
 	if _, err = config.Load(config.Sources{Set: []string{"da.archive=s3//bucket"}}); !errors.As(err, new(*config.FaultsError)) {

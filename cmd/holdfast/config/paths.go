@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"net/url"
 	"path/filepath"
 	"slices"
@@ -79,8 +78,10 @@ func (c *Config) ArchiveURL() string {
 	if strings.Contains(c.DA.Archive, ":") {
 		return c.DA.Archive
 	}
-	dir := cmp.Or(c.DA.Archive, filepath.Join(c.Node.DataDir, "archive"))
-	u := url.URL{Scheme: "file", Path: dir, RawQuery: "create_dir=true&no_tmp_dir=true"}
+	u := url.URL{Scheme: "file", Path: c.DA.Archive}
+	if u.Path == "" { // no mount can be missing inside the data directory
+		u.Path, u.RawQuery = filepath.Join(c.Node.DataDir, "archive"), "create_dir=true"
+	}
 	return u.String()
 }
 

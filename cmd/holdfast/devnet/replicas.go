@@ -147,8 +147,9 @@ func (x *l1) configure(c *config.Config, primary string) {
 }
 
 func (m *member) write() error {
-	if err := os.MkdirAll(m.config.Node.DataDir, 0o750); err != nil {
-		return fmt.Errorf("make a data directory: %w", err)
+	err := errors.Join(os.MkdirAll(m.config.Node.DataDir, 0o750), os.MkdirAll(m.config.DA.Archive, 0o750))
+	if err != nil {
+		return fmt.Errorf("make a replica's directories: %w", err)
 	}
 	text, err := m.config.FileYAML()
 	if err != nil {

@@ -42,12 +42,11 @@ func (x *examination) archive(ctx context.Context, cfg da.Config) []Finding {
 	if x.cfg.DA.Archive == "" && x.directory.err != nil {
 		return []Finding{note(archiveKey, "not examined: it is in node.data_dir")}
 	}
-	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) { // opening the archive would create it
-		if x.neverStarted() {
+	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
+		if x.cfg.DA.Archive == "" && x.neverStarted() {
 			return []Finding{good(archiveKey, "%s does not exist yet; the first start creates it", dir)}
 		}
-		return []Finding{wrong(archiveKey, "mount the archive that the other replicas use, or correct da.archive; otherwise a start creates an empty archive",
-			"%s does not exist, and the cluster has run before", dir)}
+		return []Finding{wrong(archiveKey, da.ErrNoDirectory.Error(), "%s does not exist", dir)}
 	}
 	out := []Finding{x.tryArchive(ctx, cfg, dir)}
 	if on, err := storage.FileSystemOf(dir); err == nil {

@@ -67,7 +67,7 @@ func newFixture(t *testing.T) *fixture {
 	c.L1.Endpoints, c.L1.ChainID = []config.Endpoint{config.Endpoint(chain.URL())}, chain.ChainID()
 	c.L1.SubmitterKey, c.L1.ProverKey = r.key(t, embedded.DevKey(0)), r.key(t, embedded.DevKey(1))
 	c.L1.Contract = r.deploy(t, c.L1.ProverKey)
-	c.DA.Archive = filepath.Join(dir, "archive")
+	c.DA.Archive = t.TempDir()
 	c.ZKVM.Executor = config.ExecutorPaused
 	c.Disk.ReserveBytes, c.Disk.SlowLimit, c.Disk.HangLimit = 1<<20, patience, patience // this machine's disk may be full or slow
 

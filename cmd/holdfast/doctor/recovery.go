@@ -94,7 +94,7 @@ func (x *examination) rebuild(ctx context.Context) []Finding {
 func (x *examination) listCheckpoints(ctx context.Context) ([]recovery.Listed, error) {
 	cfg, err := node.DAConfig(x.cfg)
 	if dir := x.cfg.ArchiveDirectory(); err == nil && dir != "" {
-		_, err = da.InDirectory(ctx, dir, os.Stat) // opening the archive would create it
+		_, err = da.InDirectory(ctx, dir, os.Stat) // opening the default archive would create it
 	}
 	if err != nil {
 		return nil, err

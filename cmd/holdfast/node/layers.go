@@ -8,6 +8,7 @@ import (
 	"math/big"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -110,7 +111,7 @@ func openLayers(ctx context.Context, o Options, log *slog.Logger) (_ *layers, er
 	}
 	dac.LazyArchive = true
 	if l.da, err = da.Open(ctx, dac, chain, hash); err == nil {
-		err = checkArchive(ctx, l.da.Archive(), log)
+		err = checkArchive(ctx, l.da.Archive(), cfg.Node.DataDir, log)
 	}
 	if err != nil {
 		return l, fmt.Errorf("open the DA providers of da.archive and da.primary: %w", err)
@@ -193,11 +194,15 @@ func (l *layers) warmKZG(log *slog.Logger) {
 // and the duties wait.
 const checkLimit = time.Second
 
-// checkArchive returns an error if da.archive is unusable, but not if its store is down.
-func checkArchive(ctx context.Context, archive *da.Archive, log *slog.Logger) error {
+// checkArchive returns an error if da.archive is unusable, but not if its store is down. A missing directory counts as
+// down for a replica that has data, because its cluster can trade meanwhile.
+func checkArchive(ctx context.Context, archive *da.Archive, dataDir string, log *slog.Logger) error {
 	ctx, cancel := context.WithTimeout(ctx, checkLimit)
 	defer cancel()
 	err := archive.Connect(ctx)
+	if errors.Is(err, da.ErrNoDirectory) && storage.Vacant(dataDir) == nil {
+		return err
+	}
 	if err != nil && (ctx.Err() != nil || errors.Is(err, da.ErrUnreachable)) {
 		log.Warn("the archive does not answer: writes run, publishing waits for it", "error", err)
 		return nil

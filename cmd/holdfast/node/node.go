@@ -245,7 +245,7 @@ func startManager(o Options, l *layers, metrics *metrics, machine *fsm.Machine, 
 		Machine: machine, Cluster: raft, Executor: l.executor, DA: l.da, Snapshots: raft, Logger: log,
 		Evidence: evidence.NewStore(o.Config.EvidenceDir(), evidence.Limits{}), Failpoint: o.Failpoint,
 		Attempts: filepath.Join(o.Config.Node.DataDir, attemptsFile), Memory: raft.Memory,
-		HandOver: raft.HandOverDuties,
+		HandOver: raft.HandOverDuties, OnCopy: raft.BeganOnCopy(),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("make manager: %w", err)

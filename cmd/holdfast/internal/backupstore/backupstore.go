@@ -74,7 +74,7 @@ func Write(ctx context.Context, place string, fill func(*da.Archive) error) (err
 // Read runs fn on the backup in a file, a directory or a bucket.
 func Read(ctx context.Context, place string, fn func(*recovery.Backup) error) (err error) {
 	store, err := readBackupStore(ctx, place)
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, da.ErrNoDirectory) {
 		return exitcode.NotFoundf("the backup: %w", err)
 	}
 	if err != nil {
@@ -96,13 +96,6 @@ func readBackupStore(ctx context.Context, place string) (*da.Archive, error) {
 			return nil, err
 		}
 		return da.NewArchive(bucket, da.ArchiveOptions{}), nil
-	}
-	if u, err := url.Parse(at); err == nil {
-		if dir, _ := da.ArchiveDirectory(u); dir != "" { // opening it would create it
-			if _, err = da.InDirectory(ctx, dir, os.Stat); err != nil {
-				return nil, err
-			}
-		}
 	}
 	return openBackupStore(ctx, at)
 }

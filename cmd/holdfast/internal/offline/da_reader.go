@@ -72,7 +72,8 @@ func NewDAReader(ctx context.Context, cfg *config.Config) (h *DAReader, err erro
 	return h, nil
 }
 
-// CheckArchiveExists refuses an archive directory that does not exist, because opening the archive would create it.
+// CheckArchiveExists refuses an archive directory that does not exist, also the default one, which opening
+// would create.
 func CheckArchiveExists(ctx context.Context, cfg *config.Config) error {
 	dir := cfg.ArchiveDirectory()
 	if dir == "" {

@@ -183,7 +183,7 @@ func (n *namespace) start(spec *podSpec, i int) {
 		}
 	}
 	n.stops = append(n.stops, runNode(n.t, home+config, filepath.Join(home, "data"), append([]string{
-		"da.archive=" + filepath.Join(n.dir, "archive"), "disk.slow_limit=1m",
+		"da.archive=file://" + filepath.Join(n.dir, "archive") + "?create_dir=true", "disk.slow_limit=1m",
 		"raft.heartbeat_timeout=2s", "raft.election_timeout=2s", // no elections because a machine is busy
 	}, n.settings...)...))
 }

@@ -56,7 +56,7 @@ func TestScripts(t *testing.T) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"answers": waitForAnswer, "exits": exits, "field": field, "flip": flip, "l1": startL1, "offers": offers,
-			"shows": shows, "trade": trade,
+			"private": private, "shows": shows, "trade": trade,
 		},
 	})
 }

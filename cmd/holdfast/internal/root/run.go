@@ -15,6 +15,7 @@ import (
 
 // Main runs the command line of this process, and returns its exit status. version is the linker's, or empty.
 func Main(version string) int {
+	keepFilesFromOthers()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	return Execute(ctx, version, os.Args[1:], os.Environ(), os.Stdout, os.Stderr)

@@ -80,13 +80,23 @@ func TryArchive(ctx context.Context, cfg *config.Config) (err error) {
 	return nil
 }
 
-// openArchive opens a configuration's archive. If that is a directory, it makes it first.
+// MakeArchive makes the directory of a new cluster's archive, if it has one. Replicas never do.
+func MakeArchive(ctx context.Context, cfg *config.Config) error {
+	dir := cfg.ArchiveDirectory()
+	if cfg.DA.Archive == "" || dir == "" {
+		return nil
+	}
+	create := func(dir string) (any, error) { return nil, os.MkdirAll(dir, 0o750) }
+	if _, err := da.InDirectory(ctx, dir, create); err != nil {
+		return fmt.Errorf("make the archive: %w", err)
+	}
+	return nil
+}
+
+// openArchive opens the archive of a new cluster.
 func openArchive(ctx context.Context, cfg *config.Config) (*da.Archive, error) {
-	if dir := cfg.ArchiveDirectory(); dir != "" {
-		create := func(dir string) (any, error) { return nil, os.MkdirAll(dir, 0o750) }
-		if _, err := da.InDirectory(ctx, dir, create); err != nil {
-			return nil, fmt.Errorf("make the archive: %w", err)
-		}
+	if err := MakeArchive(ctx, cfg); err != nil {
+		return nil, err
 	}
 	return da.OpenArchive(ctx, cfg.ArchiveURL(), da.ArchiveOptions{})
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/seed"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
@@ -132,6 +133,9 @@ func Run(ctx context.Context, a *app.App, f Options) error {
 		return fmt.Errorf("resolve the flags' paths: %w", err)
 	}
 	base.Rebase(here)
+	if err = seed.MakeArchive(ctx, &base); err != nil {
+		return err
+	}
 	if f.TLS {
 		if err = f.initTLS(dir, base.Node.Cluster, report); err != nil {
 			return err

@@ -52,6 +52,7 @@ type Facts struct {
 
 	Mark    Mark
 	Unread  bool   // the archive did not answer the last time
+	OnCopy  bool   // the process has started on files that are visibly copies
 	Waived  bool   // an operator has resumed despite this mark
 	L1Batch uint64 // the newest that L1 holds; 0 if L1 did not answer, or the strategy does not halt for it
 
@@ -140,6 +141,9 @@ func (f Facts) suspect() bool { return f.Stage == Behind || f.MarkSign() != None
 
 // Refusal says why a leader whose state is not confirmed must not take orders; empty if it may.
 func Refusal(f Facts) string {
+	if f.Unread && f.OnCopy {
+		return "the replica runs on a copy of its data, and the archive does not answer, so the copy may be outdated"
+	}
 	if f.Unread && f.Open > 0 && f.Stage == Unchecked {
 		return "the archive does not answer, and the open batch is being closed"
 	}

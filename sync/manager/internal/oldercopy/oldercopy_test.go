@@ -86,6 +86,8 @@ func TestDecisions(t *testing.T) {
 		"was behind":   {func(f *Facts) { f.Stage = Behind }, cleared},
 		"behind L1":    {func(f *Facts) { f.L1Batch = 3 }, outcome{true, Behind, BehindL1, Confirmed}},
 		"unread":       {func(f *Facts) { f.Unread = true }, waits},
+		"copy":         {func(f *Facts) { f.OnCopy = true }, passes},
+		"unread, copy": {func(f *Facts) { f.Unread, f.OnCopy = true, true }, outcome{true, Undecided, None, Undecided}},
 		"unread, open": {func(f *Facts) { f.Unread, f.Open = true, 1 }, outcome{true, Undecided, None, Undecided}},
 		"open again":   {func(f *Facts) { f.Unread, f.Open, f.Stage = true, 1, Undecided }, waits},
 		"in the cut":   {func(f *Facts) { f.Cut, f.InSealed = true, 9 }, waits},
