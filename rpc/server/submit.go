@@ -187,8 +187,11 @@ func (q *sequencerService) checkOnLeader(req wire.Request) error {
 	return nil
 }
 
-// checkActive refuses a kind that the open batch's program version lacks.
+// checkActive refuses a kind that the chain or the open batch's program version does not allow.
 func checkActive(s *fsm.Status, kind command.Kind) error {
+	if err := checkImport(&s.Genesis, kind); err != nil {
+		return err
+	}
 	needed := state.Rules(s.ProgramVersion)
 	if needed.Allows(kind) {
 		return nil

@@ -41,8 +41,8 @@ var (
 
 // ReorgExit tells an operator how to end a halt for [ErrFinalityReorg] or [ErrDeepReorg].
 const ReorgExit = "compare the finalized block with sources that you trust; if an endpoint lies, take it out of l1.endpoints " +
-	"and `holdfast cluster resume --scope all --reason WHY`; if the chain itself went back, stop the cluster " +
-	"and recover it from L1 as a new lineage (`holdfast recover l1`)"
+	"and `holdfast cluster resume --scope all --cause finality_reorg --reason WHY`; if the chain itself went back, " +
+	"stop the cluster and recover it as a new lineage (`holdfast recover`)"
 
 // AnotherChainExit tells an operator how to end a halt for an [AnotherChainError].
 const AnotherChainExit = "correct l1.endpoints and restart the replicas, or restore a development chain's data: " +

@@ -197,7 +197,7 @@ func TestOneEndpointCannotMakeACommandPayMore(t *testing.T) {
 			payer, payee := signer(t, ownerKey), [20]byte{9, 9}
 			pay := func(ctx context.Context) error {
 				client, err := layer1.NewClient(layer1.ClientConfig{
-					Endpoints: []string{liar.URL, chain.URL(), chain.URL()}, ChainID: chain.ChainID(), Quorum: 2,
+					Endpoints: []string{liar.URL, chain.URL(), quirk.Before(t, chain.URL()).URL}, ChainID: chain.ChainID(),
 				})
 				if err == nil {
 					defer client.Close()

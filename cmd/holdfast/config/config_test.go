@@ -42,9 +42,9 @@ func faults(t *testing.T, src config.Sources) []string {
 	return paths
 }
 
-// An empty file runs a single node.
-func TestEmptyFileIsTheDefault(t *testing.T) {
-	for _, text := range []string{"", "\n", "# nothing\n", "rpc:\n"} {
+// A file that asks for all defaults runs a single node.
+func TestAnEmptyMappingIsTheDefault(t *testing.T) {
+	for _, text := range []string{"{}", "rpc: null"} {
 		path := write(t, text)
 		got, err := config.Load(config.Sources{File: path})
 		if err != nil {

@@ -153,6 +153,7 @@ func (d *decoder) value(n ast.Node, v reflect.Value, path string) {
 	d.given[path] = d.at(n, path, "").Source
 	switch {
 	case n.Type() == ast.NullType && n.GetToken().Type != yamltoken.ImplicitNullType: // null asks for the default
+		delete(d.given, path)
 	case n.Type() == ast.NullType && isSection(v):
 		d.fault(n, path, "has no keys: indent its keys by two spaces, or remove the line")
 	case n.Type() == ast.NullType:

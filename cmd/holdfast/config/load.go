@@ -74,11 +74,13 @@ func Load(src Sources) (*Config, error) {
 		}
 		d.file(filepath.Base(src.File), string(text))
 	}
+	d.dropUnchosen()
 	d.environment(src.Env)
 	d.flags(src.Set)
 	d.checkVariables(src)
 	d.checkChecksums()
 	d.warnOfMissingProgram()
+	d.takeChainDefaults()
 	c.Rebase(dir)
 	faults := d.faults
 	if invalid, ok := errors.AsType[*FaultsError](c.Validate()); ok {

@@ -27,7 +27,7 @@ const recoverTries = 5
 
 // loseCluster kills every replica at once and removes their data directories.
 func loseCluster(ctx context.Context, d *drill, _ *member) (heal func() error, what string, err error) {
-	heal, err = d.loseReplicas(ctx, "recover", "l1")
+	heal, err = d.loseReplicas(ctx, "recover", "l1", "--force") // the drill shows what L1 and DA alone bring back
 	return heal, "all replicas killed, all disks lost", err
 }
 

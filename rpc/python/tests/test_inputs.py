@@ -15,10 +15,16 @@ CONTEXT = '# a\n---\nendpoints: [a:1, "[::1]:2"]\ncredentials: café\nkey: {file
 
 
 @pytest.mark.parametrize("line_end", ["\n", "\r\n", "\r"])
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "cp1252"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 def test_a_context_is_read_as_editors_save_it(tmp_path: Path, encoding: str, line_end: str) -> None:
     (tmp_path / "context.yaml").write_text(CONTEXT, encoding, newline=line_end)
     assert read_context(tmp_path) == (["a:1", "[::1]:2"], tmp_path / "café")
+
+
+def test_the_encoding_of_a_context_is_not_guessed(tmp_path: Path) -> None:
+    (tmp_path / "context.yaml").write_text(CONTEXT, "cp1252")
+    with pytest.raises(HoldfastError, match="line 4: the file is not text in UTF-8"):
+        read_context(tmp_path)
 
 
 @pytest.mark.parametrize(

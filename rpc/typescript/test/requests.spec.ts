@@ -81,10 +81,10 @@ test('a context is read as editors save it', () => {
   const wide = Buffer.from(`\ufeff${text}`, 'utf16le')
   for (const content of [
     text, `\ufeff${text.replaceAll('\n', '\r\n')}`, text.replaceAll('\n', '\r'), wide, Buffer.from(wide).swap16(),
-    Buffer.from(text, 'latin1'),
   ]) {
     expect(read(content)).toEqual({ endpoints: ['a:1', '[::1]:2'], credentials: test.info().outputPath('café') })
   }
+  expect(() => read(Buffer.from(text, 'latin1'))).toThrow('line 4: the file is not text in UTF-8')
 })
 
 test('a malformed context is refused', () => {

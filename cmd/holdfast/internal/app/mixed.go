@@ -27,9 +27,6 @@ type bareAmount struct {
 	pick   func(units.Catalog) units.Asset
 }
 
-// UsesSymbols reports whether an asset, a market or an amount that the command has read so far had a symbol.
-func (a *App) UsesSymbols() bool { return a.usesSymbols }
-
 // noteSymbol records that a symbol was found in the catalog.
 func (a *App) noteSymbol() {
 	a.usesSymbols = true

@@ -68,8 +68,9 @@ func TestContractVersion2ByCommand(t *testing.T) {
 	}
 	spare := first["verifier"].(string)
 	mustRefuse(t, exitcode.Usage, "only adapter", program("retire", adapter)...)
-	mustRefuse(t, exitcode.OK, "warning: the spare takes execution proofs", program("schedule", spare)...)
-	mustRefuse(t, exitcode.Failed, "refused: VerifierExists", program("schedule", spare)...)
+	mustRefuse(t, exitcode.Failed, "the spare takes execution proofs", program("schedule", spare)...)
+	mustRun(t, append(program("schedule", spare), "--force")...)
+	mustRefuse(t, exitcode.Failed, "refused: VerifierExists", append(program("schedule", spare), "--force")...)
 	if doc := shown(); doc["adapter"] != adapter || doc["spares"].([]any)[0].(map[string]any)["adapter"] != spare {
 		t.Errorf("with a spare: %v", doc)
 	}

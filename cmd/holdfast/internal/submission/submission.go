@@ -55,9 +55,6 @@ func (s *Request) Run(ctx context.Context, a *app.App, t command.Transition, sho
 	if err != nil {
 		return err
 	}
-	if err = s.checkBarePrice(ctx, a, &t); err != nil {
-		return err
-	}
 	if err = guardLease(ctx, a, t.Kind); err != nil {
 		return err
 	}

@@ -151,9 +151,6 @@ func (a Asset) WithSymbol(number string) string {
 	return number + cmp.Or(a.Symbol, " whole units")
 }
 
-// FromWhole returns so many whole units in base units.
-func (a Asset) FromWhole(n uint64) (uint64, error) { return Default(n).scale(a) }
-
 // Whole writes base units as a number of whole units, without trailing zeros and without the symbol.
 func (a Asset) Whole(n uint64) string {
 	digits := fmt.Sprintf("%0*d", int(a.Decimals)+1, n)

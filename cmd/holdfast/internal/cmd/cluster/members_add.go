@@ -93,8 +93,10 @@ func addMember(
 	}
 	done.Index = resp.GetConfigurationIndex()
 	if done.Configuration, err = joiningConfig(ctx, c, name, address); err != nil {
-		a.Progress("%s is a member, but its configuration could not be made: %v; copy another member's configuration and set node.id, the addresses and raft.join: true", name, err)
-	} else if err = f.showConfig(a.Printer, done.Configuration); err != nil {
+		return done, fmt.Errorf("%s is a member without a vote, but its configuration could not be made: %w; copy "+
+			"another member's configuration and set node.id, the addresses and raft.join: true", name, err)
+	}
+	if err = f.showConfig(a.Printer, done.Configuration); err != nil {
 		return done, fmt.Errorf("%s is a member; write its configuration: %w", name, err)
 	}
 	if f.promote {

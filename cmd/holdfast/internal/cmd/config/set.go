@@ -26,11 +26,11 @@ import (
 
 func newConfigList(a *app.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Short: "Show the keys that can be changed while the cluster runs, and their values",
+		Use: "list", Short: "Show the keys that the cluster replicates, and their values",
 		Args:        cli.NoArgs,
 		Annotations: cli.Traits(cli.OnlyReads),
 		Long: "List shows each effective value at the leader, and its source: an operator's `config set`, the cluster's genesis,\n" +
-			"the replica's own file, or the default of a key that no file has.",
+			"the replica's own file, or the default of a key that no file has. The keys versions.* cannot be changed.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			resp,
 				err := remote.Ask(cmd.Context(), a.Cluster, pb.NewAdminServiceClient, pb.AdminServiceClient.ListSettings,

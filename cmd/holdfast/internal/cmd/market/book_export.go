@@ -67,7 +67,7 @@ the book: withdrawals that nobody has claimed.`,
 			if err != nil {
 				return exitcode.WrapRecovery(err)
 			}
-			_, imported, err := bookfile.Read(a.Printer, to)
+			_, imported, err := bookfile.ReadExisting(a.Printer, to)
 			if err != nil {
 				return err
 			}

@@ -60,6 +60,9 @@ func newMarketCreate(a *app.App) *cobra.Command {
 				return exitcode.Usagef(
 					"--base and --quote must name the asset that is traded and the asset that pays for it")
 			}
+			if err = app.CheckUnmixed(lot.Amount, tick.Amount); err != nil {
+				return err
+			}
 			if t.Asset, t.Lot, err = a.AssetAmount(ctx, base, lot.Amount); err != nil {
 				return err
 			}
@@ -102,7 +105,7 @@ func newMarketCreate(a *app.App) *cobra.Command {
 
 func newMarketUpdate(a *app.App) *cobra.Command {
 	var s submission.Request
-	t := command.Transition{Kind: command.UpdateMarket}
+	t := command.Transition{Kind: command.UpdateMarket, Explicit: true}
 	c := &cobra.Command{
 		Use: "update MARKET", Short: "Change a market's fees or status", Args: cli.ExactArgs("MARKET"),
 		Long: "Update changes the values whose flags are given, and keeps the others.",

@@ -76,7 +76,7 @@ takes any price. ` + "`holdfast market show`" + ` shows the smallest steps of si
 			return printOrder(cmd.Context(), &s, a, t)
 		},
 	}
-	s.Add(c.Flags())
+	s.AddForMoney(c.Flags())
 	c.Flags().Var(&market, "market", "the market's id or symbol")
 	c.Flags().Var(&account, "account", "the id of the account that trades, or its L1 address")
 	c.Flags().Var(&price, "price", "limit price")
@@ -212,6 +212,7 @@ func newOrderCancel(a *app.App) *cobra.Command {
 		},
 	}
 	s.Add(c.Flags())
+	submission.AddForce(a, c.Flags())
 	orderNameFlags(c, &t, &account)
 	c.Flags().BoolVar(&all, "all", false, "all resting orders of the account")
 	c.Flags().Var(&market, "market", "with --all: only the orders of this market, by id or symbol")

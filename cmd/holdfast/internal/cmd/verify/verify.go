@@ -40,7 +40,7 @@ type TrustedL1Flags struct {
 // Add adds the flags to a command.
 func (f *TrustedL1Flags) Add(c *cobra.Command) {
 	c.Flags().StringSliceVar(&f.urls, "l1", nil, "L1 JSON-RPC URLs that you trust (URL, env:NAME or file:PATH)")
-	c.Flags().IntVar(&f.quorum, "l1-quorum", 1, "how many of those URLs must agree")
+	c.Flags().IntVar(&f.quorum, "l1-quorum", 0, "how many of those URLs must agree (default: a majority)")
 	c.Flags().StringVar(&f.contract, "contract", "", "address of the Holdfast contract")
 	c.Flags().Uint64Var(&f.chainID, "chain-id", 1337, "chain id of that L1")
 	c.Flags().StringVar(&f.level, "level", "latest", "read L1 at this block: latest, safe or finalized")
