@@ -54,7 +54,7 @@ func TestByDefaultADisputedBatchStaysOffL1(t *testing.T) {
 		t.Fatalf("batch %d is committed: %v", disputed, l)
 	}
 
-	mustRun(t, at("cluster", "resume", "--cause", "core_dispute", "--reason", "the core was wrong")...)
+	mustRun(t, at("cluster", "resume", "--scope", "all", "--cause", "core_dispute", "--reason", "checked")...)
 	mustRun(t, at("config", "unset", "core.required")...)
 	mustRun(t, at("batch", "synchronize", "--until", "committed")...)
 }
