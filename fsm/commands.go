@@ -416,9 +416,6 @@ func (a *applier) applyActivate(c command.Activate, result *Result) error {
 		return nil
 	}
 	r.clamp(c.TimeMs)
-	if r.minVersion < StoppingSessions && c.MinVersion >= StoppingSessions {
-		r.sessions.StopAllOnRollback()
-	}
 	r.raiseMinVersion(c.MinVersion)
 	r.activations = append(r.activationsBefore(c.AtBatch), c)
 	r.cursor.Activation(c.AtBatch, fmt.Sprintf("minimum version %d, program version %d", c.MinVersion, c.ProgramVersion), r.at())
@@ -444,6 +441,9 @@ func (r *replica) activationsBefore(n uint64) []command.Activate {
 func (r *replica) raiseMinVersion(to uint32) {
 	if r.minVersion < Cores && to >= Cores {
 		r.sealed = r.sealed.withoutOlderChecksums()
+	}
+	if r.minVersion < StoppingSessions && to >= StoppingSessions {
+		r.sessions.StopAllOnRollback()
 	}
 	recordsHolders := r.minVersion < cursor.Holders && to >= cursor.Holders
 	if r.minVersion = max(r.minVersion, to); recordsHolders {

@@ -109,6 +109,7 @@ type group struct {
 	waitFor pb.Head              // the head to wait for before the answer
 	waitMs  int64
 	key     [16]byte // ID of SubmitOnce's idempotency key; zero without one
+	bounded bool     // boundAmends has seen subs
 
 	sessions []uint64 // of a shared request: the session of each call, 0 for a call that is not among subs
 }
@@ -235,7 +236,10 @@ func (q *sequencerService) submit(ctx context.Context, g *group) error {
 	if err := q.inFlight.admit(from, g.count); err != nil {
 		return err
 	}
-	q.boundAmends(g.subs)
+	if !g.bounded { // a second pass would miss the flags that the first has removed
+		g.bounded = true
+		q.boundAmends(g.subs)
+	}
 	err := q.cfg.Cluster.SubmitAsync(ctx, g.subs, g.acks, func(o cluster.Outcome) {
 		q.inFlight.release(from, g.count)
 		g.subs = nil

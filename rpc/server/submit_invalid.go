@@ -33,6 +33,7 @@ func (q *sequencerService) declineInvalid(req *wire.Request, err error) error {
 			kind = 0 // it is invalid for an older leader, which may have logged the first try
 		}
 		forged := kind.FromInbox() && (kind != command.Deposit || !s.Claim.Stated())
+		forged = forged || checkImport(&status.Genesis, kind) != nil
 		if state.Rules(status.ProgramVersion).Allows(kind) && !forged {
 			continue
 		}

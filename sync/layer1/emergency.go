@@ -120,7 +120,7 @@ func (s *single) carryEmptyBlob(ctx context.Context) error {
 // overtaken reports whether an emergency whose nonce is used must be sent again. The contract refuses a second pause
 // or revert, so an estimate tells that from a receipt which is only late.
 func (s *single) overtaken(ctx context.Context) bool {
-	if !s.contested {
+	if !s.contested && !s.repeatable { // another emergency of the account can replace a pause at any time
 		return false
 	}
 	_, err := s.client.estimateCall(ctx, callOf(&s.call.to, nil, s.call.data).args(s.signer.Address()))

@@ -34,7 +34,7 @@ type Payment struct {
 	single   single
 	topics   []any                 // of its event
 	equal    func(*types.Log) bool // reports whether such an event has the same asset and amount
-	reported string                // name of the note with the block of the account's last reported payment
+	reported string                // name of the note with the block of the last equal payment that was reported
 	cache    string
 	receipt  Receipt
 	open     bool // a transaction may have taken effect, and the user has not been told
@@ -81,8 +81,9 @@ func (p *Payment) begin(ctx context.Context, what string) error {
 	if err != nil {
 		return err
 	}
-	p.cache, p.reported = journalDir(ctx), fmt.Sprintf("reported-%s-%x", account, p.contract.address)
-	s.note, err = usercache.OpenNote(p.cache, noteName(account, fmt.Sprintf("%x %s", p.contract.address, what)))
+	name := noteName(account, fmt.Sprintf("%x %s", p.contract.address, what))
+	p.cache, p.reported = journalDir(ctx), "reported-"+name
+	s.note, err = usercache.OpenNote(p.cache, name)
 	if errors.Is(err, usercache.ErrNoteInUse) && !s.allowRepeat {
 		return fmt.Errorf("%w: %w", ErrMayRepeat, err)
 	}

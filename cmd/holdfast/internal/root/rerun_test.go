@@ -158,13 +158,14 @@ func TestASecondRunNeverMovesABalanceTwice(t *testing.T) {
 
 		r.loseResult()
 		r.cache = unwritableCache(t)
-		r.expect("without the note", exitcode.OK, 3)
+		r.expect("without the note", exitcode.Unknown, 3)
+		r.expect("as a separate payment", exitcode.OK, 4, "--allow-repeat")
 
 		r.cache = t.TempDir()
 		r.loseResult()
 		mustRun(t, "cluster", "sessions", "end", "--owner", wire.CommandLine, "--endpoints", endpoint)
-		r.expect("without the session", exitcode.Unknown, 4)
-		r.expect("on purpose", exitcode.OK, 5, "--allow-repeat")
-		base += 5
+		r.expect("without the session", exitcode.Unknown, 5)
+		r.expect("on purpose", exitcode.OK, 6, "--allow-repeat")
+		base += 6
 	}
 }

@@ -2,8 +2,9 @@ package submission
 
 // A command that moves money must not move it again when it is run a second time after an interruption. So its session
 // has a nonce that follows from the transition, and stays open until the user has the result. A second run, on any
-// machine, finds that session and gets the first receipt. A local note covers a session that has expired or was lost in
-// a recovery.
+// machine, finds that session. A local note says that the session is this user's own, whose receipt is then the result.
+// Without the note it may belong to an equal but separate payment, so the run is refused. The note also covers a session
+// that has expired or was lost in a recovery.
 
 import (
 	"context"
@@ -68,17 +69,21 @@ func (s *Request) beginGuarded(
 	var before noted
 	hasNote := json.Unmarshal(note.Read(), &before) == nil
 	state, executed, err := openSession(ctx, c, digest[:16])
-	if err == nil && before.Reported && state.ID == before.Session.ID && executed {
+	unreported := hasNote && !before.Reported
+	finished := before.Reported && state.ID == before.Session.ID
+	if err == nil && executed && (finished || !unreported && s.allowRepeat) {
 		if err = c.ResumeSession(state).Close(ctx); err == nil {
 			state, executed, err = openSession(ctx, c, digest[:16])
 		}
+	}
+	if err == nil && executed && !unreported { // its receipt must not pass for this run's
+		err = mayRepeat(fmt.Errorf("a run that left no note here has submitted it in session %d", state.ID))
 	}
 	if err != nil {
 		note.Close(hasNote)
 		return nil, err
 	}
-	unreported := hasNote && !before.Reported
-	x := &attempt{Session: c.ResumeSession(state), note: note, guarded: true, continued: executed || unreported}
+	x := &attempt{Session: c.ResumeSession(state), note: note, guarded: true, continued: unreported}
 	if unreported && !executed && state != before.Session && !s.allowRepeat {
 		_ = x.Close(ctx) // if this fails, the session expires
 		note.Close(true)

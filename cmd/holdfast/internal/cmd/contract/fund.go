@@ -96,5 +96,9 @@ func payAndOpen(ctx context.Context, a *app.App, f *funding.Flags, x *onchain.Wa
 	for _, asset := range book.Assets {
 		imported[asset.ID] = asset.Supply
 	}
-	return openFunded(ctx, a, x, before, imported)
+	if err = openFunded(ctx, a, x, before, imported); err != nil && f.Units != 0 {
+		a.Progress("%v", err) // after a failure a script would run the command again, and pay the amount twice
+		return nil
+	}
+	return err
 }

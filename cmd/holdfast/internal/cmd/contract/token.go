@@ -125,6 +125,9 @@ type listing struct {
 
 // run lists the asset. Its deposits stay open only if it is known to have no imported balances.
 func (l *listing) run(ctx context.Context, g depositGate) error {
+	if g.leftOpen(ctx) {
+		return g.close(ctx)
+	}
 	if err := l.check(ctx, g.app, g.wallet); err != nil {
 		return err
 	}

@@ -65,6 +65,17 @@ func (g depositGate) problems(ctx context.Context) ([]string, error) {
 	return []string{fmt.Sprintf("no replica says whether the book's balances are funded: %v", unknown)}, nil
 }
 
+// leftOpen reports whether the asset takes deposits although it is known not to be funded, as after a list-token that
+// was interrupted between its two calls.
+func (g depositGate) leftOpen(ctx context.Context) bool {
+	now, err := g.wallet.Contract.Token(ctx, g.asset, layer1.Latest)
+	if err != nil || !now.Open || g.order.Dry {
+		return false
+	}
+	missing, err := g.unfunded(ctx)
+	return err == nil && missing > 0
+}
+
 // send sends one of the owner's calls, through a delayed owner if the contract has one.
 func (g depositGate) send(ctx context.Context, out *output.Printer, o layer1.Order) error {
 	to, o, err := g.wallet.Contract.Route(ctx, g.wallet.Now, o)
