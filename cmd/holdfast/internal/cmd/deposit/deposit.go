@@ -142,7 +142,6 @@ func allowDeposit(
 ) error {
 	if !token.Open {
 		return fmt.Errorf("the contract takes no deposits of asset %d: "+
-			""+
 			"its owner has closed them, or has yet to run `holdfast contract deposits open`", asset)
 	}
 	amount, err := x.Covers(ctx, token, a.Known().Asset(asset), units)
