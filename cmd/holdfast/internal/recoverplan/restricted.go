@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
@@ -111,12 +112,12 @@ func exceeds(newest, own *recovery.Report) bool {
 }
 
 func (f *Flags) newestCommand(given recovery.Sources) string {
-	line := "`holdfast recover --config " + shell.Word(f.File)
+	words := []string{"holdfast recover --config", shell.Word(f.File)}
 	for _, dir := range given.Directories {
-		line += " --survivor " + shell.Word(dir)
+		words = append(words, "--survivor", shell.Word(dir))
 	}
 	if len(given.Backups) > 0 {
-		line += " --backup BACKUP"
+		words = append(words, "--backup BACKUP")
 	}
-	return line + "`"
+	return "`" + strings.Join(words, " ") + "`"
 }

@@ -118,8 +118,8 @@ func (g depositGate) printCalls(ctx context.Context, orders ...layer1.Order) err
 		CallData string `json:"call_data"`
 	}
 	var calls []call
-	for _, o := range orders {
-		to, o, err := g.wallet.Contract.Route(ctx, g.wallet.Now, o)
+	for _, order := range orders {
+		to, o, err := g.wallet.Contract.Route(ctx, g.wallet.Now, order)
 		if err != nil {
 			return err
 		}
