@@ -343,10 +343,33 @@ func TestEveryEndOfALeaseIsRecovered(t *testing.T) {
 			}
 			next.trades(bid(100, 1, 2))
 			b := g.seal()
+			if c.name == "attestation differs" {
+				endDispute(t, g, b.Header.Number)
+			}
 			eventually(t, "the batch is attested", func() bool {
 				return g.leader().machine.Cursor().Heads().Attested == b.Header.Number
 			})
 		})
+	}
+}
+
+// endDispute checks that a dispute outlasts the core's agreement with batch n, and then ends it as an operator does.
+func endDispute(t *testing.T, g *group, n uint64) {
+	t.Helper()
+	l := g.leader()
+	eventually(t, "the core agrees again", func() bool {
+		return slices.ContainsFunc(l.machine.Cursor().Attestations(), func(a cursor.Attestation) bool {
+			return a.Equal && a.Batch == n
+		})
+	})
+	halts := l.machine.Cursor().Halts()
+	if len(halts) != 1 || l.machine.Cursor().Anchorable() >= n-1 {
+		t.Fatalf("halts %+v, heads %+v", halts, l.machine.Cursor().Heads())
+	}
+	resume := cursor.Resuming{Scope: halts[0].Scope, Kinds: []cursor.HaltKind{halts[0].Kind}, Reason: "test"}
+	kind, body := resume.Command(l.machine.Status().MinVersion)
+	if r, err := l.node.Propose(t.Context(), kind, body); err != nil || r.Err != nil {
+		t.Fatalf("resume: %v %v", err, r)
 	}
 }
 

@@ -2,7 +2,6 @@ package server
 
 import (
 	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -14,7 +13,7 @@ import (
 // Pages lead from the oldest entry in the archive to the newest in the cursor. Only a request for the archive's entries
 // depends on the archive.
 func TestAuditReadsTheArchive(t *testing.T) {
-	d, dir := newSoloSequencer(t), filepath.Join(t.TempDir(), "archive")
+	d, dir := newSoloSequencer(t), t.TempDir()
 	var err error
 	if d.cfg.History, err = da.OpenArchive(t.Context(), "file://"+dir, da.ArchiveOptions{}); err != nil {
 		t.Fatal(err)
