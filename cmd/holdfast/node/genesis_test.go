@@ -91,6 +91,7 @@ func TestNoGenesisYet(t *testing.T) {
 // tag.
 func TestReplicatedKeys(t *testing.T) {
 	standard := config.Default()
+	standard.Core.Name = "engine" // without a name, the genesis does not hold core.required
 	want := Genesis(&standard)
 	var walk func(path string, at func(*config.Config) reflect.Value)
 	walk = func(path string, at func(*config.Config) reflect.Value) {
@@ -98,7 +99,7 @@ func TestReplicatedKeys(t *testing.T) {
 		for i := range at(&probe).NumField() {
 			f := at(&probe).Type().Field(i)
 			field := func(c *config.Config) reflect.Value { return at(c).Field(i) }
-			changed := config.Default()
+			changed := standard
 			switch v := field(&changed); {
 			case v.Kind() == reflect.Struct:
 				walk(path+f.Name+".", field)
