@@ -194,7 +194,7 @@ test('a trading core that differs stops the picture before L1', async ({ page })
   await expect(page.locator('[data-alert=HoldfastDivergence]')).toContainText('The replicas and the trading core')
   await picture(page, 'core')
 
-  await done(() => service(AdminService).resume({ scope: HaltScope.ANCHORING, reason: 'a drill' }))
+  await done(() => service(AdminService).resume({ scope: HaltScope.ANCHORING, cause: 'core_dispute', reason: 'a drill' }))
   await expect(page.locator('.stage.disputed')).toHaveCount(0)
   await advances(page, 'Core')
 })
