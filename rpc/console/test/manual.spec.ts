@@ -6,9 +6,9 @@ for (const [size, width, height] of screens) {
   test(`a search and a table of contents lead to a section on a ${size} screen`, async ({ page }) => {
     await page.setViewportSize({ width, height })
     await page.goto(`${site()}/runbooks/HoldfastDiskFull.md`)
-    await page.getByRole('searchbox', { name: 'Search the manual' }).fill('keepSize')
+    await page.getByRole('searchbox', { name: 'Search the manual' }).fill('addSize')
     await page.keyboard.press('Enter')
-    await expect(page.locator('.hits mark').first()).toHaveText('keepSize')
+    await expect(page.locator('.hits mark').first()).toHaveText('addSize')
     await page.screenshot({ path: `../bin/web/screenshots/search-${size}.png` })
     await page.locator('.hits').getByRole('link', { name: /: Amends$/ }).click()
     await expect(page.getByRole('heading', { name: 'Amends' })).toBeInViewport()
