@@ -80,7 +80,8 @@ func (s *simulation) answered(sub submission, receipt *pb.Receipt) {
 	if code == state.LeaseRequired && (!s.leased || sub.leased) || code == state.ClaimDiffers && !sub.claim.Stated() {
 		s.checks.fail("invariant 14: a %v is rejected with %v", sub.transition.Kind, code)
 	}
-	if code == state.RollbackUnacknowledged && s.minVersion >= fsm.StoppingSessions {
+	// Every session here asks to continue after rollbacks. As the manual says, only the activation overrides that.
+	if code == state.RollbackUnacknowledged && !s.stopsSessions.Load() {
 		s.checks.fail("a session that continues after rollbacks was stopped")
 	}
 	s.acked.mu.Lock()

@@ -115,6 +115,7 @@ func changeSetting(s *simulation) {
 
 func activateVersion(s *simulation) {
 	if version := s.newest().Status().MinVersion; version < fsm.Version {
+		s.stopsSessions.Store(version+1 >= fsm.StoppingSessions)
 		s.insist("cluster upgrade activate --minimum %d", version+1)
 	}
 }

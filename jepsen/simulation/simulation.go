@@ -60,7 +60,8 @@ type simulation struct {
 	archive       sync.Map                      // an object by name
 	archiveHung   atomic.Pointer[chan struct{}] // closed at the end of the latest hang of the whole archive
 	archiveDown   atomic.Bool
-	archiveFaults sync.Map // the time of the last one, by folder
+	stopsSessions atomic.Bool // the operator has activated the version from which sessions stop at rollbacks
+	archiveFaults sync.Map    // the time of the last one, by folder
 	ledger        *ledger.Ledger
 	applying      sync.Mutex // held from the application of an entry until it is checked
 	decisions     decisions

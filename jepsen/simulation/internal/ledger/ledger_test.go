@@ -208,6 +208,12 @@ var stories = map[string]struct {
 	"a rejection is the model's": {"rule 4", 101, []int{100}, func(s *story, n int) {
 		s.answer(s.Sent(withdraw(uint64(n))), &pb.Receipt{Code: 12, CodeName: "insufficient_balance"})
 	}},
+	"only a removal stops a session": {"rule 4", 2, []int{3}, func(s *story, n int) {
+		s.grow()
+		s.c.PermitRollback(uint64(n))
+		s.goBack(n)
+		s.answer(s.Sent(withdraw(7)), &pb.Receipt{Code: 1, CodeName: "rollback_unacknowledged"})
+	}},
 	"a balance is the model's": {"rule 4", 93, []int{100}, func(s *story, n int) {
 		s.submit(withdraw(7))
 		s.c.Read(Query{Account: 1}, &pb.ListBalancesResponse{

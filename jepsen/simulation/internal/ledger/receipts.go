@@ -3,6 +3,7 @@ package ledger
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -140,7 +141,7 @@ func (c *Cluster) rejected(r *Request) {
 	if code == "withdrawal_limit" && c.mayExceedLimit(r.transition) {
 		return
 	}
-	if code == "rollback_unacknowledged" && c.mayStopSessions() {
+	if code == "rollback_unacknowledged" && c.removedAny(r.receipt.GetIndex()) { // the simulation checks the session
 		return
 	}
 	before, after := c.around(r.receipt.GetIndex())
@@ -170,11 +171,15 @@ func (l *Ledger) addsSizeUnasked(after *node, t command.Transition) bool {
 	return rests && t.Size > o.Remaining
 }
 
-// mayStopSessions reports whether the cluster may have rolled back. The traders' sessions continue after that, unless
-// an activation has made them stop.
-func (c *Cluster) mayStopSessions() bool {
-	return len(c.rollbacks) > 0 || len(c.yields) > 0 || len(c.l.orphaned) > 0 ||
-		c.before != nil && c.before.mayStopSessions()
+// removedAny reports whether a rollback up to an index has removed a transition, here or in a cluster that was lost.
+func (c *Cluster) removedAny(index uint64) bool {
+	steps := c.upTo(index)
+	for i := 1; i < len(steps); i++ {
+		if steps[i].tip.sequence < steps[i-1].tip.sequence {
+			return true
+		}
+	}
+	return c.before != nil && c.before.removedAny(math.MaxUint64)
 }
 
 // Finality checks how a wait for a head has ended, for a request with a receipt. The head is the sealed one,
