@@ -1,8 +1,6 @@
 package root
 
 import (
-	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -16,12 +14,7 @@ import (
 
 func TestDelistLeavesNoFundsLocked(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	made := mustRun(t, "init", "--dir", filepath.Join(dir, "c"), "--replicas", "1", "--base-port",
-		strconv.Itoa(basePort(t)))
-	endpoint := made["endpoints"].([]any)[0].(string)
-	runNode(t, made["configs"].([]any)[0].(string), filepath.Join(dir, "data"))
-	mustRun(t, "members", "list", "--wait", "1m", "--endpoints", endpoint)
+	endpoint := startAlone(t)
 	expect := func(args string, code int, want string) (stdout string) {
 		t.Helper()
 		var out, said strings.Builder

@@ -28,6 +28,18 @@ func runNode(t *testing.T, file, dataDir string, set ...string) (stop func()) {
 	return runLoggingNode(t, slog.DiscardHandler, file, dataDir, set...)
 }
 
+// startAlone makes a cluster of one replica without L1, and waits until it serves.
+func startAlone(t *testing.T) (endpoint string) {
+	t.Helper()
+	dir := t.TempDir()
+	made := mustRun(t, "init", "--dir", filepath.Join(dir, "c"), "--replicas", "1", "--base-port",
+		strconv.Itoa(basePort(t)))
+	endpoint = made["endpoints"].([]any)[0].(string)
+	runNode(t, made["configs"].([]any)[0].(string), filepath.Join(dir, "data"))
+	mustRun(t, "cluster", "members", "list", "--wait", "1m", "--endpoints", endpoint)
+	return endpoint
+}
+
 func runLoggingNode(t *testing.T, log slog.Handler, file, dataDir string, set ...string) (stop func()) {
 	t.Helper()
 	cfg, err := config.Load(config.Sources{File: file, Set: append([]string{

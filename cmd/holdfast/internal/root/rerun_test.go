@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -127,12 +126,7 @@ func TestASecondRunNeverPaysTwiceOnL1(t *testing.T) {
 
 func TestASecondRunNeverMovesABalanceTwice(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	made := mustRun(t, "init", "--dir", filepath.Join(dir, "c"), "--replicas", "1", "--base-port",
-		strconv.Itoa(basePort(t)))
-	endpoint := made["endpoints"].([]any)[0].(string)
-	runNode(t, made["configs"].([]any)[0].(string), filepath.Join(dir, "data"))
-	mustRun(t, "cluster", "members", "list", "--wait", "1m", "--endpoints", endpoint)
+	endpoint := startAlone(t)
 	s := openSession(t, endpoint)
 	accepted := func(what command.Transition) uint64 {
 		r, err := s.Submit(t.Context(), what)
