@@ -5,6 +5,8 @@ package process_test
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
@@ -21,6 +23,12 @@ func exitIncidents() []incident {
 	}, {
 		name: "book is not on L1", fires: []string{"HoldfastRebuildAtRisk"}, standing: true, book: true,
 		options: options{init: []string{"--rollup"}, env: []string{"HOLDFAST_CONSISTENCY_VERIFICATION_INTERVAL=1s"}},
+		prepare: func(w *watched) { // the publisher has no ether
+			for _, r := range w.replicas {
+				key := filepath.Join(filepath.Dir(r.config), "publisher.key")
+				must(w.t, errors.Join(os.Remove(key), layer1.WriteRawKey(key, [32]byte{1})))
+			}
+		},
 		cause: func(w *watched) func() {
 			return func() {
 				w.operate("backup checkpoint publish --key-file keys/guardian --config cluster/node1/holdfast.yaml")

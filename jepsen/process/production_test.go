@@ -89,9 +89,8 @@ func TestRehearsal(t *testing.T) {
 	x.conclude()
 
 	c.key("publisher", newKey)
-	publish, old := c.operatorsPage("published-checkpoints.md", 2), c.l1.Head().Number
+	publish, old := c.operatorsPage("published-checkpoints.md", 1), c.l1.Head().Number
 	c.runBlock(publish[0])
-	c.expectOutput(publish[1][0], "none is due")
 	c.killAll()
 	must(t, c.l1.ExpireBlobs(old))
 	alone := fmt.Sprintf(" --endpoints= --l1 %s --contract 0x%x --beacon %s", c.l1.URL(), c.contract.Address(), c.l1.BeaconURL())

@@ -3,6 +3,7 @@ package layer1
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -28,6 +29,18 @@ type Posting struct {
 	Batch uint64
 	Data  []byte
 	Blobs bool // instead of call data
+	// FollowsMs is the time of the signer's previous checkpoint, or 0. The bulletin takes a title only once, so this tells
+	// an idle exchange's checkpoint from the expiring one with the same data.
+	FollowsMs int64
+}
+
+// digest tells the checkpoint from the signer's others. No reader compares it with the data.
+func (p *Posting) digest() [32]byte {
+	sum := sha256.Sum256(p.Data)
+	if p.FollowsMs == 0 {
+		return sum
+	}
+	return sha256.Sum256(binary.BigEndian.AppendUint64(sum[:], uint64(p.FollowsMs)))
 }
 
 // Parts returns the data of each transaction.
@@ -56,7 +69,7 @@ func (c *Contract) Post(ctx context.Context, signer Signer, p *Posting, sent fun
 	parts := p.Parts()
 	title := contract.BulletinTitle{
 		Rollup: c.address, Batch: p.Batch, Size: uint32(len(p.Data)), Parts: uint16(len(parts)), Blobs: p.Blobs,
-		Digest: sha256.Sum256(p.Data),
+		Digest: p.digest(),
 	}
 	posted, err := c.posted(ctx, signer.Address(), title, Latest)
 	if err != nil {

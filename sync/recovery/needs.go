@@ -22,7 +22,7 @@ const (
 	scanBlocks = 10_000
 	// Forever is the time that is left of a rebuild that needs no blobs.
 	Forever = time.Duration(math.MaxInt64)
-	// RebuildWarning is the time left from which a new checkpoint is due, as in the alert HoldfastRebuildAtRisk.
+	// RebuildWarning is the time left from which a new checkpoint is overdue, as in the alert HoldfastRebuildAtRisk.
 	RebuildWarning = 7 * 24 * time.Hour
 )
 
@@ -42,11 +42,10 @@ type Needs struct {
 	Unread error
 }
 
-// PlannedNeeds returns the needs of a history that begins now at a genesis root, and publishes to a provider.
-func PlannedNeeds(genesis [32]byte, provider da.ProviderID, now time.Time) Needs {
-	n := Needs{Book: needsBook(genesis), NowMs: now.UnixMilli()}
-	n.add(1, provider, n.NowMs)
-	return n
+// ExpiresFromL1 reports whether L1 alone will not always be enough to rebuild a history that begins at a genesis root
+// and sends its batches to a provider.
+func ExpiresFromL1(genesis [32]byte, provider da.ProviderID) bool {
+	return needsBook(genesis) || provider == da.ProviderBlob
 }
 
 // add notes that the rebuild reads a batch that went to a provider at a time.

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/published"
 )
@@ -54,15 +55,22 @@ func PackFinalized(ctx context.Context, c Config) (_ *layer1.Posting, unprovable
 		return nil, nil, fmt.Errorf("recovery: %w", err)
 	}
 	defer view.Close()
-	head := published.Head{Header: newest.Header}
-	if head.Spans, unprovable, err = claims.unpaidSpans(ctx, view); err != nil {
+	return claims.pack(ctx, newest.Header, view)
+}
+
+// pack packs the state after a batch, whose header is empty for batch 0, with the batches of its unclaimed withdrawals.
+func (c *Claims) pack(
+	ctx context.Context, header batch.Header, view *tree.View,
+) (_ *layer1.Posting, unprovable []uint64, err error) {
+	head := published.Head{Header: header}
+	if head.Spans, unprovable, err = c.unpaidSpans(ctx, view); err != nil {
 		return nil, nil, fmt.Errorf("recovery: find the unclaimed withdrawals: %w", err)
 	}
 	data, err := published.Pack(head, view)
 	if err != nil {
 		return nil, nil, fmt.Errorf("recovery: %w", err)
 	}
-	return &layer1.Posting{Batch: n, Data: data}, unprovable, nil
+	return &layer1.Posting{Batch: header.Number, Data: data}, unprovable, nil
 }
 
 // appendSpan appends the span of the batch that was just executed, if it has withdrawals.

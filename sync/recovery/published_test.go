@@ -259,15 +259,13 @@ func TestPartialPublicationIsNotListed(t *testing.T) {
 }
 
 func TestNeedsInWords(t *testing.T) {
-	now, book := time.UnixMilli(1e12), [32]byte{1}
-	expired := recovery.PlannedNeeds([32]byte{}, da.ProviderBlob, now)
-	expired.NowMs += 19 * 24 * 3600_000
+	const now = 1e12
 	for says, needs := range map[string]recovery.Needs{
-		"the book that":                  recovery.PlannedNeeds(book, da.ProviderCalldata, now),
-		"an archive, because":            recovery.PlannedNeeds([32]byte{}, da.ProviderAltDA, now),
-		"only L1":                        recovery.PlannedNeeds([32]byte{}, da.ProviderCalldata, now),
-		"expires at 2001-09-27T06:41:04": recovery.PlannedNeeds([32]byte{}, da.ProviderBlob, now),
-		"a blob archive":                 expired,
+		"the book that":                  {Book: true, NowMs: now},
+		"an archive, because":            {OffChain: 1, NowMs: now},
+		"only L1":                        {NowMs: now},
+		"expires at 2001-09-27T06:41:04": {BlobsMs: now, NowMs: now},
+		"a blob archive":                 {BlobsMs: now, NowMs: now + 19*24*3600_000},
 	} {
 		if !strings.Contains(needs.String(), says) || (needs.Left() > 0) != strings.HasPrefix(needs.String(), "only L1") {
 			t.Errorf("%q with %v left; want %q", needs, needs.Left(), says)

@@ -287,6 +287,9 @@ type L1 struct {
 	// ProverKey signs the verifications. It must be another account than the submitter's, because each account has its own
 	// nonces.
 	ProverKey Key `yaml:"prover_key"`
+	// PublisherKey pays for the checkpoints that the leader of a rollup publishes on L1. It must be a third account, and
+	// needs no role. A rollup needs it if it uses blobs, or began with a book.
+	PublisherKey Key `yaml:"publisher_key"`
 	// Confirmations is how many blocks deep a transaction must be before it counts.
 	Confirmations uint64 `yaml:"confirmations"`
 	// PollInterval is the time between two requests for new blocks.

@@ -54,6 +54,9 @@ func Joining(reported, name, address string, members []Peer) (string, error) {
 			"# `holdfast cluster tls issue --authority CA_DIR --cluster %s --node %s --out %s`\n%s",
 			c.Node.Cluster, name, shell.Word(c.TLS.Directory), text)
 	}
+	if key := c.L1.PublisherKey.File; key != "" {
+		text = fmt.Sprintf("# Copy another member's %s to this replica.\n%s", shell.Word(key), text)
+	}
 	if strings.Contains(text, "****") {
 		text = "# Replace each **** by the value in another member's file: members do not show secrets.\n" + text
 	}

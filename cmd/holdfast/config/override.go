@@ -111,8 +111,11 @@ func meantVariable(name string, known []string) string {
 
 // namedVariables returns the variables that the configuration or an argument names as the place of a key or a URL.
 func (c *Config) namedVariables(arguments []string) []string {
-	names := []string{c.L1.SubmitterKey.Env, c.L1.ProverKey.Env}
-	urls := slices.Concat(c.L1.Endpoints, c.DA.Beacon, []Endpoint{c.DA.AltDA, c.L1.SubmitterKey.Web3Signer, c.L1.SubmitterKey.Clef, c.L1.ProverKey.Web3Signer, c.L1.ProverKey.Clef})
+	var names []string
+	urls := slices.Concat(c.L1.Endpoints, c.DA.Beacon, []Endpoint{c.DA.AltDA})
+	for _, k := range c.L1.keys() {
+		names, urls = append(names, k.Env), append(urls, k.Web3Signer, k.Clef)
+	}
 	for _, e := range urls {
 		arguments = append(slices.Clip(arguments), string(e))
 	}

@@ -16,7 +16,7 @@ import (
 func (c *Config) eachPath(change func(path string) string) {
 	paths := []*string{&c.Node.DataDir, &c.TLS.Directory, &c.ZKVM.CacheDir}
 	var endpoints []*Endpoint
-	for _, k := range []*Key{&c.L1.SubmitterKey, &c.L1.ProverKey} {
+	for _, k := range c.L1.keys() {
 		paths = append(paths, &k.File, &k.Keystore, &k.Passphrase, &k.TLS)
 		endpoints = append(endpoints, &k.Web3Signer, &k.Clef)
 	}
@@ -94,3 +94,6 @@ func (c *Config) ArchiveDirectory() string {
 	dir, _ := da.ArchiveDirectory(u)
 	return dir
 }
+
+// keys returns the references of all signers.
+func (l *L1) keys() []*Key { return []*Key{&l.SubmitterKey, &l.ProverKey, &l.PublisherKey} }

@@ -20,7 +20,8 @@ import (
 func Shared(key string) bool {
 	return !slices.ContainsFunc([]string{
 		"node.id", "node.data_dir", "disk.", "raft.bind", "raft.advertise", "raft.log_store", "raft.peers", "raft.join", "rpc.bind", "rpc.advertise",
-		"http.", "tls.directory", "l1.endpoints", "l1.submitter_key", "l1.prover_key", "da.archive", "da.beacon", "da.altda", "zkvm.keys", "zkvm.cache_dir", "log.", "traces.",
+		"http.", "tls.directory", "l1.endpoints", "l1.submitter_key", "l1.prover_key", "l1.publisher_key",
+		"da.archive", "da.beacon", "da.altda", "zkvm.keys", "zkvm.cache_dir", "log.", "traces.",
 	}, func(own string) bool { return strings.HasPrefix(key, own) })
 }
 

@@ -105,6 +105,7 @@ func (d *decoder) checkChecksums() {
 	check("l1.contract", d.config.L1.Contract)
 	check("l1.submitter_key.account", d.config.L1.SubmitterKey.Account)
 	check("l1.prover_key.account", d.config.L1.ProverKey.Account)
+	check("l1.publisher_key.account", d.config.L1.PublisherKey.Account)
 	for i, address := range d.config.Consistency.AcceptedSubmitters {
 		check(fmt.Sprintf("consistency.accepted_submitters[%d]", i), address)
 	}

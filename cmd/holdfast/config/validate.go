@@ -168,6 +168,7 @@ func (c *Config) validateL1(v *validator) {
 	}
 	v.check("l1.submitter_key", c.L1.SubmitterKey.Validate())
 	v.check("l1.prover_key", c.L1.ProverKey.Validate())
+	v.check("l1.publisher_key", c.L1.PublisherKey.Validate())
 	v.within("l1.batches_per_anchor", c.L1.BatchesPerAnchor, 1, 64)
 	v.within("l1.anchors_in_flight", c.L1.AnchorsInFlight, 1, 64)
 	v.notNegative("l1.commit_wait", c.L1.CommitWait)
@@ -191,6 +192,9 @@ func (c *Config) validateL1(v *validator) {
 	}
 	if c.L1.SubmitterKey.Given() && c.L1.SubmitterKey == c.L1.ProverKey {
 		v.fault("l1.prover_key", "must be the key of another account than l1.submitter_key")
+	}
+	if k := c.L1.PublisherKey; k.Given() && (k == c.L1.SubmitterKey || k == c.L1.ProverKey) {
+		v.fault("l1.publisher_key", "must be the key of another account than l1.submitter_key and l1.prover_key")
 	}
 	v.notZero("l1.chain_id", c.L1.ChainID)
 	v.notZero("l1.confirmations", c.L1.Confirmations)

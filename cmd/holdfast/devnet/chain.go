@@ -34,6 +34,9 @@ const (
 	quickFinalizedDepth = 2
 )
 
+// publisherKey is the development key that pays for a rollup's checkpoints.
+const publisherKey = embedded.DevKeys - 1
+
 // quickPoll is l1.poll_interval with Options.quick. A batch waits for a poll several times on its way to finality.
 const quickPoll = 200 * time.Millisecond
 
@@ -50,6 +53,7 @@ type l1 struct {
 	altURL    string
 	submitter string // key files
 	prover    string
+	publisher string // only for a rollup on the embedded chain
 
 	poll time.Duration // the value of l1.poll_interval; 0 for the default
 }
@@ -142,12 +146,17 @@ func (x *l1) startEmbedded(ctx context.Context, o Options, dir string, log *slog
 	}
 	x.atClose(chain.Close)
 	x.embedded, x.url, x.chainID, x.beacon = chain, chain.URL(), chain.ChainID(), chain.BeaconURL()
-	for i, path := range []*string{&x.submitter, &x.prover} {
-		*path = filepath.Join(dir, []string{"submitter.key", "prover.key"}[i])
-		if err := os.Remove(*path); err != nil && !errors.Is(err, os.ErrNotExist) {
+	x.submitter, x.prover = filepath.Join(dir, "submitter.key"), filepath.Join(dir, "prover.key")
+	keys := map[string]int{x.submitter: 0, x.prover: 1}
+	if o.Rollup {
+		x.publisher = filepath.Join(dir, "publisher.key")
+		keys[x.publisher] = publisherKey
+	}
+	for path, i := range keys {
+		if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return fmt.Errorf("replace a development key: %w", err)
 		}
-		if err := layer1.WriteRawKey(*path, embedded.DevKey(i)); err != nil {
+		if err := layer1.WriteRawKey(path, embedded.DevKey(i)); err != nil {
 			return fmt.Errorf("write a development key: %w", err)
 		}
 	}

@@ -142,7 +142,7 @@ func (x *l1) configure(c *config.Config, primary string) {
 	}
 	c.L1.Endpoints = []config.Endpoint{config.Endpoint(x.url)}
 	c.L1.ChainID, c.L1.Contract = x.chainID, "0x"+hex.EncodeToString(x.contract[:])
-	c.L1.SubmitterKey.File, c.L1.ProverKey.File = x.submitter, x.prover
+	c.L1.SubmitterKey.File, c.L1.ProverKey.File, c.L1.PublisherKey.File = x.submitter, x.prover, x.publisher
 	c.L1.PollInterval = cmp.Or(x.poll, c.L1.PollInterval)
 }
 

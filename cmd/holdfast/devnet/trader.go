@@ -36,7 +36,9 @@ func withTrader(setup []command.Transition) []command.Transition {
 // funded returns the accounts on the chain in this process that the cluster does not use, the trader's first.
 func (x *l1) funded() (accounts []Funded) {
 	for i := traderKey; x.embedded != nil && i < embedded.DevKeys; i++ {
-		accounts = append(accounts, Funded{embedded.DevAddress(i), embedded.DevKey(i)})
+		if i != publisherKey || x.publisher == "" {
+			accounts = append(accounts, Funded{embedded.DevAddress(i), embedded.DevKey(i)})
+		}
 	}
 	return accounts
 }

@@ -222,7 +222,28 @@ func (x *examination) anchoring(ctx context.Context) []Finding {
 	all.Go(func() { out[1] = x.account(ctx, "l1.submitter_key", x.cfg.L1.SubmitterKey, cursor.Commit, commit) })
 	all.Go(func() { out[2] = x.account(ctx, "l1.prover_key", x.cfg.L1.ProverKey, cursor.Verify, verify) })
 	all.Wait()
+	if x.cfg.L1.PublisherKey.Given() {
+		out = append(out, x.publisher(ctx))
+	}
 	return out
+}
+
+// publisher checks the account that pays for checkpoints on L1.
+func (x *examination) publisher(ctx context.Context) Finding {
+	const key = "l1.publisher_key"
+	signer, err := node.Signer(x.cfg.L1.PublisherKey)
+	if err != nil {
+		return wrong(key, "name a key that this user can read", "%v", err)
+	}
+	address := fmt.Sprintf("0x%x", signer.Address())
+	switch balance, failed := x.l1.Balance(ctx, signer.Address(), layer1.Latest); {
+	case failed != nil:
+		return wrong(key, "use another endpoint", "%v", failed)
+	case balance.Sign() == 0:
+		return wrong(key, "send ether to "+address, "%s has no funds on chain %d", address, x.cfg.L1.ChainID)
+	default:
+		return good(key, "%s has %s ether", address, cost.Ether(balance))
+	}
 }
 
 // account makes the same checks as a leader before it anchors. It also estimates how many anchors the account can pay

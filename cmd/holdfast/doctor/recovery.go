@@ -77,8 +77,11 @@ func (x *examination) rebuild(ctx context.Context) []Finding {
 		switch {
 		case err != nil:
 			found <- note(key, "not examined: %v", err)
+		case needs.Left() != recovery.Forever && !x.cfg.L1.PublisherKey.Given():
+			found <- wrong(key, "name the key of a third account that has ether in l1.publisher_key",
+				"without the operator it needs %s, and no account pays for a checkpoint on L1", needs)
 		case needs.Left() < recovery.RebuildWarning:
-			found <- note(key, "without the operator it needs %s; run `holdfast backup checkpoint publish`", needs)
+			found <- note(key, "without the operator it needs %s; the leader publishes a checkpoint, or logs why not", needs)
 		default:
 			found <- good(key, "without the operator it needs %s", needs)
 		}

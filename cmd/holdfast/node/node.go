@@ -201,6 +201,7 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 			p.rebuild.run(work, p.money.Contract, p.layers.da.Beacon(), cfg.Consistency.VerificationInterval, log)
 			return nil
 		})
+		g.Go(func() error { p.publishCheckpoints(work, cfg, machine, log); return nil })
 	}
 	g.Go(func() error { p.founder.remember(work, p.cluster); return nil })
 	g.Go(func() error { p.layers.warmKZG(log); return nil })

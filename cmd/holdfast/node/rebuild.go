@@ -21,12 +21,38 @@ const rebuildSoon, rebuildEvery = 50, 500
 // rebuildWatch follows for how long L1 alone can rebuild the state of a contract in rollup mode, which promises that.
 // The zero value is ready.
 type rebuildWatch struct {
-	last atomic.Pointer[rebuildReading]
+	last   atomic.Pointer[rebuildReading]
+	failed atomic.Bool // a reading of a rollup has failed
 }
 
 type rebuildReading struct {
 	needs recovery.Needs
 	at    time.Time
+}
+
+// left returns for how long L1 alone is enough from now on, so that failing reads do not hide an expiry.
+func (r *rebuildReading) left() time.Duration {
+	if r.needs.Left() == recovery.Forever {
+		return recovery.Forever
+	}
+	return max(0, r.needs.Left()-time.Since(r.at))
+}
+
+// mayBeDue reports whether the rollup needs a checkpoint on L1, or whether that cannot be read.
+func (w *rebuildWatch) mayBeDue() bool {
+	if r := w.last.Load(); r != nil {
+		return r.left() < recovery.PublishWithin
+	}
+	return w.failed.Load()
+}
+
+// read reads the needs, and keeps them.
+func (w *rebuildWatch) read(ctx context.Context, published *recovery.Published) (recovery.Needs, error) {
+	needs, err := published.Needs(ctx)
+	if err == nil {
+		w.last.Store(&rebuildReading{needs, time.Now()})
+	}
+	return needs, err
 }
 
 // run reads the needs until ctx ends.
@@ -46,28 +72,27 @@ func (w *rebuildWatch) run(
 		}
 		var needs recovery.Needs
 		if err == nil {
-			needs, err = published.Needs(ctx)
+			needs, err = w.read(ctx, published)
 		}
 		if polls = rebuildSoon; err == nil && needs.Left() >= recovery.RebuildWarning {
 			polls = rebuildEvery
 		}
-		if err == nil {
-			w.last.Store(&rebuildReading{needs, time.Now()})
-		} else if terms.Rollup && ctx.Err() == nil {
+		if err != nil && terms.Rollup && ctx.Err() == nil {
+			w.failed.Store(true)
 			log.WarnContext(ctx, "what a rebuild from L1 needs cannot be read", "error", err)
 		}
 	}
 }
 
-// rebuild reports the last reading, aged by the time since, so that failing reads do not hide an expiry.
+// rebuild reports the last reading.
 func (w writer) rebuild(watch *rebuildWatch) {
 	r := watch.last.Load()
 	if r == nil {
 		return
 	}
 	left := math.Inf(1)
-	if r.needs.Left() != recovery.Forever {
-		left = max(0, r.needs.Left()-time.Since(r.at)).Seconds()
+	if r.left() != recovery.Forever {
+		left = r.left().Seconds()
 	}
 	w.gauge("rebuild_left_seconds",
 		"For how long L1 alone is enough to rebuild the state; 0 if it is not; only in rollup mode.", left)

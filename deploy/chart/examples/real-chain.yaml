@@ -1,5 +1,6 @@
 # A cluster that anchors on Sepolia, with proofs of SP1. Replace the bucket, the endpoints, the signers and the contract.
-# `holdfast contract verifier` and `holdfast contract deploy` make the contract. With --rollup, set config.da too.
+# `holdfast contract verifier` and `holdfast contract deploy` make the contract. With --rollup, set config.da too,
+# and with blobs or a book also config.l1.publisher_key.
 # It needs the secrets of deploy/manual/operate/deploy.md, and:
 #
 #   kubectl create configmap book-proof-keys --from-file groth16_vk.bin

@@ -7,7 +7,9 @@ import (
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
@@ -37,6 +39,10 @@ func Read(ctx context.Context, client *layer1.Client, cfg *config.Config) (*Depl
 	if err != nil {
 		return nil, err
 	}
+	genesis, err := c.GenesisRoot(ctx, seen.Block)
+	if err != nil {
+		return nil, err
+	}
 	s := seen.State
 	owner, delayed, err := c.DelayedOwnerAt(ctx, s.Owner, seen.Block.View())
 	if err != nil {
@@ -45,7 +51,7 @@ func Read(ctx context.Context, client *layer1.Client, cfg *config.Config) (*Depl
 	d, err := Planned(ctx, client, cfg, layer1.DeployParams{
 		Owner: cmp.Or(owner.Admin, s.Owner), Submitter: s.Submitter, Prover: s.Prover, Guardian: s.Guardian,
 		ContractVersion: terms.Version, ProgramDelay: terms.ProgramDelay, ExitDeadline: terms.ExitDeadline,
-		Treasury: terms.Treasury, Rollup: terms.Rollup,
+		Treasury: terms.Treasury, Rollup: terms.Rollup, GenesisRoot: genesis,
 	})
 	if err == nil {
 		d.InUse = s.LastCommitted > 0 || s.InboxLength > 0
@@ -65,6 +71,12 @@ func Planned(ctx context.Context, client *layer1.Client, cfg *config.Config, p l
 		return nil, fmt.Errorf("look at the owner's account: %w", err)
 	}
 	return &Deployment{Config: cfg, Contract: p, OwnerIsKey: !multisig}, nil
+}
+
+// NeedsPublisher reports whether a contract keeps the promise of a rollup only if the leader publishes checkpoints.
+func NeedsPublisher(p *layer1.DeployParams, cfg *config.Config) bool {
+	provider, _ := da.ParseProvider(cfg.DA.Primary) // an unknown one is refused elsewhere
+	return p.Rollup && recovery.ExpiresFromL1(p.GenesisRoot, provider)
 }
 
 func lacksSpare(ctx context.Context, c *layer1.Contract) (bool, error) {

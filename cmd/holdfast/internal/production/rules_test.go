@@ -44,6 +44,8 @@ func TestRules(t *testing.T) {
 		{"exit deadline", false, func(d *Deployment) { d.Contract.ExitDeadline = time.Hour }},
 		{"contract version", false, func(d *Deployment) { d.Contract.ContractVersion = 1 }},
 		{"spare verifier", false, func(d *Deployment) { d.NoSpare = true }},
+		{"l1.publisher_key", false, func(d *Deployment) { d.Config.DA.Primary = "blob" }},
+		{"l1.publisher_key", false, func(d *Deployment) { d.Contract.GenesisRoot = [32]byte{1} }},
 		{"owner", true, func(d *Deployment) { d.OwnerIsKey = true }},
 		{"owner", true, func(d *Deployment) { d.NoSpareKey = []layer1.Role{layer1.RoleGuardian} }},
 		{"owner", true, func(d *Deployment) { d.ShortDelay = true }},

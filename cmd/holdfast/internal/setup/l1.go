@@ -20,7 +20,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
@@ -72,7 +71,7 @@ func initL1(
 		if f.Terms.Rollup && f.Beacon == "" {
 			base.DA.Primary = da.ProviderCalldata.String()
 		}
-		return begin, initContract(ctx, out, &f, client, begin, base, submitter, prover.Address(), report)
+		return begin, initContract(ctx, out, &f, dir, client, begin, base, submitter, prover.Address(), report)
 	}
 	base.L1.Contract, report.Contract = f.Contract, f.Contract
 	if err = joinContract(ctx, out, client, base, submitter.Address(), prover.Address()); err != nil {
@@ -82,14 +81,33 @@ func initL1(
 	if begin, err = f.bookFor(ctx, contract, begin); err != nil {
 		return nil, err
 	}
-	if err = followTerms(ctx, contract, &f.Proofs, base); err != nil || !f.Production {
-		return begin, err
-	}
-	d, err := production.Read(ctx, client, f.replicaConfig(base, 0))
-	if err != nil {
+	if err = followTerms(ctx, contract, &f.Proofs, base); err != nil {
 		return nil, err
 	}
-	return begin, deploy.Check(out, d)
+	return begin, f.completeFor(ctx, out, client, dir, base, submitter, report)
+}
+
+// completeFor checks the deployment with an existing contract, and gives it a publisher if it needs one.
+func (f *Options) completeFor(
+	ctx context.Context, out *output.Printer, client *layer1.Client, dir string, base *config.Config,
+	submitter layer1.Signer, report *initReport,
+) error {
+	d, err := production.Read(ctx, client, base)
+	if err != nil {
+		return err
+	}
+	publisher, err := takePublisher(dir, &d.Contract, base, report)
+	if d.Config = f.replicaConfig(base, 0); err == nil && f.Production {
+		err = deploy.Check(out, d)
+	}
+	if err != nil || publisher == nil {
+		return err
+	}
+	if d.InUse { // a cluster that still runs would take a transaction of its submitter for a thief's
+		out.Progress("send ether to %s, which pays for checkpoints on L1", report.Publisher)
+		return nil
+	}
+	return fundPublisher(ctx, out, client, submitter, publisher.Address())
 }
 
 // nextEndpoint matches a comma between two endpoints. Any other comma is part of a URL.
@@ -169,7 +187,7 @@ func (f *Options) deployParams(submitter, prover [20]byte) (layer1.DeployParams,
 }
 
 // initContract deploys the contract.
-func initContract(ctx context.Context, out *output.Printer, f *Options,
+func initContract(ctx context.Context, out *output.Printer, f *Options, dir string,
 	client *layer1.Client, begin *InitialBook, base *config.Config,
 	submitter layer1.Signer, prover [20]byte, report *initReport,
 ) error {
@@ -178,6 +196,10 @@ func initContract(ctx context.Context, out *output.Printer, f *Options,
 		return err
 	}
 	p.GenesisRoot = begin.root()
+	publisher, err := takePublisher(dir, &p, base, report)
+	if err != nil {
+		return err
+	}
 	if err = f.checkPlanned(ctx, out, client, base, p); err != nil {
 		return err
 	}
@@ -186,7 +208,11 @@ func initContract(ctx context.Context, out *output.Printer, f *Options,
 			return err
 		}
 	}
-	warnOfRebuild(out, p, base)
+	if publisher != nil {
+		if err = fundPublisher(ctx, out, client, submitter, publisher.Address()); err != nil {
+			return err
+		}
+	}
 	out.Progress("deploying the contract on chain %d from %s", f.ChainID, report.Submitter)
 	if report.Verifier, p.Verifier, err = f.Proofs.Deploy(ctx, out, client, submitter); err != nil {
 		return err
@@ -198,15 +224,6 @@ func initContract(ctx context.Context, out *output.Printer, f *Options,
 	base.L1.Contract = output.AddressText(d.Contract)
 	report.Contract = base.L1.Contract
 	return err
-}
-
-// warnOfRebuild warns if a contract in rollup mode will not keep its promise by itself.
-func warnOfRebuild(out *output.Printer, p layer1.DeployParams, base *config.Config) {
-	provider, _ := da.ParseProvider(base.DA.Primary) // the configuration is valid
-	if needs := recovery.PlannedNeeds(p.GenesisRoot, provider, time.Now()); p.Rollup && needs.Left() != recovery.Forever {
-		out.Progress("warning: without the operator, a rebuild of the state needs %s: "+
-			"`holdfast backup checkpoint publish` changes that", needs)
-	}
 }
 
 // followTerms makes the configuration fit the contract: its program version, and its rollup mode.

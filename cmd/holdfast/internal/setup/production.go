@@ -21,7 +21,7 @@ func (f *Options) validateProduction() error {
 	case f.Production && f.L1 == "":
 		return exitcode.Usagef("--production and the --chain-id of a real chain need --l1")
 	case f.Production && (f.Keys[0] == "" || f.Keys[1] == ""):
-		return exitcode.Usagef("init makes no keys for production: name --submitter-key and --prover-key, each as %s",
+		return exitcode.Usagef("init makes no keys for the roles in production: name --submitter-key and --prover-key, each as %s",
 			SignerForms)
 	}
 	return f.Terms.CheckData(f.Production && f.Contract == "")

@@ -20,6 +20,7 @@ type initReport struct {
 	Contract  string   `json:"contract,omitempty"`
 	Submitter string   `json:"submitter,omitempty"`
 	Prover    string   `json:"prover,omitempty"`
+	Publisher string   `json:"publisher,omitempty"`
 	Authority string   `json:"authority,omitempty"`
 	Clients   []string `json:"clients,omitempty"`
 
@@ -34,6 +35,9 @@ func printInit(out *output.Printer, f Options, dir string, report *initReport) e
 		}
 		if report.Contract != "" {
 			output.Row(w, "contract", report.Contract)
+		}
+		if report.Publisher != "" {
+			output.Row(w, "publisher", report.Publisher)
 		}
 		if v := report.Verifier; v != nil {
 			output.Row(w, "verifier",

@@ -222,6 +222,12 @@ func (f *Options) writeConfigs(dir string, base config.Config, report *initRepor
 			return err
 		}
 		path := f.configPath(dir, i)
+		if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
+			return fmt.Errorf("make directory: %w", err)
+		}
+		if err := copyPublisherKey(filepath.Dir(path), &c.L1.PublisherKey); err != nil {
+			return err
+		}
 		file := c.Portable(filepath.Dir(path), dir)
 		text, err := file.FileYAML()
 		if err != nil {
@@ -231,9 +237,6 @@ func (f *Options) writeConfigs(dir string, base config.Config, report *initRepor
 			"# `holdfast config print --config FILE` shows every effective value. Relative paths begin at this file's directory.\n%s", c.Node.ID, c.Node.Cluster, text)
 		if production.Rehearses(c) {
 			text = "# Never give this cluster real money: " + production.RehearsalNotice + ".\n" + text
-		}
-		if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
-			return fmt.Errorf("make directory: %w", err)
 		}
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			return fmt.Errorf("write configuration: %w", err)

@@ -25,10 +25,9 @@ type publishFlags struct {
 	onchain.OrderFlags
 	data     history.Flags
 	calldata bool
-	within   time.Duration
 }
 
-// publication is the result of `backup checkpoint publish`. Without Bytes, nothing was due.
+// publication is the result of `backup checkpoint publish`. Without Bytes, there is nothing to publish.
 type publication struct {
 	Published    bool     `json:"published"`
 	Batch        uint64   `json:"batch"`
@@ -49,13 +48,10 @@ func newCheckpointPublish(a *app.App) *cobra.Command {
 with, and sends it to L1 together with what unclaimed withdrawals need. It uses blobs if it
 has a consensus client, and otherwise call data, which costs more and does not expire.
 
-Any account may pay, but use neither the submitter nor the prover. No replica has to run:
-the state comes from the archive of --config or --archive, and from L1. With --within, a
-daily timer publishes only when that is due.`,
+The leader of a rollup does this by itself when it is due. By hand, any account may pay, but
+use neither the submitter nor the prover. No replica has to run: the state comes from the
+archive of --config or --archive, and from L1.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if f.within < 0 {
-				return exitcode.Usagef("--within must not be negative")
-			}
 			return f.Start(cmd.Context(), a, func(ctx context.Context, x *onchain.Wallet) error {
 				return f.data.WithReader(ctx, a, &f.Chain, func(r *offline.DAReader) error {
 					return exitcode.WrapRecovery(f.run(ctx, a, x.Signer, r))
@@ -69,27 +65,15 @@ daily timer publishes only when that is due.`,
 	c.Flags().Lookup("wait").DefValue = f.Chain.Timeout.String()
 	c.Flags().Lookup("dry-run").Usage = "print the size and the cost, and send nothing; --signer-address is then enough"
 	c.Flags().BoolVar(&f.calldata, "calldata", false, "use call data although there is a consensus client")
-	c.Flags().DurationVar(&f.within, "within", 0,
-		"publish only if L1 alone would not be enough for a rebuild within this time (default: always)")
 	return c
 }
 
 func (f *publishFlags) run(ctx context.Context, a *app.App, signer layer1.Signer, r *offline.DAReader) error {
-	published, doc := recovery.NewPublished(r.Contract, r.Set.Beacon()), publication{}
-	due := f.within == 0
-	if !due {
-		needs, err := published.Needs(ctx)
-		if err != nil { // an endpoint's failure must not let the blobs expire
-			a.Progress("warning: a checkpoint counts as due, because L1 could not be examined: %v", err)
-		}
-		due = err != nil || needs.Left() < f.within
+	var doc publication
+	if err := f.publish(ctx, a, signer, r, &doc); err != nil {
+		return err
 	}
-	if due {
-		if err := f.publish(ctx, a, signer, r, &doc); err != nil {
-			return err
-		}
-	}
-	doc.Needs = published.Describe(ctx)
+	doc.Needs = recovery.NewPublished(r.Contract, r.Set.Beacon()).Describe(ctx)
 	if err := a.Print(doc, doc.write); err != nil || len(doc.Unprovable) == 0 {
 		return err
 	}
@@ -138,7 +122,7 @@ func (p *publication) write(w io.Writer) {
 		done = "not sent (dry run)"
 	}
 	if p.Bytes == 0 {
-		output.Row(w, "checkpoint", "none is due")
+		output.Row(w, "checkpoint", "none is needed")
 	} else {
 		output.Row(w, "checkpoint", fmt.Sprintf("batch %d, %s", p.Batch, done))
 		output.Row(w, "size", fmt.Sprintf("%d bytes in %s; transactions: %d", p.Bytes, carrier, p.Transactions))

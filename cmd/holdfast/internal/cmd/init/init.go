@@ -40,7 +40,8 @@ each proof with the same key and program before they send it.
 
 A new contract is of version 2, from which users can get their money out without the
 operator. With --rollup it refuses batches whose data is not on L1, and the replicas publish
-in call data, or with --beacon in cheaper blobs.
+in call data, or with --beacon in cheaper blobs. With blobs or a book, init also makes the
+account that pays for a rollup's checkpoints on L1, and funds it from the submitter's.
 
 With --book the cluster begins with an existing order book, in the form that
 ` + "`holdfast market book check --help`" + ` describes. Init writes the book to each replica's data directory
