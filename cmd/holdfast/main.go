@@ -7,9 +7,8 @@
 // deploy/manual/reference/commands.md has every command and flag.
 //
 // Every command prints a table for people, and with -o json one JSON document
-// for programs: the fields of the protocol in snake case, 64-bit numbers as
-// numbers, bytes as hexadecimal digits, enumerations by their short names in
-// lower case. Logs and progress go to standard error.
+// for programs; that page describes its form. Logs and progress go to
+// standard error.
 //
 // Exit status:
 //
@@ -60,7 +59,8 @@
 //     internal/cmd/verify/consistency.go is a short model: it asks, prints, and returns an error with an exit status.
 //     Code that another group needs, or that decides about money or deployments, goes into a package of internal.
 //  2. Check arguments and flags before the first call, and refuse them with exitcode.Usagef. Print results only with
-//     Print and output.Row, because they serve -o json and keep a user's text in its cell.
+//     Print and output.Row, because they serve -o json and keep a user's text in its cell. A 64-bit integer is a
+//     string in JSON, unless fsm/exactjson/counters.go lists its name.
 //  3. Add the command to its group's New, or a new group to helpSections in internal/root/root.go, and the values of
 //     its flags to internal/root/completion.go. A flag that other commands have must mean the same: see
 //     TestEachFlagHasOneMeaning. Declare the command's cli.Traits if it only reads, takes its L1 from the context, or

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -19,6 +18,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/exactjson"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -44,7 +44,7 @@ type SpanReport struct {
 // SpanPlan is a span whose batches are known. Run reads them.
 type SpanPlan struct {
 	Report SpanReport
-	// Describe, if set, returns a transition's line in history.jsonl, as a value for package json. It must not keep r.
+	// Describe, if set, returns a transition's line in history.jsonl, as a value for exactjson. It must not keep r.
 	Describe func(h *batch.Header, t *command.Transition, r *state.Receipt) (any, error)
 
 	plan   *Plan
@@ -281,7 +281,7 @@ func (w *spanWriter) line(name string, v any) error {
 	if err != nil {
 		return err
 	}
-	raw, err := json.Marshal(v)
+	raw, err := exactjson.Marshal(v)
 	if err != nil {
 		return fmt.Errorf("recovery: encode %s: %w", name, err)
 	}

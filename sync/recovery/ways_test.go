@@ -467,12 +467,13 @@ func TestRecoverRange(t *testing.T) {
 		t.Errorf("%d transitions, %d receipts; want %d", len(lines), r.Receipts, n)
 	}
 	described := readLines(t, filepath.Join(out, "history.jsonl"))
-	if len(described) != len(lines) || described[len(lines)-1] != fmt.Sprintf("[8,%d]", eight.Header.LastSequence) {
+	if len(described) != len(lines) || described[len(lines)-1] != fmt.Sprintf(`["8","%d"]`, eight.Header.LastSequence) {
 		t.Errorf("%d transitions are described as %v", len(lines), described)
 	}
 	var last struct {
-		Batch   uint64
-		Receipt struct{ Sequence uint64 }
+		Batch      uint64
+		Transition struct{ Account, ClientID, Amount string }
+		Receipt    struct{ Sequence uint64 }
 	}
 	w.check(json.Unmarshal([]byte(lines[len(lines)-1]), &last))
 	if last.Batch != 8 || last.Receipt.Sequence != eight.Header.LastSequence {

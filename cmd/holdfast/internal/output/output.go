@@ -5,7 +5,6 @@ package output
 
 import (
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"io"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/holdfast-rollup/holdfast/fsm/exactjson"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 )
 
@@ -27,9 +27,7 @@ type Printer struct {
 // Print writes v as JSON, or calls table to print it for people.
 func (out *Printer) Print(v any, table func(w io.Writer)) error {
 	if out.Format == "json" {
-		enc := out.Documents()
-		enc.SetIndent("", "  ")
-		return enc.Encode(v)
+		return out.writeJSON(exactjson.MarshalIndent(v))
 	}
 	return Tabulate(out.Stdout, table)
 }
@@ -41,9 +39,18 @@ func Tabulate(out io.Writer, table func(w io.Writer)) error {
 	return w.Flush()
 }
 
-// Documents returns an encoder that writes JSON to standard output. It escapes control characters in JSON's own
-// notation, so that a reader gets the original values.
-func (out *Printer) Documents() *json.Encoder { return json.NewEncoder(textfile.Escape(out.Stdout)) }
+// PrintCompact writes v as JSON on one line.
+func (out *Printer) PrintCompact(v any) error { return out.writeJSON(exactjson.Marshal(v)) }
+
+// writeJSON writes the result of an encoder to standard output. It escapes control characters in JSON's own notation,
+// so that a reader gets the original values.
+func (out *Printer) writeJSON(text []byte, err error) error {
+	if err != nil {
+		return fmt.Errorf("encode JSON: %w", err)
+	}
+	_, err = textfile.Escape(out.Stdout).Write(append(text, '\n'))
+	return err
+}
 
 // Row writes one line of a table. Line feeds and tabs in a cell are escaped, so that it cannot forge another.
 func Row(w io.Writer, cells ...any) {
@@ -116,14 +123,7 @@ func (out *Printer) PrintReport(v any, text func(io.Writer) error) error {
 }
 
 // PrintLine prints a message as one line of JSON.
-func (out *Printer) PrintLine(m proto.Message) error {
-	b, err := protojson.Marshal(m)
-	if err != nil {
-		return fmt.Errorf("encode entry: %w", err)
-	}
-	_, err = fmt.Fprintf(textfile.Escape(out.Stdout), "%s\n", b)
-	return err
-}
+func (out *Printer) PrintLine(m proto.Message) error { return out.writeJSON(protojson.Marshal(m)) }
 
 // Progress prints a line for people on standard error.
 func (out *Printer) Progress(format string, args ...any) {

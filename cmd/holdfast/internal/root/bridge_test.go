@@ -101,7 +101,7 @@ func TestBridgeByCommand(t *testing.T) {
 	mustRefuse(t, exitcode.Usage, "submitter's key", x.on(x.keys[0], "deposit", "1000", "--asset", "1")...)
 	mustRefuse(t, exitcode.Failed, "nothing was sent",
 		x.on(x.trader, "deposit", "18000000000000000000", "--asset", "1")...)
-	if d := mustRun(t, x.on(x.trader, "deposit", "1000", "--asset", "1", "--wait-account", "3m")...); d["index"].(float64) != 0 || d["account_id"] != float64(1<<32) {
+	if d := mustRun(t, x.on(x.trader, "deposit", "1000", "--asset", "1", "--wait-account", "3m")...); d["index"].(float64) != 0 || d["account_id"] != "4294967296" {
 		t.Errorf("%v", d)
 	}
 	mustRun(t, x.on(x.owner, "contract", "deposits", "close", "--asset", "1")...)
@@ -112,7 +112,7 @@ func TestBridgeByCommand(t *testing.T) {
 	x.awaitWithdrawal(t, "proven", "finalized")
 	x.checkRangeProofs(t)
 	listed := mustRun(t, "withdrawals", "list", "--endpoints", x.endpoint)["withdrawals"].([]any)
-	if w := listed[0].(map[string]any); len(listed) != 1 || w["amount"].(float64) != 400 {
+	if w := listed[0].(map[string]any); len(listed) != 1 || w["amount"] != "400" {
 		t.Fatalf("%v", listed)
 	}
 	proof := mustRun(t, "withdrawals", "prove", "0", "--endpoints", x.endpoint)

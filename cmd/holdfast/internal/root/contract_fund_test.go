@@ -241,7 +241,7 @@ func claimTheBook(t *testing.T, x *anchoredReplica, book string) {
 	mustRun(t, open...)
 	mustRun(t, on(traderKey, "claim", "0")...)
 	doc := mustRun(t, "contract", "inspect", "--config", x.config, "--book", book)["assets"].([]any)[0].(map[string]any)
-	for field, want := range map[string]float64{"held": 40, "funded": 100, "owed": 40, "missing": 0} {
+	for field, want := range map[string]string{"held": "40", "funded": "100", "owed": "40", "missing": "0"} {
 		if doc[field] != want {
 			t.Errorf("%s %v, want %v", field, doc[field], want)
 		}

@@ -33,7 +33,7 @@ func TestDepositInWholeUnits(t *testing.T) {
 	mustRun(t, at(freeAddress(t), "deposit", "7", "--asset", "1", "--timeout", "100ms")...)
 
 	asset := mustRun(t, "contract", "inspect", "--config", x.config)["assets"].([]any)[0].(map[string]any)
-	if asset["held"] != float64(1_500_000_007) || asset["unit"] != "1000000000" {
+	if asset["held"] != "1500000007" || asset["unit"] != "1000000000" {
 		t.Errorf("the contract has %v", asset)
 	}
 }

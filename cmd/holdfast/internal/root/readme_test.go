@@ -29,10 +29,11 @@ const commandsPageHead = "# Command line\n\n" +
 	"- `holdfast COMMAND --help` prints the same text.\n" +
 	"- A [context](#holdfast-config-context) replaces the flags that name the cluster, your credentials and the L1.\n" +
 	"- Every command prints a table for people. With `-o json` it prints one JSON document on standard output: the names of the\n" +
-	"  protocol in snake case, 64-bit numbers as numbers, bytes as hexadecimal digits, enumerations by their short names in lower case.\n" +
+	"  protocol in snake case, bytes as hexadecimal digits, enumerations by their short names in lower case.\n" +
 	"  Logs and progress go to standard error.\n" +
-	"- JavaScript's `JSON.parse`, jq before 1.7, arithmetic in any jq, and Go's decoding into `any` lose digits of numbers above 2^53.\n" +
-	"  Python's `json` keeps them. [The API over HTTP](../integrate/http.md) writes these numbers as strings.\n" +
+	"- In that JSON, amounts, prices, checksums, account ids, client ids and sessions are strings, and so is any value\n" +
+	"  from 2^53 on. Counters are numbers: sequences, batches, blocks, times, counts, and ids of orders, markets and\n" +
+	"  assets. `cluster follow` and `recover reverted watch` print [the JSON of the HTTP API](../integrate/http.md).\n" +
 	"- `holdfast completion bash` (or `zsh`, `fish`, `powershell`) prints the completion script. It completes values of flags, and names of\n" +
 	"  members and of checkpoints as the cluster and the archive have them.\n\n" +
 	"| exit status | means |\n| --- | --- |\n" +

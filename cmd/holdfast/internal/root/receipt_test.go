@@ -1,7 +1,6 @@
 package root
 
 import (
-	"encoding/json"
 	"strings"
 	"testing"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/exactjson"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -49,10 +49,10 @@ func TestRecoveredHistoryIsNamedAsInTheAPI(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := json.Marshal(line)
+	text, err := exactjson.Marshal(line)
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, string(text), `"withdraw":{"account":7,"address":"ab00`, `"code_name":"accepted"`, `"seal_time_ms":2000`,
+	wantAll(t, string(text), `"withdraw":{"account":"7","address":"ab00`, `"code_name":"accepted"`, `"seal_time_ms":2000`,
 		`"accepted_sequence":12`)
 }

@@ -110,9 +110,8 @@ func followAudit(ctx context.Context, a *app.App, after uint64) error {
 
 func printAuditLines(out *output.Printer, entries []*pb.AuditEntry, heading bool) error {
 	if out.Format == "json" {
-		lines := out.Documents()
 		for _, e := range entries {
-			if err := lines.Encode(output.Document(e)); err != nil {
+			if err := out.PrintCompact(output.Document(e)); err != nil {
 				return err
 			}
 		}

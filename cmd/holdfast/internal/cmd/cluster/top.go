@@ -168,8 +168,7 @@ func perSecond(now, then uint64, seconds float64) float64 {
 // topWriter returns a function that prints samples in the form of --output.
 func topWriter(out *output.Printer) func(*topSample) error {
 	if out.Format == "json" {
-		lines := out.Documents() // a document a line
-		return func(s *topSample) error { return lines.Encode(s) }
+		return func(s *topSample) error { return out.PrintCompact(s) }
 	}
 	if output.IsTerminal(out.Stdout) {
 		p := &output.Painter{W: out.Stdout}

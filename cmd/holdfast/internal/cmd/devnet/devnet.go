@@ -246,7 +246,7 @@ func runDevnet(ctx context.Context, a *app.App, o devnet.Options, book, logLevel
 func printSummary(out *output.Printer, summary *devnet.Summary, drain time.Duration) error {
 	var err error
 	if out.Format == "json" {
-		err = out.Documents().Encode(summary) // on one line
+		err = out.PrintCompact(summary)
 	} else {
 		err = output.Tabulate(out.Stdout, summary.WriteTable)
 	}

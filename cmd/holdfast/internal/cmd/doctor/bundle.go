@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/mask"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/fsm/exactjson"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -56,7 +57,7 @@ func writeBundle(ctx context.Context, a *app.App, path string, cfg *config.Confi
 	if err != nil {
 		return err
 	}
-	text, err := json.MarshalIndent(b, "", "  ")
+	text, err := exactjson.MarshalIndent(b)
 	if err != nil {
 		return err
 	}

@@ -148,7 +148,7 @@ func runProveWorker(ctx context.Context, a *app.App, f workerFlags) (err error) 
 
 func printProverEvent(out *output.Printer, e prover.Event) {
 	if out.Format == "json" {
-		_ = out.Documents().Encode(e) // if standard output is closed, no reader is left for an error
+		_ = out.PrintCompact(e) // if standard output is closed, no reader is left for an error
 		return
 	}
 	line := e.Event
