@@ -95,10 +95,10 @@ const statusDamaged = 5
 
 // findsDamage returns nil if a command's subcommand verify finds damage in the stopped replica's directory.
 func (h *host) findsDamage(ctx context.Context, command string) error {
-	verify := exec.CommandContext(ctx, h.program, command, "verify", "--data-dir", h.data())
+	verify := exec.CommandContext(ctx, h.program, "debug", command, "verify", "--data-dir", h.data())
 	out, _ := verify.CombinedOutput()
 	if status := verify.ProcessState.ExitCode(); status != statusDamaged {
-		return fmt.Errorf("`holdfast %s verify` exits with status %d: %s", command, status, bytes.TrimSpace(out))
+		return fmt.Errorf("`holdfast debug %s verify` exits with status %d: %s", command, status, bytes.TrimSpace(out))
 	}
 	return nil
 }

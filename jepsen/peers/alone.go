@@ -72,10 +72,10 @@ func (r *report) measureAlone(ctx context.Context, say progress) {
 			return err
 		}},
 		{"all duties", command(&a.duties, "devnet --processes --block-time 500ms --speed "+pacedRate+" --duration "+(2*long.measured).String())},
-		{"a tree", command(&a.small, "bench tree")},
-		{"a large tree", command(&a.large, "bench tree --leaves "+large)},
-		{"snapshots", command(&a.restore, "bench restore --rounds 3")},
-		{"a large state", command(&a.scale, "bench scale --records "+large)},
+		{"a tree", command(&a.small, "debug bench tree")},
+		{"a large tree", command(&a.large, "debug bench tree --leaves "+large)},
+		{"snapshots", command(&a.restore, "debug bench restore --rounds 3")},
+		{"a large state", command(&a.scale, "debug bench scale --records "+large)},
 	} {
 		say("Holdfast alone: %s", m.what)
 		if err := m.measure(); err != nil {

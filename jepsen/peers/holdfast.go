@@ -38,7 +38,7 @@ func (l holdfastLoad) floor() float64 { return l.Started.Fdatasync + 2*l.Started
 // submitArgs are the arguments of a load that starts a cluster of its own.
 func submitArgs(clients int, s span, args ...string) []string {
 	return append([]string{
-		"bench", "submit", "--replicas", strconv.Itoa(members), "--clients", strconv.Itoa(clients),
+		"debug", "bench", "submit", "--replicas", strconv.Itoa(members), "--clients", strconv.Itoa(clients),
 		"--connections", strconv.Itoa(connections(clients)), "--accounts", "1024",
 		"--warmup", s.warmup.String(), "--duration", s.measured.String(), "--timeout", "30s", "-o", "json",
 	}, args...)

@@ -262,7 +262,7 @@ func (w *watched) awaitTop(alerts []string) {
 	w.t.Helper()
 	known := matches(`"(Holdfast\w+)"`, source(w.t, "rpc/internal/alert/rules.go"))
 	awaitEvery(w.t, time.Second, "top to say the same as the rules", func(context.Context) error {
-		out, _ := w.runLine(w.commandLine("top --count 1")) // it fails without a leader
+		out, _ := w.runLine(w.commandLine("cluster top --count 1")) // it fails without a leader
 		named := matches(`ALERT (\w+):`, out)
 		for _, name := range named {
 			// Only Prometheus has a separate alert for a cluster in which no replica answers.

@@ -35,8 +35,8 @@
 // without proofs, contract 1, and a new program or verifier, for which production's contract waits 30 days.
 //
 // With HOLDFAST_RELEASE=COMMIT the same tests take their pages from that release, and a plain cluster under the load above.
-// Two more run its example programs, all with today's binary and clients. `make test-full STEPS=releases` does so for every release. If a page's
-// blocks change, its test must keep the steps that the released pages need.
+// Two more run its example programs, all with today's binary and clients. `make test-full STEPS=releases` does so for
+// every release since 0.3.0. If a page's blocks change, its test must keep the steps that the released pages need.
 //
 // # The alerts
 //

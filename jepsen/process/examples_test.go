@@ -19,8 +19,8 @@ import (
 // checkOutRelease returns the directories of a copy of the release, and of the working tree.
 func checkOutRelease(t *testing.T) (then, today string) {
 	t.Helper()
-	if release == "" || release == release010 {
-		t.Skip("set HOLDFAST_RELEASE to the commit of a release with examples")
+	if release == "" {
+		t.Skip("set HOLDFAST_RELEASE to the commit of a release")
 	}
 	today, err := filepath.Abs("../..")
 	must(t, err)
@@ -50,14 +50,10 @@ func TestReleasedClientExamples(t *testing.T) {
 	then, today := checkOutRelease(t)
 	c := &cluster{t: t, dir: filepath.Join(then, "rpc"), shellEnv: []string{"TODAY=" + today}}
 	c.runBlock([]string{"npm ci --silent", "python3 -m venv venv"})
-	if before030() { // the examples generate their own clients
-		c.runBlock([]string{"npm run generate", "venv/bin/pip install -r examples/python/requirements.txt"})
-	} else {
-		c.runBlock([]string{
-			`rm -r typescript/src && ln -s "$TODAY/rpc/typescript/src" typescript`,
-			`venv/bin/pip install "$TODAY"/bin/python/*.whl`,
-		})
-	}
+	c.runBlock([]string{
+		`rm -r typescript/src && ln -s "$TODAY/rpc/typescript/src" typescript`,
+		`venv/bin/pip install "$TODAY"/bin/python/*.whl`,
+	})
 	printed := c.startLine("holdfast devnet --base-port 0")
 	c.runBlock(printed(`(export [^\n]*HOLDFAST_ENDPOINTS=[^\n]+)\n`)[1:])
 	l1 := printed(`(?m)^ *L1 +(http://[\d.:]+)`)[1] + " " + printed(`contract +(0x[0-9a-f]{40})`)[1]
@@ -75,9 +71,7 @@ func TestReleasedClientExamples(t *testing.T) {
 			}
 		}
 	}
-	if !before030() {
-		c.runExampleSequencer()
-	}
+	c.runExampleSequencer()
 }
 
 // runExampleSequencer has the example sequencer lead a devnet without an order flow, and places its page's order.

@@ -18,7 +18,7 @@ func exitIncidents() []incident {
 		options: options{init: []string{"--program", "2", "--exit-deadline", "100s"}},
 		cause: func(w *watched) func() {
 			w.ignoreExitRequest()
-			return func() { w.operate("resume --scope all --reason test") }
+			return func() { w.operate("cluster resume --scope all --reason test") }
 		},
 	}, {
 		name: "book is not on L1", fires: []string{"HoldfastRebuildAtRisk"}, standing: true, book: true,
@@ -64,7 +64,7 @@ func (w *watched) stranger() layer1.Signer {
 func (w *watched) ignoreExitRequest() {
 	w.operate("contract list-token --asset 1 --token eth --scale 9 --key-file keys/guardian " +
 		"--config cluster/node1/holdfast.yaml")
-	w.operate("halt --scope intake --drain finalized --reason test")
+	w.operate("cluster halt --scope intake --drain finalized --reason test")
 	_, err := w.contract.Send(w.t.Context(), w.stranger(), w.contract.RequestExitOrder(1, 1))
 	must(w.t, err)
 }

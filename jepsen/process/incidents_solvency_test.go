@@ -91,7 +91,7 @@ func (w *watched) depositUnrulyToken() (tell func(signature string, args ...[]by
 		must(w.t, failed)
 	}
 	tell("setBalance(address,uint256)", holder[:], []byte{100})
-	w.operate(fmt.Sprintf("asset register --asset 9 --token 0x%x --decimals 6", token.Contract))
+	w.operate(fmt.Sprintf("market asset register --asset 9 --token 0x%x --decimals 6", token.Contract))
 	w.operate(fmt.Sprintf("contract list-token --asset 9 --token 0x%x --scale 0", token.Contract) + byOwner)
 	_, _, err = w.contract.Deposit(ctx, signer, token.Contract, holder, big.NewInt(100))
 	must(w.t, err)

@@ -207,7 +207,7 @@ func layerIncidents() []incident {
 			heal := override([]*faultyServer{w.altDA}, func(out http.ResponseWriter, r *http.Request, _ http.Handler) { http.NotFound(out, r) })
 			return func() { // by now the replicas have released the first batches, and another one leads
 				w.awaitHeads("ten more batches", func(h *pb.Heads) bool { return h.GetSealed() > h.GetCommitted()+10 })
-				w.operate("leader transfer --to node2")
+				w.operate("cluster leader transfer --member node2")
 				w.awaitValue(w.node2, "holdfast_da_single_copy_batches", 1)
 				heal()
 			}
@@ -228,7 +228,7 @@ func coreIncidents() []incident {
 		cause: func(w *watched) func() {
 			_, err := w.client.Lead(w.t.Context(), &pb.LeadRequest{Holder: "engine", DurationMs: 100})
 			must(w.t, err)
-			return func() { w.operate("core release --reason test") }
+			return func() { w.operate("cluster core release --reason test") }
 		},
 	}, {
 		name:  "required core drifts",
@@ -246,7 +246,7 @@ func coreIncidents() []incident {
 			}
 			_, err = client.Ask(w.t.Context(), w.client, pb.NewCoreServiceClient, pb.CoreServiceClient.Attest, wrong)
 			must(w.t, err)
-			return func() { w.operate("resume --scope anchoring --cause core_dispute --reason test") }
+			return func() { w.operate("cluster resume --scope anchoring --cause core_dispute --reason test") }
 		},
 	}}
 }
@@ -266,7 +266,8 @@ func (w *watched) awaitValue(r *replica, name string, least float64) {
 func proofIncidents() []incident {
 	proofs := options{init: []string{"--proofs", "development"}} // without a prover no batch is verified, so the guardian can revert each
 	prover := func(w *watched, how ...string) (stop func()) {
-		return w.background(binary(w.t), append([]string{"prove-worker", "--endpoints", w.node1.rpc, "--parallel", "4"}, how...)...)
+		return w.background(binary(w.t),
+			append([]string{"proof", "worker", "--endpoints", w.node1.rpc, "--parallel", "4"}, how...)...)
 	}
 	revert := func(w *watched) {
 		w.awaitHeads("three committed batches", func(h *pb.Heads) bool { return h.GetCommitted() >= 3 })
@@ -294,13 +295,13 @@ func proofIncidents() []incident {
 		name: "guardian takes batches back", fires: []string{"HoldfastDivergence finding=reverted", "HoldfastAnchoringHalted"}, options: proofs,
 		cause: func(w *watched) func() {
 			revert(w)
-			return func() { w.operate("reconcile --re-anchor --reason test") }
+			return func() { w.operate("recover reconcile --re-anchor --reason test") }
 		},
 	}, {
 		name: "operator rolls back", fires: []string{"HoldfastRollback"}, options: proofs,
 		cause: func(w *watched) func() {
 			revert(w)
-			w.operate("reconcile --to 2 --reason test")
+			w.operate("recover reconcile --batch 2 --reason test")
 			return nil
 		},
 	}}
@@ -401,8 +402,8 @@ func operatorIncidents() []incident {
 	return []incident{{
 		name: "operator halts", fires: []string{"HoldfastIntakeHalted", "HoldfastAnchoringHalted"}, spares: []string{"HoldfastDivergence"},
 		cause: func(w *watched) func() {
-			w.operate("halt --reason test")
-			return func() { w.operate("resume --scope all --reason test") }
+			w.operate("cluster halt --reason test")
+			return func() { w.operate("cluster resume --scope all --reason test") }
 		},
 	}, {
 		name: "batches may grow too old", fires: []string{"HoldfastSealStalled"},
@@ -414,7 +415,7 @@ func operatorIncidents() []incident {
 			for range 58 {
 				w.submit("leaks")
 			}
-			return func() { w.operate("sessions end --owner leaks") }
+			return func() { w.operate("cluster sessions end --owner leaks") }
 		},
 	}, {
 		name: "state nears its limit", fires: []string{"HoldfastStateFilling"},
@@ -444,13 +445,13 @@ func operatorIncidents() []incident {
 		name: "certificates are neglected", options: options{tls: true, env: []string{"HOLDFAST_TLS_RELOAD_INTERVAL=500ms"}},
 		fires: []string{"HoldfastCertificateExpiring instance=node2", "HoldfastCertificateReloadFailing instance=node3"},
 		cause: func(w *watched) func() {
-			w.operate("tls rotate cluster/node2/tls --authority cluster/ca --days 1")
+			w.operate("cluster tls rotate cluster/node2/tls --authority cluster/ca --days 1")
 			path := filepath.Join(w.node3.dir, "tls", mtls.CertificateFile)
 			whole, err := os.ReadFile(path)
 			must(w.t, err)
 			must(w.t, os.WriteFile(path, whole[:len(whole)/4], 0o600))
 			return func() {
-				w.operate("tls rotate cluster/node2/tls --authority cluster/ca")
+				w.operate("cluster tls rotate cluster/node2/tls --authority cluster/ca")
 				must(w.t, os.WriteFile(path, whole, 0o600))
 			}
 		},

@@ -119,9 +119,6 @@ func TestContractMigrationByOneCommand(t *testing.T) {
 // unchanged. The tokens move to the new contract, and no withdrawal stays unpaid in the old one.
 func TestContractMigration(t *testing.T) {
 	skipWithoutRunbooks(t)
-	if before030() {
-		t.Skip("TestContractMigrationWithoutASweep runs this release's page")
-	}
 	page := commandBlocks(t, "contract-migration.md")
 	if !before040() {
 		page = slices.Concat(page[3:], page[1:3])

@@ -12,17 +12,15 @@ import (
 	"testing"
 )
 
-// The commits of the releases whose pages need other steps than today's.
-const release010, release020, release030, release040 = "7c274d5", "9ea16e7", "c4ee68f", "8b990fc"
+// The commits of older releases.
+const release020, release030, release040 = "9ea16e7", "c4ee68f", "8b990fc"
 
 // release is the commit whose pages and examples are run, as the changelog names it; empty for the working tree.
 var release = os.Getenv("HOLDFAST_RELEASE")
 
-func before030() bool { return release == release010 || release == release020 }
+func before040() bool { return release == release030 }
 
-func before040() bool { return before030() || release == release030 }
-
-// formerPaths gives the paths of pages in the releases up to 0.3.0.
+// formerPaths gives the paths of pages in release 0.3.0.
 var formerPaths = strings.NewReplacer(
 	"deploy/manual/runbooks/", "deploy/runbooks/",
 	"deploy/manual/start/devnet.md", "README.md",

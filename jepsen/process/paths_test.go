@@ -22,9 +22,6 @@ const repository = "../../../" // from deploy/manual/runbooks
 // readerPath is runbook for a page of which no line may go untested: each block must name its language.
 func readerPath(t *testing.T, page string, want int) [][]string {
 	t.Helper()
-	if before030() {
-		t.Skip("the paths began with release 0.3.0")
-	}
 	for _, b := range codeBlocks(t, repository+page) {
 		if !slices.Contains([]string{"sh", "json", "yaml", "text"}, b.language) {
 			t.Fatalf("%s has a block in the language %q:\n%s", page, b.language, b.text)

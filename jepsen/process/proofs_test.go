@@ -104,9 +104,6 @@ func (c *cluster) reconfigurer(w *writer) func(keys string) {
 		leader := c.awaitLeader()
 		for _, r := range append(c.followersOf(leader), leader) {
 			before, after, _ := strings.Cut(string(present[r.config]), "\nzkvm:\n")
-			if before030() && keys != "" { // the page adds a section
-				before, after = string(present[r.config]), ""
-			}
 			must(c.t, os.WriteFile(r.config, []byte(before+"\nzkvm:\n"+keys+after), 0o600))
 			c.stop(r)
 			w.write(c.t)

@@ -261,9 +261,6 @@ func TestL1Migration(t *testing.T) {
 	skipWithoutRunbooks(t)
 	page := runbook(t, "l1-migration.md", 4)
 	before, configure, healthy, after := page[0], page[1], page[2], page[3]
-	if before030() { // those pages lack the quotes around sed's script
-		configure[0] = regexp.MustCompile(`s\|\S+`).ReplaceAllString(configure[0], "'$0'")
-	}
 	var c *cluster
 	var l traffic
 	var old *httptest.Server

@@ -83,7 +83,7 @@ func (x *theft) ofLease(e *exchange) {
 		x.t.Fatal(stolen)
 	}
 	e.mayLose = true
-	x.do("synchronize --until committed --wait 5m")
+	x.do("batch synchronize --until committed --wait 5m")
 	x.follow(pauseBlock)
 	x.restoreProver()
 	x.follow(haltBlock)

@@ -113,7 +113,7 @@ func newTheft(t *testing.T, version int) *theft {
 	for name, i := range map[string]int{"owner": ownerKey, "guardian": guardianKey, "new": newKey, "trader": traderKey} {
 		x.key(name, i)
 	}
-	x.do("asset register --asset 1 --token eth --decimals 9" + asSequencer)
+	x.do("market asset register --asset 1 --token eth --decimals 9" + asSequencer)
 	x.do("contract list-token --asset 1 --token eth --scale 9 --key-file keys/owner" + onL1)
 	out, err := x.runLine(x.commandLine("deposit 1000 --asset 1 --key-file keys/trader --wait-account 5m -o json" + onL1))
 	id := regexp.MustCompile(`"account_id": "?(\d+)`).FindStringSubmatch(out)
@@ -193,22 +193,22 @@ func (x *theft) ofCertificates() {
 	for name, dir := range stolen {
 		x.copy(dir, name)
 	}
-	x.do("tls issue --authority cluster/ca --client forged --role operator --out forged")
+	x.do("cluster tls issue --authority cluster/ca --client forged --role operator --out forged")
 	stolen["forged"] = ""
 	for name := range stolen {
 		x.do("status --credentials " + name)
 	}
 	x.do("config unset " + limit + " --credentials forged")
-	x.do("halt --scope intake --reason thief --credentials guardian")
+	x.do("cluster halt --scope intake --reason thief --credentials guardian")
 	x.follow(pauseBlock)
 	x.changeAuthority()
-	x.expectOutput(x.commandLine("audit"), "client/forged")
+	x.expectOutput(x.commandLine("cluster audit"), "client/forged")
 	x.follow(reviewBlock, "ASSET", x.limited[0], "AMOUNT", x.limited[1])
 	x.follow(resumeBlock)
 	x.expectOutput(x.commandLine("config list"), limit)
 	for name := range stolen {
-		x.do("tls trust --authority cluster/ca-new " + name) // so that it is the replicas that refuse
-		x.refused("audit --timeout 2s --credentials "+name, "certificate")
+		x.do("cluster tls trust --authority cluster/ca-new " + name) // so that it is the replicas that refuse
+		x.refused("cluster audit --timeout 2s --credentials "+name, "certificate")
 	}
 }
 
@@ -265,7 +265,7 @@ func (x *theft) keyFile(role string) []string {
 
 func (x *theft) ofProver() {
 	number := x.commitUnverified(registerAnother)
-	x.do("halt --scope anchoring --reason test") // so that the thief is first
+	x.do("cluster halt --scope anchoring --reason test") // so that the thief is first
 	x.restoreProver()
 	verify := layer1.Order{Name: "verify", Data: contract.NewHoldfast().PackVerifyBatches(
 		number, [][]byte{x.header(number).Append(nil)}, [][]byte{nil})}
@@ -324,8 +324,8 @@ func (x *theft) ofOwner() {
 }
 
 // registerAnother is a command that makes a transition, and moves no money. Its token has no code.
-const registerAnother = "asset register --asset 2 --token 0x00000000000000000000000000000000000000aa --decimals 0" +
-	" --force --credentials cluster/clients/sequencer"
+const registerAnother = "market asset register --asset 2 --token 0x00000000000000000000000000000000000000aa" +
+	" --decimals 0 --force --credentials cluster/clients/sequencer"
 
 const asSequencer = " --credentials cluster/clients/sequencer"
 
@@ -342,7 +342,7 @@ func (x *theft) run(commands []string) {
 		switch command, ours := strings.CutPrefix(line, "holdfast "); {
 		case !ours || strings.HasPrefix(command, "node "):
 			x.runBlock([]string{line})
-		case strings.HasPrefix(command, "reconcile "):
+		case strings.HasPrefix(command, "recover reconcile "):
 			x.operate(command)
 		default:
 			x.do(command)
@@ -399,7 +399,7 @@ func (x *theft) commitUnverified(command string) uint64 {
 	x.t.Helper()
 	x.do("contract roles --key-file keys/owner --prover " + devAddress(traderKey) + onL1)
 	x.do(command)
-	x.do("synchronize --until committed")
+	x.do("batch synchronize --until committed")
 	return x.state().LastVerified + 1
 }
 

@@ -89,7 +89,7 @@ func TestTraceFromSubmitToFinalized(t *testing.T) {
 			http.Header{"Content-Type": {"application/json"}, "Traceparent": {"00-" + id + "-0001020304050607-01"}})
 		return err
 	})
-	c.operate("leader transfer")
+	c.operate("cluster leader transfer")
 	c.l1.Stall(false)
 	await(t, "the whole trace", func(context.Context) error {
 		got.mu.Lock()

@@ -81,7 +81,7 @@ func watch(t *testing.T, x *incident) *watched {
 	}
 	w.startAll()
 	if w.awaitLeader() != w.node1 {
-		w.operate("leader transfer --to node1")
+		w.operate("cluster leader transfer --member node1")
 	}
 	w.trade(x.book)
 	w.pager = w.monitor()

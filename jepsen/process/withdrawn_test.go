@@ -33,12 +33,13 @@ func TestWithdrawnVerifier(t *testing.T) {
 	c.key("owner", 2)
 	leader := c.awaitLeader()
 	worker := run(t, binary(t), filepath.Join(c.dir, "worker.txt"), nil,
-		"prove-worker", "--prover", "development", "--endpoints", strings.Join(c.client.Endpoints(), ","))
+		"proof", "worker", "--prover", "development", "--endpoints", strings.Join(c.client.Endpoints(), ","))
 	defer func() { _ = worker.Signal(syscall.SIGKILL) }()
-	c.operate("asset register --asset 1 --token eth --decimals 9 --until proven --timeout 5m")
+	c.operate("market asset register --asset 1 --token eth --decimals 9 --until proven --timeout 5m")
 
 	freeze()
-	c.operate("asset register --asset 2 --token " + devAddress(5) + " --decimals 0 --force --until committed --timeout 5m")
+	c.operate("market asset register --asset 2 --token " + devAddress(5) +
+		" --decimals 0 --force --until committed --timeout 5m")
 	if out, err := c.runLine(look[0]); err == nil || !strings.Contains(out, "RouteIsFrozen") || !strings.Contains(out, adapter) {
 		t.Errorf("doctor: %v\n%s", err, out)
 	}

@@ -123,7 +123,7 @@ func (d *drill) decide(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, d.o.Settle)
 	defer cancel()
 	endpoints := "--endpoints=" + strings.Join(d.replicas.endpoints(), ",")
-	out, failed := d.command(ctx, "consistency", endpoints) // its exit status says that layers differ
+	out, failed := d.command(ctx, "verify", "consistency", endpoints) // its exit status says that layers differ
 	if failed == nil || !bytes.Contains(out, []byte(verdict.GetLayers())) {
 		return errors.Join(fmt.Errorf("`holdfast verify consistency` does not report the divergence: %s", out), failed)
 	}
@@ -132,7 +132,7 @@ func (d *drill) decide(ctx context.Context) error {
 		return err
 	}
 	d.load.disputes[len(d.load.disputes)-1].decided = block
-	_, err = d.command(ctx, "resume", "--scope=anchoring", "--cause=core_dispute",
+	_, err = d.command(ctx, "cluster", "resume", "--scope=anchoring", "--cause=core_dispute",
 		"--reason=the core was wrong, and has reloaded", endpoints)
 	return err
 }

@@ -1,6 +1,6 @@
 //! Proves Holdfast's program with the SP1 zkVM. README.md is the manual.
 //!
-//! Standard output carries the result and nothing else, as `holdfast prove-worker --exec` demands. A proof is begun
+//! Standard output carries the result and nothing else, as `holdfast proof worker --exec` demands. A proof is begun
 //! only after SP1's executor has run the input to the statement that the job wants.
 
 mod groth16;
@@ -37,7 +37,7 @@ const EXIT_UNAVAILABLE: u8 = 75;
 #[command(version)]
 struct Args {
     mode: Mode,
-    /// The program, as `holdfast bench prove --out` writes it
+    /// The program, as `holdfast debug bench prove --out` writes it
     #[arg(long, value_name = "FILE")]
     elf: PathBuf,
     /// Prove small shards, one at a time, and end if the process takes more memory than this [default: SP1's settings]

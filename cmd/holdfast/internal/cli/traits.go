@@ -22,8 +22,8 @@ const (
 	OnlyReads Trait = "only reads"
 )
 
-// TakesAnnotation is the key of the annotation that says what a command takes from the context.
-const TakesAnnotation = "takes"
+// takesAnnotation is the key of the annotation that says what a command takes from the context.
+const takesAnnotation = "takes"
 
 // Traits returns the annotations of a command with these traits.
 func Traits(list ...Trait) map[string]string {
@@ -32,7 +32,7 @@ func Traits(list ...Trait) map[string]string {
 		if t == OnlyReads {
 			annotations[string(t)] = "yes"
 		} else {
-			annotations[TakesAnnotation] = string(t)
+			annotations[takesAnnotation] = string(t)
 		}
 	}
 	return annotations
@@ -40,5 +40,5 @@ func Traits(list ...Trait) map[string]string {
 
 // Taken returns what a command takes from the context. Those that cobra adds, such as help, have no annotations.
 func Taken(cmd *cobra.Command) Trait {
-	return cmp.Or(Trait(cmd.Annotations[TakesAnnotation]), TakesNothing)
+	return cmp.Or(Trait(cmd.Annotations[takesAnnotation]), TakesNothing)
 }

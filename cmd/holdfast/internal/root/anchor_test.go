@@ -20,7 +20,7 @@ func TestAnchorsByCommand(t *testing.T) {
 	mustTrade(t, x.endpoint, false)
 	var pending map[string]any
 	for deadline := time.Now().Add(time.Minute); pending == nil && time.Now().Before(deadline); {
-		for _, a := range mustRun(t, "anchor", "list", "--endpoints", x.endpoint)["anchors"].([]any) {
+		for _, a := range mustRun(t, "batch", "anchor", "list", "--endpoints", x.endpoint)["anchors"].([]any) {
 			if m := a.(map[string]any); m["kind"] == "commit" && m["status"] == "pending" {
 				pending = m
 			}
@@ -32,9 +32,12 @@ func TestAnchorsByCommand(t *testing.T) {
 	}
 	nonce := strconv.FormatFloat(pending["nonce"].(float64), 'f', -1, 64)
 	order := func(what string) []string {
-		return []string{"anchor", what, "commit", nonce, "--reason", "test", "--endpoints", freeAddress(t) + "," + x.endpoint}
+		return []string{
+			"batch", "anchor", what, "commit", nonce, "--reason", "test", "--endpoints", freeAddress(t) + "," + x.endpoint,
+		}
 	}
-	if shown := mustRun(t, "anchor", "show", "commit", nonce, "--endpoints", x.endpoint); shown["estimated_gas"].(float64) == 0 {
+	shown := mustRun(t, "batch", "anchor", "show", "commit", nonce, "--endpoints", x.endpoint)
+	if shown["estimated_gas"].(float64) == 0 {
 		t.Errorf("%v", shown)
 	}
 	if a := mustRun(t, order("retry")...); len(a["attempts"].([]any)) != 2 {
@@ -45,9 +48,10 @@ func TestAnchorsByCommand(t *testing.T) {
 	}
 	mustRefuse(t, exitcode.Failed, "being cancelled already", order("cancel")...)
 	mustRefuse(t, exitcode.Failed, "never goes out again", order("retry")...)
-	mustRefuse(t, exitcode.NotFound, "anchor list", "anchor", "retry", "commit",
+	mustRefuse(t, exitcode.NotFound, "anchor list", "batch", "anchor", "retry", "commit",
 		"9999", "--reason", "test", "--endpoints", x.endpoint)
-	mustRefuse(t, exitcode.NotFound, "anchor list", "anchor", "show", "commit", "9999", "--endpoints", x.endpoint)
+	mustRefuse(t, exitcode.NotFound, "anchor list", "batch", "anchor", "show", "commit", "9999",
+		"--endpoints", x.endpoint)
 	x.chain.Stall(false)
 	x.awaitHead(t, "finalized")
 	x.checkReleasedBatch(t, 1)
@@ -81,7 +85,8 @@ func (x *anchoredReplica) checkReleasedBatch(t *testing.T, n int) {
 	if b["number"].(float64) != float64(n) || b["header_hash"] != found["header_hash"] || found["finalized"] != true || len(found["holders"].([]any)) != 2 {
 		t.Errorf("%v", doc)
 	}
-	checked := mustRun(t, "da", "check", "--from", "1", "--to", "1", "--config", x.config)["batches"].([]any)
+	checked := mustRun(t, "batch", "da", "check", "--first", "1", "--last", "1",
+		"--config", x.config)["batches"].([]any)
 	if checked[0].(map[string]any)["finalized"] != true {
 		t.Errorf("%v", checked)
 	}

@@ -143,10 +143,10 @@ func TestRequiredCoreHoldsBackAnchoring(t *testing.T) {
 	core.attest(1)
 	mustTrade(t, x.endpoint, false)
 	core.attest(0)
-	mustRefuse(t, exitcode.Inconsistent, "the layers differ", at("consistency")...)
+	mustRefuse(t, exitcode.Inconsistent, "the layers differ", at("verify", "consistency")...)
 	mustRefuse(t, exitcode.Inconsistent, "holdfast cluster core diff", at("verify", "layers")...)
 	for _, head := range []string{"attested", "committed"} {
-		mustRefuse(t, exitcode.Failed, "local_core divergent", at("synchronize", "--until", head)...)
+		mustRefuse(t, exitcode.Failed, "local_core divergent", at("batch", "synchronize", "--until", head)...)
 	}
 	metrics := httpText(t, web+"/metrics", "")
 	for _, want := range []string{
@@ -159,7 +159,7 @@ func TestRequiredCoreHoldsBackAnchoring(t *testing.T) {
 		}
 	}
 
-	mustRun(t, at("reconcile", "--to", strconv.FormatUint(good, 10), "--reason", "drift")...)
+	mustRun(t, at("recover", "reconcile", "--batch", strconv.FormatUint(good, 10), "--reason", "drift")...)
 	if h := core.layers().GetHeads(); h.GetSealed() != good || h.GetCommitted() != good {
 		t.Fatalf("heads after the rollback to %d: %v", good, h)
 	}
@@ -167,9 +167,10 @@ func TestRequiredCoreHoldsBackAnchoring(t *testing.T) {
 	if status.Code(err) != codes.NotFound || !strings.Contains(err.Error(), "rollback 1") {
 		t.Errorf("a removed batch: %v", err)
 	}
-	mustRefuse(t, exitcode.Failed, "still stop anchoring", at("resume", "--scope", "all", "--reason", "looked")...)
-	mustRun(t, at("resume", "--scope", "anchoring", "--cause", "core_dispute", "--reason", "looked")...)
-	mustRun(t, at("consistency")...)
+	mustRefuse(t, exitcode.Failed, "still stop anchoring", at("cluster", "resume", "--scope", "all",
+		"--reason", "looked")...)
+	mustRun(t, at("cluster", "resume", "--scope", "anchoring", "--cause", "core_dispute", "--reason", "looked")...)
+	mustRun(t, at("verify", "consistency")...)
 
 	// Without the core, an operator lifts the requirement. A final batch is then still not attested.
 	mustTrade(t, x.endpoint, false)
@@ -180,7 +181,7 @@ func TestRequiredCoreHoldsBackAnchoring(t *testing.T) {
 	if err != nil || f.GetFinality().GetOutcome() != pb.FinalityOutcome_FINALITY_OUTCOME_PENDING {
 		t.Errorf("a final batch that nobody attested: %v, %v", f, err)
 	}
-	mustRun(t, at("finality", fmt.Sprintf("batch/%d", core.attest(0)), "--wait", "attested")...)
+	mustRun(t, at("batch", "finality", fmt.Sprintf("batch/%d", core.attest(0)), "--until", "attested")...)
 }
 
 // A sequencer may not halt the cluster. But a core that notices its own drift can stop anchoring by stating its
@@ -192,7 +193,8 @@ func TestCoreStopsAnchoringWithOnlyTheRoleSequencer(t *testing.T) {
 	runNode(t, report["configs"].([]any)[0].(string), t.TempDir(), "core.required=true", "core.name=engine")
 	for _, role := range []string{"sequencer", "reader"} {
 		issue := []string{
-			"tls", "issue", "--authority", filepath.Join(dir, "ca"), "--client", "only-" + role, "--role", role,
+			"cluster", "tls", "issue", "--authority", filepath.Join(dir,
+				"ca"), "--client", "only-" + role, "--role", role,
 			"--out", filepath.Join(dir, role),
 		}
 		if code := run(t.Context(), issue, io.Discard, t.Output()); code != exitcode.OK {
@@ -210,9 +212,9 @@ func TestCoreStopsAnchoringWithOnlyTheRoleSequencer(t *testing.T) {
 		dial := []grpc.DialOption{grpc.WithTransportCredentials(store.ClientCredentials(mtls.IsAnyNode))}
 		return newAttester(t, client.Config{Endpoints: []string{endpoint}, DialOptions: dial})
 	}
-	mustRun(t, as("sequencer", "asset", "register", "--asset", "1", "--decimals", "2", "--token", "eth")...)
-	mustRun(t, as("clients/operator", "synchronize", "--until", "sealed")...)
-	mustRefuse(t, exitcode.Failed, "guardian", as("sequencer", "halt", "--reason", "drift")...)
+	mustRun(t, as("sequencer", "market", "asset", "register", "--asset", "1", "--decimals", "2", "--token", "eth")...)
+	mustRun(t, as("clients/operator", "batch", "synchronize", "--until", "sealed")...)
+	mustRefuse(t, exitcode.Failed, "guardian", as("sequencer", "cluster", "halt", "--reason", "drift")...)
 
 	core := attesterAs("sequencer")
 	req, _ := core.newest()

@@ -74,12 +74,12 @@ func TestBeginWithABook(t *testing.T) {
 	}
 
 	stop := runNode(t, file, filepath.Join(dir, "node1", "data"))
-	mustRun(t, "asset", "register", "--asset", "9", "--token", "0x00000000000000000000000000000000000000a9",
+	mustRun(t, "market", "asset", "register", "--asset", "9", "--token", "0x00000000000000000000000000000000000000a9",
 		"--decimals", "0", "--force", "--endpoints", endpoint) // the token has no code
 	claimTheBook(t, &anchoredReplica{chain: chain, endpoint: endpoint, config: file, contract: contract}, book)
 	before := reachFinalized(t, endpoint, 1)
 	best := fmt.Sprintf("order/1/bid/%d/%d", 10+49, 6+50) // the last record
-	mustRun(t, "prove", best, "--at", "finalized", "--endpoints", endpoint)
+	mustRun(t, "verify", "fetch", best, "--at", "finalized", "--endpoints", endpoint)
 	stop()
 
 	// The replica is lost. A recovery needs the book in the archive, and book archive puts it back from its file.
@@ -91,10 +91,11 @@ func TestBeginWithABook(t *testing.T) {
 		!strings.Contains(errs, "holdfast market book archive") {
 		t.Errorf("without the book: status %d, %s", code, errs)
 	}
-	if _, code, _ := runJSON(t, "book", "archive", writeBook(t, 49), "--config", file); code != exitcode.Inconsistent {
+	another := []string{"market", "book", "archive", writeBook(t, 49), "--config", file}
+	if _, code, _ := runJSON(t, another...); code != exitcode.Inconsistent {
 		t.Errorf("another book: status %d", code)
 	}
-	mustRun(t, "book", "archive", book, "--config", file)
+	mustRun(t, "market", "book", "archive", book, "--config", file)
 	listsBadManifests(t, filepath.Join(dir, "archive", "checkpoints"), file)
 	if plan := mustRun(t, command...); plan["from_batch"].(float64) != 0 || plan["batches"].(float64) < 1 {
 		t.Errorf("plan %v", plan)
@@ -104,7 +105,7 @@ func TestBeginWithABook(t *testing.T) {
 	if after := reachFinalized(t, endpoint, before.finalized); after != before {
 		t.Errorf("%+v after the recovery, was %+v", after, before)
 	}
-	mustRun(t, "prove", best, "--at", "finalized", "--endpoints", endpoint)
+	mustRun(t, "verify", "fetch", best, "--at", "finalized", "--endpoints", endpoint)
 }
 
 // listsBadManifests checks that the list of checkpoints does not take a failed read for damage.
@@ -115,7 +116,7 @@ func listsBadManifests(t *testing.T, checkpoints, config string) {
 		t.Fatal(err)
 	}
 	var out strings.Builder
-	run(t.Context(), []string{"checkpoint", "list", "--config", config}, &out, &out)
+	run(t.Context(), []string{"backup", "checkpoint", "list", "--config", config}, &out, &out)
 	if words := strings.Join(strings.Fields(out.String()), " "); !strings.Contains(words, "torn damaged") ||
 		!strings.Contains(words, "loop unreadable") {
 		t.Errorf("checkpoint list: %s", &out)

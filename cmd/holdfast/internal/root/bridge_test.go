@@ -77,7 +77,7 @@ func TestBridgeByCommand(t *testing.T) {
 		return x.on(key, append([]string{"contract", "list-token", "--asset", "1"}, more...)...)
 	}
 	eth := []string{"--token", "eth", "--scale", "9"}
-	register := []string{"asset", "register", "--asset", "1", "--token", "eth", "--decimals", "9", "--endpoints", x.endpoint}
+	register := strings.Fields("market asset register --asset 1 --token eth --decimals 9 --endpoints " + x.endpoint)
 	mustRefuse(t, exitcode.NotFound, "asset register", list(x.owner, eth...)...)
 	mustRun(t, register...)
 	mustRefuse(t, exitcode.Failed, "asset 1", register...)
@@ -108,14 +108,14 @@ func TestBridgeByCommand(t *testing.T) {
 	mustRefuse(t, exitcode.Failed, "closed them", x.on(x.trader, "deposit", "1000", "--asset", "1")...)
 	mustRun(t, x.on(x.owner, "contract", "deposits", "open", "--asset", "1")...)
 	x.withdraw(t, 400)
-	mustRefuse(t, exitcode.NotFound, "9", "withdrawals", "prove", "9", "--endpoints", x.endpoint)
+	mustRefuse(t, exitcode.NotFound, "9", "claim", "prove", "9", "--endpoints", x.endpoint)
 	x.awaitWithdrawal(t, "proven", "finalized")
 	x.checkRangeProofs(t)
-	listed := mustRun(t, "withdrawals", "list", "--endpoints", x.endpoint)["withdrawals"].([]any)
+	listed := mustRun(t, "claim", "list", "--endpoints", x.endpoint)["withdrawals"].([]any)
 	if w := listed[0].(map[string]any); len(listed) != 1 || w["amount"] != "400" {
 		t.Fatalf("%v", listed)
 	}
-	proof := mustRun(t, "withdrawals", "prove", "0", "--endpoints", x.endpoint)
+	proof := mustRun(t, "claim", "prove", "0", "--endpoints", x.endpoint)
 	x.checkProofsWithoutReplica(t, proof)
 	for endpoint, want := range map[string]string{x.endpoint: "(executed, not proven)", "": "(verified on L1;"} {
 		var out strings.Builder
@@ -150,7 +150,7 @@ func (x *bridgeFixture) checkProofsWithoutReplica(t *testing.T, proof map[string
 	}
 	batch := strconv.Itoa(int(proof["batch"].(float64)))
 	for _, args := range [][]string{
-		alone("withdrawals", "prove", "0"), alone("withdrawals", "prove", "0", "--batch", batch),
+		alone("claim", "prove", "0"), alone("claim", "prove", "0", "--batch", batch),
 	} {
 		got := mustRun(t, args...)
 		if got["head"] = proof["head"]; !reflect.DeepEqual(got, proof) {
@@ -158,11 +158,11 @@ func (x *bridgeFixture) checkProofsWithoutReplica(t *testing.T, proof map[string
 		}
 	}
 	mustRefuse(t, exitcode.NotFound, "does not hold withdrawal 1",
-		alone("withdrawals", "prove", "1", "--batch", batch)...)
-	mustRefuse(t, exitcode.NotFound, "--archive", "withdrawals", "prove", "0", "--batch", batch, "--endpoints=",
+		alone("claim", "prove", "1", "--batch", batch)...)
+	mustRefuse(t, exitcode.NotFound, "--archive", "claim", "prove", "0", "--batch", batch, "--endpoints=",
 		"--l1", x.chain.URL(), "--contract", x.contract)
 	all := mustRun(t,
-		alone("claim", "all", "--dry-run", "--account", output.AddressText(embedded.DevAddress(traderKey)))...)
+		alone("claim", "all", "--dry-run", "--signer-address", output.AddressText(embedded.DevAddress(traderKey)))...)
 	if orders := all["orders"].([]any); len(orders) != 1 || orders[0].(map[string]any)["call_data"] == nil {
 		t.Errorf("%v", all)
 	}
@@ -174,7 +174,7 @@ func (x *bridgeFixture) checkRangeProofs(t *testing.T) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "proof")
 	for name, count := range map[string]int{"balances/4294967296": 1, "best/1/bid": 0, "range/08/": 1} {
-		mustRun(t, "prove", name, "--at", "committed", "--proof-out", file, "--endpoints", x.endpoint)
+		mustRun(t, "verify", "fetch", name, "--at", "committed", "--proof-out", file, "--endpoints", x.endpoint)
 		for how, what := range map[string]string{"proof": file, "record": name} {
 			v := mustRun(t, "verify", how, what, "--l1", x.chain.URL(), "--contract", x.contract, "--endpoints", x.endpoint)
 			if len(v["records"].([]any)) != count || v["range"] == nil {
@@ -189,7 +189,7 @@ func (x *bridgeFixture) checkRangeProofs(t *testing.T) {
 func (x *bridgeFixture) checkReleasedWithdrawal(t *testing.T) {
 	t.Helper()
 	first := func() map[string]any {
-		return mustRun(t, "withdrawals", "list", "--endpoints", x.endpoint)["withdrawals"].([]any)[0].(map[string]any)
+		return mustRun(t, "claim", "list", "--endpoints", x.endpoint)["withdrawals"].([]any)[0].(map[string]any)
 	}
 	before := first()["batch"].(float64)
 	number := strconv.Itoa(int(before))
@@ -200,13 +200,13 @@ func (x *bridgeFixture) checkReleasedWithdrawal(t *testing.T) {
 			if now := first(); now["batch"] != before || now["head"] != "finalized" {
 				t.Errorf("batch %s held it: %v", number, now)
 			}
-			if proof := mustRun(t, "withdrawals", "prove", "0", "--endpoints", x.endpoint); proof["batch"] != before {
+			if proof := mustRun(t, "claim", "prove", "0", "--endpoints", x.endpoint); proof["batch"] != before {
 				t.Errorf("batch %s held it: %v", number, proof)
 			}
 			return
 		}
-		mustRun(t, "asset", "register", "--asset", strconv.Itoa(asset), "--token", "eth", "--decimals", "9",
-			"--force", "--wait", "sealed", "--endpoints", x.endpoint)
+		mustRun(t, "market", "asset", "register", "--asset", strconv.Itoa(asset), "--token", "eth", "--decimals", "9",
+			"--force", "--until", "sealed", "--endpoints", x.endpoint)
 	}
 	t.Fatal("its batch is still kept")
 }
@@ -232,7 +232,7 @@ func (x *bridgeFixture) rollBack(t *testing.T) {
 		defer interrupt()
 		var errs bytes.Buffer
 		out := &interrupter{at: `"4000"`, interrupt: interrupt}
-		args := []string{"reverted", "watch", "--timeout", timeout, "--endpoints", x.endpoint}
+		args := []string{"recover", "reverted", "watch", "--timeout", timeout, "--endpoints", x.endpoint}
 		if code := run(ctx, args, out, &errs); code != exitcode.OK {
 			t.Fatalf("status %d: %s", code, errs.String())
 		}
@@ -242,9 +242,9 @@ func (x *bridgeFixture) rollBack(t *testing.T) {
 	if !strings.Contains(removed, `"4000"`) {
 		t.Fatalf("the withdrawal of a deposit that L1 took back is not on the stream: %s", removed)
 	}
-	mustRefuse(t, exitcode.Usage, "not a rollback", "reverted", "ack", "0", "--endpoints", x.endpoint)
-	mustRefuse(t, exitcode.NotFound, "reverted watch", "reverted", "ack", "99", "--endpoints", x.endpoint)
-	mustRun(t, "reverted", "ack", "1", "--endpoints", x.endpoint)
+	mustRefuse(t, exitcode.Usage, "not a rollback", "recover", "reverted", "ack", "0", "--endpoints", x.endpoint)
+	mustRefuse(t, exitcode.NotFound, "reverted watch", "recover", "reverted", "ack", "99", "--endpoints", x.endpoint)
+	mustRun(t, "recover", "reverted", "ack", "1", "--endpoints", x.endpoint)
 	if again := watch("5s"); strings.Contains(again, `"4000"`) {
 		t.Errorf("an acknowledged rollback comes again: %s", again)
 	}

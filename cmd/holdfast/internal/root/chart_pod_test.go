@@ -67,7 +67,7 @@ type namespace struct {
 func newNamespace(t *testing.T) *namespace {
 	t.Helper()
 	n := &namespace{t: t, dir: t.TempDir(), base: basePort(t), objects: map[string]map[string]string{}}
-	mustRun(t, "tls", "authority", filepath.Join(n.dir, "ca"), "--cluster", "book")
+	mustRun(t, "cluster", "tls", "authority", filepath.Join(n.dir, "ca"), "--cluster", "book")
 	n.issue("holdfast-operator-tls", "--client", "operator", "--role", "reader,operator")
 	for i := range 5 {
 		n.issue(fmt.Sprintf("book-%d-tls", i), "--node", fmt.Sprint("book-", i))
@@ -79,7 +79,7 @@ func newNamespace(t *testing.T) *namespace {
 func (n *namespace) issue(secret string, flags ...string) {
 	out := filepath.Join(n.dir, secret)
 	args := append([]string{
-		"tls", "issue", "--authority", filepath.Join(n.dir, "ca"),
+		"cluster", "tls", "issue", "--authority", filepath.Join(n.dir, "ca"),
 		"--cluster", "book", "--out", out,
 	}, flags...)
 	if status := run(n.t.Context(), args, io.Discard, n.t.Output()); status != exitcode.OK {

@@ -47,15 +47,15 @@ func (n *namespace) form(r release, initial int) (flags []string) {
 		flags = append(flags, "--credentials", n.dir+"/holdfast-operator-tls")
 	}
 	command := func(args ...string) map[string]any { return mustRun(n.t, append(args, flags...)...) }
-	command("members", "list", "--wait", "1m")
+	command("cluster", "members", "list", "--wait", "1m")
 	for i := initial; i < replicas; i++ {
-		command("members", "add", fmt.Sprint("book-", i), n.address(i, 7001), "--promote")
+		command("cluster", "members", "add", fmt.Sprint("book-", i), n.address(i, 7001), "--promote")
 	}
-	if members := command("members", "list", "--wait", "1m")["members"].([]any); len(members) != replicas {
+	if members := command("cluster", "members", "list", "--wait", "1m")["members"].([]any); len(members) != replicas {
 		n.t.Errorf("%d replicas, but the members are %v", replicas, members)
 	}
 	if replicas > 1 {
-		command("leader", "transfer")
+		command("cluster", "leader", "transfer")
 	}
 	return flags
 }
@@ -110,7 +110,7 @@ func TestChartAnchorsOnARealChain(t *testing.T) {
 	n.settings = []string{"batches.max_age=12s", "l1.commit_wait=0s"} // the shortest waits that a real chain allows
 	flags := n.form(r, 3)
 	mustRun(t, slices.Concat([]string{
-		"asset", "register", "--asset", "1", "--token", "eth",
+		"market", "asset", "register", "--asset", "1", "--token", "eth",
 		"--decimals", "9",
 	},
 		flags, []string{"--credentials", n.dir + "/sequencer"})...)
@@ -128,7 +128,8 @@ func TestChartAnchorsOnARealChain(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustRun(t, "recover", "--config", config, "--key-file", writeKey(t, embedded.DevKey(3)), "--accept-data-loss")
-	if assets := mustRun(t, append([]string{"asset", "list"}, n.form(r, 3)...)...)["assets"].([]any); len(assets) != 1 {
+	assets := mustRun(t, append([]string{"market", "asset", "list"}, n.form(r, 3)...)...)["assets"].([]any)
+	if len(assets) != 1 {
 		t.Errorf("the recovered cluster has the assets %v", assets)
 	}
 }

@@ -99,7 +99,7 @@ func addCompletions(a *app.App, root *cobra.Command) (used map[string]bool) {
 	slices.Reverse(places) // "command --flag" before "--flag": a flag keeps the function that it gets first
 	var walk func(c *cobra.Command)
 	walk = func(c *cobra.Command) {
-		path := c.Annotations[nameAnnotation]
+		path := strings.TrimPrefix(c.CommandPath(), root.Name()+" ")
 		flags := c.LocalFlags()
 		for _, place := range places {
 			command, name, isFlag := strings.Cut(place, "--")

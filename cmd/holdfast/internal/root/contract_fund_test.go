@@ -78,7 +78,7 @@ func newFundFixture(t *testing.T) *fundFixture {
 	if err := os.WriteFile(x.book, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	x.contract = x.deploy(t, mustRun(t, "book", "check", x.book)["root"].(string))
+	x.contract = x.deploy(t, mustRun(t, "market", "book", "check", x.book)["root"].(string))
 	return x
 }
 

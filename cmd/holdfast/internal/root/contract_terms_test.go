@@ -35,8 +35,8 @@ func TestContractVersion2ByCommand(t *testing.T) {
 	mustRefuse(t, exitcode.Usage, "this build has", deploy(append(key, "--program", "9")...)...)
 	mustRefuse(t, exitcode.Usage, "whole seconds",
 		deploy(append(key, "--program", "2", "--exit-deadline", "1.5s")...)...)
-	mustRefuse(t, exitcode.Usage, "must name one of", deploy("--account", devAddress(0))...)
-	mustRun(t, deploy("--account", devAddress(0), "--program", "2", "--dry-run")...)
+	mustRefuse(t, exitcode.Usage, "must name one of", deploy("--signer-address", devAddress(0))...)
+	mustRun(t, deploy("--signer-address", devAddress(0), "--program", "2", "--dry-run")...)
 
 	if doc := mustRun(t, on(mustRun(t, deploy(key...)...), "inspect")...); doc["version"] != 2.0 {
 		t.Errorf("the default contract: %v", doc)
@@ -45,10 +45,11 @@ func TestContractVersion2ByCommand(t *testing.T) {
 	if doc := mustRun(t, on(first, "inspect")...); doc["version"] != 1.0 || doc["rollup"] != false || doc["treasury"] != nil {
 		t.Errorf("contract 1: %v", doc)
 	}
-	if doc := mustRun(t, on(first, "pause", "--dry-run", "--account", devAddress(0))...); doc["call_data"] != "0x8456cb59" {
+	dryPause := on(first, "pause", "--dry-run", "--signer-address", devAddress(0))
+	if doc := mustRun(t, dryPause...); doc["call_data"] != "0x8456cb59" {
 		t.Errorf("a dry run without a key: %v", doc)
 	}
-	mustRefuse(t, exitcode.Failed, "NotGuardian", on(first, "pause", "--dry-run", "--account", devAddress(3))...)
+	mustRefuse(t, exitcode.Failed, "NotGuardian", on(first, "pause", "--dry-run", "--signer-address", devAddress(3))...)
 	mustRefuse(t, exitcode.Usage, "needs contract version 2",
 		append(on(first, "program", "retire", "--version", "1", "--verifier", first["verifier"].(string)), key...)...)
 

@@ -19,7 +19,7 @@ func TestOperatorSeesAndReleasesTheLease(t *testing.T) {
 		strconv.Itoa(basePort(t)))
 	endpoint := made["endpoints"].([]any)[0].(string)
 	runNode(t, made["configs"].([]any)[0].(string), filepath.Join(dir, "data"))
-	mustRun(t, "members", "list", "--wait", "1m", "--endpoints", endpoint)
+	mustRun(t, "cluster", "members", "list", "--wait", "1m", "--endpoints", endpoint)
 	expect := func(args string, code int, want string) {
 		t.Helper()
 		var said strings.Builder
@@ -33,7 +33,7 @@ func TestOperatorSeesAndReleasesTheLease(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	expect("core status", 0, "free at epoch 0")
+	expect("cluster core status", 0, "free at epoch 0")
 	lease, err := c.Lead(t.Context(), &pb.LeadRequest{
 		Holder: "primary", DurationMs: command.MaxLeaseMs,
 		DeadMansSwitch: pb.DeadMansSwitch_DEAD_MANS_SWITCH_CANCEL_ALL,
@@ -42,21 +42,21 @@ func TestOperatorSeesAndReleasesTheLease(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect("status", 0, "lease: primary holds epoch 1, in attested mode")
-	expect("core status", 0, "cancel_all, 10s after the end")
-	expect("sessions end --owner primary", 0, " 0")
-	expect("sessions end 1", exitcode.Failed, "belongs to a lease")
-	expect("asset register --asset 1 --token eth --decimals 9", 0, "")
+	expect("cluster core status", 0, "cancel_all, 10s after the end")
+	expect("cluster sessions end --owner primary", 0, " 0")
+	expect("cluster sessions end 1", exitcode.Failed, "belongs to a lease")
+	expect("market asset register --asset 1 --token eth --decimals 9", 0, "")
 	expect("withdraw 1 --account 1 --asset 1 --to 0x"+strings.Repeat("01", 20), exitcode.Failed,
 		"`holdfast cluster core status`")
 	if err = lease.Resign(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	expect("status", 0, "nobody trades: epoch 1 of primary has ended (resigned")
-	expect("core release", exitcode.Usage, "--reason")
-	expect("core release --reason migration", 0, "free at epoch 1")
-	expect("audit", 0, `CoreService/Release reason="migration"`)
+	expect("cluster core release", exitcode.Usage, "--reason")
+	expect("cluster core release --reason migration", 0, "free at epoch 1")
+	expect("cluster audit", 0, `CoreService/Release reason="migration"`)
 
-	cramped := "asset register --asset 2 --token 0x" + strings.Repeat("02", 20) + " --decimals 18"
+	cramped := "market asset register --asset 2 --token 0x" + strings.Repeat("02", 20) + " --decimals 18"
 	expect(cramped, exitcode.Failed, "more than 9 tokens")
 	expect(cramped+" --force", 0, "more than 9 tokens")
 	expect("market create 1 --base 1 --quote 2 --lot 1000000000 --maker-fee 0.01% --taker-fee 400", 0, "finest price")

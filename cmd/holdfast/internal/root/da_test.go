@@ -27,14 +27,15 @@ func TestDAAndBatchEvidence(t *testing.T) {
 	if refs := doc["batch"].(map[string]any)["da"].([]any); len(refs) != 2 {
 		t.Errorf("published %v", refs)
 	}
-	checked := mustRun(t, "da", "check", "--config", x.config, "--endpoints", x.endpoint)["batches"].([]any)
+	checked := mustRun(t, "batch", "da", "check", "--config", x.config, "--endpoints", x.endpoint)["batches"].([]any)
 	for _, b := range checked {
 		if holders := b.(map[string]any)["holders"].([]any); len(holders) != 2 {
 			t.Errorf("%v", b)
 		}
 	}
 	out := filepath.Join(t.TempDir(), "payload")
-	doc = mustRun(t, "da", "fetch", "1", "--provider", "calldata", "--out", out, "--config", x.config, "--endpoints", x.endpoint)
+	doc = mustRun(t, "batch", "da", "fetch", "1", "--provider", "calldata", "--out", out, "--config", x.config,
+		"--endpoints", x.endpoint)
 	payload, err := os.ReadFile(out)
 	if err != nil {
 		t.Fatal(err)
@@ -42,12 +43,13 @@ func TestDAAndBatchEvidence(t *testing.T) {
 	if sum := sha256.Sum256(payload); doc["payload_hash"] != hex.EncodeToString(sum[:]) || doc["provider"] != "calldata" {
 		t.Errorf("%v, SHA-256 %x", doc, sum)
 	}
-	mustRefuse(t, exitcode.Failed, "exists", "da", "fetch", "1", "--out", out, "--config", x.config)
-	mustRefuse(t, exitcode.NotFound, "does not name blob", "da", "fetch", "1", "--provider",
+	mustRefuse(t, exitcode.Failed, "exists", "batch", "da", "fetch", "1", "--out", out, "--config", x.config)
+	mustRefuse(t, exitcode.NotFound, "does not name blob", "batch", "da", "fetch", "1", "--provider",
 		"blob", "--out", out+"2", "--config", x.config)
-	mustRefuse(t, exitcode.NotFound, "no batch 999", "da", "fetch", "999", "--out", out+"2", "--config", x.config)
-	mustRefuse(t, exitcode.NotFound, "asked for 998 to 999", "da", "check", "--from",
-		"998", "--to", "999", "--config", x.config)
+	mustRefuse(t, exitcode.NotFound, "no batch 999", "batch", "da", "fetch", "999", "--out", out+"2",
+		"--config", x.config)
+	mustRefuse(t, exitcode.NotFound, "asked for 998 to 999", "batch", "da", "check", "--first",
+		"998", "--last", "999", "--config", x.config)
 
 	// A provider with a damaged payload counts as failed, and the other provider still holds the batch.
 	objects, err := filepath.Glob(filepath.Join(x.archive, "*", "*.batch"))
@@ -59,11 +61,12 @@ func TestDAAndBatchEvidence(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	doc = mustRun(t, "da", "check", "--from", "1", "--to", "1", "--config", x.config, "--endpoints", x.endpoint)
+	doc = mustRun(t, "batch", "da", "check", "--first", "1", "--last", "1", "--config", x.config,
+		"--endpoints", x.endpoint)
 	if b := doc["batches"].([]any)[0].(map[string]any); len(b["holders"].([]any)) != 1 || b["failed"].(map[string]any)["archive"] == nil {
 		t.Errorf("%v", b)
 	}
-	mustRefuse(t, exitcode.NotFound, "archive", "da", "fetch", "1", "--provider", "archive",
+	mustRefuse(t, exitcode.NotFound, "archive", "batch", "da", "fetch", "1", "--provider", "archive",
 		"--out", out+"2", "--config", x.config, "--endpoints", x.endpoint)
 
 	x.chain.SetFault(embedded.FaultRefuse)
@@ -74,7 +77,7 @@ func TestDAAndBatchEvidence(t *testing.T) {
 			t.Fatalf("no duty fails without L1: %s", s)
 		}
 	}
-	mustRefuse(t, exitcode.Unreachable, "L1", "da", "check", "--config", x.config)
+	mustRefuse(t, exitcode.Unreachable, "L1", "batch", "da", "check", "--config", x.config)
 	mustRefuse(t, exitcode.Unreachable, "L1", "contract", "inspect", "--config", x.config, "--wait", "3s")
 	x.chain.SetFault(embedded.FaultNone)
 }

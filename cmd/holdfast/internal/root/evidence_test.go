@@ -147,7 +147,7 @@ func TestEvidenceCommands(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out, errs bytes.Buffer
-			status := run(t.Context(), append([]string{"evidence", "-o", "json"}, c.args...), &out, &errs)
+			status := run(t.Context(), append([]string{"debug", "evidence", "-o", "json"}, c.args...), &out, &errs)
 			if status != c.status {
 				t.Errorf("status %d, want %d: %s", status, c.status, errs.String())
 			}
@@ -162,7 +162,8 @@ func TestEvidenceCommands(t *testing.T) {
 		})
 	}
 	var out, errs bytes.Buffer
-	if status := run(t.Context(), []string{"evidence", "replay", honest}, &out, &errs); status != exitcode.OK ||
+	replay := []string{"debug", "evidence", "replay", honest}
+	if status := run(t.Context(), replay, &out, &errs); status != exitcode.OK ||
 		!strings.Contains(out.String(), "right") {
 		t.Errorf("as a table: %d %s%s", status, out.String(), errs.String())
 	}

@@ -87,7 +87,7 @@ func TestExitWithoutAnyBatch(t *testing.T) {
 	if err := os.WriteFile(book, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	root, _ := arg.Hex(mustRun(t, "book", "check", book)["root"].(string), 32)
+	root, _ := arg.Hex(mustRun(t, "market", "book", "check", book)["root"].(string), 32)
 	d, err := layer1.Deploy(t.Context(), client, signerOf(t, operator), layer1.DeployParams{
 		Owner: embedded.DevAddress(operator), Guardian: embedded.DevAddress(operator),
 		Submitter: embedded.DevAddress(1), Prover: embedded.DevAddress(2),
@@ -145,7 +145,7 @@ func TestExitWithoutAnyBatch(t *testing.T) {
 		on("exit", "watcher", "--dir", dir, "--rpc", freeAddress(t), "--http", freeAddress(t))...)
 	l1[len(l1)-1] = "--endpoints=" + rpc
 	for _, write := range [][]string{
-		{"withdraw", "1", "--account", "7", "--asset", "1"}, {"halt", "--scope", "intake", "--reason", "x"},
+		{"withdraw", "1", "--account", "7", "--asset", "1"}, {"cluster", "halt", "--scope", "intake", "--reason", "x"},
 	} {
 		mustRefuse(t, exitcode.Failed, "this is a watcher", append(write, "--endpoints", rpc)...)
 	}

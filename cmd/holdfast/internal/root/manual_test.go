@@ -126,7 +126,7 @@ func TestPagesNameCommandsThatExist(t *testing.T) {
 		}
 		pages = append(pages, found...)
 	}
-	// The reference of commands is generated from the program, and lists the former names too.
+	// The reference of commands is generated from the program.
 	pages = slices.DeleteFunc(pages, func(page string) bool { return filepath.Base(page) == "commands.md" })
 	rules, err := filepath.Glob(filepath.Join(root, "deploy", "prometheus", "rules", "*.yml"))
 	if err != nil {
@@ -172,11 +172,6 @@ func unknownPart(commands *cobra.Command, args []string) string {
 	if err != nil {
 		return err.Error()
 	}
-	for p := c; p != nil; p = p.Parent() {
-		if p.Hidden && p.Name() != "executor" {
-			return "a former name"
-		}
-	}
 	takesArguments := strings.Contains(c.Use, " ")
 	if c.HasSubCommands() && len(rest) > 0 && !strings.HasPrefix(rest[0], "-") && !takesArguments {
 		return "no command " + rest[0]
@@ -189,8 +184,6 @@ func unknownPart(commands *cobra.Command, args []string) string {
 		case long && c.Flag(name) == nil && name != "help",
 			dashed && len(short) == 1 && c.InheritedFlags().ShorthandLookup(short) == nil:
 			return "no flag " + arg
-		case long && c.Flag(name) != nil && isFormer(c.Flag(name)):
-			return "a former flag " + arg
 		}
 	}
 	return ""

@@ -30,7 +30,7 @@ func TestProveRefusesAShortRoot(t *testing.T) {
 	pb.RegisterVerifyServiceServer(server, shortRoots{})
 	go func() { _ = server.Serve(listener) }()
 	defer server.Stop()
-	_, code, text := runJSON(t, "prove", "balance/1/1", "--endpoints", listener.Addr().String())
+	_, code, text := runJSON(t, "verify", "fetch", "balance/1/1", "--endpoints", listener.Addr().String())
 	if code != exitcode.Inconsistent || !strings.Contains(text, "a root of 1 bytes") {
 		t.Errorf("status %d: %s", code, text)
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"flag"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,7 +14,6 @@ import (
 	"github.com/spf13/pflag"
 
 	verifycmd "github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cmd/verify"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/former"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/history"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/submission"
@@ -72,7 +70,7 @@ func sharedFlagSets() (sets []flagSet) {
 	return sets
 }
 
-// synopsis returns a command's usage line, and the flags that are neither former nor in a shared set.
+// synopsis returns a command's usage line, and the flags that are in no shared set.
 func synopsis(c *cobra.Command, sets []flagSet) string {
 	line, own := strings.TrimSuffix(c.UseLine(), " [flags]"), map[string]*pflag.Flag{}
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) { own[f.Name] = f })
@@ -86,30 +84,9 @@ func synopsis(c *cobra.Command, sets []flagSet) string {
 	}
 	rest := pflag.NewFlagSet("", pflag.ContinueOnError)
 	for _, f := range own {
-		if !isFormer(f) {
-			rest.AddFlag(f)
-		}
+		rest.AddFlag(f)
 	}
 	return line + "\n" + rest.FlagUsages()
-}
-
-func writeFormerNames(page *bytes.Buffer) {
-	fmt.Fprint(page, "\n## Former names\n\nEvery released command and flag keeps working under its former name.\n\n",
-		"| former | now |\n| --- | --- |\n")
-	moved := map[string][]string{}
-	for old, now := range former.Commands() {
-		if parent, name, _ := strings.Cut(now, " "); name == old {
-			now = parent + " NAME"
-		}
-		moved[now] = append(moved[now], old)
-	}
-	for _, now := range slices.Sorted(maps.Keys(moved)) {
-		slices.Sort(moved[now])
-		fmt.Fprintf(page, "| `%s` | `%s` |\n", strings.Join(moved[now], "`, `"), now)
-	}
-	for _, f := range former.Flags() {
-		fmt.Fprintf(page, "| `--%s` of %s | `--%s` |\n", f.Former, f.Commands, f.Now)
-	}
 }
 
 // deploy/manual/reference/commands.md is the program's own help.
@@ -135,7 +112,6 @@ func TestCommandsPage(t *testing.T) {
 			}
 		}
 	}
-	writeFormerNames(&page)
 	path := filepath.Join(root, "deploy", "manual", "reference", "commands.md")
 	if *update {
 		if err := os.WriteFile(path, page.Bytes(), 0o644); err != nil { //nolint:gosec // a page for everybody

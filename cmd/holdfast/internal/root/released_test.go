@@ -23,8 +23,8 @@ func TestReleasedLinesOnlyWarn(t *testing.T) {
 			t.Errorf("%v: status %d, want %q in: %s", args, code, want, said)
 		}
 	}
-	mustRun(t, at("asset", "register", "--asset", "1", "--token", "eth", "--decimals", "9")...)
-	warns("began with program 2", at("upgrade", "activate", "--program", "1")...)
+	mustRun(t, at("market", "asset", "register", "--asset", "1", "--token", "eth", "--decimals", "9")...)
+	warns("began with program 2", at("cluster", "upgrade", "activate", "--program", "1")...)
 
 	mixed := x.contract[:22] + strings.ToUpper(x.contract[22:])
 	warns("EIP-55", "contract", "inspect", "--l1", x.chain.URL(), "--contract", mixed)
@@ -32,11 +32,11 @@ func TestReleasedLinesOnlyWarn(t *testing.T) {
 	mustRefuse(t, exitcode.NotFound, "no Holdfast contract", "deposit", "1", "--asset", "1", "--key-file", key,
 		"--l1", x.chain.URL(), "--contract", mixed[:38]+"0000", "--endpoints", x.endpoint)
 
-	mustRun(t, at("synchronize", "--until", "committed")...) // the cluster then knows its contract's version
-	name := mustRun(t, at("checkpoint", "create")...)["checkpoint"].(map[string]any)["name"].(string)
+	mustRun(t, at("batch", "synchronize", "--until", "committed")...) // the cluster then knows its contract's version
+	name := mustRun(t, at("backup", "checkpoint", "create")...)["checkpoint"].(map[string]any)["name"].(string)
 	snapshot := filepath.Join(t.TempDir(), "snapshot")
-	mustRun(t, "checkpoint", "export", name, "--config", x.config, "--out", snapshot)
-	export := []string{"book", "export", "--file", snapshot, "--out", snapshot + ".txt"}
+	mustRun(t, "backup", "checkpoint", "export", name, "--config", x.config, "--out", snapshot)
+	export := []string{"market", "book", "export", "--file", snapshot, "--out", snapshot + ".txt"}
 	mustRefuse(t, exitcode.Failed, "the contract may be frozen", export...)
 	mustRun(t, append(export, "--config", x.config)...)
 }

@@ -244,7 +244,7 @@ func startAnchoring(t *testing.T, edits ...func(*config.Config)) *anchoredReplic
 // remote.AwaitHead waits until all accepted transitions have reached a head.
 func (x *anchoredReplica) awaitHead(t *testing.T, head string) {
 	t.Helper()
-	mustRun(t, "synchronize", "--until", head, "--endpoints", x.endpoint)
+	mustRun(t, "batch", "synchronize", "--until", head, "--endpoints", x.endpoint)
 }
 
 // awaitWithdrawal waits until the list shows the first withdrawal at one of these heads.
@@ -252,7 +252,7 @@ func (x *anchoredReplica) awaitWithdrawal(t *testing.T, heads ...string) {
 	t.Helper()
 	var doc map[string]any
 	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); {
-		doc, _, _ = runJSON(t, "withdrawals", "list", "--endpoints", x.endpoint)
+		doc, _, _ = runJSON(t, "claim", "list", "--endpoints", x.endpoint)
 		if listed, _ := doc["withdrawals"].([]any); len(listed) > 0 && slices.Contains(heads, listed[0].(map[string]any)["head"].(string)) {
 			return
 		}

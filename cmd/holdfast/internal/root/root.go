@@ -1,5 +1,5 @@
-// Package root assembles the groups of commands into one command line, with the global flags, help, completion and
-// former names. The tests that drive the whole command line are here, so that they link only once.
+// Package root assembles the groups of commands into one command line, with the global flags, help and completion.
+// The tests that drive the whole command line are here, so that they link only once.
 //
 //	os.Exit(root.Main(version))
 package root
@@ -46,17 +46,13 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
 )
 
-// newRoot returns the whole command line: the commands under their names and their former names, their help, and their
-// completions.
+// newRoot returns the whole command line: the commands, their help, and their completions.
 func newRoot(a *app.App) *cobra.Command {
-	root, spare := newProgram(a), &cobra.Command{}
-	for _, tree := range []*cobra.Command{root, spare} {
-		addCommands(a, tree)
-		if a.HasArgument(cobra.ShellCompRequestCmd) || a.HasArgument(cobra.ShellCompNoDescRequestCmd) {
-			addCompletions(a, tree) // cobra keeps them, and so the tree, for as long as the process lives
-		}
+	root := newProgram(a)
+	addCommands(a, root)
+	if a.HasArgument(cobra.ShellCompRequestCmd) || a.HasArgument(cobra.ShellCompNoDescRequestCmd) {
+		addCompletions(a, root) // cobra keeps them, and so the tree, for as long as the process lives
 	}
-	addFormerNames(root, spare)
 	strictDefaults(root)
 	useReaders(root)
 	return root
@@ -125,7 +121,7 @@ func flagError(c *cobra.Command, err error) error {
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && unknown.GetSpecifiedShortnames() == "" {
 		flags := &cobra.Command{SuggestionsMinimumDistance: 2} // cobra suggests only commands
 		c.Flags().VisitAll(func(f *pflag.Flag) {
-			if _, former := f.Value.(flagAlias); !former && !f.Hidden {
+			if !f.Hidden {
 				flags.AddCommand(&cobra.Command{Use: f.Name, RunE: cli.NeedsCommand})
 			}
 		})
@@ -136,7 +132,7 @@ func flagError(c *cobra.Command, err error) error {
 	return exitcode.Usagef("%v; see `%s --help`", err, c.CommandPath())
 }
 
-// addCommands adds all commands under today's names.
+// addCommands adds all commands.
 func addCommands(a *app.App, root *cobra.Command) {
 	for _, section := range helpSections(a) {
 		root.AddGroup(&cobra.Group{ID: section.title, Title: section.title + ":"})
@@ -146,19 +142,16 @@ func addCommands(a *app.App, root *cobra.Command) {
 		}
 	}
 	root.AddCommand(versioncmd.New(a), nodecmd.NewExecutor(a))
-	annotate(root, "", cli.TakesCluster)
+	inheritTraits(root, cli.TakesCluster)
 }
 
-// nameAnnotation is the key of today's name of a command, such as "cluster halt". It has it under a former name too.
-const nameAnnotation = "name"
-
-// annotate records in each command what follows from its place in the tree, because a former name gives it another.
-func annotate(c *cobra.Command, name string, inherited cli.Trait) {
+// inheritTraits makes each command take from the context what its parent takes, unless it declares otherwise.
+func inheritTraits(c *cobra.Command, inherited cli.Trait) {
 	own := c.Annotations
-	c.Annotations = map[string]string{nameAnnotation: name, cli.TakesAnnotation: string(inherited)}
+	c.Annotations = cli.Traits(inherited)
 	maps.Copy(c.Annotations, own)
 	for _, sub := range c.Commands() {
-		annotate(sub, strings.TrimSpace(name+" "+sub.Name()), cli.Taken(c))
+		inheritTraits(sub, cli.Taken(c))
 	}
 }
 

@@ -16,14 +16,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/former"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
-
-func isFormer(f *pflag.Flag) bool {
-	_, ok := f.Value.(flagAlias)
-	return ok
-}
 
 func TestHelpFitsOneScreen(t *testing.T) {
 	var help bytes.Buffer
@@ -37,7 +31,8 @@ func TestHelpFitsOneScreen(t *testing.T) {
 	for _, task := range []string{
 		"batch synchronize", "verify consistency", "recover reconcile", "debug drill", "recover", "exit watcher",
 	} {
-		if !strings.Contains(help.String(), task) || commandAt(allCommands(), task) == nil {
+		_, unknown, err := allCommands().Find(strings.Fields(task))
+		if !strings.Contains(help.String(), task) || err != nil || len(unknown) > 0 {
 			t.Errorf("the help does not lead to %s", task)
 		}
 	}
@@ -71,7 +66,7 @@ func TestEachFlagHasOneMeaning(t *testing.T) {
 	for _, c := range listed(allCommands()) {
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			place := strings.TrimSpace(strings.TrimPrefix(c.CommandPath(), "holdfast")) + " --" + f.Name
-			if isFormer(f) || slices.Contains(released, place) {
+			if slices.Contains(released, place) {
 				return
 			}
 			if !regexp.MustCompile(meanings[f.Name]).MatchString(f.Usage) {
@@ -84,20 +79,6 @@ func TestEachFlagHasOneMeaning(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestFormerNamesAreTheSameCommands(t *testing.T) {
-	program := allCommands()
-	for old, now := range former.Commands() {
-		was, is := commandAt(program, old), commandAt(program, now)
-		if was.Short != is.Short || len(was.Commands()) != len(is.Commands()) || slices.Contains(listed(program), was) {
-			t.Errorf("%s is not a hidden %s", old, now)
-		}
-	}
-	for _, line := range []string{"da check --from 3 --to 2", "batch da check --first 3 --last 2"} {
-		mustRefuse(t, exitcode.Usage, "--first 3 is above --last 2", strings.Fields(line)...)
-	}
-	mustRefuse(t, exitcode.Usage, "unknown flag: --from", "batch", "da", "check", "--from", "3")
 }
 
 // Every command of every remedy can be pasted: it has today's names, and its flags and arguments parse.

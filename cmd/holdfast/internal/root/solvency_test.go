@@ -33,7 +33,7 @@ func TestShortfallShowsEverywhere(t *testing.T) {
 	x := newBridgeFixture(t)
 	at := func(args ...string) []string { return append(args, "--endpoints", x.endpoint) }
 	register := func(id, token, decimals string) []string {
-		return at("asset", "register", "--asset", id, "--token", token, "--decimals", decimals)
+		return at("market", "asset", "register", "--asset", id, "--token", token, "--decimals", decimals)
 	}
 	mustRun(t, register("1", "eth", "9")...)
 	mustRefuse(t, exitcode.Failed, "asset 1 has the same token", register("2", "eth", "9")...)
@@ -49,19 +49,19 @@ func TestShortfallShowsEverywhere(t *testing.T) {
 			t.Fatalf("%v: %v, %v", forged.Kind, r, err)
 		}
 	}
-	mustRun(t, at("checkpoint", "create")...)
+	mustRun(t, at("backup", "checkpoint", "create")...)
 	mustRun(t, x.on(x.trader, "deposit", "1000", "--asset", "1")...)
 	x.awaitWithdrawal(t, "proven", "finalized")
-	awaitText(t, "paid:false", true, at("withdrawals", "list")...)
+	awaitText(t, "paid:false", true, at("claim", "list")...)
 	mustRun(t, x.on(x.trader, "claim", "0")...)
-	awaitText(t, "paid:true", true, at("withdrawals", "list")...)
-	awaitText(t, "on_l1:no", false, "checkpoint", "list", "--config", x.config)
-	awaitText(t, "on_l1:yes", true, "checkpoint", "list", "--config", x.config)
+	awaitText(t, "paid:true", true, at("claim", "list")...)
+	awaitText(t, "on_l1:no", false, "backup", "checkpoint", "list", "--config", x.config)
+	awaitText(t, "on_l1:yes", true, "backup", "checkpoint", "list", "--config", x.config)
 
 	const missing = "700 of 1000 owed units are missing"
 	mustRefuse(t, exitcode.Inconsistent, missing, at("verify", "layers")...)
-	mustRefuse(t, exitcode.Inconsistent, missing, at("consistency")...)
-	awaitText(t, "HoldfastShortfall", true, at("top", "--count", "1")...)
+	mustRefuse(t, exitcode.Inconsistent, missing, at("verify", "consistency")...)
+	awaitText(t, "HoldfastShortfall", true, at("cluster", "top", "--count", "1")...)
 	awaitText(t, "runbooks/HoldfastShortfall", true, "doctor", "--config", x.config)
 	inspect := func(args ...string) string {
 		doc := mustRun(t, append([]string{"contract", "inspect"}, args...)...)
@@ -88,8 +88,8 @@ func TestShortfallShowsEverywhere(t *testing.T) {
 
 	mustRun(t, x.on(x.owner, "contract", "roles", "--guardian", output.AddressText(embedded.DevAddress(traderKey)))...)
 	changed := fmt.Sprint(x.chain.Head().Number)
-	awaitText(t, "HoldfastContractChanged", true, at("top", "--count", "1")...)
+	awaitText(t, "HoldfastContractChanged", true, at("cluster", "top", "--count", "1")...)
 	mustRefuse(t, exitcode.Usage, "L1 is at block", at("config", "set", "l1.reviewed_block", "99999999")...)
 	awaitText(t, "source:operator", true, at("config", "set", "l1.reviewed_block", changed)...)
-	awaitText(t, "HoldfastContractChanged", false, at("top", "--count", "1")...)
+	awaitText(t, "HoldfastContractChanged", false, at("cluster", "top", "--count", "1")...)
 }

@@ -11,7 +11,8 @@ import (
 func TestImportedAssetTakesDepositsOnceItIsFunded(t *testing.T) {
 	t.Parallel()
 	x := newBridgeFixture(t)
-	mustRun(t, "asset", "register", "--asset", "1", "--token", "eth", "--decimals", "9", "--endpoints", x.endpoint)
+	mustRun(t, "market", "asset", "register", "--asset", "1", "--token", "eth", "--decimals", "9",
+		"--endpoints", x.endpoint)
 	s := openSession(t, x.endpoint)
 	for _, imported := range []command.Transition{
 		{Kind: command.ImportAccount, Account: 5, Address: command.Address{19: 0xaf}},

@@ -50,7 +50,7 @@ func TestRealTokensFromDepositToExit(t *testing.T) {
 		return append(at(args...), "--config", x.config, "--key-file", writeKey(t, embedded.DevKey(key)))
 	}
 	mustRefuse(t, exitcode.Failed, "more than 9 tokens; choose at most 10 decimals",
-		at("asset", "register", "--asset", "1", "--token", "eth", "--decimals", "18")...)
+		at("market", "asset", "register", "--asset", "1", "--token", "eth", "--decimals", "18")...)
 	for i, r := range tokens {
 		if r.symbol != "ETH" {
 			code := slices.Concat(common.FromHex(contract.DevelopmentTokenMetaData.Bin),
@@ -62,7 +62,7 @@ func TestRealTokensFromDepositToExit(t *testing.T) {
 			r.address = receipt.Contract
 		}
 		token := output.TokenText(r.address)
-		got := mustRun(t, at("asset", "register", "--asset", fmt.Sprint(i+1), "--token", token,
+		got := mustRun(t, at("market", "asset", "register", "--asset", fmt.Sprint(i+1), "--token", token,
 			"--symbol", r.symbol, "--price", r.price)...)
 		if got["symbol"] != r.asset || got["decimals"] != r.assetDecimals {
 			t.Fatalf("%s is registered as %v", r.symbol, got)

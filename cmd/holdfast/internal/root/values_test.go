@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 )
 
-// Every flag, also a hidden or a former one, reads numbers and durations alike. A flag of a new type needs a row here.
+// Every flag, also a hidden one, reads numbers and durations alike. A flag of a new type needs a row here.
 func TestEveryFlagUsesTheReaders(t *testing.T) {
 	const refused = ""
 	whole := map[string]string{

@@ -107,8 +107,8 @@ func TestFromInitToAVerifiedBalance(t *testing.T) {
 
 	// A saved proof is checked without a replica. A changed one gives status 5.
 	file = filepath.Join(t.TempDir(), "proof.json")
-	mustRun(t, "prove", "balance/1/1", "--batch", "1", "--proof-out", file, "--endpoints", endpoint)
-	offline := append([]string{"verify", "proof", file}, l1[:4]...)
+	mustRun(t, "verify", "fetch", "balance/1/1", "--batch", "1", "--proof-out", file, "--endpoints", endpoint)
+	offline := append([]string{"verify", "file", file}, l1[:4]...)
 	mustRun(t, offline...)
 	b, err := os.ReadFile(file)
 	if err != nil {
@@ -128,6 +128,6 @@ func TestFromInitToAVerifiedBalance(t *testing.T) {
 	if _, code, text := runJSON(t, offline...); code != exitcode.Inconsistent {
 		t.Errorf("a changed proof: status %d: %s", code, text)
 	}
-	mustRun(t, "consistency", "--endpoints", endpoint)
+	mustRun(t, "verify", "consistency", "--endpoints", endpoint)
 	checkMetrics(t, metrics)
 }
