@@ -29,16 +29,9 @@ func TestEveryFlagUsesTheReaders(t *testing.T) {
 			if !known {
 				t.Errorf("%s --%s has the unknown type %s", c.CommandPath(), f.Name, f.Value.Type())
 			}
-			result := f.Value
-			if alias, ok := f.Value.(flagAlias); ok {
-				result = alias.now.Value
-			}
 			for text, want := range cases {
 				err := f.Value.Set(text)
-				got := result.String()
-				if items, isList := strings.CutPrefix(want, "["); isList && strings.HasSuffix(got, ","+items) {
-					got = want // the flag's other name has appended to the same list
-				}
+				got := f.Value.String()
 				if (err != nil) != (want == refused) || err == nil && got != want {
 					t.Errorf("%s --%s %q is %s, %v; want %q", c.CommandPath(), f.Name, text, got, err, want)
 				}
