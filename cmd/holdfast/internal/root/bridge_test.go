@@ -175,7 +175,7 @@ func (x *bridgeFixture) checkRangeProofs(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "proof")
 	for name, count := range map[string]int{"balances/4294967296": 1, "best/1/bid": 0, "range/08/": 1} {
 		mustRun(t, "verify", "fetch", name, "--at", "committed", "--proof-out", file, "--endpoints", x.endpoint)
-		for how, what := range map[string]string{"proof": file, "record": name} {
+		for how, what := range map[string]string{"file": file, "record": name} {
 			v := mustRun(t, "verify", how, what, "--l1", x.chain.URL(), "--contract", x.contract, "--endpoints", x.endpoint)
 			if len(v["records"].([]any)) != count || v["range"] == nil {
 				t.Errorf("%s: %v", name, v)
