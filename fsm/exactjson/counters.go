@@ -25,8 +25,8 @@ const counters = "" +
 	// Batches.
 	"batch _batch batches sealed attested executed published committed proven verified finalized " +
 	"last_committed last_verified l1_verified l1_finalized active_from held_back diverged checked " +
-	"versions/* missing/* alone/* da_batches/* batches_sealed batches_attested batches_executed batches_published " +
-	"batches_committed batches_proven batches_finalized executed_lag executed_lag_halfway " +
+	"heads/* versions/* missing/* alone/* da_batches/* batches_sealed batches_attested batches_executed " +
+	"batches_published batches_committed batches_proven batches_finalized executed_lag executed_lag_halfway " +
 	// L1.
 	"block _block chain_id nonce gas gas_used estimated_gas inbox _inbox inbox_consumed inbox_length " +
 	"pending_exits urgent_exit unprovable_withdrawals unprovable_withdrawals/* " +
@@ -37,7 +37,7 @@ const counters = "" +
 	// Counts of benchmarks, drills and devnets.
 	"transitions_submitted transitions_acknowledged transitions_accepted transitions_rejected acknowledged_lost " +
 	"acknowledged_pending lost_beyond_l1 anchors_doubled anchors_duplicated served updates too_slow instructions " +
-	"sha256_calls cycles stalls unplanned_elections outcomes_unknown collections " +
+	"sha256_calls cycles stalls unplanned_elections outcomes_unknown collections recording/* " +
 	// Go's names, in the transitions.jsonl of a recovered span.
 	"Sequence Inbox Order Maker Taker"
 
