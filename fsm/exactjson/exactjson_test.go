@@ -16,7 +16,7 @@ func TestOnlyCountersAreNumbers(t *testing.T) {
 	)
 	for want, v := range map[string]any{
 		`{"client_order_id":"1234567890123456789"}`: object{"client_order_id": uint64(1234567890123456789)},
-		`{"amount":"0","batch":7,"time_ms":-1}`:     object{"amount": uint64(0), "batch": uint64(7), "time_ms": int64(-1)},
+		`{"amount":"0","batch":7,"time_ms":-1}`:     map[string]int64{"amount": 0, "batch": 7, "time_ms": -1},
 		`{"asset":1,"replicas":3,"share":0.5}`:      object{"asset": uint32(1), "replicas": 3, "share": 0.5},
 		`{"nobody_listed_it":"-1"}`:                 object{"nobody_listed_it": int64(-1)},
 		`{"fee":"2","took":"3"}`:                    object{"fee": wei(2), "took": time.Duration(3)},
@@ -27,13 +27,15 @@ func TestOnlyCountersAreNumbers(t *testing.T) {
 		`{"epoch":"9007199254740992"}`:     object{"epoch": uint64(1 << 53)},
 		`{"epoch":"18446744073709551615"}`: object{"epoch": uint64(math.MaxUint64)},
 
-		`{"missing":[3,4]}`:                       object{"missing": []uint64{3, 4}},
-		`{"assets":[{"missing":"3"}]}`:            object{"assets": []any{object{"missing": uint64(3)}}},
-		`{"orders":[{"id":1,"size":"2"}]}`:        object{"orders": []any{map[string]uint64{"id": 1, "size": 2}}},
-		`{"account":{"id":"1"}}`:                  object{"account": object{"id": uint64(1)}},
-		`{"checksums":{"orders":"2"},"orders":1}`: object{"orders": uint64(1), "checksums": object{"orders": uint64(2)}},
-		`{"kinds":{"7":1,"entry":2}}`:             object{"kinds": map[string]uint64{"7": 1, "entry": 2}},
-		`{"batch":{"1":"2","3":"4"}}`:             object{"batch": map[uint64]uint64{1: 2, 3: 4}},
+		`{"missing":[3,4]}`:                object{"missing": []uint64{3, 4}},
+		`{"assets":[{"missing":"3"}]}`:     object{"assets": []any{object{"missing": uint64(3)}}},
+		`{"orders":[{"id":1,"size":"2"}]}`: object{"orders": []any{map[string]uint64{"id": 1, "size": 2}}},
+		`{"account":{"id":"1"}}`:           object{"account": object{"id": uint64(1)}},
+		`{"checksums":{"orders":"2"},"orders":1}`: object{
+			"orders": uint64(1), "checksums": object{"orders": uint64(2)},
+		},
+		`{"kinds":{"7":1,"entry":2}}`: object{"kinds": map[string]uint64{"7": 1, "entry": 2}},
+		`{"batch":{"1":"2","3":"4"}}`: object{"batch": map[uint64]uint64{1: 2, 3: 4}},
 	} {
 		if got, err := Marshal(v); err != nil || string(got) != want {
 			t.Errorf("got %s (%v), want %s", got, err, want)

@@ -33,7 +33,8 @@ func TestAnchorsByCommand(t *testing.T) {
 	nonce := strconv.FormatFloat(pending["nonce"].(float64), 'f', -1, 64)
 	order := func(what string) []string {
 		return []string{
-			"batch", "anchor", what, "commit", nonce, "--reason", "test", "--endpoints", freeAddress(t) + "," + x.endpoint,
+			"batch", "anchor", what, "commit", nonce, "--reason", "test",
+			"--endpoints", freeAddress(t) + "," + x.endpoint,
 		}
 	}
 	shown := mustRun(t, "batch", "anchor", "show", "commit", nonce, "--endpoints", x.endpoint)

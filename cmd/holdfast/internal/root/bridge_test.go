@@ -101,7 +101,8 @@ func TestBridgeByCommand(t *testing.T) {
 	mustRefuse(t, exitcode.Usage, "submitter's key", x.on(x.keys[0], "deposit", "1000", "--asset", "1")...)
 	mustRefuse(t, exitcode.Failed, "nothing was sent",
 		x.on(x.trader, "deposit", "18000000000000000000", "--asset", "1")...)
-	if d := mustRun(t, x.on(x.trader, "deposit", "1000", "--asset", "1", "--wait-account", "3m")...); d["index"].(float64) != 0 || d["account_id"] != "4294967296" {
+	d := mustRun(t, x.on(x.trader, "deposit", "1000", "--asset", "1", "--wait-account", "3m")...)
+	if d["index"].(float64) != 0 || d["account_id"] != "4294967296" {
 		t.Errorf("%v", d)
 	}
 	mustRun(t, x.on(x.owner, "contract", "deposits", "close", "--asset", "1")...)

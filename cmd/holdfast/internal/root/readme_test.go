@@ -29,9 +29,10 @@ const commandsPageHead = "# Command line\n\n" +
 	"- Every command prints a table for people. With `-o json` it prints one JSON document on standard output: the names of the\n" +
 	"  protocol in snake case, bytes as hexadecimal digits, enumerations by their short names in lower case.\n" +
 	"  Logs and progress go to standard error.\n" +
-	"- In that JSON, amounts, prices, checksums, account ids, client ids and sessions are strings, and so is any value\n" +
-	"  from 2^53 on. Counters are numbers: sequences, batches, blocks, times, counts, and ids of orders, markets and\n" +
-	"  assets. `cluster follow` and `recover reverted watch` print [the JSON of the HTTP API](../integrate/http.md).\n" +
+	"- In that JSON, amounts, prices, checksums, account ids, client ids and sessions are strings, and so is\n" +
+	"  any value from 2^53 on. Counters are numbers: sequences, batches, blocks, times, counts, and ids of\n" +
+	"  orders, markets and assets. `cluster follow` and `recover reverted watch` print\n" +
+	"  [the JSON of the HTTP API](../integrate/http.md).\n" +
 	"- `holdfast completion bash` (or `zsh`, `fish`, `powershell`) prints the completion script. It completes values of flags, and names of\n" +
 	"  members and of checkpoints as the cluster and the archive have them.\n\n" +
 	"| exit status | means |\n| --- | --- |\n" +

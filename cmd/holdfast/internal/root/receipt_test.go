@@ -53,6 +53,6 @@ func TestRecoveredHistoryIsNamedAsInTheAPI(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, string(text), `"withdraw":{"account":"7","address":"ab00`, `"code_name":"accepted"`, `"seal_time_ms":2000`,
-		`"accepted_sequence":12`)
+	wantAll(t, string(text), `"withdraw":{"account":"7","address":"ab00`, `"code_name":"accepted"`,
+		`"seal_time_ms":2000`, `"accepted_sequence":12`)
 }
