@@ -55,7 +55,7 @@ func TestDelistLeavesNoFundsLocked(t *testing.T) {
 	expect("market show A-B.1", 0, "status halted")
 	expect("market show A-B", 0, "tick 50 lot 10 fees 3 maker, 4 taker")
 	expect("account balances 1", 0, "990 10") // its order in market 2
-	expect("core status", 0, "a holds epoch 1")
+	expect("cluster core status", 0, "a holds epoch 1")
 
 	lead(1, pb.CoreMode_CORE_MODE_CHECKED)
 	lines := strings.Split(strings.TrimSpace(expect("market delist 2", exitcode.Failed, "--end-lease")), "\n")
@@ -63,7 +63,7 @@ func TestDelistLeavesNoFundsLocked(t *testing.T) {
 		cancel.GetCancelAll().GetAccount() != 2 {
 		t.Fatalf("the sequencer is to submit %q", lines)
 	}
-	expect("core status", 0, "a holds epoch 2")
+	expect("cluster core status", 0, "a holds epoch 2")
 	expect("market delist 2 --end-lease", 0, "market 2 is halted")
 	expect("account balances 1", 0, "1000 0")
 	expect("account balances 2", 0, "1000 0")

@@ -39,15 +39,15 @@ func TestHaltSendsNothingToL1(t *testing.T) {
 func TestHaltDrainsToAnL1ThatWasNeverReached(t *testing.T) {
 	t.Parallel()
 	chain, endpoint := tradeWithoutL1(t)
-	mustRun(t, "synchronize", "--until", "executed", "--endpoints", endpoint)
+	mustRun(t, "batch", "synchronize", "--until", "executed", "--endpoints", endpoint)
 
-	_, code, text := runJSON(t, "halt", "--reason", "test", "--drain", "auto", "--wait", "1s", "--timeout", "2s",
+	_, code, text := runJSON(t, "cluster", "halt", "--reason", "test", "--drain", "auto", "--wait", "1s", "--timeout", "2s",
 		"--endpoints", endpoint)
 	if code == exitcode.OK {
 		t.Fatalf("without L1: status %d: %s", code, text)
 	}
 	chain.SetFault(embedded.FaultNone)
-	drained := mustRun(t, "halt", "--reason", "test", "--drain", "auto", "--endpoints", endpoint)
+	drained := mustRun(t, "cluster", "halt", "--reason", "test", "--drain", "auto", "--endpoints", endpoint)
 	heads := drained["heads"].(map[string]any)
 	if heads["finalized"] != heads["sealed"] {
 		t.Errorf("with L1: %v", heads)
