@@ -45,6 +45,10 @@ func (u *upgradeService) Activate(ctx context.Context, req *pb.ActivateRequest) 
 		return forward(ctx, u.forwarder, pb.NewUpgradeServiceClient, pb.UpgradeServiceClient.Activate, req)
 	}
 	s := u.cfg.Machine.Status()
+	if err := cmp.Or(checkNotLower("program_version", req.GetProgramVersion(), s.ProgramVersion),
+		checkNotLower("minimum_version", req.GetMinimumVersion(), s.MinVersion)); err != nil {
+		return nil, err
+	}
 	last := command.Activate{ProgramVersion: s.Genesis.ProgramVersion}
 	if n := len(s.Activations); n > 0 {
 		last = s.Activations[n-1]
@@ -59,9 +63,6 @@ func (u *upgradeService) Activate(ctx context.Context, req *pb.ActivateRequest) 
 	if a.ProgramVersion == 0 { // the scheduled program version stays
 		a.ProgramVersion, a.AtBatch = last.ProgramVersion, max(a.AtBatch, last.AtBatch)
 	}
-	// A script that names the version with which its release began a cluster does not ask for a downgrade.
-	a.ProgramVersion = max(a.ProgramVersion, s.Genesis.ProgramVersion)
-	a.MinVersion = max(a.MinVersion, s.Genesis.MinVersion)
 	if err := checkMemberVersions(u.cfg.Cluster.Membership(), a.MinVersion); err != nil {
 		return nil, err
 	}
@@ -82,6 +83,15 @@ func (u *upgradeService) Activate(ctx context.Context, req *pb.ActivateRequest) 
 		}
 		a.AtBatch = next
 	}
+}
+
+// checkNotLower refuses a named version below the one in use. 0 names none.
+func checkNotLower(field string, named, inUse uint32) error {
+	if named == 0 || named >= inUse {
+		return nil
+	}
+	return &wire.FieldError{Field: field, Problem: fmt.Sprintf(
+		"is %d, but the cluster has %d already, and versions never fall; leave it out", named, inUse)}
 }
 
 // mayExecute checks that a new program version can come into use. The leader's program must contain it, so the minimum

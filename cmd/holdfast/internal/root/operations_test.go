@@ -43,13 +43,12 @@ func TestOperationsByCommand(t *testing.T) {
 		len(doc["activations"].([]any)) != 1 {
 		t.Errorf("after the activation: %v", doc)
 	}
-	// A script of 0.3.0 names the versions with which that release began a cluster.
-	doc, _ := do("cluster upgrade activate --minimum 3")
-	if doc["activation"].(map[string]any)["minimum_version"] != newest {
-		t.Errorf("activation of an earlier minimum: %v", doc)
+	for _, lower := range []string{"--minimum 3", "--program 1"} {
+		line := strings.Fields("cluster upgrade activate " + lower)
+		mustRefuse(t, exitcode.Usage, "versions never fall", append(line, at...)...)
 	}
 	do("cluster upgrade activate --program 2 --at-batch 5000")
-	doc, _ = do("cluster upgrade activate")
+	doc, _ := do("cluster upgrade activate")
 	if doc["activation"].(map[string]any)["at_batch"] != 5000.0 { // the scheduled activation stays
 		t.Errorf("%v", doc)
 	}

@@ -92,10 +92,6 @@ and run a program that has the version, and the contract must verify the version
 			if err != nil {
 				return err
 			}
-			named, kept := req.GetProgramVersion(), resp.GetActivation().GetProgramVersion()
-			if 0 < named && named < kept {
-				a.Progress("warning: the cluster began with program %d, and keeps that instead of %d", kept, named)
-			}
 			return a.Print(output.Document(resp), func(w io.Writer) { activationRow(w, resp.GetActivation()) })
 		},
 	}
