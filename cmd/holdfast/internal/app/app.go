@@ -26,8 +26,7 @@ type App struct {
 	Version string // of the program
 
 	Listed      *units.Catalog // nil until a replica was asked; see catalog.go
-	usesSymbols bool
-	bare        []bareAmount // not yet explained; see mixed.go
+	usesSymbols bool           // an asset or a market was named by its symbol; see mixed.go
 
 	Env  []string
 	args []string // of the command line

@@ -109,7 +109,7 @@ func (a *App) IDOf(ctx context.Context, n arg.Reference, market bool) (uint32, e
 	case l.Market != market:
 		return 0, exitcode.Usagef("%s is the symbol of %s; see %s", text, l, list)
 	default:
-		a.noteSymbol()
+		a.usesSymbols = true
 		return l.ID, nil
 	}
 }
@@ -180,12 +180,7 @@ func (a *App) convert(
 	if err != nil {
 		return 0, exitcode.Usagef("%w", err)
 	}
-	if !x.IsBase() {
-		a.noteSymbol()
-	} else if x.Typed() && n != 0 {
-		a.noteBare(bareAmount{n, pick})
-	}
-	return n, nil
+	return n, a.checkBare(x, n, pick)
 }
 
 // Timing of lookups by commands that also work without a replica.

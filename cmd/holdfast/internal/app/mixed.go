@@ -1,10 +1,12 @@
 package app
 
 // A user who writes one amount with its symbol may think that all numbers of the command are whole units:
-// `sell 10ETH --price 60000` would offer ether for 0.06 USDC. So a command refuses amounts of both forms. If only an
-// asset or a market is named by its symbol, the command says how it read a bare amount, whichever comes first.
+// `sell 10ETH --price 60000` would offer ether for 0.06 USDC. So a command refuses amounts of both forms, and a bare
+// amount next to the symbol of an asset or a market.
 
 import (
+	"fmt"
+
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 )
@@ -21,26 +23,15 @@ func CheckUnmixed(x, y units.Amount) error {
 		"or every amount in base units", x, y)
 }
 
-// bareAmount is an amount that was typed in base units.
-type bareAmount struct {
-	amount uint64
-	pick   func(units.Catalog) units.Asset
-}
-
-// noteSymbol records that a symbol was found in the catalog.
-func (a *App) noteSymbol() {
-	a.usesSymbols = true
-	for _, x := range a.bare {
-		a.noteBare(x)
+// checkBare refuses a typed amount in base units, if the command has named an asset or a market by its symbol.
+func (a *App) checkBare(x units.Amount, n uint64, pick func(units.Catalog) units.Asset) error {
+	if !a.usesSymbols || !x.IsBase() || !x.Typed() || n == 0 {
+		return nil
 	}
-	a.bare = nil
-}
-
-// noteBare explains an amount, or keeps it until the command reads a symbol.
-func (a *App) noteBare(x bareAmount) {
-	if !a.usesSymbols {
-		a.bare = append(a.bare, x)
-	} else if asset := x.pick(a.Known()); asset.Decimals > 0 {
-		a.Progress("%d has no symbol, so it is read as base units: %s", x.amount, asset.Worth(x.amount))
+	asset := pick(a.Known())
+	if asset.Symbol == "" || asset.Decimals == 0 {
+		return nil // it has no other form, or both mean the same
 	}
+	return exitcode.Usagef("%d has no unit, although the command has a symbol: write %s for whole units, "+
+		"or %s for base units; only ids go with bare amounts", n, asset.WithSymbol(fmt.Sprint(n)), asset.Worth(n))
 }

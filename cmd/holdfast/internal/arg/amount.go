@@ -12,7 +12,7 @@ import (
 
 // AmountHelp ends the help of a command that takes an amount.
 const AmountHelp = "\n\nA number with a symbol, such as 0.5ETH, is in whole units. A bare integer is in base units.\n" +
-	"A command's amounts must all have the same form."
+	"A command's amounts must all have the same form, and bare ones go with ids, not with symbols."
 
 // AssetHelp describes --asset of such a command.
 const AssetHelp = "the asset's id or symbol; by default the symbol of the amount"
