@@ -23,25 +23,58 @@ func refusal(format string, args ...any) error {
 		fmt.Sprintf(format, args...))
 }
 
-// refuseRunning returns an error if any replica runs.
-func (all replicas) refuseRunning() error {
+// mustStop names the replicas that run; it is empty if none does.
+func (all replicas) mustStop() string {
 	if ids := all.running(); len(ids) > 0 {
-		return refusal("%s must be stopped first", strings.Join(ids, ", "))
+		return strings.Join(ids, ", ") + " must be stopped first"
 	}
-	return nil
+	return ""
 }
 
-// refuseUnseenLeader returns an error unless the archive shows that the contract's cluster takes no orders. Its
-// replicas may be out of this machine's reach.
-func refuseUnseenLeader(ctx context.Context, a *app.App, c recovery.Config) error {
+const stillTrades = "the archive shows that the cluster still takes orders: stop its replicas first"
+
+// seekUnseenLeader reports whether the archive shows that the contract's cluster takes orders. Its replicas may be out of
+// this machine's reach.
+func seekUnseenLeader(ctx context.Context, a *app.App, c recovery.Config) (bool, error) {
 	a.Progress("looking for a leader that still writes to the archive")
-	switch grow, err := recovery.MarksGrow(ctx, c); {
-	case err != nil:
-		return fmt.Errorf("look for a cluster that still takes orders, which --force skips: %w", err)
-	case grow:
-		return refusal("the archive shows that the cluster still takes orders: stop its replicas first")
+	trades, err := recovery.MarksGrow(ctx, c)
+	if err != nil {
+		return false, fmt.Errorf("look for a cluster that still takes orders, which --force skips: %w", err)
 	}
-	return nil
+	return trades, nil
+}
+
+// refuseUnseenLeader returns an error unless the archive shows that the contract's cluster takes no orders.
+func refuseUnseenLeader(ctx context.Context, a *app.App, c recovery.Config) error {
+	trades, err := seekUnseenLeader(ctx, a, c)
+	if trades {
+		return refusal(stillTrades)
+	}
+	return err
+}
+
+// refuseRunning refuses a restricted recovery while the old cluster runs. An operator may give --force only to recover
+// less, so that flag must not also end a cluster that trades: it passes this guard only without the guardian's key.
+func (f *Flags) refuseRunning(ctx context.Context, a *app.App, c recovery.Config, voters replicas) error {
+	if f.force && c.TakeOver == nil {
+		return nil
+	}
+	why := voters.mustStop()
+	if why == "" && c.Contract != nil {
+		if trades, err := seekUnseenLeader(ctx, a, c); trades {
+			why = stillTrades
+		} else if err != nil && !f.force {
+			return err
+		}
+	}
+	switch {
+	case why == "":
+		return nil
+	case c.TakeOver == nil:
+		return refusal("%s", why)
+	}
+	return exitcode.Usagef("nothing was changed, because %s. To end a cluster that you cannot stop, recover with --force "+
+		"and without the guardian's key, and then add --force to the printed `holdfast contract take-over`", why)
 }
 
 // RefuseLiveCluster returns an error unless it is safe to hand the contract to a lineage. The configuration's replicas

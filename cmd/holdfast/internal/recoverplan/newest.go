@@ -178,7 +178,7 @@ func (n *Newest) plan(ctx context.Context, a *app.App, s *Sources, from recovery
 	}
 	switch {
 	case refused:
-		return voters.refuseRunning()
+		return refusal("%s", voters.mustStop())
 	case n.Accept: // before the take-over, so that the operator can still interrupt
 		for _, x := range r.Refused {
 			a.Progress("not used: %s: %s", x.What, x.Why)

@@ -33,7 +33,8 @@ import (
 // Help is the part of the help that the restricted recoveries share.
 const Help = "`holdfast recover` uses every source, and so may lose less. " + `This command refuses while
 the cluster runs. It also refuses to lose orders that another source has, unless you have
-named the state to recover. --force overrides both.
+named the state to recover. --force overrides both, but it never hands the contract over
+while the cluster runs.
 
 First look at the plan: --dry-run prints the sources of the state, how much has to be
 read, how long that takes, and which data cannot be recovered. It reads every payload
@@ -58,7 +59,8 @@ func (f *Flags) Add(flags *pflag.FlagSet, takesOver bool) {
 	flags.BoolVar(&f.Dry, "dry-run", false, "print the plan and do nothing")
 	flags.BoolVar(&f.Accept, "accept-data-loss", false,
 		"recover although the data that the report calls lost may be lost for good")
-	flags.BoolVar(&f.force, "force", false, "recover although replicas still run, or another source has more")
+	flags.BoolVar(&f.force, "force", false,
+		"recover although another source has more, or without the guardian's key although replicas run")
 	if takesOver {
 		f.sign.Add(flags)
 		flags.BoolVar(&f.unfinal, "no-wait-final", false, "do not wait until the contract's take-over is final on L1")

@@ -22,16 +22,9 @@ func RunPlan[P Plan](
 	if f.Evidence != "" {
 		given.Directories = append(given.Directories, f.Evidence)
 	}
-	var voters replicas
-	if !f.force {
-		voters = askReplicas(ctx, a, s.node)
-	}
-	if !f.force && !f.Dry { // before the plan, which must not be older than the cluster's last order
-		err := voters.refuseRunning()
-		if err == nil && s.Config.Contract != nil {
-			err = refuseUnseenLeader(ctx, a, s.Config)
-		}
-		if err != nil {
+	voters := askReplicas(ctx, a, s.node)
+	if !f.Dry { // before the plan, which must not be older than the cluster's last order
+		if err := f.refuseRunning(ctx, a, s.Config, voters); err != nil {
 			return err
 		}
 	}
