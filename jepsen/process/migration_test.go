@@ -127,6 +127,7 @@ func TestContractMigration(t *testing.T) {
 	c, l := finalizedCluster(t)
 	exchange := checkModel(t, c.anchoredChain(), l.histories())
 	payee := c.depositAndWithdraw(l)
+	export[1] += " --force" // unlike a cluster of program 1, this one has a contract that can be frozen
 	c.exportBook(halt, export)
 	c.expectOutput(strings.Replace(export[1], "book.txt", "again.txt", 1), "5 units of asset 100 are unclaimed")
 	c.runBlock(sweep)

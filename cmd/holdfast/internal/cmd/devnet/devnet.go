@@ -65,7 +65,7 @@ lease, so every client may trade. With --engine that core is your own matching e
 With --book the history begins with an order book, as with ` + "`holdfast init --book`" + `.
 The book must have the markets from 1 to --markets, with asset 1 as quote and asset
 N+1 as base of market N, and the accounts from 1 to --accounts. A book that
-` + "`holdfast market book export`" + ` makes of such a run has them.
+` + "`holdfast market book export --force`" + ` makes of such a run has them.
 
 With --production-settings batches, commits and ranges of proofs are those of a real
 chain, in compressed time: the flow at --speed stands for one at --rate. The summary

@@ -45,15 +45,17 @@ with transitions that are not sealed: halt intake and synchronize before you mak
 checkpoint. Orders get new ids in the same priority. Sessions, withdrawals and the L1
 queue stay behind with the old history. Collected fees go to the account of --fees-to.
 
-A frozen contract pays its book out itself, and a snapshot may be older than the freeze.
-So a history on contract 2 needs its L1, by --config or --l1. If that chain is gone for
-good, give --force instead. With an L1, export also says how much the contract holds beyond
-the book: withdrawals that nobody has claimed.`,
+Export asks the history's L1, by --config or --l1, and says how much the contract holds beyond
+the book: withdrawals that nobody has claimed. It refuses a frozen contract, which pays its
+book out itself. So would a contract 2 that is frozen later: while that holds money, use
+` + "`holdfast contract sweep --out`" + `, which empties it and writes the book. Give --force for
+a book that gets no funds, as for a test, or if the chain is gone for good.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if from == "" || to == "" {
 				return exitcode.Usagef("--file must name a snapshot and --out a new file")
 			}
-			if err := checkNotFrozen(cmd.Context(), a, &chain, from); err != nil {
+			held, err := checkContract(cmd.Context(), a, &chain, from)
+			if err != nil {
 				return err
 			}
 			at, err := exportBook(from, to, heir)
@@ -71,7 +73,7 @@ the book: withdrawals that nobody has claimed.`,
 			if err != nil {
 				return err
 			}
-			warnOfUnclaimed(cmd.Context(), a, &chain, imported)
+			warnOfUnclaimed(a, held, imported)
 			doc := exportDocument{at.Batch, hex.EncodeToString(at.Root[:]), bookfile.DocumentOf(imported)}
 			return a.Print(doc, func(w io.Writer) {
 				output.Row(w, "exported", fmt.Sprintf("batch %d with root %s", doc.Batch, doc.AtRoot))
@@ -84,69 +86,81 @@ the book: withdrawals that nobody has claimed.`,
 	c.Flags().StringVar(&to, "out", "", "book to write; must not exist")
 	c.Flags().Uint64Var(&heir, "fees-to", 0, "account that gets the collected fees")
 	chain.Add(c.Flags(), true)
-	a.AddForce(c.Flags(), "export without an L1, although the contract may be frozen")
+	a.AddForce(c.Flags(), "export although the old contract may still pay these balances")
 	return c
 }
 
-// checkNotFrozen asks L1 whether the contract of a snapshot is frozen, if that contract can be.
-func checkNotFrozen(ctx context.Context, a *app.App, chain *onchain.Flags, snapshot string) error {
+// checkContract refuses a snapshot whose contract may pay the book out too. It returns what that contract holds.
+func checkContract(
+	ctx context.Context, a *app.App, chain *onchain.Flags, snapshot string,
+) (held []layer1.Listing, err error) {
 	in, err := os.Open(snapshot)
 	if err != nil {
-		return fmt.Errorf("open the snapshot: %w", err)
+		return nil, fmt.Errorf("open the snapshot: %w", err)
 	}
 	defer in.Close() //nolint:errcheck // read only
 	s, damaged := fsm.InspectSnapshot(bufio.NewReaderSize(in, 1<<20))
-	if damaged != nil || s.ContractVersion < layer1.ContractVersion2 {
-		return nil // the export reports a damaged snapshot
+	if damaged != nil || s.Contract == [20]byte{} {
+		return nil, nil // the export reports a damaged snapshot
+	}
+	refuse := func(problem string) error {
+		return a.Pass(app.Guard{Refusal: "nothing was exported", Problems: []string{problem}})
 	}
 	if !chain.Named() {
-		return a.Pass(app.Guard{Refusal: "nothing was exported", Problems: []string{
-			"the contract may be frozen, and pay this book out itself; to ask L1, give --config, or --l1 and --contract",
-		}})
+		return nil, refuse("the contract may be frozen, or owe withdrawals that are not in the book; " +
+			"to ask L1, give --config, or --l1 and --contract")
 	}
-	a.Progress("warning: anybody can still freeze the old contract, which then pays these balances out; " +
-		"run `holdfast contract sweep` before a new contract gets funds for them")
-	return chain.WithChain(ctx, a, true, func(ctx context.Context, _ *layer1.Client, c *layer1.Contract) error {
+	var terms layer1.Terms
+	err = chain.WithChain(ctx, a, true, func(ctx context.Context, l1 *layer1.Client, c *layer1.Contract) (err error) {
 		if c.Address() != s.Contract {
 			return exitcode.Usagef("the snapshot belongs to contract 0x%x, not to 0x%x", s.Contract, c.Address())
 		}
-		err = c.CheckNotFrozen(ctx)
-		if errors.Is(err, layer1.ErrNoContract) && layer1.IsDevelopmentChain(s.ChainID) {
-			return nil // the chain was reset
-		}
+		terms, held, err = readUnfrozen(ctx, l1, c)
 		return err
 	})
+	switch {
+	case errors.Is(err, layer1.ErrNoContract) && layer1.IsDevelopmentChain(s.ChainID):
+		return nil, nil // the chain was reset
+	case err != nil:
+		return nil, err
+	case terms.Version >= layer1.ContractVersion2 && slices.ContainsFunc(held, holdsMoney):
+		return held, refuse("once its cluster has stopped, anybody can freeze the contract, which then pays these " +
+			"balances out: `holdfast contract sweep --out` empties it, and writes the book")
+	}
+	return held, nil
 }
 
-// warnOfUnclaimed says what stays behind in the old contract. The book is written, so a failure is a warning too.
-func warnOfUnclaimed(ctx context.Context, a *app.App, chain *onchain.Flags, imported fsm.Imported) {
-	const advice = "only the old contract pays them: run `holdfast contract sweep`, or keep the old archive for their proofs"
-	if !chain.Named() {
-		a.Progress("warning: unclaimed withdrawals are not in the book, and %s; with --config, L1 is asked for them",
-			advice)
-		return
+func holdsMoney(l layer1.Listing) bool { return l.Held > 0 }
+
+func readUnfrozen(
+	ctx context.Context, l1 *layer1.Client, c *layer1.Contract,
+) (terms layer1.Terms, held []layer1.Listing, err error) {
+	if err = c.CheckNotFrozen(ctx); err != nil {
+		return terms, nil, err
 	}
-	err := chain.WithChain(ctx, a, true, func(ctx context.Context, l1 *layer1.Client, c *layer1.Contract) error {
-		head, err := l1.Block(ctx, layer1.Latest)
-		if err != nil {
-			return err
+	if terms, err = c.Terms(ctx, layer1.Latest); err != nil {
+		return terms, nil, err
+	}
+	head, err := l1.Block(ctx, layer1.Latest)
+	if err == nil {
+		held, err = c.Listings(ctx, head)
+	}
+	return terms, held, err
+}
+
+// warnOfUnclaimed says what stays behind in the old contract.
+func warnOfUnclaimed(a *app.App, held []layer1.Listing, imported fsm.Imported) {
+	names := bookfile.Catalog(imported.Assets)
+	for _, l := range held {
+		beyond := l.Held
+		if i := slices.IndexFunc(imported.Assets, func(x fsm.ImportedAsset) bool { return x.ID == l.Asset }); i >= 0 {
+			beyond -= min(beyond, imported.Assets[i].Supply)
 		}
-		names := bookfile.Catalog(imported.Assets)
-		listings, err := c.Listings(ctx, head)
-		for _, l := range listings {
-			beyond := l.Held
-			if i := slices.IndexFunc(imported.Assets, func(x fsm.ImportedAsset) bool { return x.ID == l.Asset }); i >= 0 {
-				beyond -= min(beyond, imported.Assets[i].Supply)
-			}
-			if beyond > 0 {
-				a.Progress("warning: %s are unclaimed withdrawals or queued deposits, which are not in the book; %s",
-					names.Asset(l.Asset).Describe(beyond), advice)
-			}
+		if beyond > 0 {
+			a.Progress("warning: %s are unclaimed withdrawals or queued deposits, which are not in the book; only the old "+
+				"contract pays them: run `holdfast contract sweep`, or keep the old archive for their proofs",
+				names.Asset(l.Asset).Describe(beyond))
 		}
-		return err
-	})
-	if err != nil {
-		a.Progress("warning: L1 does not say whether withdrawals are unclaimed: %v", err)
 	}
 }
 
