@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
@@ -18,15 +19,17 @@ func CheckAdapter(flag string, adapter layer1.Program, version uint32, chainID u
 		"give the adapter that `holdfast contract verifier` printed", flag, output.AddressText(adapter.Adapter), version)
 }
 
-// ProbeAdapter refuses an adapter whose verifier is unusable. It only warns if the probe has no result.
-func ProbeAdapter(ctx context.Context, out *output.Printer, c *layer1.Contract, adapter layer1.Program) error {
-	err := c.Probe(ctx, adapter)
-	if errors.Is(err, layer1.ErrUnusableVerifier) {
-		return exitcode.Usagef("%v; no contract may depend on it: check the verifier's address and the program's key",
-			err)
+// ProbeAdapter refuses an adapter whose verifier is unusable. On a real chain, a probe without a result is a problem for
+// the guard of a command that makes a contract depend on the adapter.
+func ProbeAdapter(ctx context.Context, client *layer1.Client, adapter layer1.Program) (problems []string, _ error) {
+	switch err := layer1.NewContract(client, [20]byte{}).Probe(ctx, adapter); { // it asks the adapter alone
+	case errors.Is(err, layer1.ErrUnusableVerifier):
+		return nil, exitcode.Usagef(
+			"%v; no contract may depend on it: check the verifier's address and the program's key", err)
+	case err == nil || layer1.IsDevelopmentChain(client.ChainID()):
+		return nil, nil
+	default:
+		return []string{fmt.Sprintf("the verifier is untested, and a contract pays nothing without one that works (%v): "+
+			"check its address, or use another L1 endpoint", err)}, nil
 	}
-	if err != nil {
-		out.Progress("warning: the verifier is untested: %v", err)
-	}
-	return nil
 }

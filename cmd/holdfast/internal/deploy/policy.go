@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
@@ -35,6 +36,10 @@ type PolicyFlags struct {
 	verifier string   // address; if empty, init deploys a verifier
 	custom   bool     // the proofs do not come from prover-sp1 and this build's program
 
+	// Pass is [app.App.Pass] for a command that creates a contract with the adapters. It is nil for one that only
+	// deploys them, because every command that makes a contract depend on an adapter probes it again.
+	Pass func(app.Guard) error
+
 	// Validate sets these from Program.
 	ProgramVersion uint32
 	programKey     string // empty unless the proofs are real
@@ -48,7 +53,7 @@ func (f *PolicyFlags) Add(flags *pflag.FlagSet) {
 		"files with the proof system's published verifying keys; the contract verifies by the first")
 	flags.StringVar(&f.version, "proof-version", "",
 		"version of the proof system, if the first key belongs to several (default: the newest released one)")
-	flags.StringVar(&f.Program, "program", "", "the guest program: its version (default 2; with 1 a new contract is of version 1), or its key, or VERSION:KEY. "+
+	flags.StringVar(&f.Program, "program", "", "the guest program: its version (default 2; with 1 a new contract is of version 1), or VERSION:KEY, or a key that this build knows. "+
 		"A key is 0x and 64 hexadecimal digits: the hash of the verifying key (sp1, ziren) or the image id (risc0). "+
 		"For sp1 it defaults to this build's key")
 	flags.BoolVar(&f.custom, "custom-prover", false,
@@ -64,6 +69,19 @@ func (f *PolicyFlags) Real() bool {
 
 // Validate reads --program, and refuses flags that do not fit each other or the chain.
 func (f *PolicyFlags) Validate(l1, contract string, chainID uint64) error {
+	if err := f.checkFlags(l1, contract, chainID); err != nil {
+		return err
+	}
+	hash, _ := (config.Program{Key: f.programKey}).Hash() // zero unless the proofs are real
+	version, err := ProgramVersionFor(f.ProgramVersion, hash)
+	if contract != "" && errors.Is(err, errUnknownKey) { // the contract tells its first version later
+		version, err = zkvm.FirstVersion, nil
+	}
+	f.ProgramVersion = version
+	return err
+}
+
+func (f *PolicyFlags) checkFlags(l1, contract string, chainID uint64) error {
 	if _, err := proof.ParseSystem(f.System); err != nil && f.System != config.ProofsExecution {
 		return exitcode.Usagef("--proofs is %q; must be execution, development, sp1, risc0 or ziren", f.System)
 	}
@@ -114,10 +132,8 @@ func (f *PolicyFlags) parseProgram() error {
 			return err
 		}
 	}
-	hash, _ := (config.Program{Key: key}).Hash() // validate reports a malformed key
-	f.programKey, f.VersionNamed = key, named != 0
-	f.ProgramVersion, err = ProgramVersionFor(named, hash)
-	return err
+	f.programKey, f.ProgramVersion, f.VersionNamed = key, named, named != 0
+	return nil
 }
 
 // OwnKey returns this build's key of a program version.
@@ -133,8 +149,8 @@ func (f *PolicyFlags) OwnKey(version uint32) (string, error) {
 	return key, err
 }
 
-// CheckProver refuses a key or a circuit of SP1 for which this build cannot make proofs. Unless strict, it only warns.
-func (f *PolicyFlags) CheckProver(out *output.Printer, chainID uint64, strict bool) error {
+// CheckProver refuses a key or a circuit of SP1 for which this build cannot make proofs.
+func (f *PolicyFlags) CheckProver(chainID uint64) error {
 	if f.System != string(proof.SP1) || f.custom {
 		return nil
 	}
@@ -142,13 +158,9 @@ func (f *PolicyFlags) CheckProver(out *output.Printer, chainID uint64, strict bo
 	if err != nil {
 		return err
 	}
-	switch err = production.CheckSP1(f.ProgramVersion, program, v.Selector); {
-	case err == nil:
-	case strict:
-		return exitcode.Usagef("this build could never prove a batch: %v; correct --program and --proof-key, or add --custom-prover "+
-			"if another prover makes the proofs", err)
-	default:
-		out.Progress("warning: only a custom prover can prove batches: %v", err)
+	if err = production.CheckSP1(f.ProgramVersion, program, v.Selector); err != nil {
+		return exitcode.Usagef("this build could never prove a batch: %v; correct --program and --proof-key, "+
+			"or add --custom-prover if another prover makes the proofs", err)
 	}
 	return nil
 }
@@ -251,10 +263,13 @@ func (f *PolicyFlags) Deploy(
 	if err != nil {
 		return nil, d.Adapter, err
 	}
-	reader := layer1.NewContract(client, [20]byte{}) // it asks the adapter alone
-	adapter, err := reader.Adapter(ctx, d.Adapter)
+	guard := app.Guard{Refusal: "the contract was not created"}
+	adapter, err := layer1.NewContract(client, [20]byte{}).Adapter(ctx, d.Adapter) // it asks the adapter alone
 	if err == nil {
-		err = ProbeAdapter(ctx, out, reader, adapter)
+		guard.Problems, err = ProbeAdapter(ctx, client, adapter)
+	}
+	if err == nil && f.Pass != nil {
+		err = f.Pass(guard)
 	}
 	return &VerifierDocument{
 		Version: v.String(), Selector: "0x" + hex.EncodeToString(v.Selector[:]), Program: "0x" + hex.EncodeToString(program[:]),

@@ -24,9 +24,11 @@ func ParseProgramVersion(text string) (uint32, error) {
 	return uint32(n), nil
 }
 
-// ProgramVersionFor returns the program version of a deployment: the one that --program names, or else the one that a
-// verifier's key belongs to. Another key means the first version, and no key the newest. It refuses a key of another
-// version than the named one.
+var errUnknownKey = errors.New("this build does not know the program's key")
+
+// ProgramVersionFor returns the program version of a deployment: the named one, or else the one that a verifier's key
+// belongs to, or without a key the newest. It refuses a key of another version than the named one. It also refuses to
+// guess the version of an unknown key, because the version decides for good whether the contract has exits.
 func ProgramVersionFor(named uint32, key [32]byte) (uint32, error) {
 	for _, v := range zkvm.Versions() {
 		id, err := zkvm.ID(v)
@@ -41,13 +43,12 @@ func ProgramVersionFor(named uint32, key [32]byte) (uint32, error) {
 			continue
 		}
 		if named != 0 && named != v {
-			return 0, exitcode.Usagef("--program names version %d, but the verifier's key is that of version %d",
-				named, v)
+			return 0, exitcode.Usagef("version %d is named, but the verifier's key is that of version %d", named, v)
 		}
 		return v, nil
 	}
-	if key != [32]byte{} {
-		return cmp.Or(named, zkvm.FirstVersion), nil
+	if key != [32]byte{} && named == 0 {
+		return 0, exitcode.Usagef("%w %#x: name its version with --program", errUnknownKey, key)
 	}
 	return cmp.Or(named, zkvm.ProgramVersion), nil
 }

@@ -20,7 +20,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/units"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 )
@@ -67,7 +66,7 @@ type fundingDocument struct {
 // Pay pays for one asset after the other.
 func Pay(ctx context.Context, a *app.App, f *Flags, x *onchain.Wallet, book *Imports) (err error) {
 	names := a.Known()
-	plan, err := planFunding(ctx, f, x, book, names)
+	plan, err := planFunding(ctx, a, f, x, book)
 	if err != nil {
 		return err
 	}
@@ -103,9 +102,7 @@ func Pay(ctx context.Context, a *app.App, f *Flags, x *onchain.Wallet, book *Imp
 }
 
 // planFunding returns the payments to make. It checks everything before the first one is sent.
-func planFunding(
-	ctx context.Context, f *Flags, x *onchain.Wallet, book *Imports, names units.Catalog,
-) ([]funding, error) {
+func planFunding(ctx context.Context, a *app.App, f *Flags, x *onchain.Wallet, book *Imports) ([]funding, error) {
 	if err := book.Check(ctx, x.Contract, x.Now.Block); err != nil {
 		return nil, err
 	}
@@ -125,9 +122,9 @@ func planFunding(
 			continue
 		}
 		found = true
-		asset, due := names.Asset(h.Asset), h.Unfunded()
+		asset, due := a.Known().Asset(h.Asset), h.Unfunded()
 		if f.Units != 0 {
-			return planPart(ctx, f, x, book, h, asset)
+			return planPart(ctx, a, f, x, book, h)
 		}
 		switch {
 		case due == 0:
@@ -150,7 +147,7 @@ func planFunding(
 // planPart returns the one payment of --amount. It looks for an earlier run first, because that run has changed what is
 // missing and what the account has.
 func planPart(
-	ctx context.Context, f *Flags, x *onchain.Wallet, book *Imports, h Holding, asset units.Asset,
+	ctx context.Context, a *app.App, f *Flags, x *onchain.Wallet, book *Imports, h Holding,
 ) (_ []funding, err error) {
 	if !h.Listed {
 		return nil, onchain.NotListed(h.Asset)
@@ -164,16 +161,31 @@ func planPart(
 			return []funding{p}, nil
 		}
 	}
-	if due := h.Unfunded(); book.Source == FromBook && f.Units > due {
-		err = exitcode.Usagef("--amount is %s, but of asset %d only %s are missing",
-			asset.Format(f.Units), h.Asset, asset.Quantity(due))
-	} else {
-		_, err = x.Covers(ctx, h.Token, asset, f.Units)
+	if err = checkMissing(a, book.Source, h, f.Units); err == nil {
+		_, err = x.Covers(ctx, h.Token, a.Known().Asset(h.Asset), f.Units)
 	}
 	if err != nil && p.payment != nil {
 		p.payment.Close(false)
 	}
 	return []funding{p}, err
+}
+
+// checkMissing refuses an amount that is not known to be missing, because the contract pays no excess back. A book is
+// exact. A replica's count can be older than an import.
+func checkMissing(a *app.App, source string, h Holding, amount uint64) error {
+	if amount <= h.Unfunded() {
+		return nil
+	}
+	asset := a.Known().Asset(h.Asset)
+	problem := fmt.Sprintf("--amount is %s, but of asset %d only %s are missing",
+		asset.Format(amount), h.Asset, asset.Quantity(h.Unfunded()))
+	if source == FromBook {
+		return exitcode.Usagef("%s", problem)
+	}
+	if source != fromReplica {
+		problem = "no replica says how much is missing, and nobody gets an excess back: name one, or give --book FILE"
+	}
+	return a.Pass(app.Guard{Refusal: "nothing was sent", Problems: []string{problem}})
 }
 
 func fundAsset(ctx context.Context, a *app.App, dry bool, x *onchain.Wallet, p *funding) (fundingDocument, error) {

@@ -6,7 +6,6 @@ package onchain
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -15,7 +14,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -82,21 +80,11 @@ func (f *Flags) Load(a *app.App, needContract bool) (*config.Config, error) {
 		cfg.L1.Quorum = f.quorum
 	}
 	if needContract && f.Config == "" {
-		return cfg, CheckContractFlag(a.Printer, f.contract)
+		if _, err := config.ParseAddress(f.contract); err != nil {
+			return nil, exitcode.Usagef("--contract %v", err)
+		}
 	}
 	return cfg, nil
-}
-
-// CheckContractFlag refuses a malformed --contract. A wrong checksum is only a warning: every
-// command reads the contract before it pays, and finds none at a mistyped address.
-func CheckContractFlag(out *output.Printer, text string) error {
-	if _, err := config.ParseAddress(strings.ToLower(text)); err != nil {
-		return exitcode.Usagef("--contract %v", err)
-	}
-	if _, err := config.ParseAddress(text); err != nil {
-		out.Progress("warning: --contract %v", err)
-	}
-	return nil
 }
 
 // open returns a client of the L1, and the contract if needContract is set.

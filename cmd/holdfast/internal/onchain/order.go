@@ -33,15 +33,10 @@ func (f *OrderFlags) Add(flags *pflag.FlagSet) {
 		"print call data and estimate, and send nothing; --signer-address is then enough")
 }
 
-// Start opens the signer and the chain. It warns of an account that the cluster sends from too.
+// Start opens the signer and the chain.
 func (f *OrderFlags) Start(ctx context.Context, a *app.App, fn func(ctx context.Context, x *Wallet) error) error {
 	f.sign.Dry = f.Dry
-	return f.Chain.WithWallet(ctx, a, &f.sign, func(ctx context.Context, x *Wallet) error {
-		if role := x.Role(); role != "" && !f.Dry {
-			a.Progress("warning: the cluster also sends from this account, as the %s, and this transaction may delay an anchor: give the role that signs here an account of its own (`holdfast init --owner`, `holdfast contract roles`)", role)
-		}
-		return fn(ctx, x)
-	})
+	return f.Chain.WithWallet(ctx, a, &f.sign, fn)
 }
 
 // Run builds the order from the contract's state, estimates it and sends it.

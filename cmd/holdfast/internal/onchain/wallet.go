@@ -45,15 +45,17 @@ func (f *Flags) WithWallet(
 	})
 }
 
-// Role returns the role in which the cluster sends from the account, or "" if it does not.
-func (x *Wallet) Role() string {
+// CheckOwnAccount refuses the accounts that the cluster sends from, for a command that any account may sign. The cluster
+// manages their nonces and needs their ether, and every replica holds their keys.
+func (x *Wallet) CheckOwnAccount() error {
+	const refusal = "this is the %s's key, whose nonces are the cluster's: use an account of your own"
 	switch x.Signer.Address() {
 	case x.Now.State.Submitter:
-		return "submitter"
+		return exitcode.Usagef(refusal, "submitter")
 	case x.Now.State.Prover:
-		return "prover"
+		return exitcode.Usagef(refusal, "prover")
 	default:
-		return ""
+		return nil
 	}
 }
 

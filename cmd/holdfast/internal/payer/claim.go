@@ -24,9 +24,8 @@ import (
 // RunAsClaimant refuses the submitter's and the prover's account while the cluster manages their nonces.
 func RunAsClaimant(ctx context.Context, a *app.App, f *Flags, fn func(context.Context, *Payer) error) error {
 	return f.Run(ctx, a, func(ctx context.Context, p *Payer) error {
-		if role := p.Role(); role != "" && !f.Dry && !p.Frozen {
-			return exitcode.Usagef("this is the %s's key, whose nonces are the cluster's: use an account of your own",
-				role)
+		if err := p.CheckOwnAccount(); err != nil && !f.Dry && !p.Frozen {
+			return err
 		}
 		return fn(ctx, p)
 	})

@@ -116,6 +116,21 @@ func termRules(p *layer1.DeployParams) []rule {
 	}
 }
 
+// RoleLacks says what is unsafe about a contract's roles after a change, unless it was so before: an old lack must not
+// delay the replacement of a stolen key.
+func RoleLacks(before, after layer1.State) (found []string) {
+	rules := func(s layer1.State) []rule {
+		return termRules(&layer1.DeployParams{Owner: s.Owner, Guardian: s.Guardian, Submitter: s.Submitter, Prover: s.Prover})
+	}
+	old := rules(before)
+	for i, r := range rules(after) {
+		if r.broken && !old[i].broken {
+			found = append(found, r.Found)
+		}
+	}
+	return found
+}
+
 func (d *Deployment) contractRules() []rule {
 	exits := d.Contract.ContractVersion >= layer1.ContractVersion2
 	return []rule{

@@ -211,7 +211,8 @@ func TestFundABook(t *testing.T) {
 	}
 	wantLines(t, "after", x.assets(t, "--book", x.book)[:2],
 		"1 held 700 funded 700 owed 700 missing 0 listed true", "2 held 500 funded 500 owed 500 missing 0 listed true")
-	mustRun(t, x.fund("--asset", "2", "--amount", "3")...)
+	mustRefuse(t, exitcode.Failed, "nobody gets an excess back", x.fund("--asset", "2", "--amount", "3")...)
+	mustRun(t, x.fund("--asset", "2", "--amount", "3", "--force")...)
 	wantLines(t, "after too much", x.assets(t, "--book", x.book)[1:2], "2 held 503 funded 503 owed 500 missing 0 listed true")
 
 	x.contract = x.deploy(t, "")

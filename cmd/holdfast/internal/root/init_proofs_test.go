@@ -39,13 +39,13 @@ func TestInitDeploysVerifiers(t *testing.T) {
 		kind              layer1.AdapterKind
 		args              []string
 	}{
-		{"sp1 v6.0", "0e78f4db", layer1.AdapterSP1, []string{"--proofs", "sp1", "--proof-key", keys["sp1 v6.0"] + "," + keys["sp1 v5"]}},
+		{"sp1 v6.0", "0e78f4db", layer1.AdapterSP1, []string{"--proofs", "sp1", "--proof-key", keys["sp1 v6.0"] + "," + keys["sp1 v5"], "--custom-prover"}},
 		{"ziren v1.2.5", "b001ac9f", layer1.AdapterSP1, []string{"--proofs", "ziren", "--proof-key", keys["ziren v1.2.5"]}},
 		{"risc0 V3_0", "73c457ba", layer1.AdapterRiscZero, []string{"--proofs", "risc0", "--proof-key", keys["risc0 V2_1"]}},
 		{"risc0 V2_2", "bb001d44", layer1.AdapterRiscZero, []string{"--proofs", "risc0", "--proof-key", keys["risc0 V2_1"], "--proof-version", "V2_2"}},
 		{"risc0 V2_2", "bb001d44", layer1.AdapterRiscZero, []string{"--proofs", "risc0", "--proof-key", keys["risc0 V2_1"], "--proof-version", "V2_2", "--verifier", "the last"}},
 	} {
-		args := append(append(slices.Clip(base), "--dir", filepath.Join(t.TempDir(), "c"), "--program", program), c.args...)
+		args := append(append(slices.Clip(base), "--dir", filepath.Join(t.TempDir(), "c"), "--program", "1:"+program), c.args...)
 		for i := range args {
 			if args[i] == "the last" {
 				args[i] = verifier
@@ -80,7 +80,7 @@ func TestInitDeploysVerifiers(t *testing.T) {
 	}
 	// Any signer can deploy a later program's adapter for the same verifier.
 	made := mustRun(t, "contract", "verifier", "--l1", chain.URL(), "--key-file", writeKey(t, embedded.DevKey(2)), "--proofs", "risc0",
-		"--proof-key", keys["risc0 V2_1"], "--proof-version", "V2_2", "--program", "0x"+strings.Repeat("cd", 32), "--verifier", verifier)
+		"--proof-key", keys["risc0 V2_1"], "--proof-version", "V2_2", "--program", "1:0x"+strings.Repeat("cd", 32), "--verifier", verifier)
 	if made["verifier"] != verifier || made["adapter"] == verifier || made["version"] != "risc0 V2_2" {
 		t.Errorf("a later program: %v", made)
 	}
@@ -88,10 +88,10 @@ func TestInitDeploysVerifiers(t *testing.T) {
 	if v := report["verifier"].(map[string]any); v["version"] != "development 1" {
 		t.Errorf("development proofs: %v", v)
 	}
-	if _, code, errs := runJSON(t, append(slices.Clip(base), "--dir", filepath.Join(t.TempDir(), "c"), "--program", program, "--proofs", "ziren", "--proof-key", keys["ziren v1.2.5"]+","+keys["sp1 v5"])...); code != exitcode.Usage || !strings.Contains(errs, "nobody published") {
+	if _, code, errs := runJSON(t, append(slices.Clip(base), "--dir", filepath.Join(t.TempDir(), "c"), "--program", "1:"+program, "--proofs", "ziren", "--proof-key", keys["ziren v1.2.5"]+","+keys["sp1 v5"])...); code != exitcode.Usage || !strings.Contains(errs, "nobody published") {
 		t.Errorf("another system's key: status %d, %s", code, errs)
 	}
-	if _, code, errs := runJSON(t, append(slices.Clip(base), "--dir", filepath.Join(t.TempDir(), "c"), "--program", program, "--proofs", "risc0", "--proof-key", keys["risc0 V2_1"], "--proof-version", "V9")...); code != exitcode.Usage || !strings.Contains(errs, "V2_1, V2_2, V3_0") {
+	if _, code, errs := runJSON(t, append(slices.Clip(base), "--dir", filepath.Join(t.TempDir(), "c"), "--program", "1:"+program, "--proofs", "risc0", "--proof-key", keys["risc0 V2_1"], "--proof-version", "V9")...); code != exitcode.Usage || !strings.Contains(errs, "V2_1, V2_2, V3_0") {
 		t.Errorf("an unknown version: status %d, %s", code, errs)
 	}
 }
@@ -107,7 +107,7 @@ func TestProgramsOnAChainOfValue(t *testing.T) {
 		return append(append([]string{"contract"}, args...), "--l1", chain.URL(), "--chain-id", "5", "--key-file", owner)
 	}
 	made := mustRun(t, by("verifier", "--proofs", string(s.System), "--proof-key", s.KeyFile,
-		"--program", "0x00"+strings.Repeat("ab", 31), "--custom-prover")...)
+		"--program", "1:0x00"+strings.Repeat("ab", 31), "--custom-prover")...)
 	adapter := made["adapter"].(string)
 	address := (&realChain{Chain: chain, t: t}).deployFirstContract(adapter)
 	at := output.AddressText(address)

@@ -23,6 +23,9 @@ func (f *Options) validateProduction() error {
 	case f.Production && (f.Keys[0] == "" || f.Keys[1] == ""):
 		return exitcode.Usagef("init makes no keys for the roles in production: name --submitter-key and --prover-key, each as %s",
 			SignerForms)
+	case !layer1.IsDevelopmentChain(f.ChainID) && f.Replicas > 1 && !f.HostNamed:
+		return exitcode.Usagef("all %d replicas would be on this machine, and lost with its disk: "+
+			"name their machines with --host", f.Replicas)
 	}
 	return f.Terms.CheckData(f.Production && f.Contract == "")
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/deploy"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/seed"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -46,7 +45,8 @@ type Options struct {
 	Proofs   deploy.PolicyFlags
 	Terms    deploy.TermsFlags
 
-	Production bool // on every real chain, and in a rehearsal
+	Production          bool // on every real chain, and in a rehearsal
+	DirNamed, HostNamed bool // Dir and Host are not the defaults
 }
 
 func (f *Options) validate() error {
@@ -111,13 +111,15 @@ func Run(ctx context.Context, a *app.App, f Options) error {
 	if err != nil {
 		return err
 	}
-	if other := foreignFile(dir); other != "" {
-		a.Progress("warning: %s holds other files already, such as %s; use another --dir to keep the cluster's keys and data apart from them", dir, other)
+	// A clone of this repository has the default's name too, and a key in a work tree is soon published.
+	if other := foreignFile(dir); other != "" && !f.DirNamed {
+		return exitcode.Usagef("%s holds other files already, such as %s: "+
+			"name the directory for the cluster's keys and data with --dir", dir, other)
 	}
 	if err = os.MkdirAll(dir, 0o750); err != nil {
 		return fmt.Errorf("make --dir: %w", err)
 	}
-	base, err := f.configuration(a.Printer, dir)
+	base, err := f.configuration(dir)
 	if err != nil {
 		return err
 	}
@@ -156,7 +158,7 @@ func Run(ctx context.Context, a *app.App, f Options) error {
 }
 
 // configuration returns what all replicas' configurations share, as far as it is known before L1 is asked.
-func (f *Options) configuration(out *output.Printer, dir string) (base config.Config, err error) {
+func (f *Options) configuration(dir string) (base config.Config, err error) {
 	base = config.Default()
 	if f.Production {
 		base = config.ProductionDefault()
@@ -167,7 +169,7 @@ func (f *Options) configuration(out *output.Printer, dir string) (base config.Co
 	if err = f.Proofs.Configure(&base.ZKVM, f.ChainID); err != nil {
 		return base, err
 	}
-	if err = f.Proofs.CheckProver(out, f.ChainID, f.Production); err != nil {
+	if err = f.Proofs.CheckProver(f.ChainID); err != nil {
 		return base, err
 	}
 	if f.Beacon != "" {

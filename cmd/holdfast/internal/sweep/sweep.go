@@ -61,6 +61,9 @@ type sweptDocument struct {
 
 // Run empties the cluster, and claims its withdrawals.
 func Run(ctx context.Context, a *app.App, x *onchain.Wallet, o Options) (err error) {
+	if err = x.CheckOwnAccount(); err != nil { // the signer gets all users' money
+		return err
+	}
 	s := &sweep{Options: o, app: a, wallet: x}
 	if err = s.check(ctx); err != nil {
 		return err
@@ -168,15 +171,18 @@ func (s *sweep) finish(ctx context.Context, balances []payplan.Balance) error {
 	if err != nil {
 		return err
 	}
-	if err = s.claimAll(ctx); err != nil {
-		return err
-	}
+	// A claim may be refused for good, so its failure must not hide that the book is wrong.
+	err = s.claimAll(ctx)
 	if wrong, is := errors.AsType[*payplan.SupplyError](s.plan.Check(balances, withdrawn)); is {
 		remedy := "run this again with --out and --fees-to instead of --book, which writes the right book"
 		if s.plan.Collector == 0 {
 			remedy = correctByHand
 		}
-		return exitcode.Inconsistentf("do not use %s: money has left during the sweep, so %v; %s", s.Book, wrong, remedy)
+		return errors.Join(exitcode.Inconsistentf("do not use %s: money has left during the sweep, so %v; %s",
+			s.Book, wrong, remedy), err)
+	}
+	if err != nil {
+		return err
 	}
 	return s.report(ctx, withdrawn)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -77,10 +78,13 @@ Under a delayed owner its admin signs, and each new account must have been appro
 				case accept:
 					return x.Contract.AcceptOwnershipOrder(), checkSpares(ctx, x)
 				case offer != "":
-					return x.Contract.OfferOwnershipOrder(next), nil
+					s.Owner = next
+					return x.Contract.OfferOwnershipOrder(next), checkRoles(a, x, s)
 				default:
-					err := setRoles(roles, &s)
-					return x.Contract.RolesOrder(s.Submitter, s.Prover, s.Guardian), err
+					if err := setRoles(roles, &s); err != nil {
+						return layer1.Order{}, err
+					}
+					return x.Contract.RolesOrder(s.Submitter, s.Prover, s.Guardian), checkRoles(a, x, s)
 				}
 			})
 		},
@@ -91,7 +95,16 @@ Under a delayed owner its admin signs, and each new account must have been appro
 	}
 	c.Flags().StringVar(&offer, "offer-ownership", "", "address to offer ownership to")
 	c.Flags().BoolVar(&accept, "accept-ownership", false, "take ownership that was offered to the signing account")
+	a.AddForce(c.Flags(), "give one account two roles that a real chain needs apart")
 	return c
+}
+
+// checkRoles holds a change of roles on a real chain against the rules of a deployment.
+func checkRoles(a *app.App, x *onchain.Wallet, after layer1.State) error {
+	if layer1.IsDevelopmentChain(x.Client.ChainID()) {
+		return nil
+	}
+	return a.Pass(app.Guard{Refusal: "no role was changed", Problems: production.RoleLacks(x.Now.State, after)})
 }
 
 // setRoles changes the roles whose addresses are given: submitter, prover and guardian.

@@ -51,7 +51,8 @@ contract, from which users cannot get their money out without the operator.`,
 	for i, role := range []string{"owner", "submitter", "prover", "guardian"} {
 		c.Flags().StringVar(&f.roles[i], role, "", "address of the "+role)
 	}
-	c.Flags().StringVar(&f.program, "program", "", "first program version (default: the one whose key --verifier has, 1 for an unknown key, 2 without a key)")
+	c.Flags().StringVar(&f.program, "program", "",
+		"first program version; needed if this build does not know --verifier's key (default: that key's, or else 2)")
 	c.Flags().StringVar(&f.verifier, "verifier", "", "address of the verifier's adapter; without one, development chains get the execution-only adapter")
 	c.Flags().StringVar(&f.spare, "spare-verifier", "", "address of a second adapter, which takes over if the first one's verifier is withdrawn")
 	c.Flags().StringVar(&f.root, "genesis-root", "", "root of the book that the cluster begins with, "+
@@ -60,6 +61,7 @@ contract, from which users cannot get their money out without the operator.`,
 		"(default: none on development chains, elsewhere 30 days, or seven with --program 1)")
 	c.Flags().BoolVar(&f.sign.Dry, "dry-run", false,
 		"print call data and estimate, and send nothing; --signer-address is then enough")
+	a.AddForce(c.Flags(), "deploy although a verifier cannot be tested")
 	return c
 }
 
@@ -88,10 +90,14 @@ func (f *deployFlags) run(ctx context.Context, a *app.App) error {
 		return err
 	}
 	return f.chain.WithChain(ctx, a, false, func(ctx context.Context, client *layer1.Client, _ *layer1.Contract) error {
-		if err := f.checkAdapters(ctx, a.Printer, client, &p); err != nil {
+		untested, err := f.checkAdapters(ctx, client, &p)
+		if err != nil {
 			return err
 		}
-		if err := f.checkTerms(ctx, a.Printer, client, p); err != nil {
+		if err = f.checkTerms(ctx, a.Printer, client, p); err != nil {
+			return err
+		}
+		if err = a.Pass(app.Guard{Refusal: "nothing was deployed", Problems: untested}); err != nil {
 			return err
 		}
 		return deployContract(ctx, a.Printer, client, signer, p, f.sign.Dry)
@@ -123,40 +129,42 @@ func (f *deployFlags) checkTerms(
 	return deploy.Check(out, d)
 }
 
-// checkAdapters probes the adapters. It settles the program version by their keys, and the terms by that version.
+// checkAdapters probes the adapters, and says which are untested. It settles the program version by their keys, and the
+// terms by that version.
 func (f *deployFlags) checkAdapters(
-	ctx context.Context, out *output.Printer, client *layer1.Client, p *layer1.DeployParams,
-) (err error) {
+	ctx context.Context, client *layer1.Client, p *layer1.DeployParams,
+) (untested []string, err error) {
 	reader := layer1.NewContract(client, [20]byte{}) // Adapter asks the adapter alone
 	var first layer1.Program
 	if p.Verifier != ([20]byte{}) {
 		if first, err = reader.Adapter(ctx, p.Verifier); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	if err = deploy.ProbeAdapter(ctx, out, reader, first); err != nil {
-		return err
+	if untested, err = deploy.ProbeAdapter(ctx, client, first); err != nil {
+		return nil, err
 	}
 	if p.ProgramVersion, err = deploy.ProgramVersionFor(p.ProgramVersion, first.Key); err != nil {
-		return err
+		return nil, err
 	}
 	if err = f.terms.Apply(p); err != nil || p.ContractVersion == layer1.ContractVersion1 {
-		return err
+		return untested, err
 	}
 	if p.Verifier != ([20]byte{}) {
 		err = deploy.CheckAdapter("--verifier", first, p.ProgramVersion, client.ChainID())
 	}
 	if err != nil || p.Spare == ([20]byte{}) {
-		return err
+		return untested, err
 	}
 	spare, err := reader.Adapter(ctx, p.Spare)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err = deploy.CheckAdapter("--spare-verifier", spare, p.ProgramVersion, client.ChainID()); err != nil {
-		return err
+		return nil, err
 	}
-	return deploy.ProbeAdapter(ctx, out, reader, spare)
+	more, err := deploy.ProbeAdapter(ctx, client, spare)
+	return append(untested, more...), err
 }
 
 // rootFlag reads --genesis-root. Without it the history begins empty.

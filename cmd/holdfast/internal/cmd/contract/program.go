@@ -120,6 +120,8 @@ func (d *adapterDocument) write(w io.Writer, name, sp1Key string) {
 	}
 }
 
+const forceSchedule = "schedule an adapter that cannot be tested, or a spare that takes other proofs than the first one"
+
 func newProgramSchedule(a *app.App) *cobra.Command {
 	var verifier string
 	var version uint32
@@ -139,7 +141,7 @@ a spare in advance: the delay is longer than the exit deadline.`,
 			return scheduleOrder(ctx, a, x, version, address)
 		})
 	c.Flags().StringVar(&verifier, "verifier", "", "address of the verifier's adapter")
-	a.AddForce(c.Flags(), "schedule a spare although it takes other proofs than the first adapter")
+	a.AddForce(c.Flags(), forceSchedule)
 	return c
 }
 
@@ -153,14 +155,22 @@ func scheduleOrder(
 	if err = deploy.CheckAdapter("--verifier", adapter, version, x.Client.ChainID()); err != nil {
 		return layer1.Order{}, err
 	}
-	if err = deploy.ProbeAdapter(ctx, a.Printer, x.Contract, adapter); err != nil {
+	guard := app.Guard{Refusal: "nothing was scheduled"}
+	if guard.Problems, err = deploy.ProbeAdapter(ctx, x.Client, adapter); err != nil {
 		return layer1.Order{}, err
 	}
-	all, spares, err := x.Contract.Adapters(ctx, version)
-	if err != nil || !spares || len(all) == 0 {
-		return x.Contract.ScheduleProgramOrder(version, address), err
+	if !layer1.IsDevelopmentChain(x.Client.ChainID()) {
+		if _, err = deploy.ProgramVersionFor(version, adapter.Key); err != nil {
+			return layer1.Order{}, err
+		}
 	}
-	guard := app.Guard{Refusal: "nothing was scheduled"}
+	all, spares, err := x.Contract.Adapters(ctx, version)
+	if err != nil {
+		return layer1.Order{}, err
+	}
+	if !spares || len(all) == 0 {
+		return x.Contract.ScheduleProgramOrder(version, address), a.Pass(guard)
+	}
 	if first := all[0]; first.Kind != adapter.Kind || first.Key != adapter.Key {
 		guard.Problems = append(guard.Problems, fmt.Sprintf("the spare takes %s proofs of key %#x, the first adapter "+
 			"%s proofs of key %#x, so they may be of different programs", adapter.Kind, adapter.Key, first.Kind, first.Key))

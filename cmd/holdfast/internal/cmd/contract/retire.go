@@ -4,7 +4,9 @@ package contractcmd
 // the exchange.
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -30,7 +32,7 @@ func newProgramRetire(a *app.App) *cobra.Command {
 	var accept bool
 	c := newVersionOrder(a, &version, "retire", "End a program version or one of its verifiers, at once (the owner)",
 		"Retire ends a version whose verifier or key turned out to be wrong, for good. Its unverified batches can only be\n"+
-			"reverted. Halt intake (`holdfast cluster halt --reason WHY`). Then run `holdfast contract revert`, "+
+			"reverted, so a version that is still in use needs --force. Halt intake (`holdfast cluster halt --reason WHY`). Then run `holdfast contract revert`, "+
 			"`holdfast recover reconcile --batch`, and\n"+
 			"`holdfast cluster upgrade activate --program` with the version for later batches. "+
 			"End with `holdfast cluster resume --scope all --cause operator --reason WHY`.\n\n"+
@@ -42,6 +44,9 @@ func newProgramRetire(a *app.App) *cobra.Command {
 			if err == nil && verifier != "" {
 				o, err = retireVerifierOrder(ctx, a.Printer, x, version, address)
 			}
+			if err == nil && verifier == "" {
+				err = a.Pass(app.Guard{Refusal: "nothing was retired", Problems: versionInUse(ctx, x, version)})
+			}
 			if err == nil && !accept {
 				err = checkNoFreeze(ctx, x.Contract, version, address)
 			}
@@ -49,7 +54,28 @@ func newProgramRetire(a *app.App) *cobra.Command {
 		})
 	c.Flags().StringVar(&verifier, "verifier", "", "address of the one adapter to retire (default: the whole version)")
 	c.Flags().BoolVar(&accept, "accept-freeze", false, "retire although anybody may then freeze the contract for good")
+	a.AddForce(c.Flags(), "retire a version that is still in use, whose unverified batches must then be reverted")
 	return c
+}
+
+// versionInUse says why batches of a program version may still need verification. Versions never fall from one batch to
+// the next, so the oldest unverified batch and the newest one tell. A cluster continues with the newest one's version.
+func versionInUse(ctx context.Context, x *onchain.Wallet, version uint32) []string {
+	last := x.Now.State.LastCommitted
+	if last == 0 {
+		return nil
+	}
+	first := min(x.Now.State.LastVerified+1, last)
+	oldest, errOldest := x.Contract.HeaderOf(ctx, first)
+	newest, errNewest := x.Contract.HeaderOf(ctx, last)
+	if err := cmp.Or(errOldest, errNewest); err != nil {
+		return []string{fmt.Sprintf("L1 does not show whether version %d is still in use: %v", version, err)}
+	}
+	if version < oldest.ProgramVersion || version > newest.ProgramVersion {
+		return nil
+	}
+	return []string{fmt.Sprintf("version %d is still in use, and its unverified batches would be lost: "+
+		"wait until L1 has verified a batch of a later version", version)}
 }
 
 func retireVerifierOrder(

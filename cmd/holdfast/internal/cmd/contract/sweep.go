@@ -24,7 +24,8 @@ signer. Once L1 has verified this, it writes the book of what it has moved to --
 The signer can then fund the new contract (` + "`holdfast contract fund`" + `). A balance that
 leaves by a forced exit meanwhile is not in the book. If it is interrupted, run it again.
 
-Use an account that never withdrew before. Deposits must be closed and consumed.
+It refuses an account that has withdrawn before or is the submitter's or the prover's, and
+a contract whose deposits are not all closed and consumed.
 
 With --book instead of --out, it sweeps for a book that was exported before. It changes nothing
 unless the balances are that book's, ends with status 5 if money has left meanwhile, and also

@@ -137,7 +137,8 @@ func (g depositGate) printCalls(ctx context.Context, orders ...layer1.Order) err
 }
 
 // openFunded opens the deposits that list-token has kept closed, now that fund has paid. before are the listings before
-// the payment. Only the owner can open deposits, so any other signer gets the owner's command.
+// the payment. Only the owner can open deposits, so any other signer gets the owner's command. So does a run that finds
+// the asset funded already: an earlier run may have been interrupted, or the owner may have closed the deposits since.
 func openFunded(
 	ctx context.Context, a *app.App, x *onchain.Wallet, before []layer1.Listing, imported map[uint32]uint64,
 ) error {
@@ -152,12 +153,12 @@ func openFunded(
 	for i, old := range before { // the contract only appends listings
 		// An asset that holds more than its funds has had deposits, so the owner has closed it for another reason.
 		supply, keptClosed := imported[old.Asset], !old.Open && old.Held <= old.Funded
-		if i >= len(after) || !keptClosed || old.Funded >= supply || after[i].Funded < supply {
+		if i >= len(after) || !keptClosed || supply == 0 || after[i].Funded < supply {
 			continue
 		}
 		line := fmt.Sprintf("`holdfast contract deposits open --asset %d`", old.Asset)
-		if x.Signer.Address() != x.Now.State.Owner {
-			a.Progress("asset %d is funded: its owner can now allow deposits, with %s", old.Asset, line)
+		if x.Signer.Address() != x.Now.State.Owner || old.Funded >= supply {
+			a.Progress("asset %d is funded, and its deposits are closed: the owner opens them with %s", old.Asset, line)
 		} else if _, err = onchain.SendOrder(ctx, a.Printer, x, x.Contract.OpenDepositsOrder(old.Asset, true)); err != nil {
 			return fmt.Errorf("asset %d is funded, but its deposits are still closed: %w; run %s", old.Asset, err, line)
 		}

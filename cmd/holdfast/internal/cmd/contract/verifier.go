@@ -44,7 +44,7 @@ give an adapter's address to --verifier of ` + "`holdfast contract deploy`" + ` 
 	f.sign.Add(c.Flags())
 	f.policy.Add(c.Flags())
 	c.Flags().BoolVar(&f.schedule, "schedule", false, "also schedule the adapters in the contract; the signer must be its owner")
-	a.AddForce(c.Flags(), "schedule a spare although it takes other proofs than the first adapter")
+	a.AddForce(c.Flags(), forceSchedule)
 	return c
 }
 
@@ -83,7 +83,7 @@ func (f *verifierFlags) deploy(ctx context.Context, a *app.App, x *onchain.Walle
 	out := a.Printer
 	err := f.policy.Configure(&config.ZKVM{}, x.Client.ChainID())
 	if err == nil {
-		err = f.policy.CheckProver(out, x.Client.ChainID(), !layer1.IsDevelopmentChain(x.Client.ChainID()))
+		err = f.policy.CheckProver(x.Client.ChainID())
 	}
 	withSpare := true
 	if err == nil && f.schedule {

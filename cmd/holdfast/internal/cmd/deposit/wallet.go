@@ -32,9 +32,8 @@ func (f *walletFlags) run(
 	}
 	return f.chain.WithWallet(ctx, a, &onchain.SignerFlags{Key: config.Key{File: f.key}},
 		func(ctx context.Context, x *onchain.Wallet) error {
-			if role := x.Role(); role != "" {
-				return exitcode.Usagef(
-					"--key-file is the %s's key, whose nonces are the cluster's: use an account of your own", role)
+			if err := x.CheckOwnAccount(); err != nil {
+				return err
 			}
 			return fn(ctx, x)
 		})

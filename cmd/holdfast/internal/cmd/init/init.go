@@ -34,9 +34,9 @@ names a contract, it deploys one from the submitter's account, which needs funds
 --proofs names the proofs that finality needs. For a proof system, init reads the published
 verifying key and deploys the system's verifier (or uses the one at --verifier) and the
 adapter for --program. It probes the adapter with a false proof, and creates the contract
-only if the verifier gets as far as its pairing check. Outside development chains, a key
-or a circuit of SP1 that this build cannot prove needs --custom-prover. The replicas check
-each proof with the same key and program before they send it.
+only if the verifier gets as far as its pairing check. A key or a circuit of SP1 that this
+build cannot prove needs --custom-prover. The replicas check each proof with the same key
+and program before they send it.
 
 A new contract is of version 2, from which users can get their money out without the
 operator. With --rollup it refuses batches whose data is not on L1, and the replicas publish
@@ -49,9 +49,10 @@ and creates the contract with its root. The archive keeps the book as the checkp
 batch 0. Without this checkpoint a cluster cannot be recovered from L1.
 
 On a real chain, which is any --chain-id but 1337 and 31337, TLS and --proofs sp1 are the
-defaults, imports are closed, and the settings suit 12-second blocks. Init then needs --owner,
---guardian, signers other than plain keys, and --rollup or --off-chain-data. It lists what
-is unsafe, and then deploys nothing. deploy/manual/operate/production.md leads through it.
+defaults, imports are closed, and the settings suit 12-second blocks. Init then needs --host for
+several replicas, --owner, --guardian, signers other than plain keys, and --rollup or
+--off-chain-data. It lists what is unsafe, and then deploys nothing.
+deploy/manual/operate/production.md leads through it.
 On a development chain, --production --proofs development is a rehearsal of all that: its
 waits are 60 times shorter, and --exit-deadline may be short.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -59,6 +60,7 @@ waits are 60 times shorter, and --exit-deadline may be short.`,
 			if !cmd.Flags().Changed("tls") {
 				f.TLS = f.Production || f.OffLoopback()
 			}
+			f.DirNamed, f.HostNamed, f.Proofs.Pass = cmd.Flags().Changed("dir"), cmd.Flags().Changed("host"), a.Pass
 			if f.Production {
 				takeProductionDefaults(&f, cmd)
 			}
@@ -66,6 +68,7 @@ waits are 60 times shorter, and --exit-deadline may be short.`,
 		},
 	}
 	addFlags(&f, c)
+	a.AddForce(c.Flags(), "create the contract although its verifier cannot be tested")
 	return c
 }
 
