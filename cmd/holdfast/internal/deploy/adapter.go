@@ -19,8 +19,8 @@ func CheckAdapter(flag string, adapter layer1.Program, version uint32, chainID u
 		"give the adapter that `holdfast contract verifier` printed", flag, output.AddressText(adapter.Adapter), version)
 }
 
-// ProbeAdapter refuses an adapter whose verifier is unusable. On a real chain, a probe without a result is a problem for
-// the guard of a command that makes a contract depend on the adapter.
+// ProbeAdapter refuses an adapter whose verifier is unusable. On a real chain, a probe without a result is a problem
+// for the guard of a command that makes a contract depend on the adapter.
 func ProbeAdapter(ctx context.Context, client *layer1.Client, adapter layer1.Program) (problems []string, _ error) {
 	switch err := layer1.NewContract(client, [20]byte{}).Probe(ctx, adapter); { // it asks the adapter alone
 	case errors.Is(err, layer1.ErrUnusableVerifier):
@@ -29,7 +29,7 @@ func ProbeAdapter(ctx context.Context, client *layer1.Client, adapter layer1.Pro
 	case err == nil || layer1.IsDevelopmentChain(client.ChainID()):
 		return nil, nil
 	default:
-		return []string{fmt.Sprintf("the verifier is untested, and a contract pays nothing without one that works (%v): "+
-			"check its address, or use another L1 endpoint", err)}, nil
+		return []string{fmt.Sprintf("the verifier is untested, and a contract pays nothing without one that works "+
+			"(%v): check its address, or use another L1 endpoint", err)}, nil
 	}
 }

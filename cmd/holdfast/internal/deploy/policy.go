@@ -53,9 +53,11 @@ func (f *PolicyFlags) Add(flags *pflag.FlagSet) {
 		"files with the proof system's published verifying keys; the contract verifies by the first")
 	flags.StringVar(&f.version, "proof-version", "",
 		"version of the proof system, if the first key belongs to several (default: the newest released one)")
-	flags.StringVar(&f.Program, "program", "", "the guest program: its version (default 2; with 1 a new contract is of version 1), or VERSION:KEY, or a key that this build knows. "+
-		"A key is 0x and 64 hexadecimal digits: the hash of the verifying key (sp1, ziren) or the image id (risc0). "+
-		"For sp1 it defaults to this build's key")
+	flags.StringVar(&f.Program, "program", "",
+		"the guest program: its version (default 2; with 1 a new contract is of version 1), "+
+			"or VERSION:KEY, or a key that this build knows. "+
+			"A key is 0x and 64 hexadecimal digits: the hash of the verifying key (sp1, ziren) or the image id (risc0). "+
+			"For sp1 it defaults to this build's key")
 	flags.BoolVar(&f.custom, "custom-prover", false,
 		"with --proofs sp1: accept a program key that is not this build's, or a circuit that is not prover-sp1's")
 	flags.StringVar(&f.verifier, "verifier", "",

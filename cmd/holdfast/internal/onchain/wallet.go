@@ -45,8 +45,8 @@ func (f *Flags) WithWallet(
 	})
 }
 
-// CheckOwnAccount refuses the accounts that the cluster sends from, for a command that any account may sign. The cluster
-// manages their nonces and needs their ether, and every replica holds their keys.
+// CheckOwnAccount refuses the accounts that the cluster sends from, for a command that any account may sign. The
+// cluster manages their nonces and needs their ether, and every replica holds their keys.
 func (x *Wallet) CheckOwnAccount() error {
 	const refusal = "this is the %s's key, whose nonces are the cluster's: use an account of your own"
 	switch x.Signer.Address() {

@@ -120,7 +120,9 @@ func termRules(p *layer1.DeployParams) []rule {
 // delay the replacement of a stolen key.
 func RoleLacks(before, after layer1.State) (found []string) {
 	rules := func(s layer1.State) []rule {
-		return termRules(&layer1.DeployParams{Owner: s.Owner, Guardian: s.Guardian, Submitter: s.Submitter, Prover: s.Prover})
+		return termRules(&layer1.DeployParams{
+			Owner: s.Owner, Guardian: s.Guardian, Submitter: s.Submitter, Prover: s.Prover,
+		})
 	}
 	old := rules(before)
 	for i, r := range rules(after) {

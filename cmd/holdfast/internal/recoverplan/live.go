@@ -33,8 +33,8 @@ func (all replicas) mustStop() string {
 
 const stillTrades = "the archive shows that the cluster still takes orders: stop its replicas first"
 
-// seekUnseenLeader reports whether the archive shows that the contract's cluster takes orders. Its replicas may be out of
-// this machine's reach.
+// seekUnseenLeader reports whether the archive shows that the contract's cluster takes orders. Its replicas may be out
+// of this machine's reach.
 func seekUnseenLeader(ctx context.Context, a *app.App, c recovery.Config) (bool, error) {
 	a.Progress("looking for a leader that still writes to the archive")
 	trades, err := recovery.MarksGrow(ctx, c)
@@ -73,8 +73,8 @@ func (f *Flags) refuseRunning(ctx context.Context, a *app.App, c recovery.Config
 	case c.TakeOver == nil:
 		return refusal("%s", why)
 	}
-	return exitcode.Usagef("nothing was changed, because %s. To end a cluster that you cannot stop, recover with --force "+
-		"and without the guardian's key, and then add --force to the printed `holdfast contract take-over`", why)
+	return exitcode.Usagef("nothing was changed, because %s. To end a cluster that you cannot stop, recover with "+
+		"--force and without the guardian's key, and add --force to the printed `holdfast contract take-over`", why)
 }
 
 // RefuseLiveCluster returns an error unless it is safe to hand the contract to a lineage. The configuration's replicas

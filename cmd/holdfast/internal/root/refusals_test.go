@@ -108,7 +108,7 @@ func TestMoneyMovesOnlyWithTheRightAccounts(t *testing.T) {
 		signer := writeKey(t, embedded.DevKey(key))
 		mustRefuse(t, exitcode.Usage, role+"'s key", x.command("fund", "--book", x.book, "--key-file", signer)...)
 		mustRefuse(t, exitcode.Usage, role+"'s key",
-			x.command("sweep", "--book", x.book, "--key-file", signer, "--endpoints", freeAddress(t), "--timeout=1s")...)
+			x.command("sweep", "--book", x.book, "--key-file", signer, "--endpoints", freeAddress(t))...)
 	}
 	mistyped := "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAee" // the checksum is that of another last digit
 	mustRefuse(t, exitcode.Usage, "EIP-55", "contract", "inspect", "--l1", x.chain.URL(), "--contract", mistyped)
@@ -130,7 +130,8 @@ func TestASecondFundingNamesClosedDeposits(t *testing.T) {
 	}
 	mustRun(t, x.fund("--book", x.book, "--asset", "1")...)
 	again := x.command("fund", "--book", x.book, "--asset", "1", "--key-file", writeKey(t, embedded.DevKey(ownerKey)))
-	if _, code, said := runJSON(t, again...); code != exitcode.OK || !strings.Contains(said, "deposits open --asset 1") {
+	_, code, said := runJSON(t, again...)
+	if code != exitcode.OK || !strings.Contains(said, "deposits open --asset 1") {
 		t.Errorf("status %d: %s", code, said)
 	}
 	if token, err := c.Token(t.Context(), 1, layer1.Latest); err != nil || token.Open {
@@ -175,6 +176,7 @@ func TestAContractInUseIsNotEndedByMistake(t *testing.T) {
 	mustRefuse(t, exitcode.Failed, "version 2 is still in use", by(x.owner, retire)...)
 	mustRun(t, by(x.owner, retire+" --force")...)
 	adapter := mustRun(t, "contract", "program", "show", "--config", x.config)["programs"].([]any)[1]
-	mustRun(t, by(x.owner, "contract program schedule --version 3 --verifier "+adapter.(map[string]any)["adapter"].(string))...)
+	verifier := adapter.(map[string]any)["adapter"].(string)
+	mustRun(t, by(x.owner, "contract program schedule --version 3 --verifier "+verifier)...)
 	mustRun(t, by(x.owner, "contract program retire --version 3")...) // no batch has it
 }

@@ -32,7 +32,8 @@ func newProgramRetire(a *app.App) *cobra.Command {
 	var accept bool
 	c := newVersionOrder(a, &version, "retire", "End a program version or one of its verifiers, at once (the owner)",
 		"Retire ends a version whose verifier or key turned out to be wrong, for good. Its unverified batches can only be\n"+
-			"reverted, so a version that is still in use needs --force. Halt intake (`holdfast cluster halt --reason WHY`). Then run `holdfast contract revert`, "+
+			"reverted, so a version that is still in use needs --force.\n"+
+			"Halt intake (`holdfast cluster halt --reason WHY`). Then run `holdfast contract revert`, "+
 			"`holdfast recover reconcile --batch`, and\n"+
 			"`holdfast cluster upgrade activate --program` with the version for later batches. "+
 			"End with `holdfast cluster resume --scope all --cause operator --reason WHY`.\n\n"+

@@ -157,8 +157,8 @@ func warnOfUnclaimed(a *app.App, held []layer1.Listing, imported fsm.Imported) {
 			beyond -= min(beyond, imported.Assets[i].Supply)
 		}
 		if beyond > 0 {
-			a.Progress("warning: %s are unclaimed withdrawals or queued deposits, which are not in the book; only the old "+
-				"contract pays them: run `holdfast contract sweep`, or keep the old archive for their proofs",
+			a.Progress("warning: %s are unclaimed withdrawals or queued deposits, which are not in the book; "+
+				"only the old contract pays them: run `holdfast contract sweep`, or keep the old archive for their proofs",
 				names.Asset(l.Asset).Describe(beyond))
 		}
 	}
