@@ -31,9 +31,6 @@ type disasters struct {
 // With blobs, a bucket and a required core, no disaster loses an order that was archived, a setting, or any money.
 func TestLostInEveryWay(t *testing.T) {
 	skipWithoutRunbooks(t)
-	if release != "" {
-		t.Skip("no release has one command for these")
-	}
 	x := &disasters{exchange: openExchange(rehearse(t, options{})), steps: runbook(t, "lost-cluster.md", 4)}
 	cfg, err := config.Load(config.Sources{File: x.replicas[0].config})
 	must(t, err)

@@ -21,30 +21,18 @@ import (
 func TestDisputedRoots(t *testing.T) {
 	skipWithoutRunbooks(t)
 	page := runbook(t, "disputed-roots.md", 4)
-	var c *cluster
-	var touch, checkRecovered func() // touch changes the account's first balance
-	account := uint64(probeAccount)
-	if !before040() {
-		x, size := openExchange(rehearse(t, options{})), uint64(0)
-		c, account, touch, checkRecovered = x.cluster, saver, func() { size++; x.lock(size) }, x.conclude
-		touch() // the balance is now a number that nothing else has
-		x.awaitProgress()
-		x.operate("batch synchronize --until sealed")
-	} else {
-		var l *load
-		c, l = finalizedCluster(t)
-		w := newWriter(c, l)
-		touch, checkRecovered = func() { w.write(t) }, func() { c.checkRecovered(l) }
-		touch()
-		c.awaitDrained()
-	}
+	x := openExchange(rehearse(t, options{}))
+	c := x.cluster
+	x.lock(1) // the saver's first balance is now a number that nothing else has
+	x.awaitProgress()
+	x.operate("batch synchronize --until sealed")
 	if c.awaitLeader() == c.replicas[0] {
 		c.operate("cluster leader transfer --member node2")
 	}
 	for i, r := range c.replicas[1:] {
-		r.flipInMemory(t, c.firstBalance(r, account), 2<<i)
+		r.flipInMemory(t, c.firstBalance(r, saver), 2<<i)
 	}
-	touch()
+	x.lock(2)
 	await(t, "the halt", func(ctx context.Context) error {
 		s, err := c.status(ctx, c.replicas[0])
 		if halts := strings.Join(s.GetHalts(), "\n"); err == nil && !strings.Contains(halts, "disputed-roots.md") {
@@ -58,11 +46,10 @@ func TestDisputedRoots(t *testing.T) {
 	}
 	c.runBlock(page[1])
 	c.runBlock(page[2])
-	if !before040() { // the zkVM may have found the wrong root too; without that halt, the command changes nothing
-		c.operate("cluster resume --scope anchoring --cause execution --reason recovered")
-	}
+	// The zkVM may have found the wrong root too; without that halt, the command changes nothing.
+	c.operate("cluster resume --scope anchoring --cause execution --reason recovered")
 	c.runBlock(page[3])
-	checkRecovered()
+	x.conclude()
 }
 
 // firstBalance returns how much of its first asset an account has available at a replica.

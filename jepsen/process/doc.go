@@ -31,12 +31,12 @@
 // must be the same, L1 must have the acknowledged orders, and every user must be paid exactly. These tests need two
 // idle cores: the chain and the traders keep their pace, so with less the proofs fall behind until a wait times out.
 //
-// A plain cluster serves where that layout cannot: for a bootstrap, a release that had no rehearsal, a cluster that begins
-// without proofs, contract 1, and a new program or verifier, for which production's contract waits 30 days.
+// A plain cluster serves where that layout cannot: for a bootstrap, a cluster that begins without proofs, contract 1,
+// and a new program or verifier, for which production's contract waits 30 days.
 //
-// With HOLDFAST_RELEASE=COMMIT the same tests take their pages from that release, and a plain cluster under the load above.
-// Two more run its example programs, all with today's binary and clients. `make test-full STEPS=releases` does so for
-// every release since 0.3.0. If a page's blocks change, its test must keep the steps that the released pages need.
+// With HOLDFAST_RELEASE=COMMIT the same tests take their pages from that release, and two more run its example
+// programs, all with today's binary and clients. `make test-full STEPS=releases` does so for the previous release. If a
+// page's blocks change, its test must keep the steps that this release's page needs.
 //
 // # The alerts
 //

@@ -2,7 +2,7 @@
 
 package process_test
 
-// A release's example programs run with today's packages, clients and binary.
+// The previous release's example programs run with today's packages, clients and binary.
 
 import (
 	"encoding/json"
@@ -20,19 +20,20 @@ import (
 func checkOutRelease(t *testing.T) (then, today string) {
 	t.Helper()
 	if release == "" {
-		t.Skip("set HOLDFAST_RELEASE to the commit of a release")
+		t.Skip("set HOLDFAST_RELEASE to the commit of the previous release")
 	}
 	today, err := filepath.Abs("../..")
 	must(t, err)
 	return checkOut(t, release), today
 }
 
-// Each file of examples takes the place of today's, so it may use the fixtures of its package's tests.
+// Each file of examples of a public package takes the place of today's, so it may use the fixtures of its tests.
 func TestReleasedGoExamples(t *testing.T) {
 	then, today := checkOutRelease(t)
 	overlay, replace := filepath.Join(t.TempDir(), "overlay.json"), map[string]string{}
 	args := []string{"test", "-C", today, "-count=1", "-vet=off", "-overlay", overlay, "-run", "^Example"}
-	files := git(t, "-C", then, "grep", "-l", "^func Example", "--", "*example_test.go", ":!*/internal/*")
+	files := git(t, "-C", then, "ls-files", "rpc/client/*example_test.go", "rpc/wire/example_test.go",
+		"fsm/command/example_test.go", "fsm/state/example_test.go", "fsm/batch/example_test.go")
 	for name := range strings.FieldsSeq(files) {
 		replace[filepath.Join(today, name)] = filepath.Join(then, name)
 		args = append(args, "./"+path.Dir(name))
@@ -49,8 +50,8 @@ func TestReleasedGoExamples(t *testing.T) {
 func TestReleasedClientExamples(t *testing.T) {
 	then, today := checkOutRelease(t)
 	c := &cluster{t: t, dir: filepath.Join(then, "rpc"), shellEnv: []string{"TODAY=" + today}}
-	c.runBlock([]string{"npm ci --silent", "python3 -m venv venv"})
 	c.runBlock([]string{
+		"npm ci --silent", "python3 -m venv venv",
 		`rm -r typescript/src && ln -s "$TODAY/rpc/typescript/src" typescript`,
 		`venv/bin/pip install "$TODAY"/bin/python/*.whl`,
 	})

@@ -144,13 +144,9 @@ type traffic interface {
 	conclude()
 }
 
-// underTraffic starts the cluster on which a runbook is tested. Since 0.4.0, pages get production's layout and an
-// exchange. Earlier pages get the plain cluster and the load that they were written for.
+// underTraffic starts the cluster on which a runbook is tested: an exchange in production's layout.
 func underTraffic(t *testing.T, o options) (*cluster, traffic) {
 	t.Helper()
-	if before040() {
-		return underLoad(t, o)
-	}
 	x := openExchange(rehearse(t, o))
 	return x.cluster, x
 }

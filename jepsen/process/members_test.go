@@ -28,10 +28,6 @@ func TestReplaceAMember(t *testing.T) {
 		"HOLDFAST_RAFT_SNAPSHOT_ENTRIES=200", "HOLDFAST_RAFT_TRAILING_ENTRIES=50", "HOLDFAST_RAFT_SNAPSHOT_INTERVAL=500ms",
 		"HOLDFAST_LOG_LEVEL=debug", // which names each snapshot
 	}
-	if before040() {
-		// raft-wal still finds deleted entries in its newest file; only production's log begins after a snapshot
-		env = append(env, "HOLDFAST_RAFT_LOG_STORE=boltdb")
-	}
 	c, l := underTraffic(t, options{env: env})
 	c.awaitCommit()
 	leader := c.awaitLeader()

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/big"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -77,9 +76,6 @@ func (c *cluster) depositAndWithdraw(l *load) (payee func() (int64, error)) {
 // a forced exit. A withdrawal limit interrupts it.
 func TestContractMigrationByOneCommand(t *testing.T) {
 	skipWithoutRunbooks(t)
-	if before040() {
-		t.Skip("no release before 0.4.0 had this form")
-	}
 	page := runbook(t, "contract-migration.md", 6)
 	c, l := finalizedCluster(t)
 	exchange := checkModel(t, c.anchoredChain(), l.histories())
@@ -119,11 +115,8 @@ func TestContractMigrationByOneCommand(t *testing.T) {
 // unchanged. The tokens move to the new contract, and no withdrawal stays unpaid in the old one.
 func TestContractMigration(t *testing.T) {
 	skipWithoutRunbooks(t)
-	page := commandBlocks(t, "contract-migration.md")
-	if !before040() {
-		page = slices.Concat(page[3:], page[1:3])
-	}
-	halt, export, sweep, begin, after := page[0], page[1], page[2], page[3], page[4]
+	page := runbook(t, "contract-migration.md", 6)
+	halt, export, sweep, begin, after := page[3], page[4], page[5], page[1], page[2]
 	c, l := finalizedCluster(t)
 	exchange := checkModel(t, c.anchoredChain(), l.histories())
 	payee := c.depositAndWithdraw(l)
@@ -185,9 +178,6 @@ func (c *cluster) succeed(begin, after []string) *cluster {
 // are empty, and every user has its money.
 func TestContractMigrationOfAnExchange(t *testing.T) {
 	skipWithoutRunbooks(t)
-	if before040() {
-		t.Skip("no release before 0.4.0 had this layout")
-	}
 	page := runbook(t, "contract-migration.md", 6)
 	old := openExchange(rehearse(t, options{}))
 	old.key("treasury", newKey)

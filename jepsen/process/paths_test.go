@@ -30,15 +30,6 @@ func readerPath(t *testing.T, page string, want int) [][]string {
 	return runbook(t, repository+page, want)
 }
 
-// splitPath is readerPath for a page whose last block has moved to another page since release 0.3.0.
-func splitPath(t *testing.T, page, other string, want int) [][]string {
-	t.Helper()
-	if release == release030 {
-		return readerPath(t, page, want)
-	}
-	return slices.Concat(readerPath(t, page, want-1), readerPath(t, other, 1))
-}
-
 // startDevnet runs a page's devnet on free ports. It returns a shell with that devnet's context, and the replacements
 // for the page's other lines.
 func startDevnet(t *testing.T, line string) (*cluster, []string) {
@@ -67,9 +58,6 @@ func expectShown(t *testing.T, shown codeBlock, output string) {
 // The gate runs `make test`, and TestPathToTryIt runs the devnet. This test's own build stands for bin/holdfast.
 func TestPathOfTheReadme(t *testing.T) {
 	skipWithoutRunbooks(t)
-	if release == release030 {
-		t.Skip("TestPathToTryIt runs that release's README")
-	}
 	drill := readerPath(t, "README.md", 2)[1]
 	c := &cluster{t: t, dir: workDir(t)}
 	out := c.runBlock(adapted(&replica{}, drill, "bin/holdfast", "holdfast"))
@@ -78,9 +66,6 @@ func TestPathOfTheReadme(t *testing.T) {
 
 func TestPathToBreakAndRepair(t *testing.T) {
 	skipWithoutRunbooks(t)
-	if release == release030 {
-		t.Skip("that release has no such page")
-	}
 	const page = "deploy/manual/start/break-and-repair.md"
 	c, names := startDevnet(t, readerPath(t, page, 5)[0][0])
 	var out string
@@ -140,7 +125,7 @@ func TestPathToConnectASequencer(t *testing.T) {
 func TestPathToGetYourMoneyOut(t *testing.T) {
 	skipWithoutRunbooks(t)
 	const page, userKey = "deploy/manual/users/exits.md", 3
-	blocks := splitPath(t, page, "deploy/manual/users/watcher.md", 5)
+	blocks := slices.Concat(readerPath(t, page, 4), readerPath(t, "deploy/manual/users/watcher.md", 1))
 	status, claim, request, freeze, watcher := blocks[0], blocks[1], blocks[2], blocks[3], blocks[4]
 	c := newCluster(t, options{guarded: true, init: []string{"--rollup", "--exit-deadline", "1s"}})
 	user := c.key("user", userKey)
@@ -179,7 +164,8 @@ func TestPathToGetYourMoneyOut(t *testing.T) {
 // The test's own chain and keys stand in for anvil's.
 func TestPathToOperate(t *testing.T) {
 	skipWithoutRunbooks(t)
-	page := splitPath(t, "deploy/manual/operate/tasks.md", "deploy/manual/operate/monitoring.md", 5)
+	page := slices.Concat(readerPath(t, "deploy/manual/operate/tasks.md", 4),
+		readerPath(t, "deploy/manual/operate/monitoring.md", 1))
 	c := &cluster{t: t, dir: workDir(t), l1: startL1(t, blockInterval)}
 	setup := page[0][1:]
 	for i := range 4 {

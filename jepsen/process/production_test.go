@@ -67,9 +67,6 @@ func TestGoingToProduction(t *testing.T) {
 // and gets a delayed owner and a published checkpoint by their pages. In the end it is lost, with its blobs.
 func TestRehearsal(t *testing.T) {
 	skipWithoutRunbooks(t)
-	if before040() {
-		t.Skip("no release before 0.4.0 had these pages")
-	}
 	c := rehearse(t, options{})
 	c.runBlock(c.page[withdrawalBlock])
 	if token, err := c.contract.Token(t.Context(), 1, layer1.Latest); err != nil || token.Held != 600 {

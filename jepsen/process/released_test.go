@@ -21,40 +21,29 @@ import (
 // lastRelease is 0.5.0, the only release that may run next to this build.
 const lastRelease = "e12bc50"
 
-// releasedBuild builds a release from the repository's history, with the Go that its operators have. Its JSON, HTTP and
-// TLS are then those that today's replicas meet in an upgrade.
-func releasedBuild(t *testing.T, commit string) string {
+// releasedBuild builds the last release from the repository's history.
+func releasedBuild(t *testing.T) string {
 	t.Helper()
-	src := checkOut(t, commit)
+	src := checkOut(t, lastRelease)
 	program := filepath.Join(src, "holdfast")
 	cmd := exec.CommandContext(t.Context(), "go", "-C", src, "build", "-buildvcs=false",
 		"-o", program, "./cmd/holdfast")
-	if commit != lastRelease {
-		cmd.Env = append(cmd.Environ(), "GOTOOLCHAIN=go1.26.10")
-	}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", cmd, err, out)
 	}
 	return program
 }
 
-// A cluster that 0.2.0 made goes through each release to this build by runbooks/rolling-upgrade.md, under the load of
-// this build's client. While the last two are mixed each of them leads and anchors, and a replica goes back. Then
-// program version 2 is activated and used. At last the cluster is lost, and recovered from a history that has both versions.
+// A cluster that 0.5.0 made on program 1 goes to this build by runbooks/rolling-upgrade.md, under the load of this
+// build's client. While the two are mixed each of them leads and anchors, and a replica goes back. Then program
+// version 2 is activated and used. At last the cluster is lost, and recovered from a history that has both versions.
 // Nothing acknowledged is lost.
 func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	skipWithoutRunbooks(t)
-	oldest, old := releasedBuild(t, release020), releasedBuild(t, lastRelease)
+	old := releasedBuild(t)
 	page := rollingPage(t)
 	before, handOver, healthy, use, after := page[0], page[1], page[2], page[3], page[4]
-	c, l := underLoad(t, options{program: oldest, guarded: true})
-	c.awaitCommit()
-	c.restartEach(l, c.awaitLeader(), handOver, healthy, releasedBuild(t, release030))
-	if out, err := c.runLine(c.commandLine("cluster upgrade activate")); err != nil {
-		t.Fatalf("activate the version of 0.3.0: %v\n%s", err, out)
-	}
-	c.restartEach(l, c.awaitLeader(), handOver, healthy, releasedBuild(t, release040))
-	c.restartEach(l, c.awaitLeader(), handOver, healthy, old) // replicas may be only one version apart
+	c, l := underLoad(t, options{program: old, guarded: true, init: []string{"--program", "1"}})
 	c.awaitCommit()
 	leader := c.awaitLeader()
 	c.runBlock(adapted(leader, before))
@@ -82,10 +71,6 @@ func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	if out, err := c.runLine(early); err == nil || !strings.Contains(out, "needs program version 2") {
 		t.Errorf("a transfer before the activation: %v\n%s", err, out)
 	}
-	early = c.commandLine("market create 9 --base 1 --quote 2 --symbol 1INCH-USDC")
-	if out, err := c.runLine(early); err == nil || !strings.Contains(out, "nothing was created") {
-		t.Errorf("a symbol of version 4 before the activation: %v\n%s", err, out)
-	}
 	c.activate(leader, use, 2)
 	l.transfer()
 	c.concludeUpgrade(l, old, adapted(leader, after))
@@ -106,7 +91,7 @@ func TestRollingUpgradeFromTheLastRelease(t *testing.T) {
 	skipWithoutRunbooks(t)
 	page := rollingPage(t)
 	handOver, healthy := page[1], page[2]
-	c, l := underLoad(t, options{program: releasedBuild(t, lastRelease)})
+	c, l := underLoad(t, options{program: releasedBuild(t)})
 	c.awaitCommit()
 	pair := c.followersOf(c.awaitLeader())
 	c.restart(l, pair[0], binary(t))

@@ -9,7 +9,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -51,14 +50,6 @@ func finalizedCluster(t *testing.T) (*cluster, *load) {
 // production's layout the traffic goes on all the time. mayLose says that the recovery loses what L1 lacks.
 func beforeALoss(t *testing.T, mayLose bool) (_ *cluster, checkRecovered func()) {
 	t.Helper()
-	if before040() {
-		c, l := finalizedCluster(t)
-		if !mayLose {
-			newWriter(c, l).write(t) // acknowledged, and not on L1 yet
-			c.awaitCaughtUp()
-		}
-		return c, func() { c.checkRecovered(l) }
-	}
 	x := openExchange(rehearse(t, options{}))
 	x.mayLose = mayLose
 	lost := x.state().Lineage
@@ -158,11 +149,7 @@ func TestABookBootstrap(t *testing.T) {
 // transitions.
 func TestLostQuorum(t *testing.T) {
 	skipWithoutRunbooks(t)
-	name := "lost-cluster.md"
-	if release != "" {
-		name = "lost-quorum.md"
-	}
-	page := runbook(t, name, 4)
+	page := runbook(t, "lost-cluster.md", 4)
 	c, checkRecovered := beforeALoss(t, false)
 	survivor := c.replicas[0]
 	if c.awaitLeader() != survivor { // only the leader is sure to have every acknowledged transition
@@ -195,18 +182,12 @@ func TestLostCluster(t *testing.T) {
 // By operate/backups.md a lost cluster comes back from a backup, and from the batches that were sealed since.
 func TestLostClusterWithABackup(t *testing.T) {
 	skipWithoutRunbooks(t)
-	if before040() {
-		t.Skip("no release before 0.4.0 tested this page")
-	}
 	page, lost := commandBlocks(t, "../operate/backups.md"), runbook(t, "lost-cluster.md", 4)
 	c, checkRecovered := beforeALoss(t, true)
 	c.runBlock(page[0][:2])
 	c.awaitCommit()
 	for _, r := range c.replicas {
 		c.killAndWipe(r)
-	}
-	if release != "" { // the page had a procedure of its own
-		lost[0], lost[1] = nil, page[1]
 	}
 	c.runBlock(adapted(c.replicas[0], slices.Concat(page[0][2:], slices.Concat(lost...)),
 		"restored", "recovered", "recover --config", "recover --backup monday.tar --config"))
@@ -261,18 +242,9 @@ func TestL1Migration(t *testing.T) {
 	skipWithoutRunbooks(t)
 	page := runbook(t, "l1-migration.md", 4)
 	before, configure, healthy, after := page[0], page[1], page[2], page[3]
-	var c *cluster
-	var l traffic
-	var old *httptest.Server
-	if !before040() {
-		x := openExchange(rehearse(t, options{}))
-		c, l, old = x.cluster, x, x.providers[0]
-		x.providers[1].Close() // so that the quorum needs the new endpoint
-	} else {
-		chain := startL1(t, blockInterval)
-		old = provider(t, chain)
-		c, l = underLoad(t, options{chain: chain, l1: old.URL})
-	}
+	x := openExchange(rehearse(t, options{}))
+	c, old := x.cluster, x.providers[0]
+	x.providers[1].Close() // so that the quorum needs the new endpoint
 	next := provider(t, c.l1)
 	address := c.contract.Address()
 	names := []string{
@@ -283,9 +255,9 @@ func TestL1Migration(t *testing.T) {
 	leader := c.awaitLeader()
 	c.runBlock(adapted(leader, before, names...))
 	c.runBlock(adapted(leader, configure, names...))
-	c.restartEach(l, leader, rollingPage(t)[1], healthy, binary(t))
+	c.restartEach(x, leader, rollingPage(t)[1], healthy, binary(t))
 	old.Close() // and every connection to it
 	c.awaitCommit()
 	c.runBlock(adapted(leader, after, names...))
-	l.conclude()
+	x.conclude()
 }

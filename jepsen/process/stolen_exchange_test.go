@@ -16,9 +16,6 @@ import (
 // The thefts of TestStolenKeys, in production's layout and while users trade, deposit and exit.
 func TestStolenKeysOfAnExchange(t *testing.T) {
 	skipWithoutRunbooks(t)
-	if before040() {
-		t.Skip("no release before 0.4.0 had this layout")
-	}
 	for name, steal := range map[string]func(*theft, *exchange){
 		"sequencer":    (*theft).ofLease,
 		"certificates": func(x *theft, _ *exchange) { x.ofCertificates() },

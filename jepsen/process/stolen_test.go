@@ -140,9 +140,6 @@ func (x *theft) ofSequencer() {
 
 // ofSequencerWithStuckCommit has the theft's commit wait in a pool that takes no replacement, until after the resume.
 func (x *theft) ofSequencerWithStuckCommit() {
-	if release != "" {
-		x.t.Skip("no release's page had this case")
-	}
 	var stuck atomic.Pointer[types.Transaction]
 	mend := x.endpoint.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
 		tx := new(types.Transaction)

@@ -69,9 +69,6 @@ func TestWithdrawnVerifier(t *testing.T) {
 // In production a spare adapter takes over at once, and the operator only retires the other one.
 func TestWithdrawnVerifierOfAnExchange(t *testing.T) {
 	skipWithoutRunbooks(t)
-	if before040() {
-		t.Skip("no release before 0.4.0 had this layout")
-	}
 	page, chain := runbook(t, "withdrawn-verifier.md", 3), startL1(t, blockInterval)
 	look, retire := page[0], page[2]
 	contract, adapter, freeze := deployBehindGateway(t, chain, true)
