@@ -26,7 +26,7 @@ const (
 // ColumnID names a column, and is its bit in the directory. Its values never change their meaning.
 type ColumnID uint8
 
-// The columns. fsm/FORMATS.md and the package comment describe their content.
+// The columns. reference/formats.md and the package comment describe their content.
 const (
 	ColumnShapes ColumnID = iota
 	ColumnRows

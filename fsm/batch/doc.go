@@ -27,7 +27,7 @@
 //
 // # Layouts
 //
-// fsm/FORMATS.md describes the header, the tree over a batch's withdrawals, and the columns of payloads (schemas 2 and
+// formats.md describes the header, the tree over a batch's withdrawals, and the columns of payloads (schemas 2 and
 // 3), for readers without this code.
 //
 // One container serves three schemas: 1 entry, 2 transitions, 3 diff. Its directory has the columns' lengths, so an

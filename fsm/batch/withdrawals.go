@@ -98,7 +98,7 @@ func foldWithdrawals(ws []Withdrawal, visit func(level []tree.Hash)) tree.Hash {
 	return level[0]
 }
 
-// WithdrawalsRoot commits to the withdrawals of one batch, in their order. fsm/FORMATS.md has the encoding.
+// WithdrawalsRoot commits to the withdrawals of one batch, in their order. reference/formats.md has the encoding.
 func WithdrawalsRoot(ws []Withdrawal) tree.Hash {
 	return withdrawalTop(uint32(len(ws)), foldWithdrawals(ws, nil))
 }

@@ -3,7 +3,7 @@ package command
 // Claim is what a transition did in a trading core. Every submission of a lease in checked mode has one. The zero value
 // is no claim.
 type Claim struct {
-	Orders, Funds uint64 // the core's checksums after the transition (fsm/FORMATS.md)
+	Orders, Funds uint64 // the core's checksums after the transition (reference/formats.md)
 	Covers        Coverage
 	Accepted      bool   // false if the core's rules rejected the transition
 	Code          uint16 // with Declined: the rejection, a state.Code

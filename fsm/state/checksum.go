@@ -2,7 +2,7 @@ package state
 
 import "github.com/holdfast-rollup/holdfast/fsm/command"
 
-// Checksums summarize a state for the comparison with a trading core (fsm/FORMATS.md). They are outside the root.
+// Checksums summarize a state for the comparison with a trading core (reference/formats.md). They are outside the root.
 //
 // Both are linear: each record adds its amount times a weight that depends only on the record's identity. So a store
 // maintains them with one multiplication for each write, and a scan in any order gives the same values. Weights are

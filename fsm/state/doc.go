@@ -35,7 +35,7 @@
 //
 // # Keys and values
 //
-// fsm/FORMATS.md has every record's key and value. Keys are prefix-free, and their byte order is the order of all scans.
+// formats.md has every record's key and value. Keys are prefix-free, and their byte order is the order of all scans.
 // The price of a bid is stored as its bitwise complement. So under a market and a side the better price sorts first, and at
 // the same price the lower id. This makes key order price-time priority, and the first leaf the best order. Every value has
 // one encoding, and reserved bits are zero.
@@ -95,7 +95,7 @@
 // # L1 queue
 //
 // A rolling hash over the deposits and exit requests identifies the consumed part of the queue. The L1 contract
-// computes the same hash ([InboxHash], [ExitHash], fsm/FORMATS.md).
+// computes the same hash ([InboxHash], [ExitHash], reference/formats.md).
 //
 // # Indexes and hints
 //
@@ -151,7 +151,7 @@
 //  2. Add its row to kindSince (rules.go), with the new version. Earlier versions then reject it as Malformed.
 //  3. Add its case to dispatch and endsImport (apply.go), and to addsRecord in package fsm if it leaves a record.
 //  4. Draw it in internal/flow, with valid and invalid values, and list it under "Transitions" above and in
-//     fsm/FORMATS.md.
+//     reference/formats.md.
 //  5. Teach it to rpc/wire, to jepsen/models and to the trading cores (jepsen/engine, rpc/examples).
 //
 // To change what an existing kind does, branch on e.rules and keep the old branch: old batches are replayed for ever.

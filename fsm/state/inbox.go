@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// InboxHash extends the rolling hash over the L1 queue by one deposit (fsm/FORMATS.md
+// InboxHash extends the rolling hash over the L1 queue by one deposit (reference/formats.md
 // has the layout). The first entry extends 32 zero bytes.
 func InboxHash(previous [32]byte, index uint64, token, address command.Address, amount uint64) [32]byte {
 	var b [32 + 8 + 20 + 20 + 8]byte

@@ -1,6 +1,6 @@
 package state
 
-// The state root commits to these keys and values. fsm/FORMATS.md lists them.
+// The state root commits to these keys and values. reference/formats.md lists them.
 // Every value has exactly one encoding, and a decoder refuses all others.
 
 import (

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// The twin reads recipients and tokens from the columns that fsm/FORMATS.md names, without package command's help.
+// The twin reads recipients and tokens from the columns that formats.md names, without package command's help.
 
 func (w *twin) transfer(t command.Transition) twinResult {
 	_, haveAsset := w.assets[t.Asset]

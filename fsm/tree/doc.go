@@ -30,7 +30,7 @@
 //
 // # Encoding
 //
-// fsm/FORMATS.md has the encoding of keys, values, commitments and proofs, with test vectors; a verifier needs nothing
+// formats.md has the encoding of keys, values, commitments and proofs, with test vectors; a verifier needs nothing
 // else. Each hash input has 64 bytes. That of a leaf begins with a byte from 1 to 31, and that of a branch with 0x00 or
 // 0xFF, so the two cannot be confused. The strength against collisions is 2^120.
 //

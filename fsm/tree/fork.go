@@ -136,7 +136,7 @@ func (t *Tree) baseBranch(label uint8, kid [2]handle) handle {
 }
 
 // Witness encodes the part of the pre-version that a fork has read so far, in
-// the node encoding of fsm/FORMATS.md. It is empty for the empty pre-version,
+// the node encoding of reference/formats.md. It is empty for the empty pre-version,
 // and nil for a tree that is not a fork.
 func (t *Tree) Witness() []byte {
 	p := t.part

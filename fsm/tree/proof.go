@@ -1,7 +1,7 @@
 package tree
 
 // What must always hold here: for one root and one question there is exactly
-// one proof, and it reveals only the nodes that fsm/FORMATS.md requires.
+// one proof, and it reveals only the nodes that reference/formats.md requires.
 
 import "fmt"
 

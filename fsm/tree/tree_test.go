@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
 
-// The vectors that fsm/FORMATS.md publishes are those of this package.
+// The vectors that reference/formats.md publishes are those of this package.
 func TestVectors(t *testing.T) {
 	page, err := os.ReadFile("../../deploy/manual/reference/formats.md")
 	if err != nil {

@@ -23,7 +23,7 @@ func TestNamedFilesExist(t *testing.T) {
 			if !exists && (strings.Contains(named, "/") || path.Ext(name) != ".go" || path.Ext(named) != ".go") {
 				exists = slices.ContainsFunc(paths, func(p string) bool { return strings.HasSuffix("/"+p, "/"+named) })
 			}
-			if !exists && path.Base(named) != "NAME.md" {
+			if !exists {
 				t.Errorf("%s names %s, which does not exist", name, named)
 			}
 		}

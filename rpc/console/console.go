@@ -26,9 +26,9 @@ var contentTypes = map[string]string{
 	".html": "text/html; charset=utf-8", ".md": "text/html; charset=utf-8", ".png": "image/png",
 }
 
-// Handler serves the page at /, its files next to it, the manual under /manual/, and the runbooks also under
-// /runbooks/; every other path is not found. Browsers keep the files, and ask each time whether they are still the
-// same, so that a replica's new version shows its own page.
+// Handler serves the page at /, its files next to it, and the manual under /manual/. It redirects
+// /manual/runbooks/ALERT to that alert's runbook. Every other path is not found. Browsers keep the files, and ask each
+// time whether they are still the same, so that a replica's new version shows its own page.
 func Handler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name := r.URL.Path
@@ -37,9 +37,12 @@ func Handler() http.Handler {
 			name = "/index.html"
 		case "/manual/":
 			name = "/manual/README.md"
-		case "/manual": // http.Redirect would make the path absolute, and so drop a proxy's prefix
-			w.Header().Set("Location", "manual/")
-			w.WriteHeader(http.StatusFound)
+		case "/manual":
+			redirect(w, "manual/")
+			return
+		}
+		if file, ok := runbookAt(name); ok {
+			redirect(w, file)
 			return
 		}
 		content, err := read(name, r.URL.Query().Get("q"))
@@ -58,11 +61,17 @@ func Handler() http.Handler {
 	})
 }
 
+// redirect keeps the location relative. [http.Redirect] would make it absolute, and so drop a proxy's prefix.
+func redirect(w http.ResponseWriter, location string) {
+	w.Header().Set("Location", location)
+	w.WriteHeader(http.StatusFound)
+}
+
 func read(name, query string) ([]byte, error) {
 	if name == searchPage {
 		return page{Title: "Search", Anchor: "search", ToConsole: "../", Search: searchManual(query)}.render()
 	}
-	if strings.HasPrefix(name, "/manual/") || strings.HasPrefix(name, "/runbooks/") {
+	if strings.HasPrefix(name, "/manual/") {
 		return readManual(name)
 	}
 	return dist.ReadFile("dist" + name) //nolint:wrapcheck // the caller only answers "not found"

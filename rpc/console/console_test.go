@@ -61,8 +61,9 @@ func TestPageIsServedWhole(t *testing.T) {
 
 func TestOtherPathsAreNotFound(t *testing.T) {
 	for _, path := range []string{
-		"/dist/index.html", "/console.go", "/markets/1", "/..%2fconsole.go", "//", "/runbooks/",
-		"/manual/manual.go", "/manual/start", "/manual/../README.md", "/runbooks/../README.md",
+		"/dist/index.html", "/console.go", "/markets/1", "/..%2fconsole.go", "//", "/runbooks/HoldfastDiskFull.md",
+		"/manual/manual.go", "/manual/start", "/manual/../README.md",
+		"/manual/runbooks/", "/manual/runbooks/HoldfastDisk", "/manual/runbooks/A%20lost%20cluster",
 	} {
 		if w := get(t, path, ""); w.Code != http.StatusNotFound {
 			t.Errorf("%s: status %d", path, w.Code)

@@ -7,6 +7,7 @@ import (
 	"html/template"
 	"net/url"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 
@@ -53,10 +54,24 @@ func newMarkdown() goldmark.Markdown {
 	return goldmark.New(goldmark.WithExtensions(tables), goldmark.WithParserOptions(parser.WithAutoHeadingID()))
 }
 
-// readManual returns the manual's file for a URL's path: a page as HTML, a picture as it is. A runbook is served under
-// /manual/runbooks/ and under its released path, /runbooks/.
+// runbookAt returns the file name of the runbook for a path /manual/runbooks/ALERT. Several alerts may share a runbook,
+// whose title then lists them all.
+func runbookAt(urlPath string) (file string, ok bool) {
+	alert, ok := strings.CutPrefix(urlPath, "/manual/runbooks/")
+	if !ok || path.Ext(alert) != "" {
+		return "", false
+	}
+	for _, s := range index() {
+		if strings.HasPrefix(s.File, "runbooks/Holdfast") && slices.Contains(strings.Split(s.Page, ", "), alert) {
+			return path.Base(s.File), true
+		}
+	}
+	return "", false
+}
+
+// readManual returns the manual's file for a URL's path: a page as HTML, a picture as it is.
 func readManual(urlPath string) ([]byte, error) {
-	name := strings.TrimPrefix(urlPath[1:], "manual/")
+	name := strings.TrimPrefix(urlPath, "/manual/")
 	source, err := manual.Files.ReadFile(name)
 	if err != nil {
 		return nil, fmt.Errorf("read the manual: %w", err)

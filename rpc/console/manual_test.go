@@ -21,21 +21,15 @@ func servedManual(t *testing.T) map[string]string {
 			return err
 		}
 		source, err := fs.ReadFile(files, name)
-		paths := []string{"/manual/" + name}
-		if path.Dir(name) == "runbooks" {
-			paths = append(paths, "/"+name)
+		at, kind := "/manual/"+name, "image/"
+		w := get(t, at, "")
+		served[at] = w.Body.String()
+		if path.Ext(name) == ".md" {
+			kind = "text/html"
+			checkWhole(t, at, served[at], string(source))
 		}
-		for _, at := range paths {
-			w := get(t, at, "")
-			served[at] = w.Body.String()
-			kind := "image/"
-			if path.Ext(name) == ".md" {
-				kind = "text/html"
-				checkWhole(t, at, served[at], string(source))
-			}
-			if w.Code != http.StatusOK || !strings.HasPrefix(w.Header().Get("Content-Type"), kind) {
-				t.Errorf("%s: status %d with %v", at, w.Code, w.Header())
-			}
+		if w.Code != http.StatusOK || !strings.HasPrefix(w.Header().Get("Content-Type"), kind) {
+			t.Errorf("%s: status %d with %v", at, w.Code, w.Header())
 		}
 		return err
 	})
@@ -99,6 +93,25 @@ func TestManualOpensWithItsIndex(t *testing.T) {
 	} {
 		if !strings.Contains(index, want) {
 			t.Errorf("the index lacks %s", want)
+		}
+	}
+}
+
+// The console knows only an alert's name. It must get to the same page as the pager does.
+func TestAnAlertsNameLeadsToItsRunbook(t *testing.T) {
+	rules, err := os.ReadFile("../../deploy/prometheus/rules/holdfast.yml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	rule := regexp.MustCompile(`(?s)- alert: (\w+).*?runbook_url: \S+/(\w+\.md)`)
+	alerts := rule.FindAllStringSubmatch(string(rules), -1)
+	if want := strings.Count(string(rules), "- alert: "); len(alerts) != want || want == 0 {
+		t.Fatalf("found the runbooks of %d of %d alerts", len(alerts), want)
+	}
+	for _, a := range alerts {
+		w := get(t, "/manual/runbooks/"+a[1], "")
+		if w.Code != http.StatusFound || w.Header().Get("Location") != a[2] {
+			t.Errorf("%s: status %d with %v, want %s", a[1], w.Code, w.Header(), a[2])
 		}
 	}
 }

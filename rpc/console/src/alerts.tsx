@@ -102,7 +102,7 @@ function Firing({ name, alerts }: Group) {
   return (
     <li class={urgent ? 'broken' : 'warned'} data-alert={name}>
       <h3>{worded(title)}</h3>
-      <a href={`runbooks/${name}.md`} target="_blank" title={name}>Runbook</a>
+      <a href={`manual/runbooks/${name}`} target="_blank" title={name}>Runbook</a>
       {says ? <><p>{worded(says)}</p><Details>{own}</Details></> : own}
     </li>
   )

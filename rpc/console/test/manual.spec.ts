@@ -5,7 +5,8 @@ import { screens } from './layout'
 for (const [size, width, height] of screens) {
   test(`a search and a table of contents lead to a section on a ${size} screen`, async ({ page }) => {
     await page.setViewportSize({ width, height })
-    await page.goto(`${site()}/runbooks/HoldfastDiskFull.md`)
+    await page.goto(`${site()}/manual/runbooks/HoldfastDiskFilling`) // it shares a runbook
+    await expect(page).toHaveURL(/\/manual\/runbooks\/HoldfastDiskFull\.md$/)
     await page.getByRole('searchbox', { name: 'Search the manual' }).fill('addSize')
     await page.keyboard.press('Enter')
     await expect(page.locator('.hits mark').first()).toHaveText('addSize')

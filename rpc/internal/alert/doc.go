@@ -20,8 +20,8 @@
 // # Adding an alert
 //
 //  1. Add the Prometheus rule and its test in deploy/prometheus, the runbook in deploy/manual/runbooks, and the fault
-//     that fires it in jepsen/process/incidents_test.go. To share a runbook, forward to it as HoldfastDiskFilling.md
-//     does. Name the alert in the table of deploy/manual/repair/README.md.
+//     that fires it in jepsen/process/incidents_test.go. To share a runbook, add the alert to its title, as in
+//     HoldfastDiskFull.md. Name the alert in the table of deploy/manual/repair/README.md.
 //  2. Add a row to [rules], and its function. Compare numbers through a [threshold], and list it in the row. If the
 //     rule needs the history of a metric, list it in prometheus_test.go instead. TestRulesMatchPrometheus fails until
 //     one of the two is done, and whenever a threshold differs.

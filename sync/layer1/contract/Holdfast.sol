@@ -1035,7 +1035,7 @@ contract Holdfast2 {
         return releases[asset].units;
     }
 
-    /// Reverts unless the state tree under the frozen root has this record; fsm/FORMATS.md
+    /// Reverts unless the state tree under the frozen root has this record; formats.md
     /// has the tree. The hash inputs of leaves and branches both have 64 bytes, and only
     /// the label in a commitment tells them apart. So the caller supplies neither the
     /// leaf's label nor the sides, which are the key's bits, and labels must fall.

@@ -55,27 +55,14 @@ func alerts(t *testing.T) []alertRule {
 	return slices.DeleteFunc(all, func(r alertRule) bool { return r.Record != "" })
 }
 
-// forwarding matches the page of an alert that shares another's runbook. The console and released rules link to it.
-var forwarding = regexp.MustCompile(`^# (\w+)\n\nSee \[\w+\]\((\w+\.md)\)\.\n$`)
-
-// runbookOf returns the path and the text of an alert's runbook: its own page, or the one to which that forwards.
-func runbookOf(alert string) (link string, text []byte, err error) {
-	link = "deploy/manual/runbooks/" + alert + ".md"
-	text, err = os.ReadFile(filepath.Join(root, filepath.FromSlash(link)))
-	if to := forwarding.FindStringSubmatch(string(text)); to != nil && to[1] == alert {
-		link = "deploy/manual/runbooks/" + to[2]
-		text, err = os.ReadFile(filepath.Join(root, filepath.FromSlash(link)))
-	}
-	return link, text, err
-}
-
 // Every alert has a severity, a summary, a description and a runbook. Every runbook with an alert's name has its alert.
 func TestEveryAlertHasItsRunbook(t *testing.T) {
 	const published = "https://github.com/holdfast-rollup/holdfast/blob/main/" // a pager needs an absolute URL
 	pages := map[string]bool{}
 	for _, a := range alerts(t) {
 		pages[a.Alert+".md"] = true
-		link, text, err := runbookOf(a.Alert)
+		link := "deploy/manual/runbooks/" + filepath.Base(a.Annotations["runbook_url"])
+		text, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(link)))
 		if err != nil {
 			t.Errorf("%s: %v", a.Alert, err)
 			continue

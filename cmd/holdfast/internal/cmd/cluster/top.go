@@ -51,7 +51,7 @@ func newTop(a *app.App) *cobra.Command {
 when you interrupt it, or after --count looks. On a terminal each picture replaces the one
 before it. Elsewhere one follows the other. With -o json each is a document on one line.
 
-An alert has the name of its Prometheus rule and of its runbook, deploy/manual/runbooks/NAME.md.
+An alert has the name of its Prometheus rule. deploy/manual/repair/README.md leads to its runbook.
 With --count it exits with status 3 if in the last sample no replica answered or none knew a leader.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if every < minInterval {
