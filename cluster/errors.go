@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/cluster/internal/admission"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 )
 
@@ -87,6 +86,3 @@ func newDiskError(node, reason string) *DiskError {
 func (e *DiskError) Error() string {
 	return fmt.Sprintf("cluster: %s takes no transitions: %s", e.Node, e.Reason)
 }
-
-// CommittedError says that Leader, a replica's id, tried to delete the committed entries First to Last.
-type CommittedError = admission.CommittedError

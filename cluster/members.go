@@ -19,13 +19,6 @@ var ErrMembership = membership.ErrMembership
 var ErrIncomplete = membership.ErrIncomplete
 
 type (
-	// ConfigurationChangedError says that the configuration has changed from index Seen to Newest. It is an
-	// ErrMembership.
-	ConfigurationChangedError = membership.ConfigurationChangedError
-	// QuorumError says that too many of the Voters that would remain are Missing. It is an ErrMembership.
-	QuorumError = membership.QuorumError
-	// VersionError says that the state machine of a Peer is more than one version away. It is an ErrMembership.
-	VersionError = membership.VersionError
 	// CatchUp is a member's progress towards its promotion: it has Applied so many of Target entries.
 	CatchUp = membership.CatchUp
 	// Replacement names a member by ID, and by NewID and NewAddr the replica that takes its place; empty for the same.

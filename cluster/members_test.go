@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/membership"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
@@ -163,7 +164,7 @@ func TestAddPromoteLeadRemove(t *testing.T) {
 	if again, err := leader.node.AddNonvoter(ctx, "d", addr, 0); err != nil || again != index {
 		t.Errorf("added again: %d, %v", again, err)
 	}
-	var changed *ConfigurationChangedError
+	var changed *membership.ConfigurationChangedError
 	if _, err := leader.node.AddNonvoter(ctx, "e", "127.0.0.1:1", seen); !errors.As(err, &changed) || changed.Newest != index || !errors.Is(err, ErrMembership) {
 		t.Errorf("a change of a configuration that is gone: %v", err)
 	}
@@ -257,7 +258,7 @@ func TestNoChangeLosesQuorum(t *testing.T) {
 				return leader.node.Replace(ctx, Replacement{ID: well.id}, nil)
 			},
 		} {
-			var lost *QuorumError
+			var lost *membership.QuorumError
 			if _, err := change(); !errors.As(err, &lost) || !slices.Equal(lost.Missing, []string{dead.id}) || len(lost.Voters) != 2 || !errors.Is(err, ErrMembership) {
 				t.Errorf("%s: %v", what, err)
 			}
@@ -323,7 +324,7 @@ func TestOneVersionOfDifference(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := leader.node.Promote(ctx, id, 0, true, nil)
-		var refused *VersionError
+		var refused *membership.VersionError
 		if v == 4 {
 			if !errors.As(err, &refused) || refused.Theirs != 4 || refused.Ours != 2 {
 				t.Errorf("version 4 in a cluster of version 2: %v", err)

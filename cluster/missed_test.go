@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/membership"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
 
@@ -34,7 +35,7 @@ func (s *absence) change(command func(ctx context.Context, leader *Node) (uint64
 	s.t.Helper()
 	eventually(s.t, "a change of the membership", func() bool {
 		_, err := command(oneMinute(s.t), s.leader().node)
-		if err != nil && !errors.As(err, new(*QuorumError)) {
+		if err != nil && !errors.As(err, new(*membership.QuorumError)) {
 			s.t.Fatal(err)
 		}
 		return err == nil

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/admission"
 )
 
 // Invariant 6: no leader makes a replica delete committed entries, and the replica reports them.
@@ -18,7 +20,8 @@ func TestCommittedEntriesStay(t *testing.T) {
 			n := g.replicas[0].node
 			last := n.machine.AppliedIndex()
 			err := n.stores.Log.DeleteRange(last, last+5)
-			if lost, ok := errors.AsType[*CommittedError](err); !ok || lost.First != last || lost.Last != last {
+			lost, ok := errors.AsType[*admission.CommittedError](err)
+			if !ok || lost.First != last || lost.Last != last {
 				t.Errorf("entry %d: %v", last, err)
 			}
 			if !strings.Contains(n.gate.Problem(), fmt.Sprintf("entries %d to %d", last, last)) {

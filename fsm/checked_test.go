@@ -33,7 +33,7 @@ func beginChecked(tb testing.TB) (*harness, *flow, *checkedCore) {
 	tb.Helper()
 	h, other := beginCores(tb)
 	core := &checkedCore{flow: h.lead("primary", command.Checked, command.SwitchOff), store: state.NewNative(0)}
-	if err := state.Replay(core.store, setup()); err != nil {
+	if err := state.Version1.Replay(core.store, setup()); err != nil {
 		tb.Fatal(err)
 	}
 	return h, other, core
@@ -42,7 +42,7 @@ func beginChecked(tb testing.TB) (*harness, *flow, *checkedCore) {
 // claimed executes a transition in the core, and returns its submission.
 func (c *checkedCore) claimed(t command.Transition) command.Submission {
 	var r state.Receipt
-	state.Apply(c.store, &t, &r, nil)
+	state.Version1.Apply(c.store, &t, &r, nil)
 	s, sums := c.submission(t), c.store.Checksums()
 	s.Claim = command.Claim{
 		Covers: command.OrdersAndFunds, Accepted: r.Code == state.Accepted, Orders: sums.Orders, Funds: sums.Funds,

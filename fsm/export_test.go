@@ -1,5 +1,10 @@
 package fsm
 
+import (
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+)
+
 // MaxCuts is how many batches may wait for their seal.
 const MaxCuts = maxCuts
 
@@ -10,4 +15,9 @@ func (m *Machine) MakeRoom() error {
 	_, err := m.makeRoom(MaxBatchCost, 0)
 	m.publish()
 	return err
+}
+
+// Depth returns the best levels of one side of a market.
+func (r *Reader) Depth(market uint32, side command.Side, limit int) ([]state.Level, error) {
+	return state.Depth(r.r.store, market, side, limit)
 }

@@ -33,7 +33,7 @@ func cooperate(h *harness) *cooperator {
 		session: h.must(command.TypeLead, lead.Append(nil)).Lease.Session, h: h, store: state.NewNative(0),
 		used: map[[2]uint64]bool{}, seen: map[string]int{},
 	}
-	if err := state.Replay(c.store, setup()); err != nil {
+	if err := state.Version1.Replay(c.store, setup()); err != nil {
 		h.t.Fatal(err)
 	}
 	c.readPolicy()

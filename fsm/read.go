@@ -208,11 +208,6 @@ func (r *Reader) AccountOrders(account, after uint64, fn func(state.OrderKey, st
 	state.AscendAccountOrders(r.r.store, account, after, fn)
 }
 
-// Depth returns the best levels of one side of a market.
-func (r *Reader) Depth(market uint32, side command.Side, limit int) ([]state.Level, error) {
-	return state.Depth(r.r.store, market, side, limit)
-}
-
 // Session describes an open session.
 func (r *Reader) Session(id uint64) (session.Info, bool) { return r.r.sessions.Info(id) }
 

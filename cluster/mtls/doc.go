@@ -2,7 +2,7 @@
 // credentials when their files change, and has a small certificate authority for development.
 //
 //	store, err := mtls.Open(dir)                                               // tls.crt, tls.key and ca.crt
-//	conn, peer, err := store.Accept(ctx, raw, "example/1", mtls.IsAnyone)      // on the server
+//	conn, peer, err := store.Accept(ctx, raw, "example/1", mtls.IsAnyNode)     // on the server
 //	conn, peer, err := store.Dial(ctx, raw, "example/1", mtls.IsNode("node1")) // on the client
 //
 // The package's example runs this.

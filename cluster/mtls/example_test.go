@@ -33,7 +33,7 @@ func Example() {
 	defer func() { check(clientEnd.Close()) }()
 	caller := make(chan mtls.Peer)
 	go func() {
-		_, peer, failed := node1.Accept(ctx, serverEnd, "example/1", mtls.IsAnyone)
+		_, peer, failed := node1.Accept(ctx, serverEnd, "example/1", func(mtls.Peer) error { return nil })
 		check(failed)
 		caller <- peer
 	}()

@@ -114,6 +114,3 @@ func IsAnyNode(p Peer) error {
 	}
 	return nil
 }
-
-// IsAnyone accepts every identity of the cluster.
-func IsAnyone(Peer) error { return nil }

@@ -15,7 +15,6 @@ type Lobby struct {
 
 	mu      sync.Mutex // guards waiting
 	waiting *list.List // of net.Conn, the oldest first
-	evicted uint64
 }
 
 // NewLobby makes a lobby for limit connections.
@@ -28,7 +27,6 @@ func (l *Lobby) Enter(c net.Conn) (leave func()) {
 	if l.waiting.Len() >= l.limit {
 		oldest := l.waiting.Front()
 		_ = l.waiting.Remove(oldest).(net.Conn).Close()
-		l.evicted++
 	}
 	e := l.waiting.PushBack(c)
 	return func() {
@@ -36,11 +34,4 @@ func (l *Lobby) Enter(c net.Conn) (leave func()) {
 		defer l.mu.Unlock()
 		l.waiting.Remove(e) // nothing if it was evicted
 	}
-}
-
-// Evicted returns how many connections were closed to make room.
-func (l *Lobby) Evicted() uint64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.evicted
 }

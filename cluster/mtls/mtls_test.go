@@ -518,9 +518,6 @@ func TestLobby(t *testing.T) {
 				t.Error("the oldest was not closed")
 			}
 		}
-		if l.Evicted() != uint64(len(gone)) {
-			t.Errorf("%d evicted, want %d", l.Evicted(), len(gone))
-		}
 	})
 }
 

@@ -30,7 +30,7 @@ func agree(t failer, flow workload.Flow, n int) (payload []command.Transition, r
 	var r state.Receipt
 	step := func(tr command.Transition, setup bool) {
 		before := len(payload)
-		payload = state.Apply(store, &tr, &r, payload)
+		payload = state.Version1.Apply(store, &tr, &r, payload)
 		if err := store.Err(); err != nil {
 			t.Fatal(err)
 		}

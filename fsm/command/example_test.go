@@ -44,7 +44,7 @@ func ExampleTransition() {
 		{Kind: command.Place, Market: 1, Account: 7, Side: command.Ask, TIF: command.GTC, Price: 101, Size: 5},
 		{Kind: command.CancelAll, Account: 7},
 	} {
-		payload = state.Apply(store, &t, &receipt, payload[:0])
+		payload = state.Version2.Apply(store, &t, &receipt, payload[:0])
 	}
 	for _, t := range payload { // of the cancel-all
 		fmt.Println(t.Kind, "order", t.Order)

@@ -32,9 +32,6 @@ const (
 // NewestKind is the highest kind. Kind 0 does not exist.
 const NewestKind = InboxExit
 
-// MaxKind is the highest kind of program version 1. It keeps this value for programs that rely on it.
-const MaxKind = EndImport
-
 // Side of the book.
 type Side uint8
 

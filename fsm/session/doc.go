@@ -5,7 +5,7 @@
 //	id, err := table.Open(nonce, "sequencer", nowMs)
 //	receipt, execute := table.Check(&submission, nowMs) // for a retry: the first receipt, and false
 //	if execute {
-//		receipt.Status = session.Executed // after state.Apply
+//		receipt.Status = session.Executed // after Rules.Apply
 //		table.Record(receipt, &submission.Transition)
 //	}
 //

@@ -19,7 +19,7 @@ func Example() {
 		s := command.Submission{Session: id, Sequence: sequence, Transition: command.Transition{Kind: command.Cancel, Order: 42}}
 		receipt, execute := table.Check(&s, nowMs)
 		if execute {
-			receipt.Status, receipt.Order = session.Executed, 42 // the machine calls state.Apply here
+			receipt.Status, receipt.Order = session.Executed, 42 // the machine calls Rules.Apply here
 			table.Record(receipt, &s.Transition)
 		}
 		return receipt

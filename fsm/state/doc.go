@@ -3,19 +3,19 @@
 //
 //	store := state.NewNative(seed)
 //	bid := command.Transition{Kind: command.Place, Market: 1, Account: 8, Side: command.Bid, Price: 105, Size: 4}
-//	payload = state.Version1.Apply(store, &bid, &receipt, payload)
+//	payload = state.Version2.Apply(store, &bid, &receipt, payload)
 //	receipt.Code  // Accepted, or the reason for the rejection
 //	receipt.Fills // 4 units at the resting order's price
 //
-// The package's example runs this, with the transitions that make the market. The example of [Replay] takes a payload to
-// the replica's root.
+// The package's example runs this, with the transitions that make the market. The example of [Rules.Replay] takes a
+// payload to the replica's root.
 //
 // # Duties of the caller
 //
 //   - Execute each batch under the [Rules] of its program version: state.Rules(header.ProgramVersion).
-//   - Call Store.Err after each [Apply], or after each batch. If it is not nil, discard the store's content: a receipt with
-//     [StoreFailed] has no meaning. The error is tree.ErrPruned if a partial tree lacks a needed node, and [ErrCorrupt] if
-//     no transition can have written a record.
+//   - Call Store.Err after each Apply, or after each batch. If it is not nil, discard the store's content: a receipt
+//     with [StoreFailed] has no meaning. The error is tree.ErrPruned if a partial tree lacks a needed node, and
+//     [ErrCorrupt] if no transition can have written a record.
 //   - Copy the parts of a [Receipt] that you keep, because Apply reuses Fills and Reductions.
 //   - Use a [Store] from one goroutine at a time. Readers use views of the tree, or a [Native] while no goroutine writes
 //     it.

@@ -13,7 +13,7 @@ func Example() {
 	store := state.NewNative(1)
 	var receipt state.Receipt
 	apply := func(t command.Transition) {
-		state.Apply(store, &t, &receipt, nil)
+		state.Version2.Apply(store, &t, &receipt, nil)
 		if err := store.Err(); err != nil {
 			panic(err)
 		}
@@ -43,7 +43,7 @@ func Example() {
 }
 
 // A verifier that has only a batch's payload reaches the replica's root.
-func ExampleReplay() {
+func ExampleRules_Replay() {
 	store := state.NewNative(1)
 	var receipt state.Receipt
 	var payload []command.Transition
@@ -53,7 +53,7 @@ func ExampleReplay() {
 		{Kind: command.Withdraw, Account: 7, Asset: 1, Amount: 80, Address: command.Address{7}}, // rejected
 		{Kind: command.Withdraw, Account: 7, Asset: 1, Amount: 20, Address: command.Address{7}},
 	} {
-		payload = state.Apply(store, &t, &receipt, payload)
+		payload = state.Version2.Apply(store, &t, &receipt, payload)
 	}
 	replica := tree.New(tree.Options{})
 	changes, _ := store.Changes(nil, nil)
@@ -62,7 +62,7 @@ func ExampleReplay() {
 	}
 
 	verifier := tree.New(tree.Options{})
-	if err := state.Replay(state.NewTreeStore(verifier, state.NewMapIndex()), payload); err != nil {
+	if err := state.Version2.Replay(state.NewTreeStore(verifier, state.NewMapIndex()), payload); err != nil {
 		panic(err)
 	}
 	fmt.Println(len(payload), "transitions, same root:", verifier.Root() == replica.Root())
@@ -72,6 +72,6 @@ func ExampleReplay() {
 // A payload has only accepted transitions, so a rejection ends the replay.
 func ExampleReplayError() {
 	store := state.NewTreeStore(tree.New(tree.Options{}), state.NewMapIndex())
-	fmt.Println(state.Replay(store, []command.Transition{{Kind: command.Cancel, Order: 1}}))
+	fmt.Println(state.Version2.Replay(store, []command.Transition{{Kind: command.Cancel, Order: 1}}))
 	// Output: replay transition 0: rejected: unknown_order
 }

@@ -40,8 +40,8 @@ func (s *sideBySide) fresh(setup []command.Transition) {
 
 func (s *sideBySide) warm(ts []command.Transition) {
 	for i := range ts {
-		s.out = state.Apply(s.native, &ts[i], &s.receipt, s.out[:0])
-		s.ref.payload = state.Apply(s.ref.store, &ts[i], &s.ref.receipt, s.ref.payload[:0])
+		s.out = state.Version1.Apply(s.native, &ts[i], &s.receipt, s.out[:0])
+		s.ref.payload = state.Version1.Apply(s.ref.store, &ts[i], &s.ref.receipt, s.ref.payload[:0])
 	}
 	s.seal()
 }
@@ -63,11 +63,11 @@ func (s *sideBySide) block(ts []command.Transition) {
 	s.b.StartTimer()
 	start := s.b.Elapsed()
 	for i := range ts {
-		s.out = state.Apply(s.native, &ts[i], &s.receipt, s.out[:0])
+		s.out = state.Version1.Apply(s.native, &ts[i], &s.receipt, s.out[:0])
 	}
 	native := s.b.Elapsed()
 	for i := range ts {
-		s.ref.payload = state.Apply(s.ref.store, &ts[i], &s.ref.receipt, s.ref.payload[:0])
+		s.ref.payload = state.Version1.Apply(s.ref.store, &ts[i], &s.ref.receipt, s.ref.payload[:0])
 	}
 	ref := s.b.Elapsed()
 	s.changes, s.buf = s.native.Changes(s.changes[:0], s.buf[:0])
@@ -184,7 +184,7 @@ func BenchmarkNative(b *testing.B) {
 	)
 	run := func(ts []command.Transition) {
 		for i := range ts {
-			out = state.Apply(native, &ts[i], &receipt, out[:0])
+			out = state.Version1.Apply(native, &ts[i], &receipt, out[:0])
 		}
 	}
 	run(f.Setup())
@@ -252,7 +252,7 @@ func place(n *state.Native, id, accounts uint64) {
 func commit(b *testing.B, t *tree.Tree, n *state.Native) tree.Version {
 	b.Helper()
 	changes, _ := n.Changes(nil, nil)
-	tree.Sort(changes)
+	sortByKey(changes)
 	if err := t.Apply(changes); err != nil {
 		b.Fatal(err)
 	}

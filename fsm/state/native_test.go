@@ -79,7 +79,7 @@ func (p *pair) seal(t failer, f *flow.Flow) {
 		t.Fatalf("audit before the seal: %v", err)
 	}
 	p.changes, p.buf = p.native.Changes(p.changes[:0], p.buf[:0])
-	tree.Sort(p.changes)
+	sortByKey(p.changes)
 	for i, c := range p.changes {
 		before, ok, err := p.tree.Get(c.Key)
 		if err != nil || c.Delete && !ok || !c.Delete && ok && bytes.Equal(before, c.Value) {
@@ -408,4 +408,8 @@ func FuzzNative(f *testing.F) {
 			t.Fatal(err)
 		}
 	})
+}
+
+func sortByKey(changes []tree.Change) {
+	slices.SortFunc(changes, func(a, b tree.Change) int { return bytes.Compare(a.Key, b.Key) })
 }

@@ -258,7 +258,7 @@ func TestNativeWithLargeBooks(t *testing.T) {
 	var versions []tree.Version
 	seal := func() {
 		changes, _ := n.Changes(nil, nil)
-		tree.Sort(changes)
+		sortByKey(changes)
 		if err := kept.Apply(changes); err != nil {
 			t.Fatal(err)
 		}

@@ -16,7 +16,7 @@ import (
 const changeBytes = orderKeyBytes + marketBytes
 
 // Changes appends to dst the net changes since the last call, and begins the
-// next batch. Their keys are distinct, but in no order (tree.Sort sorts them).
+// next batch. Their keys are distinct, but in no order, as tree.ApplyAny takes them.
 // A record with the same content as before is left out, and so is an order that
 // was placed and removed in between. Keys and values are in memory that is
 // appended to buf. dst and buf belong to the caller. The cost is proportional

@@ -38,16 +38,3 @@ var kindSince = [command.NewestKind + 1]Rules{
 func (v Rules) Allows(k command.Kind) bool {
 	return k <= command.NewestKind && kindSince[k] != 0 && kindSince[k] <= max(v, Version1)
 }
-
-// Apply is [Rules.Apply] of version 1.
-func Apply(s Store, t *command.Transition, r *Receipt, normalized []command.Transition) []command.Transition {
-	return Version1.Apply(s, t, r, normalized)
-}
-
-// Replay is [Rules.Replay] of version 1.
-func Replay(s Store, payload []command.Transition) error { return Version1.Replay(s, payload) }
-
-// ReplayEach is [Rules.ReplayEach] of version 1.
-func ReplayEach(s Store, payload []command.Transition, fn func(i int, r *Receipt)) error {
-	return Version1.ReplayEach(s, payload, fn)
-}

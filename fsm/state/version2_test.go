@@ -107,7 +107,8 @@ func TestRepeatedClientIDNamesTheLowestOrder(t *testing.T) {
 		}
 		replay := func(in command.Transition) {
 			payload := []command.Transition{in}
-			if err := errors.Join(state.Replay(p.native, payload), state.Replay(p.ref.store, payload)); err != nil {
+			replay := state.Version1.Replay
+			if err := errors.Join(replay(p.native, payload), replay(p.ref.store, payload)); err != nil {
 				rt.Fatalf("%+v: %v", in, err)
 			}
 		}
@@ -162,7 +163,7 @@ func TestManyOrdersWithOneClientID(t *testing.T) {
 	in.ClientID = 7
 	n := state.NewNative(1)
 	payload := append(exchange(t).payload, slices.Repeat([]command.Transition{in}, 3000)...)
-	if err := state.Replay(n, payload); err != nil {
+	if err := state.Version1.Replay(n, payload); err != nil {
 		t.Fatal(err)
 	}
 	if id, _ := n.ClientOrder(alice, 7); id != 13 || n.Audit() != nil {

@@ -56,7 +56,7 @@ func (t *Tree) Apply(changes []Change) error {
 }
 
 // ApplyAny is Apply for changes in any order. Their keys must be distinct
-// (ErrUnsorted). It is faster than Sort and Apply.
+// (ErrUnsorted). It is faster than sorting them for Apply.
 func (t *Tree) ApplyAny(changes []Change) error {
 	if err := t.check(); err != nil {
 		return err

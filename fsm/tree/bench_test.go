@@ -56,7 +56,7 @@ func buildTree(tb testing.TB, l *workload.Leaves, o Options) *Tree {
 	tb.Helper()
 	x := New(o)
 	all := changesOf(l, l.Keys)
-	Sort(all)
+	sortByKey(all)
 	if err := x.Apply(all); err != nil {
 		tb.Fatal(err)
 	}
@@ -154,20 +154,6 @@ func BenchmarkRootUpdates(b *testing.B) {
 	b.ReportMetric(median(apply)*1e9/benchChanges, "apply-ns")
 	b.ReportMetric(median(seal)*1e9/benchChanges, "seal-ns")
 	b.ReportMetric(median(release)*1e9/benchChanges, "release-ns")
-}
-
-// BenchmarkSort orders 10k random changes whose keys lie all over memory; ns/op
-// is a batch.
-//
-//	go test ./fsm/tree -run xxx -bench Sort
-func BenchmarkSort(b *testing.B) {
-	l := workload.NewLeaves(3, benchLeaves)
-	for b.Loop() {
-		b.StopTimer()
-		changes := changesOf(l, l.Pick(benchChanges))
-		b.StartTimer()
-		Sort(changes)
-	}
 }
 
 // BenchmarkReads measures the working version's reads and single changes at a

@@ -80,7 +80,7 @@ func (s *machine) Apply(r *rapid.T) {
 	list := slices.Collect(maps.Values(changes))
 	apply := s.x.ApplyAny
 	if rapid.Bool().Draw(r, "sorted") {
-		Sort(list)
+		sortByKey(list)
 		apply = s.x.Apply
 	}
 	if err := apply(list); err != nil {

@@ -4,7 +4,6 @@ package tree
 // out changes no comparison.
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/binary"
 	"fmt"
@@ -38,65 +37,6 @@ func shortOf(w *[maxVarying]byte, n, i int) short {
 	return short{binary.BigEndian.Uint64(w[:8]), binary.BigEndian.Uint64(w[8:]), uint32(n), uint32(i)}
 }
 
-// Sort sorts changes by key, as Apply requires.
-func Sort(changes []Change) {
-	if len(changes) < 2 {
-		return
-	}
-	pos, ok := varying(changes)
-	if !ok {
-		slices.SortStableFunc(changes, func(a, b Change) int { return bytes.Compare(a.Key, b.Key) })
-		return
-	}
-	keys := make([]short, len(changes))
-	for i := range changes {
-		var w [maxVarying]byte
-		k := changes[i].Key
-		for j, p := range pos {
-			if p < len(k) {
-				w[j] = k[p]
-			}
-		}
-		keys[i] = shortOf(&w, len(k), i)
-	}
-	slices.SortFunc(keys, short.compare)
-	out := make([]Change, len(changes))
-	for i := range keys {
-		out[i] = changes[keys[i].i]
-	}
-	copy(changes, out)
-}
-
-// varying returns the byte positions at which the zero-padded keys differ. Only
-// they decide the order. ok is false if there are more than maxVarying.
-func varying(changes []Change) (pos []int, ok bool) {
-	var first, diff [MaxKey + 1]byte
-	copy(first[:], changes[0].Key)
-	for i := range changes {
-		k := changes[i].Key
-		if len(k) > MaxKey {
-			return nil, false
-		}
-		for j, c := range k {
-			diff[j] |= c ^ first[j]
-		}
-		for j := len(k); j < len(changes[0].Key) && j < MaxKey; j++ {
-			diff[j] |= first[j]
-		}
-	}
-	pos = make([]int, 0, maxVarying)
-	for j, d := range diff {
-		if d == 0 {
-			continue
-		}
-		if len(pos) == maxVarying {
-			return nil, false
-		}
-		pos = append(pos, j)
-	}
-	return pos, true
-}
-
 // sortPacked sorts the packed changes.
 func (t *Tree) sortPacked() error {
 	n := len(t.packed)
@@ -125,7 +65,8 @@ func (t *Tree) sortPacked() error {
 	return nil
 }
 
-// varyingPacked is varying for the packed changes.
+// varyingPacked returns the byte positions at which the zero-padded keys of the packed changes differ. Only they decide
+// the order. ok is false if there are more than maxVarying.
 func (t *Tree) varyingPacked(parts int) (pos []int, ok bool) {
 	n := len(t.packed)
 	diffs := make([][tagAt / 8]uint64, parts)

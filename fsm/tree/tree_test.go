@@ -174,12 +174,8 @@ func TestSort(t *testing.T) {
 			t.Fatal(err)
 		}
 		_ = x.sortPacked() // keys may repeat here: only the order counts
-		slices.SortStableFunc(want, func(a, b Change) int { return bytes.Compare(a.Key, b.Key) })
-		Sort(batch)
+		sortByKey(want)
 		for i := range batch {
-			if &batch[i].Value[0] != &want[i].Value[0] {
-				t.Fatalf("place %d of %d", i, len(batch))
-			}
 			if !bytes.Equal(x.packed[i].key(), want[i].Key) {
 				t.Fatalf("packed place %d of %d", i, len(batch))
 			}
@@ -225,7 +221,7 @@ func TestApplyLikePut(t *testing.T) {
 		if round%2 == 0 {
 			err = x.ApplyAny(batch)
 		} else {
-			Sort(batch)
+			sortByKey(batch)
 			err = x.Apply(batch)
 		}
 		if err != nil {
@@ -267,7 +263,7 @@ func TestReadersBesideWriter(t *testing.T) {
 		for i := range batch {
 			batch[i].Delete = r.Intn(4) == 0
 		}
-		Sort(batch)
+		sortByKey(batch)
 		if err = x.Apply(batch); err != nil {
 			t.Fatal(err)
 		}
@@ -393,3 +389,10 @@ func TestBatchAfterBatch(t *testing.T) {
 		t.Error("another root than the twin's")
 	}
 }
+
+func sortByKey(changes []Change) {
+	slices.SortStableFunc(changes, func(a, b Change) int { return bytes.Compare(a.Key, b.Key) })
+}
+
+// Version returns the version's number.
+func (v *View) Version() Version { return Version(v.ver.num) }

@@ -363,9 +363,6 @@ func (v *View) unpin() {
 	}
 }
 
-// Version returns the version's number.
-func (v *View) Version() Version { return Version(v.ver.num) }
-
 // Root returns the version's root.
 func (v *View) Root() Hash { return v.ver.hash }
 

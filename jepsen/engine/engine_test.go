@@ -73,13 +73,13 @@ func TestFollowsARepeatedClientID(t *testing.T) {
 		})
 	}
 	e, store := engine.New(), state.NewNative(1)
-	check(t, state.Replay(store, payload))
+	check(t, state.Version1.Replay(store, payload))
 	for i, accepted := range payload {
 		check(t, e.Apply(uint64(i+1), accepted))
 	}
 	for range 3 {
 		cancel := command.Transition{Kind: command.Cancel, Account: 1, ClientID: 7}
-		state.Apply(store, &cancel, &state.Receipt{}, nil)
+		state.Version1.Apply(store, &cancel, &state.Receipt{}, nil)
 		if !e.Match(cancel) || sums(e) != store.Checksums() {
 			t.Fatalf("with %d orders left the engine has %v, want %v", store.Len(), sums(e), store.Checksums())
 		}

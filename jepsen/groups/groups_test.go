@@ -66,7 +66,7 @@ func newExchange(groups int, accounts uint64) *exchange {
 }
 
 func (g *group) apply(t command.Transition) state.Code {
-	g.applied = state.Apply(g.store, &t, &g.receipt, g.applied[:0])
+	g.applied = state.Version1.Apply(g.store, &t, &g.receipt, g.applied[:0])
 	return g.receipt.Code
 }
 

@@ -27,6 +27,12 @@ func checkOutRelease(t *testing.T) (then, today string) {
 	return checkOut(t, release), today
 }
 
+// upgradeSteps are the changelog's steps that the release's examples in Go need.
+var upgradeSteps = strings.NewReplacer(
+	"state.Apply(", "state.Version1.Apply(",
+	"state.Replay(", "state.Version1.Replay(",
+)
+
 // Each file of examples of a public package takes the place of today's, so it may use the fixtures of its tests.
 func TestReleasedGoExamples(t *testing.T) {
 	then, today := checkOutRelease(t)
@@ -35,7 +41,11 @@ func TestReleasedGoExamples(t *testing.T) {
 	files := git(t, "-C", then, "ls-files", "rpc/client/*example_test.go", "rpc/wire/example_test.go",
 		"fsm/command/example_test.go", "fsm/state/example_test.go", "fsm/batch/example_test.go")
 	for name := range strings.FieldsSeq(files) {
-		replace[filepath.Join(today, name)] = filepath.Join(then, name)
+		file := filepath.Join(then, name)
+		example, err := os.ReadFile(file)
+		must(t, err)
+		must(t, os.WriteFile(file, []byte(upgradeSteps.Replace(string(example))), 0o600))
+		replace[filepath.Join(today, name)] = file
 		args = append(args, "./"+path.Dir(name))
 	}
 	text, err := json.Marshal(map[string]any{"Replace": replace})

@@ -244,7 +244,7 @@ func (x *exchange) awaitInFlight() {
 			return err
 		}
 		s := seen.State
-		waiting, err := x.contract.Deposits(ctx, s.InboxConsumed, s.InboxLength, 0, seen.Block.Number)
+		waiting, err := x.contract.Entries(ctx, s.InboxConsumed, s.InboxLength, 0, seen.Block)
 		if err == nil && (s.LastVerified == 0 || s.LastCommitted == s.LastVerified || len(waiting) < 2 ||
 			!slices.ContainsFunc(waiting, func(d cursor.Deposit) bool { return d.IsExit() })) {
 			err = fmt.Errorf("the contract's state is %+v", s)

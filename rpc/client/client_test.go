@@ -270,11 +270,11 @@ func TestReplayedAndOutOfOrderSubmissions(t *testing.T) {
 	}
 	rested := uint64(0)
 	err = g.replicas[0].machine.Read(func(r *fsm.Reader) error {
-		levels, depthErr := r.Depth(1, command.Bid, 10)
-		for _, l := range levels {
-			rested += l.Size
+		for id := range r.Counters().Sequence {
+			_, order, _ := r.Order(id + 1)
+			rested += order.Remaining
 		}
-		return depthErr
+		return nil
 	})
 	if err != nil || rested != 7 {
 		t.Errorf("%d units rest, want 7 (%v)", rested, err)

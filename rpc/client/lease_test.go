@@ -60,7 +60,7 @@ type mirror struct{ *state.Native }
 func newMirror(tb testing.TB) mirror {
 	tb.Helper()
 	m := mirror{state.NewNative(0)}
-	if err := state.Replay(m, setup()); err != nil {
+	if err := state.Version1.Replay(m, setup()); err != nil {
 		tb.Fatal(err)
 	}
 	return m
@@ -70,7 +70,7 @@ func newMirror(tb testing.TB) mirror {
 func (m mirror) claims(ts ...command.Transition) (claims []command.Claim) {
 	var r state.Receipt
 	for i := range ts {
-		state.Apply(m.Native, &ts[i], &r, nil)
+		state.Version1.Apply(m.Native, &ts[i], &r, nil)
 		sums := m.Checksums()
 		claims = append(claims, command.Claim{
 			Covers: command.OrdersAndFunds, Accepted: r.Code == state.Accepted, Orders: sums.Orders, Funds: sums.Funds,

@@ -71,7 +71,7 @@ func (p replicaProver) note() {
 
 func (p replicaProver) LeaseProof(name string, w queue.Worker, resume uint64) (queue.Assignment, error) {
 	p.note()
-	l, err := p.Take(name, w, resume)
+	l, err := p.Assign(queue.Request{Prover: name, Worker: w, Resume: resume})
 	return queue.Assignment{Lease: l, System: cursor.ProofSP1, Program: [32]byte{9}, ProgramVersion: 2, Public: []byte("public")}, err
 }
 

@@ -259,7 +259,9 @@ func TestAttemptsAtTheAPI(t *testing.T) {
 func TestClientRefusesAServerThatIsNoNode(t *testing.T) {
 	v := newTestCA(t)
 	l := listener(t)
-	eve := grpc.NewServer(grpc.Creds(v.issue(mtls.Client, "eve", time.Hour, "operator").ServerCredentials(mtls.IsAnyone, 8, time.Minute)))
+	anyone := func(mtls.Peer) error { return nil }
+	ofEve := v.issue(mtls.Client, "eve", time.Hour, "operator")
+	eve := grpc.NewServer(grpc.Creds(ofEve.ServerCredentials(anyone, 8, time.Minute)))
 	go func() { _ = eve.Serve(l) }()
 	defer eve.Stop()
 	g := &tlsGroup{ca: v, group: &group{t: t}}

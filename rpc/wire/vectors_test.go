@@ -209,7 +209,7 @@ func envelopeVectors(t *testing.T, payload []byte) (out []object) {
 	store := must(state.LoadNative(1, tree.New(tree.Options{})))
 	var accepted []command.Transition
 	for i := range ts {
-		accepted = state.Apply(store, &ts[i], &state.Receipt{}, accepted)
+		accepted = state.Version1.Apply(store, &ts[i], &state.Receipt{}, accepted)
 	}
 	flow := batch.EncodePayload(nil, accepted)
 	var e da.Envelope

@@ -261,7 +261,7 @@ func (a *Archive) loadCopy(ctx context.Context, headerHash tree.Hash, k int) (Ob
 	return object, nil
 }
 
-// decode is DecodeObject. Publishing, confirming and comparing read the same objects, and unpacking takes a hundred
+// decode reads an object. Publishing, confirming and comparing read the same objects, and unpacking takes a hundred
 // times as long as checking an object's SHA-256. So the payloads of recent objects are kept under that checksum.
 func (a *Archive) decode(b []byte) (Object, error) {
 	o, err := decodePacked(b)

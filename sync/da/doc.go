@@ -2,16 +2,16 @@
 // call data or an alt-DA server) stores a payload and returns a reference to it.
 //
 //	set, err := da.Open(ctx, da.Config{Primary: da.ProviderArchive, Codec: da.CodecRange, ArchiveURL: "file://" + dir}, nil, nil)
-//	refs, err := set.Publish(ctx, header, payload) // before the commit is signed
-//	cargo, err := set.Load([]da.Parcel{{Header: header, Payload: payload, Refs: refs}})
+//	ref, err := set.Archive().Publish(ctx, header, payload) // before the commit is signed
+//	cargo, err := set.Load([]da.Parcel{{Header: header, Payload: payload, Refs: []cursor.Ref{ref}}})
 //	got, err := set.Reader.Fetch(ctx, header, cargo.Refs) // checked against the header
 //
 // The package's example runs this. README.md leads to the faults and their tests.
 //
 // # Duties of the caller
 //
-//   - Give [Set.Publish] the header that the cluster sealed, with its payload, before the batch's commit is signed. Keep the
-//     references in the cursor.
+//   - Give [Archive.Publish] the header that the cluster sealed, with its payload, before the batch's commit is signed.
+//     If alt-DA is the primary, publish an [Upload] too. Keep the references in the cursor.
 //   - Have the commit transaction carry the [Cargo] that [Set.Load] makes.
 //   - After inclusion, fetch the payload from Set.Primary, and check that the archive has it, before the batch counts as
 //     committed.

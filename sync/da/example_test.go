@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
@@ -30,9 +31,9 @@ func Example() {
 		Lineage: [16]byte{7}, Number: 1, PayloadKind: batch.PayloadTransitions, PayloadHash: sha256.Sum256(payload),
 		Transitions: 1, FirstSequence: 1, LastSequence: 1, FirstTimeMs: 1, SealTimeMs: 2, ProgramVersion: 1,
 	}
-	refs, err := set.Publish(ctx, header, payload)
+	ref, err := set.Archive().Publish(ctx, header, payload)
 	check(err)
-	cargo, err := set.Load([]da.Parcel{{Header: header, Payload: payload, Refs: refs}})
+	cargo, err := set.Load([]da.Parcel{{Header: header, Payload: payload, Refs: []cursor.Ref{ref}}})
 	check(err)
 	got, err := set.Reader.Fetch(ctx, header, cargo.Refs)
 	check(err)

@@ -46,14 +46,9 @@ func (a *Archive) Hold(ctx context.Context) (release func() error, err error) {
 	}
 }
 
-// HoldAlone is HoldAloneContext without a context.
-func (a *Archive) HoldAlone() (release func() error, err error) {
-	return a.HoldAloneContext(context.Background())
-}
-
-// HoldAloneContext locks the archive for a process that removes objects. It does not wait for other holders: the error
+// HoldAlone locks the archive for a process that removes objects. It does not wait for other holders: the error
 // is then ErrInUse. For an archive that cannot be held it does nothing.
-func (a *Archive) HoldAloneContext(ctx context.Context) (release func() error, err error) {
+func (a *Archive) HoldAlone(ctx context.Context) (release func() error, err error) {
 	if release, err = a.tryLock(ctx, (*flock.Flock).TryLock); release == nil && err == nil {
 		err = fmt.Errorf("%w: objects of it are being read or written", ErrInUse)
 	}

@@ -42,18 +42,18 @@ func TestHold(t *testing.T) {
 	}
 	one, two := must(a.Hold(t.Context())), must(b.Hold(t.Context()))
 	for _, by := range []*da.Archive{a, b} {
-		if _, err := by.HoldAlone(); !errors.Is(err, da.ErrInUse) {
+		if _, err := by.HoldAlone(t.Context()); !errors.Is(err, da.ErrInUse) {
 			t.Errorf("two hold it: %v", err)
 		}
 	}
 	one()
-	if _, err := a.HoldAlone(); !errors.Is(err, da.ErrInUse) {
+	if _, err := a.HoldAlone(t.Context()); !errors.Is(err, da.ErrInUse) {
 		t.Errorf("another holds it: %v", err)
 	}
 	two()
 
-	alone := must(a.HoldAlone())
-	if _, err := b.HoldAlone(); !errors.Is(err, da.ErrInUse) {
+	alone := must(a.HoldAlone(t.Context()))
+	if _, err := b.HoldAlone(t.Context()); !errors.Is(err, da.ErrInUse) {
 		t.Errorf("held alone: %v", err)
 	}
 	if _, err := impatient.Hold(t.Context()); !errors.Is(err, da.ErrInUse) {
@@ -97,7 +97,7 @@ func TestWhatCannotBeHeld(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	two, err := a.HoldAlone()
+	two, err := a.HoldAlone(t.Context())
 	if err = errors.Join(err, one(), two()); err != nil {
 		t.Error(err)
 	}

@@ -1,7 +1,7 @@
 package da
 
-// Invariant of this file: DecodeObject accepts only bytes that EncodeObject could have written, with the payload that their header
-// names.
+// Invariant of this file: decoding accepts only bytes that EncodeObject could have written, with the payload that
+// their header names.
 
 import (
 	"crypto/sha256"
@@ -64,17 +64,8 @@ func appendObject(dst []byte, header batch.Header, envelope Envelope) []byte {
 	return append(dst, sum[:]...)
 }
 
-// DecodeObject reads an object that fills b exactly and unpacks its payload, at most limit bytes. The caller must compare the
+// decodePacked reads an object that fills b exactly, and leaves its payload packed. The caller must compare the
 // header's hash with that of the batch that it looked for.
-func DecodeObject(b []byte, limit int) (Object, error) {
-	o, err := decodePacked(b)
-	if err != nil {
-		return Object{}, err
-	}
-	return o.unpack(limit)
-}
-
-// decodePacked is DecodeObject without the payload.
 func decodePacked(b []byte) (Object, error) {
 	if len(b) < objectOverhead+EnvelopeHeaderSize {
 		return Object{}, fmt.Errorf("%w: object of %d bytes", ErrMalformed, len(b))

@@ -195,30 +195,11 @@ func (s *Set) Beacon() *Beacon { return s.beacon }
 // Archive returns the archive, for recovery by header hash.
 func (s *Set) Archive() *Archive { return s.archive }
 
-// Publish stores a batch in the archive and then, if that is the primary, on the alt-DA server, and returns a reference of each.
-// It may return the archive's reference together with an error of the alt-DA server. The batch is archived then, but the caller
-// must call Publish again before it commits the batch. Blobs and call data are published with the commit transaction.
-func (s *Set) Publish(ctx context.Context, header batch.Header, payload []byte) ([]cursor.Ref, error) {
-	ref, err := s.archive.Publish(ctx, header, payload)
-	if err != nil {
-		return nil, err
-	}
-	refs := []cursor.Ref{ref}
-	if s.config.Primary != ProviderAltDA {
-		return refs, nil
-	}
-	ref, err = s.altda.Publish(ctx, header, payload)
-	if err != nil {
-		return refs, err
-	}
-	return append(refs, ref), nil
-}
-
 // Parcel is a batch that waits to be committed.
 type Parcel struct {
 	Header  batch.Header
 	Payload []byte
-	Refs    []cursor.Ref // from Publish
+	Refs    []cursor.Ref // from [Archive.Publish], and from [Upload.Publish] if alt-DA is the primary
 }
 
 // Load makes the cargo of a commit transaction for consecutive batches: for as many of the parcels, from the first, as fit. It

@@ -5,12 +5,10 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -98,7 +96,12 @@ func published(t *testing.T, s *da.Set, sizes ...int) []da.Parcel {
 	var out []da.Parcel
 	for i, size := range sizes {
 		header, payload := sealed(uint64(i)+1, size)
-		refs, err := s.Publish(t.Context(), header, payload)
+		ref, err := s.Archive().Publish(t.Context(), header, payload)
+		refs := []cursor.Ref{ref}
+		if err == nil && s.PrimaryID() == da.ProviderAltDA {
+			ref, err = s.AltDA().Publish(t.Context(), header, payload)
+			refs = append(refs, ref)
+		}
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -364,29 +367,5 @@ func TestSetConfigReportsEverything(t *testing.T) {
 	}
 	if _, err := da.ParseProvider("nowhere"); err == nil {
 		t.Error("parsed an unknown provider")
-	}
-}
-
-// While the alt-DA server is down, Publish archives the batch and returns an error. A later Publish completes the work.
-func TestSetPublishesAgainWhenThePrimaryWasDown(t *testing.T) {
-	var down atomic.Bool
-	server := altserver.New(altserver.Options{})
-	url := serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if down.Load() {
-			http.Error(w, "down", http.StatusBadGateway)
-			return
-		}
-		server.ServeHTTP(w, r)
-	}))
-	s := open(t, da.Config{Primary: da.ProviderAltDA, AltDA: da.AltDAConfig{URL: url, Web: da.WebOptions{Timeout: 20 * time.Second}}}, nil)
-	header, payload := sealed(1, 100)
-	down.Store(true)
-	refs, err := s.Publish(t.Context(), header, payload)
-	if err == nil || len(refs) != 1 || refs[0].Provider != uint8(da.ProviderArchive) {
-		t.Fatalf("%+v, %v", refs, err)
-	}
-	down.Store(false)
-	if refs, err = s.Publish(t.Context(), header, payload); err != nil || len(refs) != 2 {
-		t.Fatalf("%+v, %v", refs, err)
 	}
 }

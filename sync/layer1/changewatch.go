@@ -65,10 +65,8 @@ type changeList struct {
 	err         error
 }
 
-// NewChangeWatch returns a watch that has not read anything yet. It forgets the changes that are no longer recent.
-func NewChangeWatch(c *Contract) *ChangeWatch { return OpenChangeWatch(c, "") }
-
-// OpenChangeWatch returns a watch that keeps the changes in a file, however old they get.
+// OpenChangeWatch returns a watch that keeps the changes in a file, however old they get. With an empty path it
+// forgets those that are no longer recent.
 func OpenChangeWatch(c *Contract, path string) *ChangeWatch {
 	w := &ChangeWatch{contract: c, path: path}
 	w.result.Store(&changeList{})

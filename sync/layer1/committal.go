@@ -160,28 +160,6 @@ func (c *Contract) Committal(ctx context.Context, seen Inspection) (Committal, e
 	return out, nil
 }
 
-// VerifyEvent is where a batch was verified.
-type VerifyEvent struct {
-	TxHash [32]byte
-	Block  cursor.BlockRef
-}
-
-// VerificationOf returns where an inspected batch was verified, alone or in a range.
-func (c *Contract) VerificationOf(ctx context.Context, seen Inspection) (VerifyEvent, error) {
-	if !seen.Verified() {
-		return VerifyEvent{}, fmt.Errorf("verification of batch %d: L1 is at %d", seen.Number, seen.State.LastVerified)
-	}
-	log, err := c.verification(ctx, seen)
-	if err != nil {
-		return VerifyEvent{}, err
-	}
-	block, err := c.client.blockOf(ctx, seen.Block.Ref(), log.Block, log.BlockHash)
-	if err != nil {
-		return VerifyEvent{}, err
-	}
-	return VerifyEvent{TxHash: log.TxHash, Block: block.Ref()}, nil
-}
-
 // verification finds the event of an inspected batch's verification. There is only one, and it changes the state.
 func (c *Contract) verification(ctx context.Context, seen Inspection) (log history.Log, _ error) {
 	created, err := c.createdBlock(ctx, seen.Block)

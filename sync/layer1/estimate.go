@@ -62,15 +62,6 @@ func proofsIn(data []byte) ([][]byte, error) {
 	return argumentOf[[][]byte](&contract.HoldfastMetaData, "verifyBatches", 2, data)
 }
 
-// EstimateCommit estimates a [TxManager.CommitWork] at Osaka's prices.
-func (m *TxManager) EstimateCommit(epoch uint64, headers []batch.Header, cargo da.Cargo) (cost.Estimate, error) {
-	work, err := m.CommitWork(epoch, headers, cargo)
-	if err != nil {
-		return cost.Estimate{}, err
-	}
-	return cost.Model{}.Estimate(work), nil
-}
-
 // CommitWork returns the work of the transaction that [TxManager.Commit] would send for the same arguments.
 func (m *TxManager) CommitWork(epoch uint64, headers []batch.Header, cargo da.Cargo) (cost.Work, error) {
 	data, err := m.contract.commitData(epoch, headers, cargo.Refs)

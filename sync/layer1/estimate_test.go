@@ -1,6 +1,7 @@
 package layer1_test
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"math/big"
@@ -44,7 +45,8 @@ func compareEstimates(t *testing.T, fork cost.Fork) {
 		}
 		got := cost.Model{}.Under(fork).Estimate(work)
 		perMille := cost.PerMille(got.Gas, receipt.GasUsed)
-		execution := int64(receipt.GasUsed) - int64(cost.Transaction(data, 0, 0).Gas)
+		tokens := 4*len(data) - 3*bytes.Count(data, []byte{0})
+		execution := int(receipt.GasUsed) - 21_000 - 10*tokens // above the floor of EIP-7623
 		t.Logf("%-24s gas %7d, estimated %7d (%4d per mille), beside call data %7d", what, receipt.GasUsed, got.Gas, perMille, execution)
 		if perMille < 900 || perMille > 1100 || got.BlobGas != receipt.BlobGasUsed {
 			t.Errorf("%s: estimated %+v, used %d and %d", what, got, receipt.GasUsed, receipt.BlobGasUsed)

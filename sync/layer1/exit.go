@@ -125,16 +125,6 @@ func leafPath(proof []byte) (path, rest []byte) {
 	return append(append(path, label), sibling...), rest
 }
 
-// ExitDeadline returns the deadline of the exit request at an index of the queue, in seconds since the Unix epoch; 0 if
-// there is no exit request at that index.
-func (c *Contract) ExitDeadline(ctx context.Context, index uint64, at Tag) (uint64, error) {
-	deadline, err := read(ctx, c, at, binding2().PackDeadlines(index), binding2().UnpackDeadlines)
-	if err != nil {
-		return 0, fmt.Errorf("read the deadline of queue entry %d: %w", index, err)
-	}
-	return deadline, nil
-}
-
 // IsExited says whether an exit has paid an account's balance of an asset.
 func (c *Contract) IsExited(ctx context.Context, account uint64, asset uint32, at Tag) (bool, error) {
 	paid, err := read(ctx, c, at, binding2().PackIsExited(account, asset), binding2().UnpackIsExited)

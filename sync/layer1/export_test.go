@@ -1,12 +1,15 @@
 package layer1
 
 import (
+	"context"
 	"math"
 	"math/big"
 	"time"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/types"
+
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 // BlobTransactionForTest returns an unsigned transaction as the manager makes it: a blob transaction if it has hashes.
@@ -26,3 +29,29 @@ var Refused = definitelyRefused
 
 // EndRestForTest makes the next call of Head ask the endpoints, even if no slot is due.
 func (c *Client) EndRestForTest() { c.heads.saw(Block{Number: math.MaxUint64}) }
+
+// Searches that the contract's exported methods make.
+var (
+	VerificationOf = (*Contract).verification
+	CommitsFrom    = (*Contract).commitsFrom
+)
+
+// History reads every batch that the contract holds at a block.
+func (c *Contract) History(ctx context.Context, at Tag) (History, error) {
+	seen, err := c.Inspect(ctx, 0, at)
+	if err != nil {
+		return History{}, err
+	}
+	return c.HistoryAfter(ctx, seen, 0)
+}
+
+// Deposits is the search of [Contract.Entries] alone, for chains that have only events.
+func (c *Contract) Deposits(
+	ctx context.Context, first, end, floor, head uint64,
+) (all []cursor.Deposit, err error) {
+	err = c.client.explained(func() (failed error) {
+		all, failed = c.depositLogs(ctx, first, end, floor, head)
+		return failed
+	})
+	return all, err
+}

@@ -33,14 +33,9 @@ func (c *Contract) HeaderOf(ctx context.Context, n uint64) (batch.Header, error)
 	return *held.Header, nil
 }
 
-// Headers reads the batch headers in a commit transaction's call data, for batches that neither the archive nor a replica has.
-// The contract checks only some fields of a header, so a submitter may commit bytes that do not decode as one. Headers leaves
-// those out and returns the others.
-func (c *Contract) Headers(ctx context.Context, txHash [32]byte) ([]batch.Header, error) {
-	return c.HeadersOf(ctx, CommitEvent{TxHash: txHash})
-}
-
-// HeadersOf is Headers for a commit whose block is known, so that the endpoints need no index of transactions.
+// HeadersOf reads the batch headers in a commit's call data, for batches that neither the archive nor a replica has.
+// The contract checks only some fields of a header, so a submitter may commit bytes that do not decode as one.
+// HeadersOf leaves those out. If the commit's block is known, the endpoints need no index of transactions.
 func (c *Contract) HeadersOf(ctx context.Context, commit CommitEvent) ([]batch.Header, error) {
 	tx, err := c.client.transaction(ctx, commit)
 	if err != nil {

@@ -51,29 +51,6 @@ func (c *Contract) earliest(ctx context.Context, number uint64, hash [32]byte, f
 	return from + uint64(sort.Search(int(to-from+1), late)), ok
 }
 
-// CommitsSinceSeal returns the commits with the inspection's header hash up to the inspected block, reverted ones included.
-// Usually there is none, so unlike [Contract.CommitOf] it needs a hint, and reads no logs from before the seal. No state
-// shows whether an endpoint lacks such logs, so there are none only if no endpoint has any.
-func (c *Contract) CommitsSinceSeal(ctx context.Context, seen Inspection) (commits []CommitEvent, err error) {
-	created, err := c.createdBlock(ctx, seen.Block)
-	if err != nil {
-		return nil, err
-	}
-	from, ok := c.earliest(ctx, seen.Number, seen.HeaderHash, created, seen.Block.Number)
-	if ok && from > created { // earliest takes a missing block for an early one, but here the hint is evidence
-		ms, _ := c.sealed(ctx, seen.Number, seen.HeaderHash)
-		var before Block
-		if before, err = c.client.Block(ctx, AtNumber(from-1)); pruned(err) {
-			return nil, fmt.Errorf("%w: %s", err, historyAdvice)
-		}
-		ok = err == nil && before.TimeMs < ms-clockSlack.Milliseconds()
-	}
-	if !ok {
-		return nil, fmt.Errorf("the L1 block at which batch %d was sealed is unknown", seen.Number)
-	}
-	return c.commitsFrom(ctx, seen, from)
-}
-
 // commitsFrom returns the commits with the inspection's header hash from a block on. There are none only if no endpoint
 // has any.
 func (c *Contract) commitsFrom(ctx context.Context, seen Inspection, from uint64) (commits []CommitEvent, _ error) {

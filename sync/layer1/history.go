@@ -24,18 +24,8 @@ type History struct {
 // Commit returns the commit of a batch that the history has.
 func (h *History) Commit(n uint64) CommitEvent { return h.Commits[n-h.After-1] }
 
-// History reads every batch that the contract holds at a block, by its events. ErrNoEvent says that the endpoint has
-// pruned some.
-func (c *Contract) History(ctx context.Context, at Tag) (History, error) {
-	seen, err := c.Inspect(ctx, 0, at)
-	if err != nil {
-		return History{}, err
-	}
-	return c.HistoryAfter(ctx, seen, 0)
-}
-
-// HistoryAfter is History at an inspected block, for the batches above n, and at least for the last one. Its cost does not
-// depend on the earlier batches.
+// HistoryAfter reads by their events the batches above n that the contract holds at an inspected block, and at least
+// the last one. Its cost does not depend on the earlier batches. ErrNoEvent says that the endpoint has pruned some.
 func (c *Contract) HistoryAfter(ctx context.Context, seen Inspection, n uint64) (h History, err error) {
 	last := seen.State.LastCommitted
 	h = History{Block: seen.Block, State: seen.State, After: min(n, max(last, 1)-1)}

@@ -70,18 +70,9 @@ func (c *Contract) AssetOf(ctx context.Context, token [20]byte, at Tag) (uint32,
 	return asset, nil
 }
 
-// Deposits returns the queue's entries from first up to, but not including, end, with its exit requests. Their
-// events must lie in blocks floor to head. The result lacks the deposits' assets and the blocks'
-// times. Deposits searches backwards, because callers want the newest entries. The error
-// is ErrInboxLogs if some are missing. Unlike [Contract.Entries], it does not compare them with the queue's hash.
-func (c *Contract) Deposits(ctx context.Context, first, end, floor, head uint64) (all []cursor.Deposit, err error) {
-	err = c.client.explained(func() (failed error) {
-		all, failed = c.depositLogs(ctx, first, end, floor, head)
-		return failed
-	})
-	return all, err
-}
-
+// depositLogs returns the queue's entries from first up to, but not including, end, without the deposits' assets and
+// the blocks' times. Their events must lie in blocks floor to head. It searches backwards, because callers want the
+// newest entries. The error is ErrInboxLogs if some are missing.
 func (c *Contract) depositLogs(ctx context.Context, first, end, floor, head uint64) ([]cursor.Deposit, error) {
 	found := make([]cursor.Deposit, end-first)
 	missing := end - first

@@ -9,7 +9,6 @@ import (
 	"os"
 	"sort"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -273,56 +272,29 @@ func TestRevertedCommitIsFound(t *testing.T) {
 	}
 }
 
-// The search for commits that may not exist reads the blocks since the seal, ten at a time, whatever the contract's age.
-func TestCommitsSinceSeal(t *testing.T) {
-	t.Parallel()
-	const head = 3_000_000
-	c := newLongChain(t, head, 128)
-	c.commits, c.deposits, c.reverted = []uint64{100}, nil, map[uint64]uint64{200: 2, head - 900: 2, head - 300: 2}
-	r := c.reader().Hinted(func(context.Context, uint64, [32]byte) (int64, bool) { return (head - 1000) * 12_000, true })
-	seen, err := r.Inspect(t.Context(), 2, layer1.Latest)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for hash, want := range map[[32]byte]int{word(^uint64(2)): 2, word(7): 0} {
-		seen.HeaderHash = hash
-		found, err := r.CommitsSinceSeal(t.Context(), seen)
-		if logs, others := c.logs.Swap(0), c.others.Swap(0); err != nil || len(found) != want || logs > 150 || others > 40 {
-			t.Errorf("%d commits, %v, after %d queries of logs and %d other requests", len(found), err, logs, others)
-		}
-	}
-}
-
-// Neither an endpoint without logs nor one that lacks a block shows that a batch was never committed.
+// An endpoint without logs does not show that a batch was never committed.
 func TestGapsHideNoCommit(t *testing.T) {
 	t.Parallel()
 	c := newLongChain(t, 1000, 128)
 	c.commits, c.deposits, c.reverted = []uint64{100}, nil, map[uint64]uint64{300: 2}
-	lacking := func(method, block, result string) string {
+	lacking := func(method string) string {
 		endpoint := quirk.Before(t, "")
 		endpoint.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
-			if q.Method == method && strings.HasPrefix(q.Param(0), block) {
-				return quirk.Result(result)
+			if q.Method == method {
+				return quirk.Result("[]")
 			}
 			return c.answer(q)
 		}))
 		return endpoint.URL
 	}
-	search := func(endpoints ...string) ([]layer1.CommitEvent, error) {
-		r := layer1.NewContract(newClient(t, 1337, endpoints...), c.address)
-		seen, err := r.Inspect(t.Context(), 2, layer1.Latest)
-		if err != nil {
-			t.Fatal(err)
-		}
-		seen.HeaderHash = word(^uint64(2))
-		sealed := func(context.Context, uint64, [32]byte) (int64, bool) { return 290 * 12_000, true }
-		return r.Hinted(sealed).CommitsSinceSeal(t.Context(), seen)
+	r := layer1.NewContract(newClient(t, 1337, lacking("eth_getLogs"), lacking("")), c.address)
+	seen, err := r.Inspect(t.Context(), 2, layer1.Latest)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if found, err := search(lacking("eth_getLogs", "", "[]"), lacking("", "", "")); err != nil || len(found) != 1 {
+	seen.HeaderHash = word(^uint64(2))
+	if found, err := layer1.CommitsFrom(r, t.Context(), seen, 265); err != nil || len(found) != 1 {
 		t.Errorf("the first endpoint has no logs: %d commits, %v", len(found), err)
-	}
-	if found, err := search(lacking("eth_getBlockByNumber", "0x1f", "null")); err == nil && len(found) == 0 {
-		t.Error("a block after the commit is missing, and there is neither a commit nor an error")
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
@@ -72,12 +71,8 @@ func (c *chaos) checkHistory() {
 func (c *chaos) queue() []cursor.Deposit {
 	c.t.Helper()
 	ctx, seen := c.t.Context(), c.onL1(0)
-	queue, err := c.bank.Deposits(ctx, 0, seen.State.InboxLength, 0, seen.Block.Number)
+	queue, err := c.bank.Entries(ctx, 0, seen.State.InboxLength, 0, seen.Block)
 	c.check(err)
-	for i := range queue {
-		queue[i].Asset, err = c.bank.AssetOf(ctx, queue[i].Token, layer1.Latest)
-		c.check(err)
-	}
 	return queue
 }
 

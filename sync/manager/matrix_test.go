@@ -140,7 +140,9 @@ func (w *world) checkNothingLost() {
 func (r *rig) eachBatchOnL1(each func(h batch.Header, ts []command.Transition)) {
 	r.t.Helper()
 	ctx := r.t.Context()
-	history, err := r.l1Contract().History(ctx, layer1.Latest)
+	seen, err := r.l1Contract().Inspect(ctx, 0, layer1.Latest)
+	r.check(err)
+	history, err := r.l1Contract().HistoryAfter(ctx, seen, 0)
 	r.check(err)
 	if sealed := r.heads().Sealed; uint64(len(history.Commits)) != sealed {
 		r.t.Errorf("%d batches, L1 holds %d", sealed, len(history.Commits))

@@ -155,9 +155,9 @@ func newAged(tb testing.TB, earlier uint64, accounts, size int) *aged {
 	s.openSession()
 	for range anHour {
 		b := s.seal(nextOf(flow, size))
-		refs, err := set.Publish(tb.Context(), b.Header, b.Content())
+		ref, err := set.Archive().Publish(tb.Context(), b.Header, b.Content())
 		a.check(err)
-		a.commits[b.Header.Number] = layer1.CommitEvent{HeaderHash: b.Hash, PostRoot: b.Header.PostRoot, Ref: refs[0]}
+		a.commits[b.Header.Number] = layer1.CommitEvent{HeaderHash: b.Hash, PostRoot: b.Header.PostRoot, Ref: ref}
 	}
 	return a
 }

@@ -34,7 +34,7 @@ type Pruned struct {
 func (c *Checkpoints) Prune(ctx context.Context, r Retention, now time.Time, dryRun bool) (p Pruned, err error) {
 	if !dryRun {
 		var release func() error
-		if release, err = c.archive.HoldAloneContext(ctx); err != nil {
+		if release, err = c.archive.HoldAlone(ctx); err != nil {
 			return p, fmt.Errorf("prune checkpoints: %w; try again when that is done", err)
 		}
 		defer func() { err = errors.Join(err, release()) }()

@@ -26,7 +26,7 @@ func Example() {
 	defer func() { _ = providers.Close() }()
 	genesis := command.Genesis{Lineage: [16]byte{1}, ProgramVersion: 1, PayloadKind: 1, Limits: command.DefaultLimits(), TimeMs: 1}
 	sealed := sealOneBatch(genesis)
-	must(providers.Publish(ctx, sealed.Header, sealed.Payload))
+	must(providers.Archive().Publish(ctx, sealed.Header, sealed.Payload))
 
 	config := recovery.Config{
 		Set: providers, Genesis: genesis, Directory: filepath.Join(dir, "data"),

@@ -122,11 +122,3 @@ func fetchEach(ctx context.Context, fetch fetchFunc, wanted []Wanted, fn func(Fe
 	}
 	return context.Cause(ctx)
 }
-
-// Refill puts a committed batch into the archive, from the provider that L1 names. from is that provider, or empty if
-// nothing was written.
-func Refill(
-	ctx context.Context, set *da.Set, contract *layer1.Contract, commit layer1.CommitEvent,
-) (_ batch.Header, from string, _ error) {
-	return BatchReader{Set: set, Contract: contract}.Refill(ctx, commit)
-}

@@ -178,7 +178,9 @@ func TestAFailedReadLosesNoPayload(t *testing.T) {
 	}
 
 	bucket.withholds, bucket.bumpy = true, nil
-	history, err := w.contract.History(t.Context(), layer1.Latest)
+	seen, err := w.contract.Inspect(t.Context(), 0, layer1.Latest)
+	w.check(err)
+	history, err := w.contract.HistoryAfter(t.Context(), seen, 0)
 	w.check(err)
 	first, probe := history.Commits[0], recovery.Probe{Set: set, Contract: w.contract}
 	err = probe.Fetch(t.Context(), []recovery.Wanted{{Number: 1, HeaderHash: first.HeaderHash, Ref: first.Ref, TxHash: first.TxHash}},

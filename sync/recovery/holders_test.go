@@ -210,7 +210,7 @@ func TestRestoreNamesWhatASuccessorHasNotPublished(t *testing.T) {
 		}
 		inherited, err := w.recovered(dir).Sealed(2)
 		w.check(err)
-		_, err = w.set.Publish(t.Context(), inherited.Header, inherited.Content())
+		_, err = w.set.Archive().Publish(t.Context(), inherited.Header, inherited.Content())
 		w.check(err)
 	}
 }

@@ -397,7 +397,7 @@ func TestLostPayloadEndsTheRecovery(t *testing.T) {
 	// The replayed state is saved, and a second run goes on from it once the payload is back.
 	sealed, err := w.m.Sealed(2)
 	w.check(err)
-	_, err = w.set.Publish(t.Context(), sealed.Header, sealed.Payload)
+	_, err = w.set.Archive().Publish(t.Context(), sealed.Header, sealed.Payload)
 	w.check(err)
 	to, _ := recovery.ParseTarget("latest")
 	plan, err := recovery.PlanL1(t.Context(), w.config(dir), to, "")

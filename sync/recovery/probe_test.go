@@ -29,7 +29,9 @@ import (
 // probe returns a probe of the batches that L1 holds now.
 func (w *world) probe() recovery.Probe {
 	w.t.Helper()
-	history, err := w.contract.History(w.t.Context(), layer1.Latest)
+	seen, err := w.contract.Inspect(w.t.Context(), 0, layer1.Latest)
+	w.check(err)
+	history, err := w.contract.HistoryAfter(w.t.Context(), seen, 0)
 	w.check(err)
 	after := func(n uint64) (all []recovery.Wanted, _ error) {
 		for _, e := range history.Commits[n:] {

@@ -241,9 +241,8 @@ func TestRecoverQuorum(t *testing.T) {
 	// The session goes on where it was, and the contract takes the renewed batch and those after it.
 	w.m, w.index, w.ms = m, m.Position().Index, s.ClockMs
 	w.trade(3)
-	refs, err := w.set.Publish(t.Context(), renewed.Header, renewed.Payload)
+	w.refs[3], err = w.set.Archive().Publish(t.Context(), renewed.Header, renewed.Payload)
 	w.check(err)
-	w.refs[3] = refs[0]
 	w.batch(0)
 	w.anchor(4)
 

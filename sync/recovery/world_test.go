@@ -214,9 +214,12 @@ func (w *world) batch(n int) *fsm.SealedBatch {
 	w.must(command.TypeSeal, seal.Append(nil))
 	b, err := w.m.Sealed(number)
 	w.check(err)
-	refs, err := w.set.Publish(w.t.Context(), b.Header, b.Content())
+	w.refs[number], err = w.set.Archive().Publish(w.t.Context(), b.Header, b.Content())
 	w.check(err)
-	w.refs[number] = refs[len(refs)-1]
+	if w.set.PrimaryID() == da.ProviderAltDA {
+		w.refs[number], err = w.set.AltDA().Publish(w.t.Context(), b.Header, b.Content())
+		w.check(err)
+	}
 	return b
 }
 

@@ -199,7 +199,7 @@ func TestIncompleteWitnessIsRefused(t *testing.T) {
 	pre := must(l.View(n - 1))
 	defer pre.Close()
 	fork := pre.Fork(tree.Options{})
-	if err := guest.Record(fork, state.NewHintIndex(hints), transitions[:len(transitions)/2]); err != nil {
+	if err := guest.RecordVersion(1, fork, state.NewHintIndex(hints), transitions[:len(transitions)/2]); err != nil {
 		t.Fatal(err)
 	}
 	in.Witness = fork.Witness()

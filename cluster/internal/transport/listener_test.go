@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"io"
 	"net"
 	"slices"
 	"strings"
@@ -179,9 +178,9 @@ func TestSilentConnectionsDoNotKeepMembersOut(t *testing.T) {
 	if dialed, _ := g.attempt("b", g.of(mtls.Node, "b")); dialed != nil {
 		t.Errorf("a member: %v", dialed)
 	}
-	// The oldest were evicted.
-	if _, err := io.Copy(io.Discard, silent[0]); err == nil && g.handshakes.Evicted() == 0 {
-		t.Error("no connection was evicted")
+	// The listener has closed the oldest ones itself, and did not wait for their timeout.
+	if err := <-g.refused; !errors.Is(err, net.ErrClosed) {
+		t.Errorf("the first silent connection ended with %v", err)
 	}
 	for _, c := range silent {
 		_ = c.Close()

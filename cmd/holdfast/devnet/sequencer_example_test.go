@@ -108,7 +108,7 @@ func (x *example) rejectsAsHoldfastDoes() {
 	reference, random, seen := state.NewNative(1), rand.New(rand.NewPCG(1, 1)), map[state.Code]bool{}
 	var want state.Receipt
 	for _, t := range exampleSetup() {
-		state.Apply(reference, &t, &want, nil)
+		state.Version1.Apply(reference, &t, &want, nil)
 	}
 	for i := range 600 {
 		t := anyOrder(random)
@@ -116,7 +116,7 @@ func (x *example) rejectsAsHoldfastDoes() {
 		if t.TIF == command.FOK && t.STP != command.STPOff && got.CodeName == "unsupported" {
 			continue
 		}
-		state.Apply(reference, &t, &want, nil)
+		state.Version1.Apply(reference, &t, &want, nil)
 		if seen[want.Code] = true; got.CodeName != want.Code.String() || got.AcceptedSequence != want.Sequence {
 			x.t.Fatalf("order %d, %+v: %+v; want %s at sequence %d", i, t, got, want.Code, want.Sequence)
 		}

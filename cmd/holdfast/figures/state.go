@@ -87,7 +87,7 @@ func newTestedStore(name string, seed uint64) *testedStore {
 // apply executes transitions.
 func (b *testedStore) apply(ts []command.Transition) error {
 	for i := range ts {
-		b.payload = state.Apply(b.store, &ts[i], &b.receipt, b.payload[:0])
+		b.payload = state.Version1.Apply(b.store, &ts[i], &b.receipt, b.payload[:0])
 		if b.receipt.Code == state.Accepted {
 			b.accepted++
 		}
@@ -221,7 +221,7 @@ func (r *StateReport) WriteTable(w io.Writer) {
 func (b *testedStore) accept(ts []command.Transition) ([]command.Transition, error) {
 	var accepted []command.Transition
 	for i := range ts {
-		accepted = state.Apply(b.store, &ts[i], &b.receipt, accepted)
+		accepted = state.Version1.Apply(b.store, &ts[i], &b.receipt, accepted)
 		b.fills += len(b.receipt.Fills)
 	}
 	return accepted, b.store.Err()

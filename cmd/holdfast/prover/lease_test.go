@@ -25,7 +25,8 @@ func (c *cluster) change(f func()) {
 // Whatever the next leader answers at first, a proof that is still needed is made once.
 func TestRunningProofSurvives(t *testing.T) {
 	rival := func(c *cluster) {
-		if l, err := c.q.Take("rival", queue.Worker{1}, 1); err != nil || l.Job.Batch != 1 {
+		rival := queue.Request{Prover: "rival", Worker: queue.Worker{1}, Resume: 1}
+		if l, err := c.q.Assign(rival); err != nil || l.Job.Batch != 1 {
 			c.t.Errorf("the rival got %+v, %v", l, err)
 		}
 	}

@@ -33,10 +33,11 @@ func specimens(tb testing.TB) []specimen.Specimen {
 // fromWords is a key for gnark from the words that a contract takes.
 func fromWords(tb testing.TB, k proof.Key) *groth16.VerifyingKey {
 	tb.Helper()
-	words, err := k.Words()
+	versions, err := k.OnChain()
 	if err != nil {
 		tb.Fatal(err)
 	}
+	words := versions[0].Words
 	next := func() (e fp.Element) {
 		if err := e.SetBytesCanonical(words[0][:]); err != nil {
 			tb.Fatal(err)

@@ -29,10 +29,11 @@ import (
 // keyWords are a key's points as a constructor takes them.
 func keyWords(tb testing.TB, k proof.Key) []*big.Int {
 	tb.Helper()
-	words, err := k.Words()
+	versions, err := k.OnChain()
 	if err != nil {
 		tb.Fatal(err)
 	}
+	words := versions[0].Words
 	out := make([]*big.Int, len(words))
 	for i, w := range words {
 		out[i] = new(big.Int).SetBytes(w[:])

@@ -114,16 +114,6 @@ func Commit(data []byte, batches, blobs int, first bool) Estimate {
 	return Model{}.Estimate(w)
 }
 
-// Verify estimates a [VerifyWork] on contract version 1, at Osaka's prices.
-func Verify(data []byte, proofs [][]byte) Estimate {
-	return Model{}.Estimate(VerifyWork(data, proofs, 1))
-}
-
-// Transaction estimates any transaction at Osaka's prices, given the gas that the execution of its code takes.
-func Transaction(data []byte, blobs int, execution uint64) Estimate {
-	return Model{}.Estimate(workOf(data, blobs, execution))
-}
-
 // PerMille returns an estimate in thousandths of the amount that a receipt states: 1000 is exact.
 func PerMille(estimated, used uint64) uint64 {
 	if used == 0 {

@@ -59,7 +59,7 @@ func newTask() *zkvm.Task {
 		{Kind: command.Withdraw, Account: 1, Asset: 1, Amount: 1, Address: command.Address{5}},
 	} {
 		var r state.Receipt
-		if payload = state.Apply(store, &t, &r, payload); r.Code != state.Accepted {
+		if payload = state.Version1.Apply(store, &t, &r, payload); r.Code != state.Accepted {
 			panic(fmt.Sprintf("%+v: %v", t, r.Code))
 		}
 	}

@@ -119,11 +119,6 @@ func (o *result) journal(sealed batch.Header, in Input, preRoot tree.Hash, trans
 	}
 }
 
-// Record is RecordVersion for program version 1.
-func Record(fork *tree.Tree, index state.Index, transitions []command.Transition) error {
-	return RecordVersion(1, fork, index, transitions)
-}
-
 // RecordVersion runs the transitions of a batch under its program version, on a new fork of the pre-version. The fork's
 // witness then has every node that Run needs.
 func RecordVersion(program uint32, fork *tree.Tree, index state.Index, transitions []command.Transition) error {

@@ -63,7 +63,7 @@ func seedInput(tb testing.TB) []byte {
 	apply := func(ts []command.Transition) (payload []command.Transition) {
 		for i := range ts {
 			var r state.Receipt
-			payload = state.Apply(store, &ts[i], &r, payload)
+			payload = state.Version1.Apply(store, &ts[i], &r, payload)
 			if r.Code != state.Accepted {
 				tb.Fatalf("%+v: %v", ts[i], r.Code)
 			}
@@ -98,7 +98,7 @@ func seedInput(tb testing.TB) []byte {
 		tb.Fatal(err)
 	}
 	fork := view.Fork(tree.Options{})
-	if err := guest.Record(fork, state.NewHintIndex(hints), payload); err != nil {
+	if err := guest.RecordVersion(1, fork, state.NewHintIndex(hints), payload); err != nil {
 		tb.Fatal(err)
 	}
 	header := batch.Header{

@@ -47,16 +47,8 @@ func DecodeText(b []byte) ([]byte, bool) {
 	return out, err == nil
 }
 
-// Words are the key's points as the pairing precompile of EIP-197 takes them: alpha, beta, gamma, delta and the input
-// points, each coordinate a big-endian word, imaginary limbs first. The key must be a published one.
-func (k Key) Words() ([][32]byte, error) {
-	p, _, err := k.read()
-	if err != nil {
-		return nil, err
-	}
-	return p.words(), nil
-}
-
+// words returns the points as the pairing precompile of EIP-197 takes them: alpha, beta, gamma, delta and the input
+// points, each coordinate a big-endian word, imaginary limbs first.
 func (p *points) words() (out [][32]byte) {
 	g1 := func(q *bn254.G1Affine) { out = append(out, q.X.Bytes(), q.Y.Bytes()) }
 	g1(&p.alpha)

@@ -4,7 +4,7 @@ package proof
 // alone.
 type OnChain struct {
 	Version
-	Words     [][32]byte // as Key.Words
+	Words     [][32]byte // the key's points, as the pairing precompile takes them
 	Root      [32]byte   // SP1 v6's root of verifying keys, RISC Zero's control root; zero of the others
 	ControlID [32]byte   // RISC Zero's, as its makers write it; zero of the others
 }

@@ -27,11 +27,6 @@ type Request struct {
 	Running    time.Duration // with ResumeOnly: how long it has been proving
 }
 
-// Take is Assign for a worker that proves single batches only.
-func (q *Queue) Take(name string, worker Worker, resume uint64) (Lease, error) {
-	return q.Assign(Request{Prover: name, Worker: worker, Resume: resume})
-}
-
 // Assign hands out a job, or the one that the worker holds. The error is ErrName, ErrNotLeading, a *WaitError, or with
 // ResumeOnly ErrNoJob.
 func (q *Queue) Assign(r Request) (Lease, error) {

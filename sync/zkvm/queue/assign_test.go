@@ -64,7 +64,7 @@ func TestGrace(t *testing.T) {
 		b.waits("idle", 1)
 		b.jobs = append(b.jobs, job(4))
 		b.takes("idle", 1, 4)
-		if l, err := b.Take("old", worker(1), 3); err != nil || l.Job.Batch != 3 {
+		if l, err := b.ask("old", worker(1), 3); err != nil || l.Job.Batch != 3 {
 			t.Errorf("a worker of an older release resumes %+v, %v", l, err)
 		}
 		resumed := b.assign(queue.Request{Prover: "busy", Resume: 2, ResumeOnly: true})

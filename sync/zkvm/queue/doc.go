@@ -2,7 +2,7 @@
 //
 //	q := queue.New(queue.Config{Waiting: unproved})
 //	q.Begin(term)
-//	lease, err := q.Take("alice", worker, 0)
+//	lease, err := q.Assign(queue.Request{Prover: "alice", Worker: worker})
 //	claimed, err := q.Claim(lease.ID) // the proof has come: the caller verifies and records it
 //	q.Finish(claimed, queue.Recorded)
 //

@@ -13,9 +13,9 @@ func Example() {
 	q.Begin(7) // the leader's term
 	defer q.End()
 
-	first, err := q.Take("alice", queue.Worker{1}, 0)
+	first, err := q.Assign(queue.Request{Prover: "alice", Worker: queue.Worker{1}})
 	fmt.Println("alice has batch", first.Job.Batch, err)
-	second, err := q.Take("bob", queue.Worker{2}, 0)
+	second, err := q.Assign(queue.Request{Prover: "bob", Worker: queue.Worker{2}})
 	fmt.Println("bob has batch", second.Job.Batch, err)
 
 	claimed, err := q.Claim(first.ID)

@@ -39,9 +39,14 @@ func newBench(t *testing.T, config queue.Config, batches ...uint64) *bench {
 
 func worker(n byte) queue.Worker { return queue.Worker{n} }
 
+// ask asks for a job as a worker that proves single batches only.
+func (b *bench) ask(name string, w queue.Worker, resume uint64) (queue.Lease, error) {
+	return b.Assign(queue.Request{Prover: name, Worker: w, Resume: resume})
+}
+
 func (b *bench) take(name string, w byte) queue.Lease {
 	b.t.Helper()
-	l, err := b.Take(name, worker(w), 0)
+	l, err := b.ask(name, worker(w), 0)
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -50,7 +55,7 @@ func (b *bench) take(name string, w byte) queue.Lease {
 
 func (b *bench) waits(name string, w byte) time.Duration {
 	b.t.Helper()
-	l, err := b.Take(name, worker(w), 0)
+	l, err := b.ask(name, worker(w), 0)
 	wait, ok := errors.AsType[*queue.WaitError](err)
 	if !ok {
 		b.t.Fatalf("%s got %+v, %v; should wait", name, l, err)
@@ -97,7 +102,7 @@ func TestTakeIsIdempotent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, queue.Config{}, 1, 2)
 		first := b.take("a", 1)
-		if again, err := b.Take("a", worker(1), 2); err != nil || again.ID != first.ID {
+		if again, err := b.ask("a", worker(1), 2); err != nil || again.ID != first.ID {
 			t.Errorf("got %+v, %v", again, err)
 		}
 		if other := b.take("b", 1); other.Job.Batch != 2 {
@@ -213,7 +218,7 @@ func TestLeasesAfterAFailover(t *testing.T) {
 		b.take("a", 1)
 		l := b.take("b", 2)
 		b.End()
-		if _, err := b.Take("b", worker(2), 0); !errors.Is(err, queue.ErrNotLeading) {
+		if _, err := b.ask("b", worker(2), 0); !errors.Is(err, queue.ErrNotLeading) {
 			t.Errorf("a replica that does not lead answers %v", err)
 		}
 		if _, err := b.Claim(l.ID); !errors.Is(err, queue.ErrNotLeading) {
@@ -221,7 +226,7 @@ func TestLeasesAfterAFailover(t *testing.T) {
 		}
 		b.Begin(8)
 		b.ended(l.ID, queue.Stale)
-		again, err := b.Take("b", worker(2), l.Job.Batch)
+		again, err := b.ask("b", worker(2), l.Job.Batch)
 		if err != nil || again.Job.Batch != 2 || again.ID.Term != 8 {
 			t.Errorf("got %+v, %v", again, err)
 		}
@@ -314,7 +319,7 @@ func TestOnlyReadyBatchesAreHandedOut(t *testing.T) {
 		if got := b.take("a", 1); got.Job.Batch != 2 {
 			t.Errorf("got %+v", got)
 		}
-		if _, err := b.Take("b", worker(1), 1); err == nil {
+		if _, err := b.ask("b", worker(1), 1); err == nil {
 			t.Error("naming a batch made it ready")
 		}
 		if s := b.State(); len(s.Waiting) != 1 {
@@ -334,7 +339,7 @@ func TestBounds(t *testing.T) {
 		b.take("greedy", 2)
 		b.waits("greedy", 3)
 		for _, name := range []string{"", "-a", "a b", "a\n", strings.Repeat("a", 129), "ä"} {
-			if _, err := b.Take(name, worker(1), 0); !errors.Is(err, queue.ErrName) {
+			if _, err := b.ask(name, worker(1), 0); !errors.Is(err, queue.ErrName) {
 				t.Errorf("the name %q gives %v", name, err)
 			}
 		}

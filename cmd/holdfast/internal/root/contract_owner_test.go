@@ -65,7 +65,7 @@ func TestDelayedOwnerByCommand(t *testing.T) {
 	mustRefuse(t, exitcode.Usage, "must be submitter", by(0, "owner approve thief "+devAddress(5))...)
 	mustRun(t, by(0, "owner approve prover "+devAddress(5))...)
 	mustRefuse(t, exitcode.Failed, "cannot become prover before", by(0, "roles --prover "+devAddress(5))...)
-	watch := layer1.NewChangeWatch(c)
+	watch := layer1.OpenChangeWatch(c, "")
 	watch.Poll(t.Context())
 	changes, err := watch.Recent(0)
 	if err != nil || !slices.ContainsFunc(changes, func(c layer1.Change) bool {

@@ -43,7 +43,7 @@ func taskOf(t *testing.T, corrupt func(*batch.Header)) *zkvm.Task {
 		{Kind: command.ImportBalance, Account: 7, Asset: 1, Amount: 1000},
 	} {
 		var r state.Receipt
-		payload = state.Apply(store, &x, &r, payload)
+		payload = state.Version1.Apply(store, &x, &r, payload)
 	}
 	s.versions[1], h.PostRoot = s.tree.Seal()
 	h.Transitions, h.LastSequence = uint32(len(payload)), uint64(len(payload))
