@@ -67,7 +67,7 @@ const (
 	// EndAttestationDiffers: the holder attested other checksums than Holdfast's; the detail has both.
 	EndAttestationDiffers EndCause = "attestation_differs"
 	// EndOtherSession: in checked mode, Holdfast accepted another session's transition, which the core had not executed.
-	// Commands warn before they cause this, and ask at a terminal.
+	// Commands refuse to cause this without `--force`.
 	EndOtherSession EndCause = "other_session"
 	// EndDepositIgnored: in checked mode, the holder left an entry of the L1 queue waiting for 10 to 20 seconds, so the
 	// leader credited it.

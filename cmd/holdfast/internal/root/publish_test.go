@@ -76,6 +76,7 @@ func TestBookIsPublishedByHand(t *testing.T) {
 	mustRefuse(t, exitcode.NotFound, "does not hold the book", append(publish, l1...)...)
 
 	publish = append(publish, "--config", file)
+	mustRefuse(t, exitcode.Usage, "prover's key", append(publish, "--key-file", writeKey(t, embedded.DevKey(1)))...)
 	for i, want := range []string{"false the book", "true only L1"} {
 		doc := mustRun(t, append(publish, "--dry-run="+strconv.FormatBool(i == 0))...)
 		if got := fmt.Sprint(doc["published"], " ", doc["rebuild_needs"]); !strings.HasPrefix(got, want) {

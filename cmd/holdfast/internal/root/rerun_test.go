@@ -67,7 +67,7 @@ func unwritableCache(t *testing.T) string {
 
 func TestASecondRunNeverPaysTwiceOnL1(t *testing.T) {
 	t.Parallel()
-	for _, line := range []string{"deposit 5 --asset 1", "contract fund --asset 1 --amount 5"} {
+	for _, line := range []string{"deposit 5 --asset 1", "contract fund --asset 1 --amount 5 --force"} {
 		t.Run(line, func(t *testing.T) {
 			t.Parallel()
 			x := newFundFixture(t)

@@ -48,11 +48,14 @@ func newCheckpointPublish(a *app.App) *cobra.Command {
 with, and sends it to L1 together with what unclaimed withdrawals need. It uses blobs if it
 has a consensus client, and otherwise call data, which costs more and does not expire.
 
-The leader of a rollup does this by itself when it is due. By hand, any account may pay, but
-use neither the submitter nor the prover. No replica has to run: the state comes from the
+The leader of a rollup does this by itself when it is due. By hand, any account may pay,
+except the submitter and the prover. No replica has to run: the state comes from the
 archive of --config or --archive, and from L1.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return f.Start(cmd.Context(), a, func(ctx context.Context, x *onchain.Wallet) error {
+				if err := x.CheckOwnAccount(); err != nil && !f.Dry {
+					return err
+				}
 				return f.data.WithReader(ctx, a, &f.Chain, func(r *offline.DAReader) error {
 					return exitcode.WrapRecovery(f.run(ctx, a, x.Signer, r))
 				})
