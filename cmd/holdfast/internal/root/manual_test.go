@@ -105,7 +105,7 @@ var commandLine = regexp.MustCompile("(?m)(?:^(?:\\$ )?|`)(?:\\./bin/)?holdfast 
 func TestPagesNameCommandsThatExist(t *testing.T) {
 	var pages []string
 	for _, places := range []string{
-		"deploy/manual/*/*.md", "deploy/manual/*.md", "deploy/*.md", "rpc/*.md", "sync/*.md", "jepsen/*.md", "*.md",
+		"deploy/manual/*/*.md", "deploy/manual/*.md", "deploy/*.md", "sync/*.md", "jepsen/*.md", "*.md",
 	} {
 		found, err := filepath.Glob(filepath.Join(root, filepath.FromSlash(places)))
 		if err != nil || len(found) == 0 {
