@@ -85,6 +85,7 @@ func TestContractMigrationByOneCommand(t *testing.T) {
 		"holdfast account open 77777 " + c.key("leaver", 5) + " --endpoints 127.0.0.1:7101",
 		"holdfast account transfer 95 --asset 100 --from 4294967296 --to 77777 --endpoints 127.0.0.1:7101",
 		"holdfast config set risk.daily_withdrawals.100 10 --endpoints 127.0.0.1:7101",
+		"holdfast config set core.required false --endpoints 127.0.0.1:7101",
 	})
 	_, err := c.client.Lead(t.Context(), &pb.LeadRequest{Holder: "core", Mode: pb.CoreMode_CORE_MODE_CHECKED, DurationMs: 600_000})
 	must(t, err)
@@ -203,13 +204,13 @@ func TestContractMigrationOfAnExchange(t *testing.T) {
 		rehearsal: c.rehearse(options{init: []string{"--book", "book.txt"}}), users: old.users, tokens: old.tokens, rounds: old.rounds,
 	}
 	for asset, token := range next.tokens {
-		next.runBlock(adapted(c.replicas[0], page[2][1:4], "next/", "cluster/", "--asset 100", fmt.Sprint("--asset ", asset),
+		next.runBlock(adapted(c.replicas[0], page[2][1:5], "next/", "cluster/", "--asset 100", fmt.Sprint("--asset ", asset),
 			"eth --scale 9", fmt.Sprintf("%#x --scale 0", token)))
 		for _, user := range next.users {
 			must(t, next.contract.Approve(t.Context(), user, token, big.NewInt(wealth)))
 		}
 	}
-	next.runBlock(page[2][4:])
+	next.runBlock(page[2][5:])
 	next.begin("--book", "book.txt")
 	next.conclude()
 }
