@@ -41,6 +41,7 @@ type Publisher struct {
 	// Caps returns the highest prices at which a checkpoint is begun or continued.
 	Caps func() cost.Prices
 
+	onL1     *Published      // it remembers which checkpoints and commits it has read
 	blind    int             // failures in a row to read the needs
 	packed   *layer1.Posting // nil unless it is incomplete on L1
 	packedAt time.Time
@@ -52,6 +53,9 @@ type Publisher struct {
 func (p *Publisher) PublishIfDue(
 	ctx context.Context, signer layer1.Signer, finalized uint64, sent func(c *layer1.Posting, part int),
 ) error {
+	if p.onL1 == nil {
+		p.onL1 = NewPublished(p.Contract, p.Set.Beacon())
+	}
 	left, err := p.left(ctx)
 	if err != nil || left >= p.Within {
 		return err
@@ -87,7 +91,7 @@ func (p *Publisher) PublishIfDue(
 
 // left returns for how long L1 alone is enough. That is 0 once it has been unknown for long.
 func (p *Publisher) left(ctx context.Context) (time.Duration, error) {
-	needs, err := NewPublished(p.Contract, p.Set.Beacon()).Needs(ctx)
+	needs, err := p.onL1.Needs(ctx)
 	if err == nil {
 		p.blind = 0
 		return needs.Left(), nil
@@ -130,7 +134,7 @@ func (p *Publisher) packNewest(ctx context.Context, finalized uint64, left time.
 		return nil, nil, err
 	}
 	after := Needs{From: n, NowMs: seen.Block.TimeMs}
-	if err = NewPublished(p.Contract, p.Set.Beacon()).addPayloads(ctx, seen, &after); err != nil {
+	if err = p.onL1.addPayloads(ctx, seen, &after); err != nil {
 		return nil, nil, err
 	}
 	if after.Left() <= left {
