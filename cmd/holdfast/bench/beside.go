@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/devnet"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/figures"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 )
 
 // One writer submits in slices: alone, and then beside each crowd. Rounds repeat that, so that a slow moment of the machine
@@ -54,11 +55,11 @@ type CrowdReport struct {
 // chosen returns an empty crowd, and those that the options name.
 func (o *BesideOptions) chosen() ([]crowd, error) {
 	if o.Rounds < 1 || o.Load.Duration <= 0 {
-		return nil, badOption("--rounds and --slice must be positive")
+		return nil, exitcode.Usagef("--rounds and --slice must be positive")
 	}
 	for _, name := range o.Crowds {
 		if !slices.Contains(CrowdNames(), name) {
-			return nil, badOption("--crowds has %q; must be some of %s", name, strings.Join(CrowdNames(), ", "))
+			return nil, exitcode.Usagef("--crowds has %q; must be some of %s", name, strings.Join(CrowdNames(), ", "))
 		}
 	}
 	named := slices.DeleteFunc(crowds(), func(c crowd) bool { return len(o.Crowds) > 0 && !slices.Contains(o.Crowds, c.name) })

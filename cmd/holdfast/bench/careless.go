@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/figures"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 )
 
@@ -68,7 +69,7 @@ func Careless(ctx context.Context, env Env, o CarelessOptions, show func(*Carele
 		return err
 	}
 	if o.Every <= 0 || o.Load.Duration < 8*o.Every {
-		return badOption("--every is %v; must be positive, and at most an eighth of --duration", o.Every)
+		return exitcode.Usagef("--every is %v; must be positive, and at most an eighth of --duration", o.Every)
 	}
 	writer, err := startGenerator(ctx, env, o.Load)
 	if err != nil {

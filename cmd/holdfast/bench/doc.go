@@ -10,7 +10,7 @@
 // # Duties of the caller
 //
 //   - Run one load at a time. A load changes GOGC, and some change GOMAXPROCS, for the whole process until they return.
-//   - Give every option a value. The defaults are those of the commands' flags, and a wrong value is an [*OptionError].
+//   - Give every option a value. The defaults are those of the commands' flags, and a wrong value is a usage error.
 //   - Take the report in the function show. A load calls it before it stops its cluster, so an error at the stop does not cost
 //     the figures.
 //

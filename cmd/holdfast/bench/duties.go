@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/figures"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 )
 
 // One cluster has its duties and the other has none, and both get the same load in turn. There is a report only if
@@ -26,15 +27,16 @@ type DutiesOptions struct {
 func (o *DutiesOptions) validate() error {
 	switch {
 	case o.Slices < 2 || o.Slices%2 != 0:
-		return badOption("--slices is %d; must be even, and at least 2", o.Slices)
+		return exitcode.Usagef("--slices is %d; must be even, and at least 2", o.Slices)
 	case o.Load.Duration <= 0:
-		return badOption("--slice is %v; must be positive", o.Load.Duration)
+		return exitcode.Usagef("--slice is %v; must be positive", o.Load.Duration)
 	case o.Load.Rate < 1:
-		return badOption("--rate is %d; must be at least 1, because latencies are compared at one rate", o.Load.Rate)
+		return exitcode.Usagef("--rate is %d; must be at least 1, because latencies are compared at one rate",
+			o.Load.Rate)
 	case o.Load.Rig.BlockTime <= 0 || o.Settle <= 0:
-		return badOption("--block-time and --settle must be positive")
+		return exitcode.Usagef("--block-time and --settle must be positive")
 	case o.Load.Rig.Replicas == 0:
-		return badOption("--replicas is 0; must be 1, 3 or 5")
+		return exitcode.Usagef("--replicas is 0; must be 1, 3 or 5")
 	}
 	return o.Load.validate()
 }

@@ -2,7 +2,6 @@ package bench
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"time"
 
@@ -30,10 +29,3 @@ type Env struct {
 	// Terminal is the output of Progress if that is a terminal, on which the running count rewrites one line. Otherwise it is nil.
 	Terminal io.Writer
 }
-
-// OptionError says that an option is wrong. Its text names the option by its flag.
-type OptionError struct{ text string }
-
-func (e *OptionError) Error() string { return e.text }
-
-func badOption(format string, args ...any) error { return &OptionError{fmt.Sprintf(format, args...)} }

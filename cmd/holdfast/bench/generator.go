@@ -15,6 +15,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/latency"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
@@ -43,7 +44,7 @@ type generator struct {
 func newGenerator(ctx context.Context, env Env, o LoadOptions) (_ *generator, setup []command.Transition, err error) {
 	setup, flows, err := workload.Split(o.Seed, workload.Options{Accounts: o.Accounts, Markets: o.Markets}, o.Clients)
 	if err != nil {
-		return nil, nil, badOption("%v", err)
+		return nil, nil, exitcode.Usagef("%v", err)
 	}
 	rig, err := startRig(ctx, env, o.Rig)
 	if err != nil {
@@ -88,7 +89,7 @@ func (g *generator) connect(ctx context.Context) error {
 	for range g.options.Connections {
 		c, err := client.New(client.Config{Endpoints: g.env.Endpoints, DialOptions: dial, SeparateCalls: g.options.SeparateCalls})
 		if err != nil {
-			return badOption("%v", err)
+			return exitcode.Usagef("%v", err)
 		}
 		g.conns = append(g.conns, c)
 		if _, _, err := c.FindLeader(ctx); err != nil {

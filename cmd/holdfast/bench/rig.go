@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/devnet"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/floor"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 )
 
 // A rig is a cluster that a load starts for itself. Its replicas are processes of this binary. A nil rig stands for
@@ -32,17 +33,17 @@ type RigOptions struct {
 func (o *RigOptions) validate() error {
 	switch {
 	case o.Replicas == 0 && o.Profile != "":
-		return badOption("--profile needs --replicas")
+		return exitcode.Usagef("--profile needs --replicas")
 	case o.Replicas == 0 && o.TLS:
-		return badOption("--tls needs --replicas; for a running cluster use --credentials")
+		return exitcode.Usagef("--tls needs --replicas; for a running cluster use --credentials")
 	case o.Replicas == 0:
 		return nil
 	case !slices.Contains([]int{1, 3, 5}, o.Replicas):
-		return badOption("--replicas is %d; must be 1, 3 or 5", o.Replicas)
+		return exitcode.Usagef("--replicas is %d; must be 1, 3 or 5", o.Replicas)
 	case !slices.Contains([]string{"boltdb", "wal"}, o.LogStore):
-		return badOption("--log-store is %q; must be boltdb or wal", o.LogStore)
+		return exitcode.Usagef("--log-store is %q; must be boltdb or wal", o.LogStore)
 	case !slices.Contains([]string{config.ExecutorRun, config.ExecutorPaused, config.ExecutorNone}, o.Executor):
-		return badOption("--executor is %q; must be run, paused or none", o.Executor)
+		return exitcode.Usagef("--executor is %q; must be run, paused or none", o.Executor)
 	}
 	return nil
 }

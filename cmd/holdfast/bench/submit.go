@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/latency"
 )
 
@@ -39,15 +40,15 @@ type LoadOptions struct {
 func (o *LoadOptions) validate() error {
 	switch {
 	case o.Mode != ModeStream && o.Mode != ModeUnary && o.Mode != ModeHTTP:
-		return badOption("--mode is %q; must be %s or %s, or %s", o.Mode, ModeStream, ModeUnary, ModeHTTP)
+		return exitcode.Usagef("--mode is %q; must be %s or %s, or %s", o.Mode, ModeStream, ModeUnary, ModeHTTP)
 	case o.Mode == ModeHTTP && (o.Rig.Replicas == 0 || o.Rig.TLS):
-		return badOption("--mode %s needs --replicas, and no --tls", ModeHTTP)
+		return exitcode.Usagef("--mode %s needs --replicas, and no --tls", ModeHTTP)
 	case o.Clients < 1 || o.Connections < 1 || o.Connections > o.Clients:
-		return badOption("--clients must be at least 1, and --connections 1 to --clients")
+		return exitcode.Usagef("--clients must be at least 1, and --connections 1 to --clients")
 	case o.Group < 1 || o.Group > 2048 || o.Window < 1:
-		return badOption("--group must be 1 to 2048 and --window at least 1")
+		return exitcode.Usagef("--group must be 1 to 2048 and --window at least 1")
 	case o.Duration <= 0 || o.Warmup < 0 || o.Rate < 0 || o.Watchers < 0:
-		return badOption("--duration must be positive, --warmup, --rate and --watchers not negative")
+		return exitcode.Usagef("--duration must be positive, --warmup, --rate and --watchers not negative")
 	}
 	return o.Rig.validate()
 }

@@ -22,6 +22,17 @@ func Group(use, short string, subs ...*cobra.Command) *cobra.Command {
 	return c
 }
 
+// Omitted stands for a command that the build tag nodevnet leaves out, and says where to find it. The container image
+// has that tag: it holds the keys, and the devnet's Ethereum node would bring a third of the program's modules.
+func Omitted(name string) *cobra.Command {
+	return &cobra.Command{
+		Use: name, Short: "Not in the container image", DisableFlagParsing: true, Annotations: Traits(TakesNothing),
+		RunE: func(c *cobra.Command, _ []string) error {
+			return exitcode.Usagef("the container image lacks `%s`; use the binary of a release", c.CommandPath())
+		},
+	}
+}
+
 // NeedsCommand is the error of a command that was called without one of its subcommands.
 func NeedsCommand(c *cobra.Command, args []string) error {
 	var names []string

@@ -13,7 +13,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/bench"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -62,7 +61,7 @@ func Of(err error) int {
 	switch own, named := errors.AsType[*Error](err); {
 	case named:
 		return own.Code
-	case is[*config.FaultsError](err), is[*bench.OptionError](err):
+	case is[*config.FaultsError](err):
 		return Usage
 	case errors.Is(err, client.ErrUnknownOutcome), is[*layer1.SentError](err), errors.Is(err, layer1.ErrMayRepeat):
 		return Unknown

@@ -1,3 +1,5 @@
+//go:build !nodevnet
+
 // Package devnetcmd is `holdfast devnet`, which runs a whole cluster and an L1 on this machine.
 package devnetcmd
 
