@@ -164,7 +164,12 @@ linters:
             - {pkg: github.com/holdfast-rollup/holdfast/sync/zkvm/proof/specimen, desc: only for tests}
         jepsen:
           # The models are independent of what they check.
-          files: ["**/jepsen/**/*.go", "!**/jepsen/simulation/*.go", "!**/jepsen/groups/*.go", "!**/jepsen/engine/*_test.go"]
+          files:
+            - "**/jepsen/**/*.go"
+            - "!**/jepsen/simulation/*.go"
+            - "!**/jepsen/groups/*.go"
+            - "!**/jepsen/engine/*_test.go"
+            - "!**/jepsen/bench/*.go" # it measures, and checks nothing
           deny:
             - {pkg: github.com/holdfast-rollup/holdfast/fsm/state, desc: models and checkers are independent of the state-transition function}
         ledger:

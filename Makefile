@@ -129,16 +129,16 @@ jepsen-mutants: ## builds that lose or repeat orders, which the check of receipt
 	$(GO) test -count 1 -v -timeout 0 -run '^TestMutants$$' ./jepsen/hosts -mutants
 
 bench: build ## every figure of this tree, as ratios within one run where there is something to compare with
-	./bin/holdfast debug bench state
-	./bin/holdfast debug bench tree
-	./bin/holdfast debug bench tree --leaves 10000000 --rounds 5
+	$(GO) run ./jepsen/bench state
+	$(GO) run ./jepsen/bench tree
+	$(GO) run ./jepsen/bench tree --leaves 10000000 --rounds 5
 	./bin/holdfast debug bench scale --records 10000000
-	./bin/holdfast debug bench codec
-	./bin/holdfast debug bench replicate
+	$(GO) run ./jepsen/bench codec
+	$(GO) run ./jepsen/bench replicate
 	./bin/holdfast debug bench submit --replicas 3 --mode unary --clients 1 --warmup 2s
 	./bin/holdfast debug bench submit --replicas 3 --mode unary --clients 1024 --connections 16 --accounts 1024 --warmup 2s
 	./bin/holdfast debug bench submit --replicas 3 --mode stream --clients 16 --connections 16 --warmup 2s
-	./bin/holdfast debug bench duties
+	$(GO) run ./jepsen/bench duties
 	$(GO) test -run '^$$' -bench RootUpdates -benchtime 25x -timeout 30m ./fsm/tree
 	$(GO) test -count 1 -v -run BytesPerTransition ./fsm/batch
 	$(GO) test -run '^$$' -bench . -benchtime $(BENCHTIME) -cpu 1 ./sync/zkvm

@@ -42,7 +42,7 @@ func (r *report) measureAlone(ctx context.Context, say progress) {
 	if s.short {
 		large = "1000000"
 	}
-	command := func(into any, line string) func() error {
+	command := func(into any, program, line string) func() error {
 		return func() error { return runJSON(ctx, into, program, strings.Fields(line+" -o json")...) }
 	}
 	for _, m := range []struct {
@@ -71,11 +71,13 @@ func (r *report) measureAlone(ctx context.Context, say progress) {
 			a.halfStream, err = submit(ctx, program, streamClients, long, "--mode", "stream", "--rate", strconv.Itoa(half))
 			return err
 		}},
-		{"all duties", command(&a.duties, "devnet --processes --block-time 500ms --speed "+pacedRate+" --duration "+(2*long.measured).String())},
-		{"a tree", command(&a.small, "debug bench tree")},
-		{"a large tree", command(&a.large, "debug bench tree --leaves "+large)},
-		{"snapshots", command(&a.restore, "debug bench restore --rounds 3")},
-		{"a large state", command(&a.scale, "debug bench scale --records "+large)},
+		{"all duties", command(&a.duties, program,
+			"devnet --processes --block-time 500ms --speed "+pacedRate+" --duration "+(2*long.measured).String())},
+		{"the benchmarks' program", func() error { return build(ctx, s.root, "./jepsen/bench", s.bench()) }},
+		{"a tree", command(&a.small, s.bench(), "tree")},
+		{"a large tree", command(&a.large, s.bench(), "tree --leaves "+large)},
+		{"snapshots", command(&a.restore, s.bench(), "restore --rounds 3")},
+		{"a large state", command(&a.scale, program, "debug bench scale --records "+large)},
 	} {
 		say("Holdfast alone: %s", m.what)
 		if err := m.measure(); err != nil {

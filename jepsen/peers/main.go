@@ -65,6 +65,7 @@ type settings struct {
 }
 
 func (s settings) holdfast() string   { return filepath.Join(s.programs, "holdfast") }
+func (s settings) bench() string      { return filepath.Join(s.programs, "bench") }
 func (s settings) dragonboat() string { return filepath.Join(s.programs, "dragonboat") }
 
 // span is how long each load of a round runs.

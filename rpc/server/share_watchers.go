@@ -13,7 +13,7 @@ import (
 // watchShare is the part of the CPU time that watchers get.
 const watchShare = 1. / 8
 
-// Estimates of the CPU time. `holdfast debug bench beside` shows their effect.
+// Estimates of the CPU time. `go run ./jepsen/bench beside` shows their effect.
 const (
 	wakeCost     = 3 * time.Microsecond  // of looking for news
 	writeCost    = 20 * time.Microsecond // of a write to a connection

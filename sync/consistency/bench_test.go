@@ -7,7 +7,7 @@ import (
 )
 
 // BenchmarkCheck is one check of a window of 64 unfinalized batches that are read already, with L1 and DA answering from memory.
-// At an interval of one second, a nanosecond here is a billionth of a core. `holdfast debug bench duties` measures a
+// At an interval of one second, a nanosecond here is a billionth of a core. `go run ./jepsen/bench duties` measures a
 // running cluster, with the clients of L1 and DA.
 func BenchmarkCheck(b *testing.B) {
 	w := newWorld(64)

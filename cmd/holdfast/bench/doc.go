@@ -1,10 +1,8 @@
-// Package bench puts load on a cluster through its API, and measures what the clients see. Each load is a command:
+// Package bench puts load on a cluster through its API, and measures what the clients see.
 //
 //	holdfast debug bench submit --replicas 3   # Submit: throughput and latency of a generated order flow
-//	holdfast debug bench duties                # Duties: the same with and without the leader's duties
-//	holdfast debug bench beside                # Beside: one writer's latency under background load
-//	holdfast debug bench careless              # Careless: the replicas' memory while clients misbehave
 //
+// The developers' loads in jepsen/bench use its [Generator] too.
 // Package figures measures the parts below the API.
 //
 // # Duties of the caller
@@ -20,9 +18,4 @@
 // cluster instead. A generator opens a session for each client, imports the flow's assets, markets and accounts, submits
 // through the warm-up, and then counts acknowledgements and latencies until the time is up. If intake stays halted, the load
 // ends with the reason of the halt.
-//
-// # Why slices
-//
-// [Duties] and [Beside] compare two conditions. One long run of each would compare two moments of a shared machine as well.
-// So the conditions take turns in short slices, and the result is the ratio of the slices' medians.
 package bench

@@ -14,7 +14,6 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/time/rate"
 
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/latency"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -24,24 +23,24 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// clientGCPercent is the GOGC of the clients. Their heap is small and their garbage short-lived.
-const clientGCPercent = 400
+// ClientGCPercent is the GOGC of the clients. Their heap is small and their garbage short-lived.
+const ClientGCPercent = 400
 
-// generator is the clients of one load, with the cluster that was started for them.
-type generator struct {
+// Generator is the clients of one load, with the cluster that was started for them.
+type Generator struct {
 	env      Env
-	options  LoadOptions
-	rig      *rig
+	Options  LoadOptions
+	Rig      *Rig
 	flows    []*workload.Market // one for each client
-	conns    []*client.Client
+	Conns    []*client.Client
 	sessions []*client.Session
 	streams  []*client.Stream // in ModeStream
 	posted   atomic.Uint64    // in ModeHTTP: the number of the last idempotency key
 }
 
-// newGenerator splits the flow among the clients, and starts a cluster if the options ask for one. It also returns the
+// NewGenerator splits the flow among the clients, and starts a cluster if the options ask for one. It also returns the
 // transitions that set up the flow's assets, markets and accounts. The caller must close the generator.
-func newGenerator(ctx context.Context, env Env, o LoadOptions) (_ *generator, setup []command.Transition, err error) {
+func NewGenerator(ctx context.Context, env Env, o LoadOptions) (_ *Generator, setup []command.Transition, err error) {
 	setup, flows, err := workload.Split(o.Seed, workload.Options{Accounts: o.Accounts, Markets: o.Markets}, o.Clients)
 	if err != nil {
 		return nil, nil, exitcode.Usagef("%v", err)
@@ -51,47 +50,35 @@ func newGenerator(ctx context.Context, env Env, o LoadOptions) (_ *generator, se
 		return nil, nil, err
 	}
 	if rig != nil {
-		env.Endpoints, env.Credentials = rig.cluster.Endpoints(), rig.cluster.Credentials()
+		env.Endpoints, env.Credentials = rig.Cluster.Endpoints(), rig.Cluster.Credentials()
 		env.Timeout = max(env.Timeout, rigStartLimit)
 	}
-	return &generator{env: env, options: o, rig: rig, flows: flows}, setup, nil
+	return &Generator{env: env, Options: o, Rig: rig, flows: flows}, setup, nil
 }
 
-// startGenerator is newGenerator for a new cluster: it also connects the clients and imports the setup.
-func startGenerator(ctx context.Context, env Env, o LoadOptions) (*generator, error) {
-	g, setup, err := newGenerator(ctx, env, o)
-	if err != nil {
-		return nil, err
-	}
-	if err = g.prepare(ctx, setup, true); err != nil {
-		return nil, errors.Join(err, g.rig.failure(), g.close())
-	}
-	return g, nil
-}
-
-// close ends the clients, and the cluster if the run has started one.
-func (g *generator) close() error {
+// Close ends the clients, and the cluster if the run has started one.
+func (g *Generator) Close() error {
 	var errs []error
-	for _, c := range g.conns {
+	for _, c := range g.Conns {
 		errs = append(errs, c.Close())
 	}
-	return errors.Join(append(errs, g.rig.close())...)
+	return errors.Join(append(errs, g.Rig.close())...)
 }
 
 // connect opens the connections, and finds the leader.
-func (g *generator) connect(ctx context.Context) error {
+func (g *Generator) connect(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, g.env.Timeout)
 	defer cancel()
 	dial, err := g.env.Dial(g.env.Credentials)
 	if err != nil {
 		return err
 	}
-	for range g.options.Connections {
-		c, err := client.New(client.Config{Endpoints: g.env.Endpoints, DialOptions: dial, SeparateCalls: g.options.SeparateCalls})
+	for range g.Options.Connections {
+		c, err := client.New(client.Config{Endpoints: g.env.Endpoints, DialOptions: dial, SeparateCalls: g.Options.SeparateCalls})
 		if err != nil {
 			return exitcode.Usagef("%v", err)
 		}
-		g.conns = append(g.conns, c)
+		g.Conns = append(g.Conns, c)
 		if _, _, err := c.FindLeader(ctx); err != nil {
 			return err
 		}
@@ -100,15 +87,15 @@ func (g *generator) connect(ctx context.Context) error {
 }
 
 // openSessions opens a session for each client.
-func (g *generator) openSessions(ctx context.Context) error {
+func (g *Generator) openSessions(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, g.env.Timeout)
 	defer cancel()
-	g.sessions = make([]*client.Session, g.options.Clients)
+	g.sessions = make([]*client.Session, g.Options.Clients)
 	opening, ctx := errgroup.WithContext(ctx)
 	opening.SetLimit(64)
 	for i := range g.sessions {
 		opening.Go(func() (err error) {
-			g.sessions[i], err = g.conns[i%len(g.conns)].OpenSession(ctx, "holdfast bench")
+			g.sessions[i], err = g.Conns[i%len(g.Conns)].OpenSession(ctx, "holdfast bench")
 			return err
 		})
 	}
@@ -116,7 +103,7 @@ func (g *generator) openSessions(ctx context.Context) error {
 }
 
 // submitAll submits the setup through the first session. The cluster must accept all of it.
-func (g *generator) submitAll(ctx context.Context, ts []command.Transition) error {
+func (g *Generator) submitAll(ctx context.Context, ts []command.Transition) error {
 	t := &tally{}
 	err := g.untilHalted(ctx, []*tally{t}, func(ctx context.Context) error {
 		st := g.sessions[0].Stream(ctx, client.StreamConfig{}, t.add)
@@ -141,8 +128,8 @@ func (g *generator) submitAll(ctx context.Context, ts []command.Transition) erro
 	return nil
 }
 
-// run makes all clients submit, and returns the report.
-func (g *generator) run(ctx context.Context) (*LoadReport, error) {
+// Run makes all clients submit, and returns the report.
+func (g *Generator) Run(ctx context.Context) (*LoadReport, error) {
 	var measuring atomic.Bool
 	watching, err := g.watch(ctx, &measuring)
 	if err != nil {
@@ -158,7 +145,7 @@ func (g *generator) run(ctx context.Context) (*LoadReport, error) {
 		return err
 	})
 	watched, watchErr := watching.end()
-	if err = errors.Join(err, watchErr, g.rig.measureFloorAgain()); err != nil {
+	if err = errors.Join(err, watchErr, g.Rig.measureFloorAgain()); err != nil {
 		return nil, err
 	}
 	report := g.report(s, tallies)
@@ -167,27 +154,27 @@ func (g *generator) run(ctx context.Context) (*LoadReport, error) {
 }
 
 // load submits all flows until their time is over, and waits for all answers.
-func (g *generator) load(ctx context.Context, measuring *atomic.Bool, tallies []*tally) (*measurement, error) {
+func (g *Generator) load(ctx context.Context, measuring *atomic.Bool, tallies []*tally) (*measurement, error) {
 	g.streams = nil // the streams of an earlier run are closed
-	if g.options.Mode == ModeStream {
+	if g.Options.Mode == ModeStream {
 		for i, s := range g.sessions {
-			g.streams = append(g.streams, s.Stream(ctx, client.StreamConfig{Window: g.options.Window}, tallies[i].add))
+			g.streams = append(g.streams, s.Stream(ctx, client.StreamConfig{Window: g.Options.Window}, tallies[i].add))
 		}
 	}
-	sendCtx, stop := context.WithTimeout(ctx, g.options.Warmup+g.options.Duration)
+	sendCtx, stop := context.WithTimeout(ctx, g.Options.Warmup+g.Options.Duration)
 	defer stop()
-	pace := g.options.pace()
+	pace := g.Options.pace()
 	var clients errgroup.Group
 	for i, flow := range g.flows {
 		clients.Go(func() error {
 			oneByOne := func(submit submitFunc) error { return unaryFlow(ctx, sendCtx, submit, flow, pace, tallies[i]) }
-			switch g.options.Mode {
+			switch g.Options.Mode {
 			case ModeUnary:
 				return oneByOne(g.sessions[i].Submit)
 			case ModeHTTP:
 				return g.keyedFlow(ctx, oneByOne)
 			}
-			return errors.Join(streamFlow(sendCtx, g.streams[i], g.options.Group, flow, pace), g.streams[i].Close(ctx))
+			return errors.Join(streamFlow(sendCtx, g.streams[i], g.Options.Group, flow, pace), g.streams[i].Close(ctx))
 		})
 	}
 	s, err := g.measure(sendCtx, measuring, tallies)
@@ -204,13 +191,13 @@ type measurement struct {
 }
 
 // measure waits for the end of the warm-up, and then measures until ctx ends.
-func (g *generator) measure(ctx context.Context, measuring *atomic.Bool, tallies []*tally) (*measurement, error) {
-	harness.Sleep(ctx, g.options.Warmup)
-	before, err := g.rig.processorTime()
+func (g *Generator) measure(ctx context.Context, measuring *atomic.Bool, tallies []*tally) (*measurement, error) {
+	harness.Sleep(ctx, g.Options.Warmup)
+	before, err := g.Rig.processorTime()
 	if err != nil {
 		return nil, err
 	}
-	profiles := g.rig.profile(ctx, g.options.Rig.Profile, g.options.Duration)
+	profiles := g.Rig.profile(ctx, g.Options.Rig.Profile, g.Options.Duration)
 	start := time.Now()
 	measuring.Store(true)
 	g.watchProgress(ctx, tallies, start)
@@ -220,7 +207,7 @@ func (g *generator) measure(ctx context.Context, measuring *atomic.Bool, tallies
 		s.accepted += t.accepted.Load()
 		s.rejected += t.rejected.Load()
 	}
-	after, err := g.rig.processorTime()
+	after, err := g.Rig.processorTime()
 	if err != nil {
 		return nil, err
 	}
@@ -228,8 +215,8 @@ func (g *generator) measure(ctx context.Context, measuring *atomic.Bool, tallies
 	return s, profiles()
 }
 
-func (g *generator) report(s *measurement, tallies []*tally) *LoadReport {
-	o := g.options
+func (g *Generator) report(s *measurement, tallies []*tally) *LoadReport {
+	o := g.Options
 	var all latency.Histogram
 	for _, t := range tallies {
 		all.Merge(&t.latencies)
@@ -238,7 +225,7 @@ func (g *generator) report(s *measurement, tallies []*tally) *LoadReport {
 		Mode: o.Mode, Clients: o.Clients, Connections: o.Connections, Group: o.Group, Window: o.Window, Seed: o.Seed,
 		Seconds: s.took.Seconds(), Acknowledged: s.accepted + s.rejected, Accepted: s.accepted, Rejected: s.rejected,
 		Latency: percentilesOf(&all),
-		Started: g.rig.report(), CPU: s.cpu,
+		Started: g.Rig.Report(), CPU: s.cpu,
 	}
 	if o.Mode != ModeStream {
 		r.Group, r.Window = 1, 1
@@ -303,7 +290,7 @@ func (o *LoadOptions) pace() *rate.Limiter {
 
 // watchProgress prints the total and the last second's rate until ctx ends. On a terminal it rewrites one line;
 // elsewhere it prints new lines.
-func (g *generator) watchProgress(ctx context.Context, tallies []*tally, start time.Time) {
+func (g *Generator) watchProgress(ctx context.Context, tallies []*tally, start time.Time) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	live := g.env.Terminal != nil
@@ -363,31 +350,4 @@ func acknowledgedBy(tallies []*tally) (n uint64) {
 		n += t.accepted.Load() + t.rejected.Load()
 	}
 	return n
-}
-
-// settle waits until every transition is sealed and every sealed batch is final. A batch may have to reach its
-// maximum age before it is sealed.
-func (g *generator) settle(ctx context.Context, limit time.Duration) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("not everything was final after %v (--settle)", limit))
-	defer cancel()
-	age := config.Default().Batches.MaxAge
-	harness.Sleep(ctx, 2*age)
-	for {
-		heads, err := g.heads(ctx)
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		if err != nil {
-			return errors.Join(err, g.rig.failure())
-		}
-		if heads.GetSealed() > 0 && heads.GetFinalized() == heads.GetSealed() {
-			return nil
-		}
-		harness.Sleep(ctx, age)
-	}
-}
-
-func (g *generator) heads(ctx context.Context) (*pb.Heads, error) {
-	resp, err := client.Ask(ctx, g.conns[0], pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
-	return resp.GetHeads(), err
 }

@@ -20,14 +20,14 @@ const (
 
 // untilHalted runs a load. If intake stays halted and the tallies count no more acknowledgements, it ends the load's
 // context and returns the error of Env.Halted.
-func (g *generator) untilHalted(ctx context.Context, tallies []*tally, load func(context.Context) error) error {
+func (g *Generator) untilHalted(ctx context.Context, tallies []*tally, load func(context.Context) error) error {
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	watching, stop := context.WithCancel(ctx)
 	var watch sync.WaitGroup
 	var halted error
 	watch.Go(func() {
-		ask := func(ctx context.Context) error { return g.env.Halted(ctx, g.conns[0]) }
+		ask := func(ctx context.Context) error { return g.env.Halted(ctx, g.Conns[0]) }
 		if halted = awaitHalt(watching, func() uint64 { return acknowledgedBy(tallies) }, ask); halted != nil {
 			end(halted)
 		}

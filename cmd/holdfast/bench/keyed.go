@@ -56,14 +56,14 @@ func (c *keyedClient) submit(ctx context.Context, t command.Transition) (*pb.Rec
 }
 
 // keyedFlow runs flow with a client of the leader's HTTP API.
-func (g *generator) keyedFlow(ctx context.Context, flow func(submitFunc) error) error {
-	_, leader, err := g.conns[0].FindLeader(ctx)
+func (g *Generator) keyedFlow(ctx context.Context, flow func(submitFunc) error) error {
+	_, leader, err := g.Conns[0].FindLeader(ctx)
 	if err != nil {
 		return err
 	}
 	c := &keyedClient{posted: &g.posted}
 	defer c.transport.CloseIdleConnections()
-	for _, r := range g.rig.cluster.Replicas() {
+	for _, r := range g.Rig.Cluster.Replicas() {
 		if r.RPC == leader {
 			c.url = "http://" + r.HTTP + "/v1/transitions"
 		}

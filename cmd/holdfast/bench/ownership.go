@@ -20,9 +20,9 @@ import (
 
 const ownCluster = "nothing was written; `--replicas 3` runs the load on a cluster of its own"
 
-// prepare connects the clients and checks the cluster. If mint is true it then imports the setup, whose ids must be
+// Prepare connects the clients and checks the cluster. If mint is true it then imports the setup, whose ids must be
 // free. Otherwise the cluster must have got the setup from an earlier run.
-func (g *generator) prepare(ctx context.Context, setup []command.Transition, mint bool) error {
+func (g *Generator) Prepare(ctx context.Context, setup []command.Transition, mint bool) error {
 	if err := g.connect(ctx); err != nil {
 		return err
 	}
@@ -32,7 +32,7 @@ func (g *generator) prepare(ctx context.Context, setup []command.Transition, min
 	if err := g.openSessions(ctx); err != nil || !mint {
 		return err
 	}
-	g.env.Progress("importing %d markets and at least %d accounts", g.options.Markets, g.options.Accounts)
+	g.env.Progress("importing %d markets and at least %d accounts", g.Options.Markets, g.Options.Accounts)
 	// Somebody may register an asset after the check. So no balance is imported until the assets are known to be ours.
 	registrations := 0
 	for setup[registrations].Kind == command.RegisterAsset || setup[registrations].Kind == command.CreateMarket {
@@ -48,8 +48,8 @@ func (g *generator) prepare(ctx context.Context, setup []command.Transition, min
 	return g.submitAll(ctx, setup[registrations+1:])
 }
 
-func (g *generator) checkCluster(ctx context.Context, setup []command.Transition, mint bool) error {
-	c := g.conns[0]
+func (g *Generator) checkCluster(ctx context.Context, setup []command.Transition, mint bool) error {
+	c := g.Conns[0]
 	asking, cancel := context.WithTimeout(ctx, g.env.Timeout)
 	defer cancel()
 	if err := devnet.CheckDevelopment(asking, c); err != nil {
@@ -79,7 +79,7 @@ func (g *generator) checkCluster(ctx context.Context, setup []command.Transition
 }
 
 // checkFree refuses a cluster that has one of the setup's ids, or whose contract holds money under one.
-func (g *generator) checkFree(ctx context.Context, setup []command.Transition, money *pb.Solvency) error {
+func (g *Generator) checkFree(ctx context.Context, setup []command.Transition, money *pb.Solvency) error {
 	for _, a := range money.GetAssets() { // deposits may wait for an asset that is not registered yet
 		uses := func(t command.Transition) bool { return t.Asset == a.GetAsset() }
 		if a.GetHeld() > 0 && slices.ContainsFunc(setup, uses) {
@@ -89,7 +89,7 @@ func (g *generator) checkFree(ctx context.Context, setup []command.Transition, m
 	}
 	asking, cancel := context.WithTimeout(ctx, g.env.Timeout)
 	defer cancel()
-	c := g.conns[0]
+	c := g.Conns[0]
 	assets, err := client.Ask(asking, c, pb.NewStateServiceClient, pb.StateServiceClient.ListAssets,
 		&pb.ListAssetsRequest{})
 	if err != nil {
@@ -109,7 +109,7 @@ func (g *generator) checkFree(ctx context.Context, setup []command.Transition, m
 }
 
 // checkExisting calls check concurrently for each asset, market and account of the setup that the cluster has.
-func (g *generator) checkExisting(
+func (g *Generator) checkExisting(
 	ctx context.Context, setup []command.Transition, check func(*command.Transition, string, []byte) error,
 ) error {
 	checks, ctx := errgroup.WithContext(ctx)
@@ -122,7 +122,7 @@ func (g *generator) checkExisting(
 		checks.Go(func() error {
 			asking, cancel := context.WithTimeout(ctx, g.env.Timeout)
 			defer cancel()
-			switch what, address, err := lookUp(asking, g.conns[0], t); {
+			switch what, address, err := lookUp(asking, g.Conns[0], t); {
 			case wire.ErrorDetails(err).Reason == wire.ReasonNotFound:
 				return nil
 			case err != nil:

@@ -35,7 +35,7 @@ type CPUReport struct {
 	Followers float64 `json:"followers"` // all other replicas together
 }
 
-func (r *rig) processorTime() (*processorTime, error) {
+func (r *Rig) processorTime() (*processorTime, error) {
 	if r == nil {
 		return nil, nil //nolint:nilnil // unknown for a cluster that already ran
 	}
@@ -44,8 +44,8 @@ func (r *rig) processorTime() (*processorTime, error) {
 		return nil, fmt.Errorf("read CPU time: %w", err)
 	}
 	t := &processorTime{client: time.Duration(self.Utime.Nano() + self.Stime.Nano())}
-	for _, e := range r.cluster.Replicas() {
-		seconds, err := scrape(e.HTTP, "process_cpu_seconds_total")
+	for _, e := range r.Cluster.Replicas() {
+		seconds, err := Scrape(e.HTTP, "process_cpu_seconds_total")
 		if err != nil {
 			return nil, err
 		}
@@ -68,8 +68,8 @@ func (t *processorTime) since(before *processorTime, transitions uint64) *CPURep
 	return c
 }
 
-// scrape reads one metric without labels.
-func scrape(address, name string) (float64, error) {
+// Scrape reads one metric without labels.
+func Scrape(address, name string) (float64, error) {
 	resp, err := http.Get("http://" + address + "/metrics") //nolint:noctx // the address is on this machine, so it answers or refuses at once
 	if err != nil {
 		return 0, fmt.Errorf("read the metrics of %s: %w", address, err)
@@ -85,7 +85,7 @@ func scrape(address, name string) (float64, error) {
 }
 
 // profile takes profiles during most of the measured time. The caller must call wait.
-func (r *rig) profile(ctx context.Context, dir string, during time.Duration) (wait func() error) {
+func (r *Rig) profile(ctx context.Context, dir string, during time.Duration) (wait func() error) {
 	if r == nil || dir == "" {
 		return func() error { return nil }
 	}
@@ -112,13 +112,13 @@ func (r *rig) profile(ctx context.Context, dir string, during time.Duration) (wa
 			return nil
 		})
 	})
-	for _, e := range r.cluster.Replicas() {
+	for _, e := range r.Cluster.Replicas() {
 		for name, path := range map[string]string{
 			"cpu": "profile", "mutex": "mutex", "block": "block", "allocs": "allocs",
 		} {
 			g.Go(func() error {
 				return save(e.ID+"-"+name+".pb.gz", func(w io.Writer) error {
-					return fetch(ctx, fmt.Sprintf("http://%s/debug/pprof/%s?seconds=%d", e.HTTP, path, seconds), w)
+					return Fetch(ctx, fmt.Sprintf("http://%s/debug/pprof/%s?seconds=%d", e.HTTP, path, seconds), w)
 				})
 			})
 		}
@@ -126,7 +126,8 @@ func (r *rig) profile(ctx context.Context, dir string, during time.Duration) (wa
 	return g.Wait
 }
 
-func fetch(ctx context.Context, url string, w io.Writer) error {
+// Fetch copies the answer to a GET request.
+func Fetch(ctx context.Context, url string, w io.Writer) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
 		return err

@@ -58,18 +58,19 @@ type RigReport struct {
 	RoundTripMs float64 `json:"round_trip_ms"` // median for one byte over TCP on loopback; likewise
 }
 
-type rig struct {
-	cluster *devnet.Cluster
+// Rig is a cluster that a load has started for itself.
+type Rig struct {
+	Cluster *devnet.Cluster
 	options RigOptions
 	facts   RigReport
 }
 
 // startRig starts a cluster if the options ask for one. Otherwise it returns nil.
-func startRig(ctx context.Context, env Env, o RigOptions) (*rig, error) {
+func startRig(ctx context.Context, env Env, o RigOptions) (*Rig, error) {
 	if o.Replicas == 0 {
 		return nil, nil //nolint:nilnil // the cluster runs already
 	}
-	r := &rig{options: o, facts: RigReport{Replicas: o.Replicas, LogStore: o.LogStore, Executor: o.Executor, TLS: o.TLS}}
+	r := &Rig{options: o, facts: RigReport{Replicas: o.Replicas, LogStore: o.LogStore, Executor: o.Executor, TLS: o.TLS}}
 	var err error
 	if r.facts.FdatasyncMs, r.facts.RoundTripMs, err = o.floor(); err != nil {
 		return nil, err
@@ -79,7 +80,7 @@ func startRig(ctx context.Context, env Env, o RigOptions) (*rig, error) {
 		return nil, err
 	}
 	env.Progress("starting %d replicas, log store %s, executor %s", o.Replicas, o.LogStore, o.Executor)
-	r.cluster, err = devnet.StartCluster(ctx, devnet.ClusterOptions{
+	r.Cluster, err = devnet.StartCluster(ctx, devnet.ClusterOptions{
 		Replicas: o.Replicas, LogStore: o.LogStore, Dir: o.Dir, Executable: exe,
 		Executor: o.Executor, BlockTime: o.BlockTime, Profiles: o.Profile != "", TLS: o.TLS,
 	})
@@ -104,7 +105,7 @@ func (o *RigOptions) floor() (fdatasyncMs, roundTripMs float64, err error) {
 
 // measureFloorAgain measures the floor once more after the load, and keeps the lower values. Otherwise a disk that was slow
 // during the first measurement would make all latencies look good.
-func (r *rig) measureFloorAgain() error {
+func (r *Rig) measureFloorAgain() error {
 	if r == nil {
 		return nil
 	}
@@ -114,21 +115,23 @@ func (r *rig) measureFloorAgain() error {
 	return err
 }
 
-func (r *rig) close() error {
+func (r *Rig) close() error {
 	if r == nil {
 		return nil
 	}
-	return r.cluster.Close()
+	return r.Cluster.Close()
 }
 
-func (r *rig) failure() error {
+// Failure returns why a replica has ended, or nil.
+func (r *Rig) Failure() error {
 	if r == nil {
 		return nil
 	}
-	return r.cluster.Failure()
+	return r.Cluster.Failure()
 }
 
-func (r *rig) report() *RigReport {
+// Report describes the cluster and its machine.
+func (r *Rig) Report() *RigReport {
 	if r == nil {
 		return nil
 	}

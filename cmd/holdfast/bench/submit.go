@@ -7,6 +7,8 @@ import (
 	"runtime/debug"
 	"time"
 
+	"github.com/spf13/pflag"
+
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/latency"
 )
@@ -37,7 +39,21 @@ type LoadOptions struct {
 	Rig           RigOptions
 }
 
-func (o *LoadOptions) validate() error {
+// AddFlags defines the flags that every load has. The defaults of clients, connections, mode and warm-up come from o.
+func (o *LoadOptions) AddFlags(flags *pflag.FlagSet) {
+	flags.DurationVar(&o.Warmup, "warmup", o.Warmup, "how long to submit before the measurement")
+	flags.IntVar(&o.Clients, "clients", o.Clients, "sessions that submit at the same time")
+	flags.IntVar(&o.Connections, "connections", o.Connections, "connections that the clients share")
+	flags.StringVar(&o.Mode, "mode", o.Mode, "stream, unary or http")
+	flags.IntVar(&o.Group, "group", 256, "mode stream: transitions in one request")
+	flags.IntVar(&o.Window, "window", 32, "mode stream: unanswered requests of a client")
+	flags.Uint64Var(&o.Seed, "seed", 1, "seed of the flow")
+	flags.IntVar(&o.Accounts, "accounts", 1000, "accounts of all clients together")
+	flags.IntVar(&o.Markets, "markets", 4, "markets")
+}
+
+// Validate refuses options that are out of range, or that do not fit each other.
+func (o *LoadOptions) Validate() error {
 	switch {
 	case o.Mode != ModeStream && o.Mode != ModeUnary && o.Mode != ModeHTTP:
 		return exitcode.Usagef("--mode is %q; must be %s or %s, or %s", o.Mode, ModeStream, ModeUnary, ModeHTTP)
@@ -91,22 +107,22 @@ func (p Percentiles) String() string {
 
 // Submit runs a generated order flow against the cluster of env, or against one that it starts.
 func Submit(ctx context.Context, env Env, o LoadOptions, show func(*LoadReport) error) (err error) {
-	if err = o.validate(); err != nil {
+	if err = o.Validate(); err != nil {
 		return err
 	}
 	// Keep the clients' garbage collection out of the figures.
-	defer debug.SetGCPercent(debug.SetGCPercent(clientGCPercent))
-	g, setup, err := newGenerator(ctx, env, o)
+	defer debug.SetGCPercent(debug.SetGCPercent(ClientGCPercent))
+	g, setup, err := NewGenerator(ctx, env, o)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, g.close()) }()
-	if err = g.prepare(ctx, setup, o.Setup); err != nil {
-		return errors.Join(err, g.rig.failure())
+	defer func() { err = errors.Join(err, g.Close()) }()
+	if err = g.Prepare(ctx, setup, o.Setup); err != nil {
+		return errors.Join(err, g.Rig.Failure())
 	}
-	report, err := g.run(ctx)
+	report, err := g.Run(ctx)
 	if err != nil {
-		return errors.Join(err, g.rig.failure())
+		return errors.Join(err, g.Rig.Failure())
 	}
 	return show(report)
 }

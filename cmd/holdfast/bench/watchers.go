@@ -51,9 +51,9 @@ type watchers struct {
 }
 
 // watch starts the watchers, each with a connection of its own, at all replicas in turn. It returns once all have the book.
-func (g *generator) watch(ctx context.Context, measuring *atomic.Bool) (*watchers, error) {
+func (g *Generator) watch(ctx context.Context, measuring *atomic.Bool) (*watchers, error) {
 	dial, err := g.env.Dial(g.env.Credentials)
-	if err != nil || g.options.Watchers == 0 {
+	if err != nil || g.Options.Watchers == 0 {
 		return nil, err
 	}
 	dial = append([]grpc.DialOption{
@@ -61,7 +61,7 @@ func (g *generator) watch(ctx context.Context, measuring *atomic.Bool) (*watcher
 		grpc.WithInitialWindowSize(wire.StreamWindow), grpc.WithInitialConnWindowSize(wire.ConnWindow),
 	}, dial...)
 	x := &watchers{
-		measuring: measuring, acks: make([]atomic.Pointer[ack], ackSlots), delays: make([]latency.Histogram, g.options.Watchers),
+		measuring: measuring, acks: make([]atomic.Pointer[ack], ackSlots), delays: make([]latency.Histogram, g.Options.Watchers),
 	}
 	ctx, x.stop = context.WithCancel(ctx)
 	for i := range x.delays {

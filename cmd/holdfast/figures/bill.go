@@ -58,7 +58,7 @@ type Bill struct {
 var errFlowEnded = errors.New("the flow has ended")
 
 // bill measures a range of the flow's next transitions, and calculates a day of such ranges.
-func (b *testedStore) bill(ctx context.Context, o ProveOptions, flow workload.Flow, progress Progress) (*Bill, error) {
+func (b *Store) bill(ctx context.Context, o ProveOptions, flow workload.Flow, progress Progress) (*Bill, error) {
 	c := config.Default()
 	pace.Production(&c, 1)
 	size := min(int(math.Ceil(o.Rate*c.Batches.MaxAge.Seconds())), c.Batches.MaxTransitions)
@@ -124,7 +124,7 @@ func commitOf(header []byte, envelope da.Envelope, n int) (cost.Estimate, da.Car
 
 // proveRange runs the newest program over a range of two batches with so many accepted transitions each. It returns the
 // cycles, and the input of the second batch.
-func (b *testedStore) proveRange(
+func (b *Store) proveRange(
 	ctx context.Context, o ProveOptions, flow workload.Flow, size int,
 ) (cycles uint64, last guest.Input, err error) {
 	program, err := o.load(zkvm.NewestVersion, "range.elf")
@@ -152,13 +152,13 @@ func (b *testedStore) proveRange(
 }
 
 // acceptExactly executes transitions of a flow until n are accepted. A cancel-all may add a few more.
-func (b *testedStore) acceptExactly(flow workload.Flow, n int) (accepted []command.Transition, err error) {
+func (b *Store) acceptExactly(flow workload.Flow, n int) (accepted []command.Transition, err error) {
 	for len(accepted) < n {
-		ts := take(flow, n-len(accepted))
+		ts := Take(flow, n-len(accepted))
 		if len(ts) == 0 {
 			return nil, errFlowEnded
 		}
-		if ts, err = b.accept(ts); err != nil {
+		if ts, err = b.Accept(ts); err != nil {
 			return nil, err
 		}
 		accepted = append(accepted, ts...)
@@ -179,19 +179,19 @@ func (x *Bill) writeTable(w io.Writer) {
 		}
 		return fmt.Sprintf(" = %.4g ETH", amount)
 	}
-	line(w)
-	line(w, "with the production settings", "a day", "cost")
-	line(w, "proof requests", fmt.Sprintf("%.0f", x.Proofs), priced(x.RequestCost, "--request-price"))
-	line(w, "proving work", fmt.Sprintf("%.1f billion cycles", x.BillionCycles), priced(x.WorkCost, "--cycle-price"))
-	line(w, "L1 gas", fmt.Sprintf("%.3f billion%s", x.Gas/1e9, ether(x.GasEther)),
+	Line(w)
+	Line(w, "with the production settings", "a day", "cost")
+	Line(w, "proof requests", fmt.Sprintf("%.0f", x.Proofs), priced(x.RequestCost, "--request-price"))
+	Line(w, "proving work", fmt.Sprintf("%.1f billion cycles", x.BillionCycles), priced(x.WorkCost, "--cycle-price"))
+	Line(w, "L1 gas", fmt.Sprintf("%.3f billion%s", x.Gas/1e9, ether(x.GasEther)),
 		priced(x.GasCost, "--gas-price and --ether-price"))
-	line(w, "blobs", fmt.Sprintf("%.0f%s", x.Blobs, ether(x.BlobEther)),
+	Line(w, "blobs", fmt.Sprintf("%.0f%s", x.Blobs, ether(x.BlobEther)),
 		priced(x.BlobCost, "--blob-price and --ether-price"))
 	total := "total"
 	if min(x.RequestCost, x.WorkCost, x.GasCost, x.BlobCost) == 0 {
 		total = "total of the priced rows"
 	}
-	line(w, total, "", fmt.Sprintf("%.2f", x.Total))
-	line(w, fmt.Sprintf("%d transitions a batch, %d batches a commit, %d a range; %.0f cycles a transition in a range",
+	Line(w, total, "", fmt.Sprintf("%.2f", x.Total))
+	Line(w, fmt.Sprintf("%d transitions a batch, %d batches a commit, %d a range; %.0f cycles a transition in a range",
 		x.BatchTransitions, x.CommitBatches, x.RangeBatches, x.CyclesPerTransition))
 }

@@ -1,20 +1,19 @@
-// Package figures measures the parts of Holdfast on this machine: the state-transition function, the tree, the codecs,
-// replication. `holdfast debug bench` prints its reports. Package bench measures a cluster through its API.
+// Package figures measures on this machine what an operator sizes a cluster by: a large state, and the cost of proofs.
+// `holdfast debug bench` prints its reports. Package bench measures a cluster through its API.
 //
-//	o := figures.DefaultCodec()
-//	o.Rounds, o.Batch, o.Accounts = 1, 200, 20
-//	report, err := figures.Codec(ctx, o, func(format string, args ...any) {}) // the function gets lines of progress
+//	o := figures.DefaultScale()
+//	o.Records = 100_000
+//	report, err := figures.Scale(ctx, o, func(format string, args ...any) {}) // the function gets lines of progress
 //
 // Each measurement takes Options, which a Default... function returns and Validate checks. It returns a report for
-// people (WriteTable) and for programs (JSON: times and rates as numbers, with units in the names). Where the options
-// have Rounds, a time is the median of the rounds, and compared parts take turns in each round. Everything is measured
-// in this process, and no figure is a promise about another machine.
+// people (WriteTable) and for programs (JSON: times and rates as numbers, with units in the names). Everything is
+// measured in this process, and no figure is a promise about another machine. The developers' benchmarks in jepsen/bench
+// use the same stores and replicas.
 //
 // A measurement ends early with the error of its context. It removes its temporary files.
 package figures
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -38,16 +37,16 @@ func (e *OptionError) Error() string {
 	return fmt.Sprintf("--%s is %v; must be %s", e.Option, e.Value, e.Want)
 }
 
-// within checks that least <= v <= most.
-func within(option string, v, least, most int) error {
+// Within checks that least <= v <= most.
+func Within(option string, v, least, most int) error {
 	if v < least || v > most {
 		return &OptionError{Option: option, Value: v, Want: fmt.Sprintf("%d to %d", least, most)}
 	}
 	return nil
 }
 
-// validFlow checks the name of a flow.
-func validFlow(name string) error {
+// ValidFlow checks the name of a flow.
+func ValidFlow(name string) error {
 	if workload.ValidFlow(name) != nil {
 		return &OptionError{Option: "flow", Value: name, Want: "market or bitstamp:FILE"}
 	}
@@ -63,26 +62,12 @@ func Median(v []float64) float64 {
 	return v[len(v)/2]
 }
 
-// timeEach runs fn and returns its time divided by n, in nanoseconds.
-func timeEach(n int, fn func() error) (float64, error) {
+// TimeEach runs fn and returns its time divided by n, in nanoseconds.
+func TimeEach(n int, fn func() error) (float64, error) {
 	start := time.Now()
 	err := fn()
 	return float64(time.Since(start).Nanoseconds()) / float64(max(n, 1)), err
 }
 
-// rounds calls round n times, unless ctx ends before, and reports each round.
-func rounds(ctx context.Context, n int, progress Progress, round func(i int) error) error {
-	for i := range n {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		progress("round %d of %d", i+1, n)
-		if err := round(i); err != nil {
-			return err
-		}
-	}
-	return ctx.Err()
-}
-
-// line writes one line of a table for a tabwriter.
-func line(w io.Writer, cells ...string) { _, _ = fmt.Fprintln(w, strings.Join(cells, "\t")) }
+// Line writes one line of a table for a tabwriter.
+func Line(w io.Writer, cells ...string) { _, _ = fmt.Fprintln(w, strings.Join(cells, "\t")) }

@@ -48,13 +48,13 @@ func DefaultProve() ProveOptions {
 // Validate reports every option that is out of range.
 func (o ProveOptions) Validate() error {
 	errs := []error{
-		within("before", o.Before, 0, 1_000_000), within("accounts", o.Accounts, 1, 1_000_000), within("markets", o.Markets, 1, 1000),
+		Within("before", o.Before, 0, 1_000_000), Within("accounts", o.Accounts, 1, 1_000_000), Within("markets", o.Markets, 1, 1000),
 	}
 	if len(o.Batches) == 0 {
 		errs = append(errs, &OptionError{"batch", "empty", "one size or several, such as 1,100,1000"})
 	}
 	for _, n := range o.Batches {
-		errs = append(errs, within("batch", n, 1, 20_000))
+		errs = append(errs, Within("batch", n, 1, 20_000))
 	}
 	if math.IsNaN(o.Rate) || o.Rate <= 0 || o.Rate > 1e9 {
 		errs = append(errs, &OptionError{"rate", o.Rate, "more than 0 transitions a second, at most 1e9"})
@@ -73,7 +73,7 @@ func (o ProveOptions) Validate() error {
 			errs = append(errs, &OptionError{p.name, p.price, "0 to 1e9"})
 		}
 	}
-	return errors.Join(append(errs, validFlow(o.Flow))...)
+	return errors.Join(append(errs, ValidFlow(o.Flow))...)
 }
 
 // ProveReport has the cost of proofs for a flow, by the size of batches. It is computed without making a proof.
@@ -113,16 +113,16 @@ func Prove(ctx context.Context, o ProveOptions, progress Progress) (_ *ProveRepo
 	}
 	defer func() { err = errors.Join(err, done()) }()
 	progress("filling the book with %d transitions of flow %s", o.Before, o.Flow)
-	b := newTestedStore("tree", o.Seed)
-	for _, ts := range [][]command.Transition{flow.Setup(), take(flow, o.Before)} {
-		if err = inBatches(ctx, []*testedStore{b}, ts, 20_000, (*testedStore).apply); err != nil {
+	b := NewStore("tree", o.Seed)
+	for _, ts := range [][]command.Transition{flow.Setup(), Take(flow, o.Before)} {
+		if err = InBatches(ctx, []*Store{b}, ts, 20_000, (*Store).Apply); err != nil {
 			return nil, err
 		}
 	}
 	r := &ProveReport{Flow: o.Flow, Rate: o.Rate, Price: o.Price}
 	for _, n := range o.Batches {
 		progress("running a batch of %d transitions", n)
-		row, input, failed := b.prove(ctx, program, take(flow, n))
+		row, input, failed := b.prove(ctx, program, Take(flow, n))
 		if failed == nil {
 			failed = o.write(fmt.Sprintf("%d.input", n), input)
 		}
@@ -165,8 +165,8 @@ func (o ProveOptions) write(name string, content []byte) error {
 	return os.WriteFile(filepath.Join(o.Out, name), content, 0o600)
 }
 
-// take returns the next n transitions of a flow, or fewer if the flow ends.
-func take(flow workload.Flow, n int) []command.Transition {
+// Take returns the next n transitions of a flow, or fewer if the flow ends.
+func Take(flow workload.Flow, n int) []command.Transition {
 	ts := make([]command.Transition, 0, n)
 	var t command.Transition
 	for len(ts) < n && flow.Next(&t) {
@@ -176,11 +176,11 @@ func take(flow workload.Flow, n int) []command.Transition {
 }
 
 // prove executes transitions as a batch and runs the program over it. It returns the counts and the program's input.
-func (b *testedStore) prove(
+func (b *Store) prove(
 	ctx context.Context, program *rv64im.Program, ts []command.Transition,
 ) (row ProveBatch, input []byte, err error) {
-	before, header := b.fills, batch.Header{Number: 2, ProgramVersion: zkvm.ProgramVersion}
-	in, err := b.nextBatch(&header, func() ([]command.Transition, error) { return b.accept(ts) })
+	before, header := b.Fills, batch.Header{Number: 2, ProgramVersion: zkvm.ProgramVersion}
+	in, err := b.nextBatch(&header, func() ([]command.Transition, error) { return b.Accept(ts) })
 	if err != nil {
 		return row, nil, err
 	}
@@ -190,7 +190,7 @@ func (b *testedStore) prove(
 	if err != nil {
 		return row, nil, err
 	}
-	row.Transitions, row.Trades, row.Instructions = header.Transitions, b.fills-before, run.Cycles
+	row.Transitions, row.Trades, row.Instructions = header.Transitions, b.Fills-before, run.Cycles
 	row.Hashes, row.Cycles = run.Extends+run.Compresses, run.ProvenCycles()
 	return row, input, nil
 }
@@ -211,10 +211,10 @@ func runTo(ctx context.Context, program *rv64im.Program, input, journal []byte) 
 
 // nextBatch seals the transitions that execute accepts, and returns the guest's input. It completes the header, which
 // has its number, parent and program version.
-func (b *testedStore) nextBatch(
+func (b *Store) nextBatch(
 	h *batch.Header, execute func() ([]command.Transition, error),
 ) (in guest.Input, err error) {
-	pre, err := b.tree.View(newest(b.tree).Version)
+	pre, err := b.Tree.View(Newest(b.Tree).Version)
 	if err != nil {
 		return in, err
 	}
@@ -226,8 +226,8 @@ func (b *testedStore) nextBatch(
 	if len(accepted) == 0 {
 		return in, errors.New("the flow has no accepted transition for a batch; choose another --seed or a larger --batch")
 	}
-	version, root := b.tree.Seal()
-	post, err := b.tree.View(version)
+	version, root := b.Tree.Seal()
+	post, err := b.Tree.View(version)
 	if err != nil {
 		return in, err
 	}
@@ -263,16 +263,16 @@ func (r *ProveReport) WriteTable(w io.Writer) {
 	if r.Price == 0 {
 		cost = "cost (give --cycle-price)"
 	}
-	line(w, "transitions", "trades", "instructions", "SHA-256 calls", "cycles", "per transition", "a day, billions", cost)
+	Line(w, "transitions", "trades", "instructions", "SHA-256 calls", "cycles", "per transition", "a day, billions", cost)
 	for _, b := range r.Batches {
 		price := "-"
 		if r.Price > 0 {
 			price = fmt.Sprintf("%.2f", b.DayCost)
 		}
-		line(w, fmt.Sprint(b.Transitions), fmt.Sprint(b.Trades), fmt.Sprint(b.Instructions), fmt.Sprint(b.Hashes), fmt.Sprint(b.Cycles),
+		Line(w, fmt.Sprint(b.Transitions), fmt.Sprint(b.Trades), fmt.Sprint(b.Instructions), fmt.Sprint(b.Hashes), fmt.Sprint(b.Cycles),
 			fmt.Sprintf("%.0f", b.CyclesPerTransition), fmt.Sprintf("%.1f", b.DayBillions), price)
 	}
-	line(w, "a day of flow", r.Flow, fmt.Sprintf("at %g transitions/s", r.Rate))
+	Line(w, "a day of flow", r.Flow, fmt.Sprintf("at %g transitions/s", r.Rate))
 	if r.Bill != nil {
 		r.Bill.writeTable(w)
 	}

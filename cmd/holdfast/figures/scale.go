@@ -42,7 +42,7 @@ func DefaultScale() ScaleOptions {
 // Validate reports every option that is out of range.
 func (o ScaleOptions) Validate() error {
 	return errors.Join(
-		within("records", o.Records, 1000, 1_000_000_000), within("batches", o.Batches, 1, 1000), within("changes", o.Changes, 1, 40_000),
+		Within("records", o.Records, 1000, 1_000_000_000), Within("batches", o.Batches, 1, 1000), Within("changes", o.Changes, 1, 40_000),
 	)
 }
 
@@ -80,25 +80,25 @@ func (r *ScaleReport) WriteTable(w io.Writer) {
 	disk := func(seconds float64) string {
 		return fmt.Sprintf("%.2f of the disk", float64(r.SnapshotBytes)/seconds/r.DiskRate)
 	}
-	line(w, "records", fmt.Sprint(r.Records), fmt.Sprintf("%d accounts, %d resting orders, %d markets; %d sessions, %d batches kept", r.Accounts, r.Orders, r.Markets, r.Sessions, r.Batches))
-	line(w, "book imported", whole(r.ImportSeconds))
-	line(w, "transition", fmt.Sprintf("%.1f us", r.TransitionNanos/1e3))
-	line(w, "intake stalls", fmt.Sprintf("%.2f + %.2f ms", r.CutMs, r.SealMs), fmt.Sprintf("at cut and seal; %.0f ms of concurrent hashing", r.SealingMs))
-	line(w, "proof", fmt.Sprintf("%.1f us", r.ProveNanos/1e3), fmt.Sprintf("%.0f bytes", r.ProofBytes))
-	line(w, "memory", fmt.Sprintf("%d MB", r.StateBytes/1e6), fmt.Sprintf("%.0f bytes a record, %.0f of them the tree; peak %d MB", float64(r.StateBytes)/n, float64(r.TreeBytes)/n, r.PeakBytes/1e6))
-	line(w, "garbage collection", fmt.Sprintf("%.0f ms", r.GCMs), fmt.Sprintf("with a pause of %.2f ms", r.GCPauseMs))
-	line(w, "snapshot", whole(r.SnapshotSeconds), disk(r.SnapshotSeconds), fmt.Sprintf("%d MB", r.SnapshotBytes/1e6))
-	line(w, "restart", whole(r.RestartSeconds), disk(r.RestartSeconds))
+	Line(w, "records", fmt.Sprint(r.Records), fmt.Sprintf("%d accounts, %d resting orders, %d markets; %d sessions, %d batches kept", r.Accounts, r.Orders, r.Markets, r.Sessions, r.Batches))
+	Line(w, "book imported", whole(r.ImportSeconds))
+	Line(w, "transition", fmt.Sprintf("%.1f us", r.TransitionNanos/1e3))
+	Line(w, "intake stalls", fmt.Sprintf("%.2f + %.2f ms", r.CutMs, r.SealMs), fmt.Sprintf("at cut and seal; %.0f ms of concurrent hashing", r.SealingMs))
+	Line(w, "proof", fmt.Sprintf("%.1f us", r.ProveNanos/1e3), fmt.Sprintf("%.0f bytes", r.ProofBytes))
+	Line(w, "memory", fmt.Sprintf("%d MB", r.StateBytes/1e6), fmt.Sprintf("%.0f bytes a record, %.0f of them the tree; peak %d MB", float64(r.StateBytes)/n, float64(r.TreeBytes)/n, r.PeakBytes/1e6))
+	Line(w, "garbage collection", fmt.Sprintf("%.0f ms", r.GCMs), fmt.Sprintf("with a pause of %.2f ms", r.GCPauseMs))
+	Line(w, "snapshot", whole(r.SnapshotSeconds), disk(r.SnapshotSeconds), fmt.Sprintf("%d MB", r.SnapshotBytes/1e6))
+	Line(w, "restart", whole(r.RestartSeconds), disk(r.RestartSeconds))
 }
 
 // scaleRun is one run of Scale.
 type scaleRun struct {
 	ScaleReport
-	singleReplica
+	SingleReplica
 	options  ScaleOptions
 	exchange exchange
 	random   *rand.Rand
-	callers  []*caller
+	callers  []*Caller
 }
 
 // Scale measures the costs that grow with the state, on one replica in this process.
@@ -111,11 +111,11 @@ func Scale(ctx context.Context, o ScaleOptions, progress Progress) (report *Scal
 		Accounts: x.accounts, Orders: x.orders, Markets: x.markets, Sessions: x.sessions, Batches: o.Batches,
 		options: o, exchange: x, random: rand.New(rand.NewPCG(o.Seed, 0)), //nolint:gosec // a seeded load
 	}
-	if err = r.prepare(o.Dir); err != nil {
+	if err = r.Prepare(o.Dir); err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, r.close()) }()
-	resetPeak()
+	defer func() { err = errors.Join(err, r.Close()) }()
+	ResetPeak()
 	for _, step := range []struct {
 		what string
 		do   func(context.Context) error
@@ -133,8 +133,8 @@ func Scale(ctx context.Context, o ScaleOptions, progress Progress) (report *Scal
 			return nil, fmt.Errorf("%s: %w", step.what, err)
 		}
 	}
-	r.PeakBytes = resident("VmHWM")
-	r.DiskRate, err = floor.Stream(r.dir, min(r.SnapshotBytes, 1<<30))
+	r.PeakBytes = Resident("VmHWM")
+	r.DiskRate, err = floor.Stream(r.Dir, min(r.SnapshotBytes, 1<<30))
 	report = new(r.ScaleReport)
 	return report, err
 }
@@ -146,7 +146,7 @@ func (r *scaleRun) seed(ctx context.Context) error {
 	defer context.AfterFunc(ctx, func() { _ = writer.CloseWithError(ctx.Err()) })()
 	go func() { _ = writer.CloseWithError(r.exchange.writeBook(writer, r.random)) }()
 	start := time.Now()
-	imported, _, err := fsm.ImportBook(machineConfig(0), text)
+	imported, _, err := fsm.ImportBook(MachineConfig(0), text)
 	if err != nil {
 		return err
 	}
@@ -157,12 +157,12 @@ func (r *scaleRun) seed(ctx context.Context) error {
 	}
 	genesis.Limits.Sessions = 1 << 16
 	seed := storage.SeedConfig{Cluster: "holdfast", Lineage: genesis.Lineage, Peers: []cluster.Peer{{ID: "node1", Addr: r.addr}}, Index: 1, Term: 1}
-	return storage.Seed(filepath.Join(r.dir, "node1"), seed, func(w io.Writer) error { return imported.WriteGenesis(w, genesis) })
+	return storage.Seed(filepath.Join(r.Dir, "node1"), seed, func(w io.Writer) error { return imported.WriteGenesis(w, genesis) })
 }
 
 func (r *scaleRun) start(ctx context.Context) (err error) {
-	if err = r.open(ctx); err == nil {
-		r.callers, err = r.g.sessions(ctx, r.exchange.sessions, 0)
+	if err = r.Open(ctx); err == nil {
+		r.callers, err = r.Group.Sessions(ctx, r.exchange.sessions, 0)
 	}
 	return err
 }
@@ -172,20 +172,20 @@ func (r *scaleRun) batches(ctx context.Context) error {
 	var transitions, cuts, sealings, seals []float64
 	group := make([]command.Transition, min(256, r.options.Changes))
 	for range r.options.Batches {
-		for r.machine().Status().Open.Records < r.options.Changes {
+		for r.Machine().Status().Open.Records < r.options.Changes {
 			for i := range group {
 				group[i] = r.exchange.next(r.random)
 			}
 			c := r.callers[r.random.IntN(min(16, len(r.callers)))]
-			took, err := timeEach(len(group), func() error { return c.submit(ctx, r.g.leader, group, false) })
+			took, err := TimeEach(len(group), func() error { return c.Submit(ctx, r.Group.Leader, group, false) })
 			if err != nil {
 				return err
 			}
 			transitions = append(transitions, took)
 		}
-		c := command.Cut{Number: r.machine().Status().Open.Number, TimeMs: time.Now().UnixMilli(), ProgramVersion: zkvm.ProgramVersion}
+		c := command.Cut{Number: r.Machine().Status().Open.Number, TimeMs: time.Now().UnixMilli(), ProgramVersion: zkvm.ProgramVersion}
 		cut, err := r.applied(ctx, command.TypeCut, c.Append(nil))
-		sealing, waited := timeEach(1, func() error { return r.machine().WaitSealing(ctx) })
+		sealing, waited := TimeEach(1, func() error { return r.Machine().WaitSealing(ctx) })
 		seal, sealed := r.applied(ctx, command.TypeSeal, command.Seal(c).Append(nil))
 		if err = errors.Join(err, waited, sealed); err != nil {
 			return err
@@ -194,24 +194,24 @@ func (r *scaleRun) batches(ctx context.Context) error {
 	}
 	r.TransitionNanos, r.CutMs, r.SealingMs, r.SealMs = Median(transitions), Median(cuts), Median(sealings), Median(seals)
 
-	took, _ := timeEach(1, func() error { runtime.GC(); return nil })
+	took, _ := TimeEach(1, func() error { runtime.GC(); return nil })
 	var gc debug.GCStats
 	debug.ReadGCStats(&gc)
 	debug.FreeOSMemory()
-	now := resident("VmRSS")
-	r.GCMs, r.GCPauseMs, r.StateBytes = took/1e6, float64(gc.Pause[0].Microseconds())/1e3, now-min(now, r.base)
-	r.Records, r.TreeBytes = r.machine().Status().Records, r.machine().Stats().Tree.Bytes
+	now := Resident("VmRSS")
+	r.GCMs, r.GCPauseMs, r.StateBytes = took/1e6, float64(gc.Pause[0].Microseconds())/1e3, now-min(now, r.Base)
+	r.Records, r.TreeBytes = r.Machine().Status().Records, r.Machine().Stats().Tree.Bytes
 	return nil
 }
 
 // applied commits a command, and returns the milliseconds for which the machine applied it.
 func (r *scaleRun) applied(ctx context.Context, t command.Type, body []byte) (float64, error) {
-	_, err := propose(ctx, r.g.leader, t, body)
-	return float64(r.g.lastApply.Load()) / 1e6, err
+	_, err := Propose(ctx, r.Group.Leader, t, body)
+	return float64(r.Group.lastApply.Load()) / 1e6, err
 }
 
 func (r *scaleRun) proofs(context.Context) error {
-	view, err := r.machine().View(r.machine().Position().Batch)
+	view, err := r.Machine().View(r.Machine().Position().Batch)
 	if err != nil {
 		return err
 	}
@@ -220,7 +220,7 @@ func (r *scaleRun) proofs(context.Context) error {
 	for range 1000 {
 		key := state.AppendBalanceKey(nil, 1+r.random.Uint64N(uint64(r.exchange.accounts)), 1)
 		var proof tree.Proof
-		took, err := timeEach(1, func() (err error) { proof, err = view.Prove(key); return err })
+		took, err := TimeEach(1, func() (err error) { proof, err = view.Prove(key); return err })
 		if err == nil {
 			_, _, err = tree.Verify(view.Root(), key, proof)
 		}
@@ -235,7 +235,7 @@ func (r *scaleRun) proofs(context.Context) error {
 
 func (r *scaleRun) snapshot(ctx context.Context) error {
 	start := time.Now()
-	meta, content, err := r.g.leader.Checkpoint(ctx)
+	meta, content, err := r.Group.Leader.Checkpoint(ctx)
 	if err != nil {
 		return err
 	}
@@ -245,17 +245,17 @@ func (r *scaleRun) snapshot(ctx context.Context) error {
 
 // restart restarts the replica from its snapshot.
 func (r *scaleRun) restart(ctx context.Context) error {
-	want := r.machine().Position()
-	if err := r.stop(); err != nil {
+	want := r.Machine().Position()
+	if err := r.Stop(); err != nil {
 		return err
 	}
 	debug.FreeOSMemory()
 	start := time.Now()
-	if err := r.open(ctx); err != nil {
+	if err := r.Open(ctx); err != nil {
 		return err
 	}
 	r.RestartSeconds = time.Since(start).Seconds()
-	if got := r.machine().Position(); got.Root != want.Root {
+	if got := r.Machine().Position(); got.Root != want.Root {
 		return fmt.Errorf("restored to %+v, written at %+v", got, want)
 	}
 	return nil

@@ -22,9 +22,7 @@ import (
 
 func newBench(a *app.App) *cobra.Command {
 	return cli.Group("bench", "Measure this machine, or put load on a cluster",
-		newBenchState(a), newBenchViews(a), newBenchTree(a), newBenchCodec(a), newBenchProve(a), newBenchReplicate(a),
-		newBenchRestore(a), newBenchScale(a), newBenchStalls(a),
-		newBenchSubmit(a), newBenchDuties(a), newBenchCareless(a), newBenchBeside(a))
+		newBenchSubmit(a), newBenchScale(a), newBenchProve(a))
 }
 
 // benchEnv gives a load the cluster of the global flags, and standard error for its progress.

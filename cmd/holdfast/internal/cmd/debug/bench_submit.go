@@ -49,26 +49,12 @@ with the reason for the halt and the remedy.`,
 	}
 	c.Flags().DurationVar(&o.Duration, "duration", 10*time.Second, "how long to measure")
 	c.Flags().IntVar(&o.Rate, "rate", 0, "most transitions per second of all clients together; 0 for no limit")
-	loadFlags(c, &o)
+	o.AddFlags(c.Flags())
 	c.Flags().BoolVar(&o.Setup, "setup", true, "import assets, markets and accounts first")
 	c.Flags().IntVar(&o.Watchers, "watchers", 0, "clients that watch the book of market 1, at all replicas in turn; measures a change's way from acknowledgement to watcher")
 	c.Flags().BoolVar(&o.SeparateCalls, "separate-calls", false, "mode unary: one gRPC call for each transition, as clients in other languages make")
 	rigFlags(c, &o.Rig)
 	return c
-}
-
-// loadFlags defines the flags that every load has. The defaults of clients, connections, mode and warm-up come from o.
-func loadFlags(c *cobra.Command, o *bench.LoadOptions) {
-	flags := c.Flags()
-	flags.DurationVar(&o.Warmup, "warmup", o.Warmup, "how long to submit before the measurement")
-	flags.IntVar(&o.Clients, "clients", o.Clients, "sessions that submit at the same time")
-	flags.IntVar(&o.Connections, "connections", o.Connections, "connections that the clients share")
-	flags.StringVar(&o.Mode, "mode", o.Mode, "stream, unary or http")
-	flags.IntVar(&o.Group, "group", 256, "mode stream: transitions in one request")
-	flags.IntVar(&o.Window, "window", 32, "mode stream: unanswered requests of a client")
-	flags.Uint64Var(&o.Seed, "seed", 1, "seed of the flow")
-	flags.IntVar(&o.Accounts, "accounts", 1000, "accounts of all clients together")
-	flags.IntVar(&o.Markets, "markets", 4, "markets")
 }
 
 // rigFlags defines the flags that describe a cluster to start.

@@ -1,4 +1,4 @@
-package bench
+package main
 
 import (
 	"bytes"
@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/bench"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/devnet"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
@@ -66,7 +67,7 @@ func crowds() []crowd {
 			return err
 		}},
 		{"scrapes", 10, func(ctx context.Context, c crowdClient) error {
-			return fetch(ctx, "http://"+c.at.HTTP+"/metrics", io.Discard)
+			return bench.Fetch(ctx, "http://"+c.at.HTTP+"/metrics", io.Discard)
 		}},
 		{"checkpoints", 1, func(ctx context.Context, c crowdClient) error {
 			return c.listen(ctx, pb.RecoveryService_CreateCheckpoint_FullMethodName, &pb.CreateCheckpointRequest{}, time.Second)

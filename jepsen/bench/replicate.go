@@ -1,4 +1,4 @@
-package figures
+package main
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/figures"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/floor"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/latency"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
@@ -28,7 +29,7 @@ type ReplicateOptions struct {
 	Seed      uint64
 }
 
-// DefaultReplicate returns the options of `holdfast debug bench replicate` without flags.
+// DefaultReplicate returns the options of `bench replicate` without flags.
 func DefaultReplicate() ReplicateOptions {
 	return ReplicateOptions{
 		Rounds: 5, Replicas: 3, LogStores: []string{storage.StoreBoltDB, storage.StoreWAL}, Callers: []int{1, 64, 1024},
@@ -38,23 +39,23 @@ func DefaultReplicate() ReplicateOptions {
 
 // Validate reports every option that is out of range.
 func (o ReplicateOptions) Validate() error {
-	errs := []error{within("rounds", o.Rounds, 1, 1000)}
+	errs := []error{figures.Within("rounds", o.Rounds, 1, 1000)}
 	if !slices.Contains([]int{1, 3, 5}, o.Replicas) {
-		errs = append(errs, &OptionError{"replicas", o.Replicas, "1, 3 or 5"})
+		errs = append(errs, &figures.OptionError{"replicas", o.Replicas, "1, 3 or 5"})
 	}
 	for _, name := range o.LogStores {
 		if name != storage.StoreBoltDB && name != storage.StoreWAL {
-			errs = append(errs, &OptionError{"log-store", name, "boltdb or wal"})
+			errs = append(errs, &figures.OptionError{"log-store", name, "boltdb or wal"})
 		}
 	}
 	for _, n := range o.Callers {
-		errs = append(errs, within("callers", n, 1, 10_000))
+		errs = append(errs, figures.Within("callers", n, 1, 10_000))
 	}
 	if len(o.LogStores) == 0 || len(o.Callers) == 0 {
 		errs = append(errs, errors.New("--log-store and --callers need at least one value each"))
 	}
 	if o.Duration <= 0 {
-		errs = append(errs, &OptionError{"duration", o.Duration, "positive"})
+		errs = append(errs, &figures.OptionError{"duration", o.Duration, "positive"})
 	}
 	return errors.Join(errs...)
 }
@@ -83,7 +84,7 @@ type CommitReport struct {
 
 // Replicate measures replicas in this process over TCP on loopback. They run the state machine of production and sync
 // every write. They execute no batches in the zkVM, and anchor nothing.
-func Replicate(ctx context.Context, o ReplicateOptions, progress Progress) (*ReplicateReport, error) {
+func Replicate(ctx context.Context, o ReplicateOptions, progress figures.Progress) (*ReplicateReport, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
@@ -116,10 +117,10 @@ func Replicate(ctx context.Context, o ReplicateOptions, progress Progress) (*Rep
 	if err != nil {
 		return nil, err
 	}
-	r.FdatasyncMs, r.RoundTripMs = Median(syncs), Median(trips)
+	r.FdatasyncMs, r.RoundTripMs = figures.Median(syncs), figures.Median(trips)
 	for i := range r.Loads {
 		l := &r.Loads[i]
-		l.PerSecond, l.P50Ms, l.P99Ms = Median(l.perSecond), Median(l.p50), Median(l.p99)
+		l.PerSecond, l.P50Ms, l.P99Ms = figures.Median(l.perSecond), figures.Median(l.p50), figures.Median(l.p99)
 		l.ByFloor = l.P50Ms / (2*r.FdatasyncMs + r.RoundTripMs)
 	}
 	return r, nil
@@ -132,8 +133,8 @@ func replicateRound(ctx context.Context, o ReplicateOptions, logStore string, lo
 		return fmt.Errorf("make a directory for the replicas: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	g := &replicas{}
-	defer func() { err = errors.Join(err, g.close()) }()
+	g := &group{}
+	defer func() { err = errors.Join(err, g.Close()) }()
 	if err = g.open(ctx, dir, o.Replicas, logStore); err != nil {
 		return err
 	}
@@ -147,7 +148,7 @@ func replicateRound(ctx context.Context, o ReplicateOptions, logStore string, lo
 		if err = g.retryAfterElection(ctx, func() (failed error) {
 			if sessions == nil {
 				attempt++
-				sessions, failed = g.sessions(ctx, most, attempt)
+				sessions, failed = g.Sessions(ctx, most, attempt)
 			}
 			if failed == nil {
 				failed = g.load(ctx, &loads[i], o.Duration, sessions, flows)
@@ -164,10 +165,10 @@ func replicateRound(ctx context.Context, o ReplicateOptions, logStore string, lo
 }
 
 // load makes l.Callers callers submit transitions, one at a time.
-func (g *replicas) load(ctx context.Context, l *CommitReport, d time.Duration, callers []*caller, flows []*workload.Market) error {
+func (g *group) load(ctx context.Context, l *CommitReport, d time.Duration, callers []*figures.Caller, flows []*workload.Market) error {
 	until := time.Now().Add(d)
 	all, seconds, err := g.drive(ctx, l.Callers, func(ctx context.Context, i int, took *latency.Histogram) error {
-		return callers[i].trade(ctx, g.leader, flows[i], took, until)
+		return trade(ctx, callers[i], g.Leader, flows[i], took, until)
 	})
 	if err != nil {
 		return err
@@ -179,9 +180,9 @@ func (g *replicas) load(ctx context.Context, l *CommitReport, d time.Duration, c
 
 // WriteTable writes the report for people.
 func (r *ReplicateReport) WriteTable(w io.Writer) {
-	line(w, "log store", "callers", "transitions/s", "p50 ms", "p99 ms", "p50 / floor")
+	figures.Line(w, "log store", "callers", "transitions/s", "p50 ms", "p99 ms", "p50 / floor")
 	for _, l := range r.Loads {
-		line(w, l.LogStore, fmt.Sprint(l.Callers), fmt.Sprintf("%.0f", l.PerSecond), fmt.Sprintf("%.2f", l.P50Ms), fmt.Sprintf("%.2f", l.P99Ms), fmt.Sprintf("%.1f", l.ByFloor))
+		figures.Line(w, l.LogStore, fmt.Sprint(l.Callers), fmt.Sprintf("%.0f", l.PerSecond), fmt.Sprintf("%.2f", l.P50Ms), fmt.Sprintf("%.2f", l.P99Ms), fmt.Sprintf("%.1f", l.ByFloor))
 	}
-	line(w, "floor", fmt.Sprintf("%.3f ms", 2*r.FdatasyncMs+r.RoundTripMs), fmt.Sprintf("2 fdatasync of %.3f ms + a round trip of %.3f ms", r.FdatasyncMs, r.RoundTripMs))
+	figures.Line(w, "floor", fmt.Sprintf("%.3f ms", 2*r.FdatasyncMs+r.RoundTripMs), fmt.Sprintf("2 fdatasync of %.3f ms + a round trip of %.3f ms", r.FdatasyncMs, r.RoundTripMs))
 }

@@ -1,4 +1,4 @@
-package figures
+package main
 
 // Both measurements run in one process, in a fixed order: first the state alone, then the same state with all data that
 // replicas keep for unfinalized batches.
@@ -12,6 +12,7 @@ import (
 	"runtime"
 	"slices"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/figures"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
@@ -28,7 +29,7 @@ type ViewsOptions struct {
 	Seed        uint64
 }
 
-// DefaultViews returns the options of `holdfast debug bench views` without flags. Its state has about a million leaves.
+// DefaultViews returns the options of `bench views` without flags. Its state has about a million leaves.
 func DefaultViews() ViewsOptions {
 	return ViewsOptions{Batches: 64, Transitions: 20_000, Accounts: 165_000, Markets: 4, Recent: 8, Seed: 1}
 }
@@ -36,8 +37,8 @@ func DefaultViews() ViewsOptions {
 // Validate reports every option that is out of range.
 func (o ViewsOptions) Validate() error {
 	return errors.Join(
-		within("batches", o.Batches, 1, 1000), within("transitions", o.Transitions, 1, 1_000_000),
-		within("accounts", o.Accounts, 1, 1_000_000), within("markets", o.Markets, 1, 1000), within("recent", o.Recent, 1, 1000),
+		figures.Within("batches", o.Batches, 1, 1000), figures.Within("transitions", o.Transitions, 1, 1_000_000),
+		figures.Within("accounts", o.Accounts, 1, 1_000_000), figures.Within("markets", o.Markets, 1, 1000), figures.Within("recent", o.Recent, 1, 1000),
 	)
 }
 
@@ -57,13 +58,13 @@ type ViewsReport struct {
 // WriteTable writes the report for people.
 func (r *ViewsReport) WriteTable(w io.Writer) {
 	mib := func(n uint64) string { return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20)) }
-	line(w, "leaves", fmt.Sprint(r.Leaves))
-	line(w, "one state", mib(r.OneState))
-	line(w, "all layers' views", mib(r.AllViews), fmt.Sprintf("%d batches of %d transitions", r.Batches, r.Transitions))
-	line(w, "of that payloads", mib(r.Payloads))
-	line(w, "and folded versions", mib(r.Folded))
-	line(w, "versions kept", fmt.Sprint(r.Versions))
-	line(w, "all views/one state", fmt.Sprintf("%.2f", r.Ratio))
+	figures.Line(w, "leaves", fmt.Sprint(r.Leaves))
+	figures.Line(w, "one state", mib(r.OneState))
+	figures.Line(w, "all layers' views", mib(r.AllViews), fmt.Sprintf("%d batches of %d transitions", r.Batches, r.Transitions))
+	figures.Line(w, "of that payloads", mib(r.Payloads))
+	figures.Line(w, "and folded versions", mib(r.Folded))
+	figures.Line(w, "versions kept", fmt.Sprint(r.Versions))
+	figures.Line(w, "all views/one state", fmt.Sprintf("%.2f", r.Ratio))
 }
 
 // view has the data that a replica keeps for one unfinalized batch, beside the version in the tree.
@@ -74,7 +75,7 @@ type view struct {
 
 // Views measures the memory of one state. Then it measures the same state at the same batch, with the versions, payloads
 // and records of unfinalized batches. These serve the local layer, the zkVM's input, DA and L1 at the same time.
-func Views(ctx context.Context, o ViewsOptions, progress Progress) (*ViewsReport, error) {
+func Views(ctx context.Context, o ViewsOptions, progress figures.Progress) (*ViewsReport, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
@@ -98,31 +99,31 @@ func (r *ViewsReport) measure(ctx context.Context, o ViewsOptions, all bool) err
 	if err != nil {
 		return err
 	}
-	b := newTestedStore("native", o.Seed)
-	if err := inBatches(ctx, []*testedStore{b}, flow.Setup(), o.Transitions, (*testedStore).apply); err != nil {
+	b := figures.NewStore("native", o.Seed)
+	if err := figures.InBatches(ctx, []*figures.Store{b}, flow.Setup(), o.Transitions, (*figures.Store).Apply); err != nil {
 		return err
 	}
-	kept := &versions{tree: b.tree, recent: o.Recent, live: []tree.Version{newest(b.tree).Version}}
+	kept := &versions{tree: b.Tree, recent: o.Recent, live: []tree.Version{figures.Newest(b.Tree).Version}}
 	var views []view
 	var encoder batch.Encoder
 	for n := uint64(1); n <= uint64(o.Batches); n++ {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		accepted, err := b.accept(take(flow, o.Transitions))
+		accepted, err := b.Accept(figures.Take(flow, o.Transitions))
 		if err != nil {
 			return err
 		}
 		if !all {
-			if _, err := b.seal(); err != nil {
+			if _, err := b.Seal(); err != nil {
 				return err
 			}
 			continue
 		}
-		if err := b.flush(); err != nil {
+		if err := b.Flush(); err != nil {
 			return err
 		}
-		version, root := b.tree.Seal()
+		version, root := b.Tree.Seal()
 		if err := kept.seal(version); err != nil {
 			return err
 		}
@@ -138,7 +139,7 @@ func (r *ViewsReport) measure(ctx context.Context, o ViewsOptions, all bool) err
 			r.Folded += f.Bytes()
 		}
 	} else {
-		r.OneState, r.Leaves = took, b.tree.Stats().Leaves
+		r.OneState, r.Leaves = took, b.Tree.Stats().Leaves
 	}
 	runtime.KeepAlive(b)
 	runtime.KeepAlive(views)

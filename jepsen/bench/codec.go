@@ -1,4 +1,4 @@
-package figures
+package main
 
 // Every packed payload is unpacked again and compared. If it differs, there is no figure.
 
@@ -10,6 +10,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/figures"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
@@ -26,7 +27,7 @@ type CodecOptions struct {
 	Seed     uint64
 }
 
-// DefaultCodec returns the options of `holdfast debug bench codec` without flags.
+// DefaultCodec returns the options of `bench codec` without flags.
 func DefaultCodec() CodecOptions {
 	return CodecOptions{Rounds: 5, Batch: 20_000, Flow: workload.FlowMarket, Accounts: 10_000, Markets: 4, Seed: 1}
 }
@@ -34,8 +35,8 @@ func DefaultCodec() CodecOptions {
 // Validate reports every option that is out of range.
 func (o CodecOptions) Validate() error {
 	return errors.Join(
-		within("rounds", o.Rounds, 1, 1000), within("batch", o.Batch, 1, 1_000_000),
-		within("accounts", o.Accounts, 1, 1_000_000), within("markets", o.Markets, 1, 1000), validFlow(o.Flow),
+		figures.Within("rounds", o.Rounds, 1, 1000), figures.Within("batch", o.Batch, 1, 1_000_000),
+		figures.Within("accounts", o.Accounts, 1, 1_000_000), figures.Within("markets", o.Markets, 1, 1000), figures.ValidFlow(o.Flow),
 	)
 }
 
@@ -64,7 +65,7 @@ type PackReport struct {
 }
 
 // Codec measures the payload's columns and each envelope codec on one batch of accepted transitions.
-func Codec(ctx context.Context, o CodecOptions, progress Progress) (_ *CodecReport, err error) {
+func Codec(ctx context.Context, o CodecOptions, progress figures.Progress) (_ *CodecReport, err error) {
 	if err = o.Validate(); err != nil {
 		return nil, err
 	}
@@ -87,7 +88,7 @@ func Codec(ctx context.Context, o CodecOptions, progress Progress) (_ *CodecRepo
 	return codecs(ctx, o, ts, progress)
 }
 
-func codecs(ctx context.Context, o CodecOptions, ts []command.Transition, progress Progress) (*CodecReport, error) {
+func codecs(ctx context.Context, o CodecOptions, ts []command.Transition, progress figures.Progress) (*CodecReport, error) {
 	r := &CodecReport{Rounds: o.Rounds, Flow: o.Flow, Transitions: len(ts), RowBytes: batch.RowWidth}
 	for _, c := range da.Codecs() {
 		r.Codecs = append(r.Codecs, PackReport{Codec: c.String(), codec: c})
@@ -98,12 +99,12 @@ func codecs(ctx context.Context, o CodecOptions, ts []command.Transition, progre
 	var payload []byte
 	limits := batch.DefaultLimits()
 	err := rounds(ctx, o.Rounds, progress, func(int) error {
-		took, err := timeEach(len(ts), func() error { payload = encoder.Payload(payload[:0], ts); return nil })
+		took, err := figures.TimeEach(len(ts), func() error { payload = encoder.Payload(payload[:0], ts); return nil })
 		if err != nil {
 			return err
 		}
 		var back []command.Transition
-		read, err := timeEach(len(ts), func() (err error) { back, err = decoder.Payload(nil, payload, limits); return err })
+		read, err := figures.TimeEach(len(ts), func() (err error) { back, err = decoder.Payload(nil, payload, limits); return err })
 		if err != nil {
 			return err
 		}
@@ -121,19 +122,19 @@ func codecs(ctx context.Context, o CodecOptions, ts []command.Transition, progre
 	if err != nil {
 		return nil, err
 	}
-	r.Bytes, r.EncodeNanos, r.DecodeNanos = float64(len(payload))/float64(len(ts)), Median(encode), Median(decode)
+	r.Bytes, r.EncodeNanos, r.DecodeNanos = float64(len(payload))/float64(len(ts)), figures.Median(encode), figures.Median(decode)
 	return r, nil
 }
 
 // round packs and unpacks a payload of n transitions, and updates the figures.
 func (p *PackReport) round(n int, payload []byte) error {
 	var e da.Envelope
-	pack, err := timeEach(n, func() (err error) { e, err = da.Pack(p.codec, payload); return err })
+	pack, err := figures.TimeEach(n, func() (err error) { e, err = da.Pack(p.codec, payload); return err })
 	if err != nil {
 		return err
 	}
 	var back []byte
-	unpack, err := timeEach(n, func() (err error) { back, err = da.Unpack(e, len(payload)); return err })
+	unpack, err := figures.TimeEach(n, func() (err error) { back, err = da.Unpack(e, len(payload)); return err })
 	if err != nil {
 		return err
 	}
@@ -142,17 +143,17 @@ func (p *PackReport) round(n int, payload []byte) error {
 	}
 	p.pack, p.unpack = append(p.pack, pack), append(p.unpack, unpack)
 	p.Bytes = float64(da.EnvelopeHeaderSize+len(e.Data)) / float64(n)
-	p.SmallerThan, p.PackNanos, p.UnpackNanos = batch.RowWidth/p.Bytes, Median(p.pack), Median(p.unpack)
+	p.SmallerThan, p.PackNanos, p.UnpackNanos = batch.RowWidth/p.Bytes, figures.Median(p.pack), figures.Median(p.unpack)
 	return nil
 }
 
 // WriteTable writes the report for people.
 func (r *CodecReport) WriteTable(w io.Writer) {
-	line(w, "", "bytes/transition", "smaller than rows", "ns/transition in", "and out")
-	line(w, "rows", fmt.Sprint(r.RowBytes), "1.0 x")
-	line(w, "columns", fmt.Sprintf("%.2f", r.Bytes), fmt.Sprintf("%.1f x", float64(r.RowBytes)/r.Bytes), fmt.Sprintf("%.0f", r.EncodeNanos), fmt.Sprintf("%.0f", r.DecodeNanos))
+	figures.Line(w, "", "bytes/transition", "smaller than rows", "ns/transition in", "and out")
+	figures.Line(w, "rows", fmt.Sprint(r.RowBytes), "1.0 x")
+	figures.Line(w, "columns", fmt.Sprintf("%.2f", r.Bytes), fmt.Sprintf("%.1f x", float64(r.RowBytes)/r.Bytes), fmt.Sprintf("%.0f", r.EncodeNanos), fmt.Sprintf("%.0f", r.DecodeNanos))
 	for _, c := range r.Codecs {
-		line(w, "columns, "+c.Codec, fmt.Sprintf("%.2f", c.Bytes), fmt.Sprintf("%.1f x", c.SmallerThan), fmt.Sprintf("%.0f", c.PackNanos), fmt.Sprintf("%.0f", c.UnpackNanos))
+		figures.Line(w, "columns, "+c.Codec, fmt.Sprintf("%.2f", c.Bytes), fmt.Sprintf("%.1f x", c.SmallerThan), fmt.Sprintf("%.0f", c.PackNanos), fmt.Sprintf("%.0f", c.UnpackNanos))
 	}
-	line(w, "flow", r.Flow, fmt.Sprintf("one batch of %d", r.Transitions))
+	figures.Line(w, "flow", r.Flow, fmt.Sprintf("one batch of %d", r.Transitions))
 }

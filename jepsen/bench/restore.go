@@ -1,24 +1,20 @@
-package figures
+package main
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"path/filepath"
 	"runtime/debug"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
-	"github.com/holdfast-rollup/holdfast/cluster/storage"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/figures"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/floor"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
@@ -36,7 +32,7 @@ type RestoreOptions struct {
 	Seed        uint64
 }
 
-// DefaultRestore returns the options of `holdfast debug bench restore` without flags. Its state has about a million
+// DefaultRestore returns the options of `bench restore` without flags. Its state has about a million
 // leaves.
 func DefaultRestore() RestoreOptions {
 	return RestoreOptions{Rounds: 5, Accounts: 165_000, Batches: 8, Transitions: 20_000, Seed: 1}
@@ -45,8 +41,8 @@ func DefaultRestore() RestoreOptions {
 // Validate reports every option that is out of range.
 func (o RestoreOptions) Validate() error {
 	return errors.Join(
-		within("rounds", o.Rounds, 1, 1000), within("accounts", o.Accounts, 1, 1_000_000),
-		within("batches", o.Batches, 1, 1000), within("transitions", o.Transitions, 1, 200_000),
+		figures.Within("rounds", o.Rounds, 1, 1000), figures.Within("accounts", o.Accounts, 1, 1_000_000),
+		figures.Within("batches", o.Batches, 1, 1000), figures.Within("transitions", o.Transitions, 1, 200_000),
 	)
 }
 
@@ -70,54 +66,22 @@ type RestoreReport struct {
 // WriteTable writes the report for people.
 func (r *RestoreReport) WriteTable(w io.Writer) {
 	mb := func(n float64) string { return fmt.Sprintf("%.0f MB/s", n/1e6) }
-	line(w, "leaves", fmt.Sprint(r.Leaves), fmt.Sprintf("snapshot of %.1f MB", float64(r.SnapshotBytes)/1e6))
-	line(w, "disk", mb(r.DiskRate), "O_DIRECT and fsync")
-	line(w, "snapshot written", mb(r.WriteRate), fmt.Sprintf("%.2f of the disk", r.WriteRate/r.DiskRate))
-	line(w, "restored, verified", mb(r.RestoreRate), fmt.Sprintf("%.2f of the disk", r.RestoreRate/r.DiskRate), fmt.Sprintf("%.2f million leaves/s", r.RestoreLeaves/1e6))
-	line(w, "restarted", fmt.Sprintf("%.2f s", r.RestartMs/1e3), fmt.Sprintf("to the first linearizable read, %d transitions replayed", r.Replayed))
-	line(w, "state in memory", fmt.Sprintf("%.0f MB", float64(r.StateBytes)/1e6))
-	line(w, "peak, snapshot", fmt.Sprintf("%.2f of it", r.WritePeak))
-	line(w, "peak, restore", fmt.Sprintf("%.2f of it", r.RestorePeak), "in addition to the state that it replaces")
+	figures.Line(w, "leaves", fmt.Sprint(r.Leaves), fmt.Sprintf("snapshot of %.1f MB", float64(r.SnapshotBytes)/1e6))
+	figures.Line(w, "disk", mb(r.DiskRate), "O_DIRECT and fsync")
+	figures.Line(w, "snapshot written", mb(r.WriteRate), fmt.Sprintf("%.2f of the disk", r.WriteRate/r.DiskRate))
+	figures.Line(w, "restored, verified", mb(r.RestoreRate), fmt.Sprintf("%.2f of the disk", r.RestoreRate/r.DiskRate), fmt.Sprintf("%.2f million leaves/s", r.RestoreLeaves/1e6))
+	figures.Line(w, "restarted", fmt.Sprintf("%.2f s", r.RestartMs/1e3), fmt.Sprintf("to the first linearizable read, %d transitions replayed", r.Replayed))
+	figures.Line(w, "state in memory", fmt.Sprintf("%.0f MB", float64(r.StateBytes)/1e6))
+	figures.Line(w, "peak, snapshot", fmt.Sprintf("%.2f of it", r.WritePeak))
+	figures.Line(w, "peak, restore", fmt.Sprintf("%.2f of it", r.RestorePeak), "in addition to the state that it replaces")
 }
-
-// singleReplica is a cluster of one replica, which may restart.
-type singleReplica struct {
-	dir     string
-	addr    string // of Raft; its port stays reserved while the replica is down
-	release func() error
-	g       *replicas
-	base    uint64 // memory without a state
-}
-
-// prepare takes a directory in parent and a port. Unless it fails, the caller must call close.
-func (r *singleReplica) prepare(parent string) error {
-	port, release, err := loopback.Block()
-	if err != nil {
-		return err
-	}
-	if r.dir, err = os.MkdirTemp(parent, "holdfast-bench-"); err != nil {
-		return errors.Join(fmt.Errorf("make a directory for the replica: %w", err), release())
-	}
-	debug.FreeOSMemory()
-	r.addr, r.release, r.g, r.base = fmt.Sprintf("127.0.0.1:%d", port+1), release, &replicas{}, resident("VmRSS")
-	return nil
-}
-
-// stop ends the replica, and releases its state.
-func (r *singleReplica) stop() error {
-	g := r.g
-	r.g = &replicas{}
-	return g.close()
-}
-
-func (r *singleReplica) close() error { return errors.Join(r.stop(), os.RemoveAll(r.dir), r.release()) }
 
 // restoreRun is one run of Restore.
 type restoreRun struct {
-	singleReplica
+	figures.SingleReplica
 	o      RestoreOptions
 	flow   *workload.Market
-	caller *caller
+	caller *figures.Caller
 
 	disk, write, restore, restart, writePeak, restorePeak []float64
 	report                                                RestoreReport
@@ -125,15 +89,15 @@ type restoreRun struct {
 
 // Restore measures the cost of a replica's snapshot, the downtime of a replica that restarts with it, and the peak memory
 // of both.
-func Restore(ctx context.Context, o RestoreOptions, progress Progress) (report *RestoreReport, err error) {
+func Restore(ctx context.Context, o RestoreOptions, progress figures.Progress) (report *RestoreReport, err error) {
 	if err = o.Validate(); err != nil {
 		return nil, err
 	}
 	r := &restoreRun{o: o, report: RestoreReport{Rounds: o.Rounds, Replayed: o.Transitions}}
-	if err = r.prepare(o.Dir); err != nil {
+	if err = r.Prepare(o.Dir); err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, r.close()) }()
+	defer func() { err = errors.Join(err, r.Close()) }()
 	progress("filling a state with %d accounts", o.Accounts)
 	if err = r.fill(ctx); err != nil {
 		return nil, err
@@ -142,44 +106,27 @@ func Restore(ctx context.Context, o RestoreOptions, progress Progress) (report *
 		return nil, err
 	}
 	out := &r.report
-	out.DiskRate, out.WriteRate, out.RestoreRate = Median(r.disk), Median(r.write), Median(r.restore)
+	out.DiskRate, out.WriteRate, out.RestoreRate = figures.Median(r.disk), figures.Median(r.write), figures.Median(r.restore)
 	out.RestoreLeaves = out.RestoreRate / float64(out.SnapshotBytes) * float64(out.Leaves)
-	out.RestartMs, out.WritePeak, out.RestorePeak = Median(r.restart), Median(r.writePeak), Median(r.restorePeak)
+	out.RestartMs, out.WritePeak, out.RestorePeak = figures.Median(r.restart), figures.Median(r.writePeak), figures.Median(r.restorePeak)
 	return out, nil
 }
 
-// open starts the replica in its directory.
-func (r *singleReplica) open(ctx context.Context) error {
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", r.addr)
-	if err != nil {
-		return fmt.Errorf("take a port: %w", err)
-	}
-	peer := cluster.Peer{ID: "node1", Addr: r.addr}
-	if err = r.g.start(ctx, r.dir, storage.StoreWAL, 0, []cluster.Peer{peer}, listener); err != nil {
-		return err
-	}
-	if err = r.g.elect(ctx); err != nil {
-		return err
-	}
-	_, err = r.g.leader.ReadBarrier(ctx)
-	return err
-}
-
 func (r *restoreRun) fill(ctx context.Context) (err error) {
-	if err = r.open(ctx); err != nil {
+	if err = r.Open(ctx); err != nil {
 		return err
 	}
 	if r.flow, err = workload.Generator(r.o.Seed, workload.Options{Accounts: r.o.Accounts, Markets: 4}); err != nil {
 		return err
 	}
-	if r.caller, err = openSession(ctx, r.g.leader, 0, 0); err != nil {
+	if r.caller, err = figures.OpenSession(ctx, r.Group.Leader, 0, 0); err != nil {
 		return err
 	}
 	if err = r.submit(ctx, r.flow.Setup()); err != nil {
 		return err
 	}
 	for range r.o.Batches {
-		if err = r.submit(ctx, take(r.flow, r.o.Transitions)); err != nil {
+		if err = r.submit(ctx, figures.Take(r.flow, r.o.Transitions)); err != nil {
 			return err
 		}
 		if err = r.seal(ctx); err != nil {
@@ -192,10 +139,10 @@ func (r *restoreRun) fill(ctx context.Context) (err error) {
 // submit submits transitions in one session, and seals a batch when it gets long.
 func (r *restoreRun) submit(ctx context.Context, ts []command.Transition) error {
 	for part := range slices.Chunk(ts, 1024) {
-		if err := r.caller.submit(ctx, r.g.leader, part, false); err != nil {
+		if err := r.caller.Submit(ctx, r.Group.Leader, part, false); err != nil {
 			return err
 		}
-		if r.machine().Status().Open.Transitions > 100_000 {
+		if r.Machine().Status().Open.Transitions > 100_000 {
 			if err := r.seal(ctx); err != nil {
 				return err
 			}
@@ -205,49 +152,47 @@ func (r *restoreRun) submit(ctx context.Context, ts []command.Transition) error 
 }
 
 func (r *restoreRun) seal(ctx context.Context) error {
-	c := command.Seal{Number: r.machine().Status().Open.Number, TimeMs: time.Now().UnixMilli(), ProgramVersion: zkvm.ProgramVersion}
-	_, err := propose(ctx, r.g.leader, command.TypeSeal, c.Append(nil))
+	c := command.Seal{Number: r.Machine().Status().Open.Number, TimeMs: time.Now().UnixMilli(), ProgramVersion: zkvm.ProgramVersion}
+	_, err := figures.Propose(ctx, r.Group.Leader, command.TypeSeal, c.Append(nil))
 	return err
 }
-
-func (r *singleReplica) machine() *fsm.Machine { return r.g.machines[0] }
 
 // round takes each measurement once. In each round the state grows by the transitions of one batch.
 func (r *restoreRun) round(ctx context.Context) error {
 	debug.FreeOSMemory()
-	now := resident("VmRSS")
-	r.report.StateBytes = now - min(r.base, now)
-	r.report.Leaves = r.machine().Stats().Tree.Leaves
-	content := filepath.Join(r.dir, "content")
+	now := figures.Resident("VmRSS")
+	r.report.StateBytes = now - min(r.Base, now)
+	r.report.Leaves = r.Machine().Stats().Tree.Leaves
+	content := filepath.Join(r.Dir, "content")
 	if err := r.measureWrite(ctx, content); err != nil {
 		return err
 	}
-	want := r.machine().Position()
-	if err := r.submit(ctx, take(r.flow, r.o.Transitions)); err != nil {
+	want := r.Machine().Position()
+	if err := r.submit(ctx, figures.Take(r.flow, r.o.Transitions)); err != nil {
 		return err
 	}
-	if err := r.stop(); err != nil {
+	if err := r.Stop(); err != nil {
 		return err
 	}
 	if err := r.measureRestore(content, want); err != nil {
 		return err
 	}
-	rate, err := floor.Stream(r.dir, r.report.SnapshotBytes)
+	rate, err := floor.Stream(r.Dir, r.report.SnapshotBytes)
 	if err != nil {
 		return err
 	}
 	r.disk = append(r.disk, rate)
 	debug.FreeOSMemory()
-	took, err := timeEach(1, func() error { return r.open(ctx) })
+	took, err := figures.TimeEach(1, func() error { return r.Open(ctx) })
 	r.restart = append(r.restart, took/1e6)
 	return err
 }
 
 // measureWrite makes the replica take a snapshot, and copies it to a file.
 func (r *restoreRun) measureWrite(ctx context.Context, to string) error {
-	resetPeak()
+	figures.ResetPeak()
 	start := time.Now()
-	meta, content, err := r.g.leader.Checkpoint(ctx)
+	meta, content, err := r.Group.Leader.Checkpoint(ctx)
 	took := time.Since(start)
 	if err != nil {
 		return err
@@ -266,7 +211,7 @@ func (r *restoreRun) measureWrite(ctx context.Context, to string) error {
 // measureRestore restores a file twice. The first time it does so like a replica that starts. The second time it does so
 // like a follower that gets a snapshot from the leader, while the old state is still in memory.
 func (r *restoreRun) measureRestore(name string, want fsm.Position) error {
-	machine := fsm.New(machineConfig(0))
+	machine := fsm.New(figures.MachineConfig(0))
 	defer machine.Close()
 	for i := range 2 {
 		file, err := floor.Uncached(name)
@@ -274,7 +219,7 @@ func (r *restoreRun) measureRestore(name string, want fsm.Position) error {
 			return err
 		}
 		debug.FreeOSMemory()
-		resetPeak()
+		figures.ResetPeak()
 		start := time.Now()
 		if err := machine.Restore(file); err != nil {
 			return err
@@ -292,20 +237,8 @@ func (r *restoreRun) measureRestore(name string, want fsm.Position) error {
 
 // peak returns the peak memory since resetPeak, as a ratio to the size of the state.
 func (r *restoreRun) peak() float64 {
-	if most := resident("VmHWM"); most > r.base && r.report.StateBytes > 0 {
-		return float64(most-r.base) / float64(r.report.StateBytes)
+	if most := figures.Resident("VmHWM"); most > r.Base && r.report.StateBytes > 0 {
+		return float64(most-r.Base) / float64(r.report.StateBytes)
 	}
 	return 0
 }
-
-// resident returns a memory figure of this process from the system, or 0 if the system has none.
-func resident(what string) uint64 {
-	status, _ := os.ReadFile("/proc/self/status")
-	_, rest, _ := strings.Cut(string(status), "\n"+what+":")
-	var kib uint64
-	_, _ = fmt.Sscan(rest, &kib)
-	return kib << 10
-}
-
-// resetPeak resets VmHWM if the system allows that.
-func resetPeak() { _ = os.WriteFile("/proc/self/clear_refs", []byte("5"), 0) }

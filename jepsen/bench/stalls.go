@@ -1,4 +1,4 @@
-package figures
+package main
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/figures"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/latency"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
@@ -32,7 +33,7 @@ type StallsOptions struct {
 	Seed     uint64
 }
 
-// DefaultStalls returns the options of `holdfast debug bench stalls` without flags.
+// DefaultStalls returns the options of `bench stalls` without flags.
 func DefaultStalls() StallsOptions {
 	return StallsOptions{
 		Replicas: 3, LogStore: storage.StoreWAL, Callers: 1024, Duration: 10 * time.Minute, Stall: 200 * time.Millisecond, Every: 2 * time.Second, Seed: 1,
@@ -44,7 +45,7 @@ func (o StallsOptions) Validate() error {
 	r := ReplicateOptions{Rounds: 1, Replicas: o.Replicas, LogStores: []string{o.LogStore}, Callers: []int{o.Callers}, Duration: o.Duration}
 	errs := []error{r.Validate()}
 	if o.Stall <= 0 || o.Every <= 0 {
-		errs = append(errs, &OptionError{"stall", o.Stall, "positive, as must --every"})
+		errs = append(errs, &figures.OptionError{"stall", o.Stall, "positive, as must --every"})
 	}
 	return errors.Join(errs...)
 }
@@ -64,15 +65,15 @@ type StallsReport struct {
 
 // WriteTable writes the report for people.
 func (r *StallsReport) WriteTable(w io.Writer) {
-	line(w, "load", fmt.Sprintf("%.0f s", r.Seconds), fmt.Sprintf("%.0f transitions/s", r.PerSecond))
-	line(w, "stalls", fmt.Sprint(r.Stalls), fmt.Sprintf("of %.0f ms", r.StallMs))
-	line(w, "unplanned elections", fmt.Sprint(r.Elections), fmt.Sprintf("%d submissions without an outcome", r.Unknown))
-	line(w, "latency", fmt.Sprintf("p50 %.1f ms, p99 %.1f ms, maximum %.1f ms", r.P50Ms, r.P99Ms, r.MaximumMs))
+	figures.Line(w, "load", fmt.Sprintf("%.0f s", r.Seconds), fmt.Sprintf("%.0f transitions/s", r.PerSecond))
+	figures.Line(w, "stalls", fmt.Sprint(r.Stalls), fmt.Sprintf("of %.0f ms", r.StallMs))
+	figures.Line(w, "unplanned elections", fmt.Sprint(r.Elections), fmt.Sprintf("%d submissions without an outcome", r.Unknown))
+	figures.Line(w, "latency", fmt.Sprintf("p50 %.1f ms, p99 %.1f ms, maximum %.1f ms", r.P50Ms, r.P99Ms, r.MaximumMs))
 }
 
 // Stalls puts load on replicas in this process whose logs stall at random times, and counts the elections. The timeouts are
 // those of production.
-func Stalls(ctx context.Context, o StallsOptions, progress Progress) (report *StallsReport, err error) {
+func Stalls(ctx context.Context, o StallsOptions, progress figures.Progress) (report *StallsReport, err error) {
 	if err = o.Validate(); err != nil {
 		return nil, err
 	}
@@ -81,11 +82,11 @@ func Stalls(ctx context.Context, o StallsOptions, progress Progress) (report *St
 		return nil, fmt.Errorf("make a directory for the replicas: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	s := &stallRun{o: o, g: &replicas{}}
-	s.g.wrap = func(log raft.LogStore) raft.LogStore {
+	s := &stallRun{o: o, g: &group{}}
+	s.g.Wrap = func(log raft.LogStore) raft.LogStore {
 		return &stallingLog{LogStore: log, run: s}
 	}
-	defer func() { err = errors.Join(err, s.g.close()) }()
+	defer func() { err = errors.Join(err, s.g.Close()) }()
 	progress("starting %d replicas", o.Replicas)
 	if err = s.g.open(ctx, dir, o.Replicas, o.LogStore); err != nil {
 		return nil, err
@@ -100,7 +101,7 @@ func Stalls(ctx context.Context, o StallsOptions, progress Progress) (report *St
 
 type stallRun struct {
 	o       StallsOptions
-	g       *replicas
+	g       *group
 	on      atomic.Bool
 	stalls  atomic.Int64
 	unknown atomic.Int64
@@ -128,14 +129,14 @@ func (s *stallRun) load(ctx context.Context, flows []*workload.Market) (*StallsR
 // a new session.
 func (s *stallRun) call(ctx context.Context, i int, flow *workload.Market, took *latency.Histogram, until time.Time) error {
 	for attempt := uint64(1); ; attempt++ {
-		g := replicas{nodes: s.g.nodes} // each caller finds the leader by itself
-		var c *caller
-		err := g.elect(ctx)
+		g := figures.Replicas{Nodes: s.g.Nodes} // each caller finds the leader by itself
+		var c *figures.Caller
+		err := g.Elect(ctx)
 		if err == nil {
-			c, err = openSession(ctx, g.leader, uint64(i), attempt)
+			c, err = figures.OpenSession(ctx, g.Leader, uint64(i), attempt)
 		}
 		if err == nil {
-			err = c.trade(ctx, g.leader, flow, took, until)
+			err = trade(ctx, c, g.Leader, flow, took, until)
 		}
 		if err == nil || ctx.Err() != nil || !time.Now().Before(until) {
 			return context.Cause(ctx)
@@ -146,7 +147,7 @@ func (s *stallRun) call(ctx context.Context, i int, flow *workload.Market, took 
 
 // term returns the highest term that a replica knows.
 func (s *stallRun) term() (term uint64) {
-	for _, n := range s.g.nodes {
+	for _, n := range s.g.Nodes {
 		term = max(term, n.Term())
 	}
 	return term

@@ -1,4 +1,4 @@
-package figures
+package main
 
 // The records are the same as in the comparison with other trees (workload.Leaves).
 
@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"runtime/debug"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/figures"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/fsm/tree/fast"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
@@ -24,7 +25,7 @@ type TreeOptions struct {
 	Seed     uint64
 }
 
-// DefaultTree returns the options of `holdfast debug bench tree` without flags.
+// DefaultTree returns the options of `bench tree` without flags.
 func DefaultTree() TreeOptions {
 	return TreeOptions{Rounds: 21, Leaves: 1_000_000, Changes: 10_000, Versions: 8, Seed: 3}
 }
@@ -32,8 +33,8 @@ func DefaultTree() TreeOptions {
 // Validate reports every option that is out of range.
 func (o TreeOptions) Validate() error {
 	return errors.Join(
-		within("rounds", o.Rounds, 1, 1000), within("leaves", o.Leaves, 1, 1_000_000_000),
-		within("changes", o.Changes, 1, max(o.Leaves, 1)), within("versions", o.Versions, 2, 1000),
+		figures.Within("rounds", o.Rounds, 1, 1000), figures.Within("leaves", o.Leaves, 1, 1_000_000_000),
+		figures.Within("changes", o.Changes, 1, max(o.Leaves, 1)), figures.Within("versions", o.Versions, 2, 1000),
 	)
 }
 
@@ -68,14 +69,14 @@ type treeRun struct {
 }
 
 // Tree measures batches of changes with their root, the undo of a batch, and proofs of one record.
-func Tree(ctx context.Context, o TreeOptions, progress Progress) (*TreeReport, error) {
+func Tree(ctx context.Context, o TreeOptions, progress figures.Progress) (*TreeReport, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
 	progress("building a tree of %d leaves", o.Leaves)
 	r := &treeRun{options: o, leaves: workload.NewLeaves(o.Seed, o.Leaves)}
 	r.tree = tree.New(tree.Options{Hasher: fast.Hash, Parallel: fast.Parallel, Memory: r.memory.Take})
-	build, err := timeEach(1, func() error { return r.build(ctx) })
+	build, err := figures.TimeEach(1, func() error { return r.build(ctx) })
 	if err != nil {
 		return nil, err
 	}
@@ -93,8 +94,8 @@ func Tree(ctx context.Context, o TreeOptions, progress Progress) (*TreeReport, e
 	n := float64(o.Changes)
 	report := &TreeReport{
 		Rounds: o.Rounds, Leaves: o.Leaves, Changes: o.Changes, Versions: o.Versions, BuildSeconds: build / 1e9,
-		Updates: n / (Median(all) / 1e9), ApplyNanos: Median(r.apply) / n, SealNanos: Median(r.seal) / n, ReleaseNanos: Median(r.release) / n,
-		UndoMs: Median(r.undo) / 1e6, ProveNanos: Median(r.prove), VerifyNanos: Median(r.verify), ProofBytes: Median(r.size),
+		Updates: n / (figures.Median(all) / 1e9), ApplyNanos: figures.Median(r.apply) / n, SealNanos: figures.Median(r.seal) / n, ReleaseNanos: figures.Median(r.release) / n,
+		UndoMs: figures.Median(r.undo) / 1e6, ProveNanos: figures.Median(r.prove), VerifyNanos: figures.Median(r.verify), ProofBytes: figures.Median(r.size),
 		BytesPerLeaf: float64(r.tree.Stats().Bytes+uint64(r.memory.Spare())) / float64(o.Leaves), Collections: after.NumGC - before.NumGC,
 	}
 	for _, pause := range after.Pause[:min(int64(len(after.Pause)), report.Collections)] {
@@ -148,7 +149,7 @@ func (r *treeRun) round(int) error {
 		r.trim,
 	} {
 		var err error
-		if times[i], err = timeEach(1, step); err != nil {
+		if times[i], err = figures.TimeEach(1, step); err != nil {
 			return err
 		}
 	}
@@ -156,12 +157,12 @@ func (r *treeRun) round(int) error {
 	if err := r.proofs(keys[:min(len(keys), 256)]); err != nil {
 		return err
 	}
-	last := newest(r.tree)
+	last := figures.Newest(r.tree)
 	if err := r.tree.ApplyAny(r.changes(r.leaves.Pick(r.options.Changes))); err != nil {
 		return err
 	}
 	r.tree.Seal()
-	took, err := timeEach(1, func() error { return r.tree.Rollback(last.Version) })
+	took, err := figures.TimeEach(1, func() error { return r.tree.Rollback(last.Version) })
 	r.undo = append(r.undo, took)
 	if err == nil && r.tree.Root() != last.Root {
 		err = errors.New("the tree has another root after the undo")
@@ -169,21 +170,15 @@ func (r *treeRun) round(int) error {
 	return err
 }
 
-// newest returns the last sealed version.
-func newest(t *tree.Tree) tree.VersionInfo {
-	kept := t.Versions()
-	return kept[len(kept)-1]
-}
-
 // proofs proves keys under the newest version, and verifies each proof.
 func (r *treeRun) proofs(keys [][]byte) error {
-	view, err := r.tree.View(newest(r.tree).Version)
+	view, err := r.tree.View(figures.Newest(r.tree).Version)
 	if err != nil {
 		return err
 	}
 	defer view.Close()
 	proofs := make([]tree.Proof, len(keys))
-	prove, err := timeEach(len(keys), func() (err error) {
+	prove, err := figures.TimeEach(len(keys), func() (err error) {
 		for i, k := range keys {
 			if proofs[i], err = view.Prove(k); err != nil {
 				return err
@@ -194,7 +189,7 @@ func (r *treeRun) proofs(keys [][]byte) error {
 	if err != nil {
 		return err
 	}
-	verify, err := timeEach(len(keys), func() error {
+	verify, err := figures.TimeEach(len(keys), func() error {
 		for i, k := range keys {
 			if _, present, failed := tree.Verify(view.Root(), k, proofs[i]); failed != nil || !present {
 				return fmt.Errorf("a proof of %x does not hold (present: %t): %w", k, present, failed)
@@ -212,10 +207,10 @@ func (r *treeRun) proofs(keys [][]byte) error {
 
 // WriteTable writes the report for people.
 func (r *TreeReport) WriteTable(w io.Writer) {
-	line(w, "leaves", fmt.Sprint(r.Leaves), fmt.Sprintf("%d versions kept, built in %.1f s", r.Versions, r.BuildSeconds))
-	line(w, "root updates", fmt.Sprintf("%.0f/s", r.Updates), fmt.Sprintf("batches of %d: apply %.0f, seal %.0f, release %.0f ns/change", r.Changes, r.ApplyNanos, r.SealNanos, r.ReleaseNanos))
-	line(w, "undo", fmt.Sprintf("%.2f ms", r.UndoMs), fmt.Sprintf("a batch of %d", r.Changes))
-	line(w, "proof", fmt.Sprintf("%.1f us", r.ProveNanos/1000), fmt.Sprintf("%.0f bytes, verified in %.1f us", r.ProofBytes, r.VerifyNanos/1000))
-	line(w, "memory", fmt.Sprintf("%.0f bytes/leaf", r.BytesPerLeaf), "all versions")
-	line(w, "GC pause", fmt.Sprintf("%.3f ms", r.GCPauseMaxMs), fmt.Sprintf("longest of %d collections", r.Collections))
+	figures.Line(w, "leaves", fmt.Sprint(r.Leaves), fmt.Sprintf("%d versions kept, built in %.1f s", r.Versions, r.BuildSeconds))
+	figures.Line(w, "root updates", fmt.Sprintf("%.0f/s", r.Updates), fmt.Sprintf("batches of %d: apply %.0f, seal %.0f, release %.0f ns/change", r.Changes, r.ApplyNanos, r.SealNanos, r.ReleaseNanos))
+	figures.Line(w, "undo", fmt.Sprintf("%.2f ms", r.UndoMs), fmt.Sprintf("a batch of %d", r.Changes))
+	figures.Line(w, "proof", fmt.Sprintf("%.1f us", r.ProveNanos/1000), fmt.Sprintf("%.0f bytes, verified in %.1f us", r.ProofBytes, r.VerifyNanos/1000))
+	figures.Line(w, "memory", fmt.Sprintf("%.0f bytes/leaf", r.BytesPerLeaf), "all versions")
+	figures.Line(w, "GC pause", fmt.Sprintf("%.3f ms", r.GCPauseMaxMs), fmt.Sprintf("longest of %d collections", r.Collections))
 }

@@ -1,4 +1,4 @@
-package bench
+package main
 
 import (
 	"bytes"
@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/bench"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/figures"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 )
 
@@ -40,16 +40,16 @@ type sample struct {
 
 // CarelessOptions are the options of Careless.
 type CarelessOptions struct {
-	Load    LoadOptions   // of the steady writer
-	Every   time.Duration // between two samples
-	Samples string        // CSV file to write
-	Chart   string        // SVG file to write; empty for none
+	Load    bench.LoadOptions // of the steady writer
+	Every   time.Duration     // between two samples
+	Samples string            // CSV file to write
+	Chart   string            // SVG file to write; empty for none
 }
 
 // CarelessReport says how the careless clients ended, and whether the replicas got their resources back.
 type CarelessReport struct {
 	Seconds float64                   `json:"seconds"`
-	Writer  *LoadReport               `json:"writer"`
+	Writer  *bench.LoadReport         `json:"writer"`
 	Clients map[string]map[string]int `json:"clients"` // by kind, how many ended in which way
 	Needs   []ResourceUse             `json:"needs"`
 }
@@ -64,21 +64,21 @@ type ResourceUse struct {
 }
 
 // Careless samples the memory, goroutines and open files of replicas whose clients misbehave.
-func Careless(ctx context.Context, env Env, o CarelessOptions, show func(*CarelessReport) error) (err error) {
-	if err = o.Load.validate(); err != nil {
+func Careless(ctx context.Context, env bench.Env, o CarelessOptions, show func(*CarelessReport) error) (err error) {
+	if err = o.Load.Validate(); err != nil {
 		return err
 	}
 	if o.Every <= 0 || o.Load.Duration < 8*o.Every {
-		return exitcode.Usagef("--every is %v; must be positive, and at most an eighth of --duration", o.Every)
+		return fmt.Errorf("--every is %v; must be positive, and at most an eighth of --duration", o.Every)
 	}
 	writer, err := startGenerator(ctx, env, o.Load)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, writer.close()) }()
+	defer func() { err = errors.Join(err, writer.Close()) }()
 	report, samples, err := o.run(ctx, writer)
 	if err != nil {
-		return errors.Join(err, writer.rig.failure())
+		return errors.Join(err, writer.Rig.Failure())
 	}
 	if len(samples) == 0 {
 		return fmt.Errorf("no replica answered for a sample within %v", o.Load.Duration)
@@ -93,7 +93,7 @@ func Careless(ctx context.Context, env Env, o CarelessOptions, show func(*Carele
 }
 
 // run runs the writer, the careless clients beside it, and the samples.
-func (o *CarelessOptions) run(ctx context.Context, writer *generator) (*CarelessReport, []sample, error) {
+func (o *CarelessOptions) run(ctx context.Context, writer *bench.Generator) (*CarelessReport, []sample, error) {
 	file, err := os.Create(o.Samples)
 	if err != nil {
 		return nil, nil, fmt.Errorf("write samples: %w", err)
@@ -105,15 +105,15 @@ func (o *CarelessOptions) run(ctx context.Context, writer *generator) (*Careless
 	sideCtx, end := context.WithCancel(gctx)
 	g.Go(func() (err error) {
 		defer end()
-		report.Writer, err = writer.run(gctx)
+		report.Writer, err = writer.Run(gctx)
 		return err
 	})
 	g.Go(func() error {
-		report.Clients = carelessClients(sideCtx, writer.rig.cluster.Replicas())
+		report.Clients = carelessClients(sideCtx, writer.Rig.Cluster.Replicas())
 		return nil
 	})
 	g.Go(func() (err error) {
-		samples, err = takeSamples(sideCtx, writer.rig, o.Every, file)
+		samples, err = takeSamples(sideCtx, writer.Rig, o.Every, file)
 		return err
 	})
 	err = g.Wait()
@@ -121,7 +121,7 @@ func (o *CarelessOptions) run(ctx context.Context, writer *generator) (*Careless
 }
 
 // takeSamples writes samples as they are taken, until ctx ends. A replica that does not answer is left out.
-func takeSamples(ctx context.Context, r *rig, every time.Duration, to io.Writer) (samples []sample, _ error) {
+func takeSamples(ctx context.Context, r *bench.Rig, every time.Duration, to io.Writer) (samples []sample, _ error) {
 	line := []byte("seconds,replica")
 	for _, m := range sampled {
 		line = append(line, ","+m.name...)
@@ -131,10 +131,10 @@ func takeSamples(ctx context.Context, r *rig, every time.Duration, to io.Writer)
 	}
 	start := time.Now()
 	for harness.Sleep(ctx, every) && ctx.Err() == nil {
-		if ended := r.failure(); ended != nil {
+		if ended := r.Failure(); ended != nil {
 			return nil, ended
 		}
-		for _, e := range r.cluster.Replicas() {
+		for _, e := range r.Cluster.Replicas() {
 			values, busy := takeSample(e.HTTP)
 			if busy != nil {
 				continue // the next round sees whether the replica has ended
@@ -155,7 +155,7 @@ func takeSamples(ctx context.Context, r *rig, every time.Duration, to io.Writer)
 
 func takeSample(address string) (values [len(sampled)]float64, err error) {
 	for i, m := range sampled {
-		v, err := scrape(address, m.metric)
+		v, err := bench.Scrape(address, m.metric)
 		if err != nil {
 			return values, err
 		}
