@@ -29,7 +29,8 @@
 // namespaces. Only root can give that process the priority that keeps the delays exact on busy CPUs.
 //
 // Sustained: `holdfast devnet --processes` with the L1, the archive and the executor on. Alone: figures without a peer,
-// by `holdfast debug bench`, such as the leader's CPU time for an order, keyed orders over HTTP, streams and a restart.
+// by `holdfast debug bench` and jepsen/bench, such as the leader's CPU time for an order, keyed orders over HTTP,
+// streams and a restart.
 //
 // Failover: the leader is frozen, and a client that knows all members writes. A killed leader is easier for both.
 //

@@ -60,7 +60,8 @@ func TestGoingToProduction(t *testing.T) {
 	awaitWorker := c.startLine(adapted(c.replicas[0], prove)[0])
 	c.runBlock(first)
 	awaitWorker("leased batch 1")
-	c.expectOutput(list[0], "call data")
+	c.expectOutput(list[0]+" || true", "L1 has verified no batch yet")
+	c.expectOutput(list[0]+" --force", "call data")
 }
 
 // By deploy/manual/operate/rehearsal.md a withdrawal is paid in production's layout. The same cluster then runs an exchange,

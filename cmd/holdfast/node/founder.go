@@ -40,14 +40,15 @@ func founderOf(c *cluster.Config, archive *da.Archive, log *slog.Logger) *founde
 	return &founder{c.Peers[0], fmt.Sprintf("members/%x-%x", c.Cluster, c.NodeID), archive, log}
 }
 
-// recall gives a founder the peers that it had before it lost its disk.
-func (f *founder) recall(ctx context.Context, c *cluster.Config) {
+// recall gives a founder the peers that it had before it lost its disk. It fails if the archive does not say, because
+// the replica would then begin a second history next to its cluster.
+func (f *founder) recall(ctx context.Context, c *cluster.Config) error {
 	if f == nil {
-		return
+		return nil
 	}
 	x, _ := storage.Examine(storage.Config{NodeID: c.NodeID, Cluster: c.Cluster, DataDir: c.DataDir})
 	if x.Lineage != [16]byte{} {
-		return
+		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, beginLimit)
 	defer cancel()
@@ -64,8 +65,9 @@ func (f *founder) recall(ctx context.Context, c *cluster.Config) {
 		c.Peers = append(others, f.self)
 		f.log.Warn("this replica is empty, and its cluster had further members, so it waits for them", "object", f.object)
 	case !errors.Is(err, da.ErrAbsent):
-		f.log.Warn("this replica is empty, and cannot learn whether its cluster had further members", "error", err)
+		return fmt.Errorf("this replica is empty, and da.archive must say whether its cluster had further members: %w", err)
 	}
+	return nil
 }
 
 // remember keeps the archive's list up to date until ctx ends. It removes only a list that it wrote.

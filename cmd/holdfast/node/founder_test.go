@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"log/slog"
 	"testing"
 
@@ -16,8 +17,15 @@ func TestAnEmptyFounderRecallsItsVoters(t *testing.T) {
 		if err := f.write(t.Context(), voters[1:count]); err != nil {
 			t.Fatal(err)
 		}
-		if f.recall(t.Context(), &c); len(c.Peers) != count || c.Join != (count == 2) {
+		if err := f.recall(t.Context(), &c); err != nil || len(c.Peers) != count || c.Join != (count == 2) {
 			t.Errorf("%d voters: peers %v, join %t", count, c.Peers, c.Join)
 		}
+	}
+	c := cluster.Config{NodeID: "a", Cluster: "book", DataDir: t.TempDir(), Peers: voters[:1]}
+	unanswered, cancel := context.WithCancel(t.Context())
+	cancel()
+	f := founderOf(&c, archive, slog.New(slog.DiscardHandler))
+	if err := f.recall(unanswered, &c); err == nil {
+		t.Error("an empty founder starts although its archive does not answer")
 	}
 }

@@ -123,7 +123,9 @@ func Run(ctx context.Context, o Options) (err error) {
 	clusterCfg := clusterConfig(cfg, sockets, credentials, feed, fatal)
 	clusterCfg.Begin = (&bootstrapper{cfg: cfg, layers: layers, log: log}).begin
 	alone := founderOf(&clusterCfg, layers.da.Archive(), log)
-	alone.recall(ctx, &clusterCfg)
+	if err = alone.recall(ctx, &clusterCfg); err != nil {
+		return err
+	}
 	var applier cluster.Machine = machine
 	if o.Seams != nil {
 		applier = o.Seams.Cluster(&clusterCfg, machine)

@@ -101,6 +101,9 @@ func (s *Request) submit(
 	if err = s.explain(ctx, c, t, head, r, err); err == nil {
 		err = show(r)
 	}
+	if left := r.GetRemainingOrders(); err == nil && left > 0 {
+		err = fmt.Errorf("%d orders are left: run the command again, and reopen a halted market to cancel its orders", left)
+	}
 	// A script repeats a command that failed, even if only the wait for the head did.
 	x.end(ctx, err == nil || !client.Accepted(r) || !x.guarded)
 	return err

@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payplan"
-	"github.com/holdfast-rollup/holdfast/rpc/client"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -45,18 +45,14 @@ func (s *sweep) claimAll(ctx context.Context) error {
 }
 
 func (s *sweep) eachWithdrawal(ctx context.Context, fn func(*pb.Withdrawal) error) error {
-	for req := (&pb.ListWithdrawalsRequest{Limit: 1000}); ; {
-		resp, err := client.Ask(ctx, s.client, pb.NewVerifyServiceClient, pb.VerifyServiceClient.ListWithdrawals, req)
-		if err != nil || len(resp.GetWithdrawals()) == 0 {
-			return err
-		}
-		for _, w := range resp.GetWithdrawals() {
-			if err = fn(w); err != nil {
+	return remote.EachWithdrawalPage(ctx, s.client, &pb.ListWithdrawalsRequest{}, func(page *pb.ListWithdrawalsResponse) error {
+		for _, w := range page.GetWithdrawals() {
+			if err := fn(w); err != nil {
 				return err
 			}
-			req.First = w.GetIndex() + 1
 		}
-	}
+		return nil
+	})
 }
 
 // withdrawn sums all withdrawals of the history.

@@ -31,8 +31,8 @@ func newFinality(a *app.App) *cobra.Command {
 		Annotations: cli.Traits(cli.OnlyReads),
 		Long: subjectHelp + `
 With --until the command returns when that head is reached. It exits with status 1 if a
-rollback has removed the subject, or after --timeout. Check a submission's receipt first:
-the cluster forgets a rejection once the client has acknowledged it.`,
+rollback has removed the subject, or after --timeout. It exits with status 4 for a submission
+whose receipt its client has acknowledged: the cluster then forgets whether it was rejected.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			of, err := subjectNamed(args[0])
 			if err != nil {
@@ -44,6 +44,10 @@ the cluster forgets a rejection once the client has acknowledged it.`,
 			}
 			return a.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				resp, err := c.WaitFor(ctx, of, head)
+				if err == nil && of.GetSubmission() != nil && resp.GetFinality().GetAcceptedSequence() == 0 {
+					return &exitcode.Error{Code: exitcode.Unknown, Err: fmt.Errorf("%s was executed, but only its "+
+						"receipt says whether it was accepted: ask for transition/NUMBER with the receipt's number", args[0])}
+				}
 				return printFinality(cmd.Context(), a, args[0], head, resp, err)
 			})
 		},

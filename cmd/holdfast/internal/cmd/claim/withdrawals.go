@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/arg"
@@ -29,6 +30,8 @@ func newWithdrawalsList(a *app.App) *cobra.Command {
 		Use: "list", Short: "List withdrawals with the furthest head that reached each, and whether it is paid",
 		Args:        cli.NoArgs,
 		Annotations: cli.Traits(cli.OnlyReads),
+		Long: "List prints the withdrawals of all sealed batches, the oldest first. It says so if the open batch has\n" +
+			"transitions, whose withdrawals appear once it is sealed.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			req := &pb.ListWithdrawalsRequest{First: first, Limit: limit, AskL1: true}
 			if address != "" {
@@ -37,8 +40,7 @@ func newWithdrawalsList(a *app.App) *cobra.Command {
 					return err
 				}
 			}
-			resp, err := remote.Ask(cmd.Context(), a.Cluster, pb.NewVerifyServiceClient,
-				pb.VerifyServiceClient.ListWithdrawals, req)
+			resp, err := listWithdrawals(cmd.Context(), a, req)
 			if err != nil {
 				return err
 			}
@@ -65,8 +67,26 @@ func newWithdrawalsList(a *app.App) *cobra.Command {
 	}
 	c.Flags().StringVar(&address, "address", "", "only withdrawals to this L1 address")
 	c.Flags().Uint64Var(&first, "first", 0, "from this index on")
-	c.Flags().Uint32Var(&limit, "limit", 100, "most withdrawals to list")
+	c.Flags().Uint32Var(&limit, "limit", 0, "most withdrawals to list (default: all)")
 	return c
+}
+
+// listWithdrawals returns all pages as one answer. An operator looks for a theft here, which is among the newest.
+func listWithdrawals(
+	ctx context.Context, a *app.App, req *pb.ListWithdrawalsRequest,
+) (*pb.ListWithdrawalsResponse, error) {
+	all := &pb.ListWithdrawalsResponse{}
+	return all, a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
+		status, err := client.Ask(ctx, c, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
+		if open := status.GetOpenBatch().GetTransitions(); err == nil && open > 0 {
+			a.Progress("%d transitions are not sealed yet, and their withdrawals are not listed: "+
+				"`holdfast batch synchronize --until sealed` seals them", open)
+		}
+		return remote.EachWithdrawalPage(ctx, c, req, func(page *pb.ListWithdrawalsResponse) error {
+			proto.Merge(all, page)
+			return nil
+		})
+	})
 }
 
 func newWithdrawalsProve(a *app.App) *cobra.Command {

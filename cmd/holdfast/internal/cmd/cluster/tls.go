@@ -40,7 +40,7 @@ func newTLSAuthority(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "authority DIR", Short: "Make a development authority", Args: cli.ExactArgs("DIR"),
 		Long: "Authority makes a key and a self-signed certificate in DIR, ca.key and ca.crt. With ca.key\n" +
-			"anybody can act as any member or client of the cluster, so use it for development only. In production\n" +
+			"anybody can act as any member or client of the cluster, so keep it offline. You can instead\n" +
 			"let your own authority sign certificates that name holdfast://CLUSTER/node/ID or\n" +
 			"holdfast://CLUSTER/client/NAME.",
 		RunE: func(_ *cobra.Command, args []string) error {

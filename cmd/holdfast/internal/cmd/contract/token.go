@@ -37,7 +37,7 @@ func newContractListToken(a *app.App) *cobra.Command {
 		Long: `List-token lists a token under the id of an asset. This cannot be undone. Users can then
 deposit the token and claim it. The owner signs. The replicas of --endpoints must have the asset
 with this token (` + "`holdfast market asset register`" + `): a deposit that they cannot credit
-would hold up all later ones.
+is returned, after it has held up later ones for a while.
 
 One base unit of the asset is 10^--scale of the token's smallest units. The scale follows from the
 decimals of both and from the asset's symbol, so only a token that states no decimals needs the flag.
@@ -177,6 +177,11 @@ func (l *listing) check(ctx context.Context, a *app.App, x *onchain.Wallet) erro
 	if digits := solvency.UnitDigits(own.Symbol); digits > 0 && known && own.Decimals+l.scale == decimals {
 		problems = append(problems, fmt.Sprintf("with --scale %d one %s is a single token; the symbol declares 10^%d, "+
 			"for which the scale is %d", l.scale, own.Symbol, digits, int(l.scale)+digits))
+	}
+	// An asset with a supply stays closed until it is funded.
+	if l.supply == 0 && x.Now.State.LastVerified == 0 && !layer1.IsDevelopmentChain(x.Client.ChainID()) {
+		problems = append(problems, "L1 has verified no batch yet, so nobody knows that the contract can pay a deposit "+
+			"back: wait with `holdfast batch synchronize --until finalized`")
 	}
 	return a.Pass(app.Guard{Problems: problems, Refusal: "nothing was listed"})
 }

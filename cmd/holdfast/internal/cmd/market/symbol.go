@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/server"
+	"github.com/holdfast-rollup/holdfast/sync/solvency"
 )
 
 // newName returns the command that changes the symbol of an asset, or of a market.
@@ -24,14 +25,14 @@ func newName(a *app.App, market bool) *cobra.Command {
 	if market {
 		arg, short = "MARKET", "Give a market a symbol, such as ETH-USDC"
 	}
-	return &cobra.Command{
+	c := &cobra.Command{
 		Use: "name " + arg + " SYMBOL", Short: short, Args: cli.ExactArgs(arg, "SYMBOL"),
 		Long: short + `. An empty SYMBOL removes it.
 
 A symbol has up to 32 ASCII letters, digits, hyphens, points and
 underscores. No two assets or markets share one, in any letter case. Changing one needs the
-operator's role and minimum version 3, and is audited. A symbol that begins with digits, such as
-1INCH, needs minimum version 4, and a space in an amount: '5 1INCH'.
+operator's role, and is audited. A symbol that begins with digits, such as 1INCH, needs a space
+in an amount: '5 1INCH'.
 
 Symbols are in snapshots, checkpoints and backups, but not in the state root or on L1. A recovery
 from L1 reads them from the archive, and a watcher has none.`,
@@ -42,6 +43,11 @@ from L1 reads them from the archive, and a watcher has none.`,
 			id, err := a.ArgumentID(cmd.Context(), args[0], market)
 			if err != nil {
 				return err
+			}
+			if !market {
+				if err = keepUnit(cmd.Context(), a, id, args[1]); err != nil {
+					return err
+				}
 			}
 			l := cursor.Listing{Market: market, ID: id}
 			resp, err := setSymbol(cmd.Context(), a.Cluster, l, args[1])
@@ -54,6 +60,22 @@ from L1 reads them from the archive, and a watcher has none.`,
 			})
 		},
 	}
+	if !market {
+		a.AddForce(c.Flags(), "rename although the new symbol declares another number of tokens, as 1000PEPE and PEPE do")
+	}
+	return c
+}
+
+// keepUnit refuses a new symbol that changes how many tokens an asset's whole unit seems to be.
+func keepUnit(ctx context.Context, a *app.App, id uint32, symbol string) error {
+	names, err := a.Catalog(ctx)
+	old := names.Asset(id).Symbol
+	if err != nil || old == "" || symbol == "" || solvency.UnitDigits(old) == solvency.UnitDigits(symbol) {
+		return err
+	}
+	return a.Pass(app.Guard{Refusal: "the symbol stays", Problems: []string{fmt.Sprintf(
+		"one %s is 10^%d tokens and one %s would seem to be 10^%d, but no amount would be converted",
+		old, solvency.UnitDigits(old), symbol, solvency.UnitDigits(symbol))}})
 }
 
 func checkSymbol(symbol string) error {

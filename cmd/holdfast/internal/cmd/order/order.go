@@ -130,7 +130,7 @@ func newOrderAmend(a *app.App) *cobra.Command {
 		Long: `Amend gives an order a new remaining SIZE. Only a smaller size at the same price keeps the
 order's place in the queue. Any other change gives it a new id.
 
-A fill that you have not seen is never offered again: a SIZE above what remains is rejected without
+An amend raises what remains only if it says so: a SIZE above what remains is rejected without
 --add-size. To move an order, give only --price. It then keeps the size that remains.` + arg.AmountHelp,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 && !price.IsZero() {

@@ -35,7 +35,7 @@ func newProveWorker(a *app.App) *cobra.Command {
 	var f workerFlags
 	c := &cobra.Command{
 		Use: "worker", Short: "Prove batches: lease, prove, submit, until interrupted", Args: cli.NoArgs,
-		Long: `Prove-worker takes jobs from the cluster's prover queue, the oldest first.
+		Long: `Worker takes jobs from the cluster's prover queue, the oldest first.
 A job is one batch, or a range of batches.
 
 --prover development executes the guest and makes a development proof, which proves

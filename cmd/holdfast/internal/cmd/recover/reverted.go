@@ -29,7 +29,8 @@ func newRevertedWatch(a *app.App) *cobra.Command {
 		Args:        cli.NoArgs,
 		Annotations: cli.Traits(cli.OnlyReads),
 		Long: "Watch begins at the oldest rollback that is not acknowledged, and ends with --timeout or ^C. The printed transitions\n" +
-			"are not part of the history: their submissions answer REVERTED. Submit them again under new numbers.",
+			"are not part of the history: their submissions answer REVERTED. Submit one again, under a new number,\n" +
+			"only once L1 has another batch with its batch's number: until then it can come back.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			began := false
 			begin := func() { began = true }
