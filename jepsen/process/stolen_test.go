@@ -101,14 +101,16 @@ func newTheft(t *testing.T, version int) *theft {
 	x := &theft{version: version, page: runbook(t, "stolen-keys.md", stolenBlocks), limited: [2]string{"1", "1000"}}
 	chain := startL1(t, blockInterval)
 	x.endpoint = quirk.Before(t, chain.URL())
+	roles := []string{"--owner", devAddress(ownerKey), "--guardian", devAddress(guardianKey)}
+	if version == layer1.ContractVersion1 {
+		roles = []string{"--contract", deployFirstContract(t, chain)}
+	}
 	x.cluster = newCluster(t, options{
 		chain: chain, l1: x.endpoint.URL,
 		tls: true, env: []string{ // no case is about elections, which a busy machine causes
 			"HOLDFAST_TLS_RELOAD_INTERVAL=500ms", "HOLDFAST_RAFT_HEARTBEAT_TIMEOUT=2s", "HOLDFAST_RAFT_ELECTION_TIMEOUT=2s",
 		},
-		init: []string{
-			"--program", strconv.Itoa(version), "--owner", devAddress(ownerKey), "--guardian", devAddress(guardianKey),
-		},
+		init: roles,
 	})
 	for name, i := range map[string]int{"owner": ownerKey, "guardian": guardianKey, "new": newKey, "trader": traderKey} {
 		x.key(name, i)
@@ -442,4 +444,20 @@ func (x *theft) restart() {
 		x.awaitCaughtUp()
 	}
 	x.awaitLeader()
+}
+
+// deployFirstContract deploys a contract of version 1, as 0.5.0 could, and returns its address.
+func deployFirstContract(t *testing.T, chain *embedded.Chain) string {
+	t.Helper()
+	l1, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID()})
+	must(t, err)
+	defer l1.Close()
+	owner, err := layer1.NewKeySigner(embedded.DevKey(ownerKey))
+	must(t, err)
+	d, err := layer1.Deploy(t.Context(), l1, owner, layer1.DeployParams{
+		Owner: owner.Address(), Guardian: embedded.DevAddress(guardianKey),
+		Submitter: embedded.DevAddress(0), Prover: embedded.DevAddress(1), ProgramVersion: 1,
+	})
+	must(t, err)
+	return fmt.Sprintf("%#x", d.Contract)
 }

@@ -43,10 +43,3 @@ func TestURLIsMaskedUnderEveryKey(t *testing.T) {
 		t.Error("masking has changed the configuration")
 	}
 }
-
-func TestReportOfAnOlderReplicaIsMasked(t *testing.T) {
-	values, err := config.ReadValues("traces: {endpoint: 'http://host/hunter2'}")
-	if got := values["traces.endpoint"]; err != nil || !strings.Contains(got, "http://host/****") {
-		t.Errorf("%s, %v", got, err)
-	}
-}

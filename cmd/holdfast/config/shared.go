@@ -8,7 +8,6 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/mask"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/rpc/server"
 )
@@ -44,9 +43,6 @@ func ReadValues(text string) (Values, error) {
 		}
 		if at == nil {
 			continue
-		}
-		if single, ok := at.(string); ok { // releases up to 0.4.0 report da.archive and traces.endpoint with their keys
-			at = mask.URL(single)
 		}
 		value, err := yaml.MarshalWithOptions(at, yaml.Flow(true))
 		if err != nil {

@@ -49,7 +49,7 @@ type goneDrill struct {
 // operatorGone runs the drill. A freeze is final, so it has one round.
 func operatorGone(ctx context.Context, d *drill, dir string) (_ *DrillReport, err error) {
 	defer func() { err = errors.Join(err, d.close()) }()
-	d.run.o.Program, d.run.o.Rollup, d.run.o.ExitDeadline = 2, true, goneDeadline
+	d.run.o.Rollup, d.run.o.ExitDeadline = true, goneDeadline
 	d.run.o.DA, d.run.o.core.Required, d.run.o.core.Name = da.ProviderBlob.String(), false, ""
 	d.run.o.keepBlobs = true // or the checkpoint's blobs could expire before a slow machine has started the watcher
 	d.round, d.began = 1, time.Now()

@@ -171,8 +171,8 @@ func (o *Options) validateTerms() error {
 	switch {
 	case !slices.Contains(zkvm.Versions(), o.program()):
 		return fmt.Errorf("program version %d: want one of %d", o.Program, zkvm.Versions())
-	case (o.Rollup || o.ExitDeadline != 0) && layer1.ContractVersionFor(o.program()) == layer1.ContractVersion1:
-		return errors.New("--rollup and --exit-deadline need --program 2")
+	case layer1.ContractVersionFor(o.program()) == layer1.ContractVersion1:
+		return errors.New("--program 1 needs contract 1, and contract 1 has no exits: use program 2")
 	case o.Rollup && o.DA != da.ProviderBlob.String() && o.DA != da.ProviderCalldata.String():
 		return errors.New("--rollup needs --da blob or --da calldata")
 	case o.ExitDeadline < 0 || o.ExitDeadline%time.Second != 0:

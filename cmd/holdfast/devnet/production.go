@@ -22,7 +22,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
 
@@ -161,8 +160,8 @@ func (o *Options) validateProduction() error {
 	case o.ProductionRate == 0:
 	case o.ProductionRate < 0 || o.Speed < o.ProductionRate:
 		return errors.New("--production-settings needs a --speed in transitions a second that is at least --rate")
-	case o.Proofs != config.ProofsDevelopment || layer1.ContractVersionFor(o.program()) == layer1.ContractVersion1:
-		return fmt.Errorf("--production-settings needs --proofs %s and --program 2", config.ProofsDevelopment)
+	case o.Proofs != config.ProofsDevelopment:
+		return fmt.Errorf("--production-settings needs --proofs %s", config.ProofsDevelopment)
 	}
 	return nil
 }

@@ -37,14 +37,16 @@ func TestDayOfWholeRanges(t *testing.T) {
 }
 
 func TestWhatTheProductionSettingsNeed(t *testing.T) {
+	if err := (&Options{Program: 1}).validateTerms(); err == nil || !strings.Contains(err.Error(), "no exits") {
+		t.Errorf("program 1: %v", err)
+	}
 	good := Options{ProductionRate: 100, Speed: 100, Program: 2, Proofs: "development"}
 	if err := good.validateProduction(); err != nil {
 		t.Fatal(err)
 	}
 	for flag, spoil := range map[string]func(*Options){
-		"--speed":   func(o *Options) { o.Speed = 0 },
-		"--program": func(o *Options) { o.Program = 1 },
-		"--proofs":  func(o *Options) { o.Proofs = "execution" },
+		"--speed":  func(o *Options) { o.Speed = 0 },
+		"--proofs": func(o *Options) { o.Proofs = "execution" },
 	} {
 		o := good
 		if spoil(&o); o.validateProduction() == nil || !strings.Contains(o.validateProduction().Error(), flag) {

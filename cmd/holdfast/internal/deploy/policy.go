@@ -54,7 +54,7 @@ func (f *PolicyFlags) Add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.version, "proof-version", "",
 		"version of the proof system, if the first key belongs to several (default: the newest released one)")
 	flags.StringVar(&f.Program, "program", "",
-		"the guest program: its version (default 2; with 1 a new contract is of version 1), "+
+		"the guest program: its version (default 2), "+
 			"or VERSION:KEY, or a key that this build knows. "+
 			"A key is 0x and 64 hexadecimal digits: the hash of the verifying key (sp1, ziren) or the image id (risc0). "+
 			"For sp1 it defaults to this build's key")
@@ -219,16 +219,12 @@ func (f *PolicyFlags) choose(chainID uint64) (v proof.OnChain, program [32]byte,
 		released := slices.DeleteFunc(slices.Clone(versions), func(v proof.OnChain) bool { return v.Candidate })
 		return released[len(released)-1], program, true, nil
 	}
-	name := f.version
-	if name == "v6.1-v6.4" { // release 0.2.0 called SP1's circuit so
-		name = "v6.1"
-	}
 	var names []string
 	for _, v := range versions {
-		if v.Name == name && v.Candidate && !layer1.IsDevelopmentChain(chainID) {
+		if v.Name == f.version && v.Candidate && !layer1.IsDevelopmentChain(chainID) {
 			return v, program, false, exitcode.Usagef("--proof-version %s is %v", v.Name, proof.ErrCandidate)
 		}
-		if v.Name == name {
+		if v.Name == f.version {
 			return v, program, true, nil
 		}
 		names = append(names, v.Name)
@@ -284,7 +280,7 @@ func (f *PolicyFlags) Deploy(
 func (f *PolicyFlags) DeploySpare(
 	ctx context.Context, out *output.Printer, client *layer1.Client, signer layer1.Signer, first *VerifierDocument,
 ) ([20]byte, error) {
-	if f.verifier == "" || layer1.ContractVersionFor(f.ProgramVersion) == layer1.ContractVersion1 {
+	if f.verifier == "" {
 		return [20]byte{}, nil
 	}
 	own := *f

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
-// TermsFlags are the terms of a new contract of version 2.
+// TermsFlags are the terms of a new contract.
 type TermsFlags struct {
 	Rollup   bool
 	offChain bool // the explicit opposite of Rollup
@@ -45,16 +45,15 @@ func AddRollupFlags(flags *pflag.FlagSet, rollup *bool, deadline *time.Duration)
 
 // Apply completes parameters that have their roles and their program version, and validates them.
 func (f *TermsFlags) Apply(p *layer1.DeployParams) error {
-	p.ContractVersion = layer1.ContractVersionFor(p.ProgramVersion)
+	if p.ContractVersion = layer1.ContractVersionFor(p.ProgramVersion); p.ContractVersion == layer1.ContractVersion1 {
+		return exitcode.Usagef("program 1 needs contract 1, and contract 1 has no exits: begin with program 2")
+	}
 	p.Rollup, p.ExitDeadline = f.Rollup, f.deadline
 	if err := arg.Address("--treasury", f.treasury, &p.Treasury); err != nil {
 		return err
 	}
 	if f.treasury != "" && p.Treasury == ([20]byte{}) {
 		return exitcode.Usagef("--treasury is the zero address, which cannot be paid")
-	}
-	if p.ContractVersion == layer1.ContractVersion1 && (*f != TermsFlags{offChain: f.offChain}) {
-		return exitcode.Usagef("--rollup, --exit-deadline and --treasury need --program 2")
 	}
 	if err := p.Validate(); err != nil {
 		return exitcode.Usagef("%v", err)

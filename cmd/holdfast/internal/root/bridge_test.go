@@ -35,8 +35,8 @@ func newBridgeFixture(t *testing.T) *bridgeFixture {
 	t.Helper()
 	chain := startChain(t, embedded.Config{Interval: 100 * time.Millisecond, SafeDepth: 20, FinalizedDepth: 40})
 	x := &bridgeFixture{
-		anchoredReplica: initReplica(t, chain, "--program", "1", "--owner",
-			output.AddressText(embedded.DevAddress(ownerKey))),
+		anchoredReplica: initReplica(t, chain, "--contract",
+			output.AddressText(deployFirstContract(t, chain, ownerKey, "").Contract)),
 		owner: writeKey(t, embedded.DevKey(ownerKey)), trader: writeKey(t, embedded.DevKey(traderKey)),
 	}
 	x.editConfig(t, func(c *config.Config) { c.Risk.ShallowDeposits, c.Risk.DepositDepth, c.Versions.Recent = true, 1, 1 })

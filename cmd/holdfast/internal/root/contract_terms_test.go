@@ -19,7 +19,7 @@ import (
 
 func devAddress(i int) string { return output.AddressText(embedded.DevAddress(i)) }
 
-// The program version decides the contract's version, and spare verifiers are scheduled, shown and retired by the commands
+// A new contract has version 2, and spare verifiers are scheduled, shown and retired by the commands
 // for program versions. A dry run needs an account and no key.
 func TestContractVersion2ByCommand(t *testing.T) {
 	t.Parallel()
@@ -31,7 +31,7 @@ func TestContractVersion2ByCommand(t *testing.T) {
 	on := func(deployed map[string]any, args ...string) []string {
 		return slices.Concat([]string{"contract"}, args, l1, []string{"--contract", deployed["contract"].(string)})
 	}
-	mustRefuse(t, exitcode.Usage, "need --program 2", deploy(append(key, "--program", "1", "--rollup")...)...)
+	mustRefuse(t, exitcode.Usage, "contract 1 has no exits", deploy(append(key, "--program", "1")...)...)
 	mustRefuse(t, exitcode.Usage, "this build has", deploy(append(key, "--program", "9")...)...)
 	mustRefuse(t, exitcode.Usage, "whole seconds",
 		deploy(append(key, "--program", "2", "--exit-deadline", "1.5s")...)...)
@@ -41,7 +41,8 @@ func TestContractVersion2ByCommand(t *testing.T) {
 	if doc := mustRun(t, on(mustRun(t, deploy(key...)...), "inspect")...); doc["version"] != 2.0 {
 		t.Errorf("the default contract: %v", doc)
 	}
-	first := mustRun(t, deploy(append(key, "--program", "1")...)...)
+	old := deployFirstContract(t, chain, 0, "")
+	first := map[string]any{"contract": output.AddressText(old.Contract), "verifier": output.AddressText(old.Verifier)}
 	if doc := mustRun(t, on(first, "inspect")...); doc["version"] != 1.0 || doc["rollup"] != false || doc["treasury"] != nil {
 		t.Errorf("contract 1: %v", doc)
 	}
@@ -100,7 +101,7 @@ func TestInitOfVersion2(t *testing.T) {
 		}
 		return report, cfg
 	}
-	mustRefuse(t, exitcode.Usage, "need --program 2", initialize("--rollup", "--program", "1")...)
+	mustRefuse(t, exitcode.Usage, "contract 1 has no exits", initialize("--program", "1")...)
 	report, deployed := configured("--rollup", "--owner", devAddress(2), "--guardian", devAddress(3))
 	address := report["contract"].(string)
 	_, joined := configured("--contract", address)
@@ -118,8 +119,7 @@ func TestInitOfVersion2(t *testing.T) {
 	mustRefuse(t, exitcode.Usage, "without --contract", initialize("--contract", address, "--rollup")...)
 
 	t.Run("version 1 keeps working", func(t *testing.T) {
-		first, _ := configured("--program", "1")
-		_, cfg := configured("--contract", first["contract"].(string))
+		_, cfg := configured("--contract", output.AddressText(deployFirstContract(t, chain, 0, "").Contract))
 		if got := node.Genesis(cfg).ProgramVersion; got != 1 {
 			t.Errorf("a cluster that joins contract 1 begins with program %d", got)
 		}

@@ -59,7 +59,7 @@ func TestUnprovableDeploymentsAreRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	made := mustRun(t, initialize(append(sp1, "--proof-version", "v6.1-v6.4")...)...)["verifier"].(map[string]any)
+	made := mustRun(t, initialize(append(sp1, "--proof-version", "v6.1")...)...)["verifier"].(map[string]any)
 	if made["program"] != own || made["version"] != "sp1 v6.1" {
 		t.Errorf("by default: %v", made)
 	}
@@ -75,7 +75,7 @@ func TestUnprovableDeploymentsAreRefused(t *testing.T) {
 		t.Errorf("doctor about another key: %q", got)
 	}
 
-	// Contract 1 has no spare for a gateway. Only a development chain still gets one.
+	// Contract 1 has no spare for a gateway.
 	chain = startChain(t, embedded.Config{Interval: 50 * time.Millisecond, FinalizedDepth: 2})
 	l1 = []string{"--l1", chain.URL()}
 	signers = []string{"--submitter-key", key, "--prover-key", writeKey(t, embedded.DevKey(1))}
@@ -87,8 +87,11 @@ func TestUnprovableDeploymentsAreRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	routed := append(slices.Clip(sp1), "--program", "1", "--verifier", output.AddressText(gateway.Contract))
-	report := mustRun(t, initialize(routed...)...)
-	file, adapter := configOf(report), report["verifier"].(map[string]any)["adapter"].(string)
+	deployed := mustRun(t, slices.Concat([]string{"contract", "verifier", "--key-file", key}, l1, routed)...)
+	adapter := deployed["adapter"].(string)
+	first := output.AddressText(deployFirstContract(t, chain, 0, adapter).Contract)
+	report := mustRun(t, initialize(append(slices.Clip(sp1), "--contract", first)...)...)
+	file := configOf(report)
 	if got := findings(t, "verifiers", "good", "--config", file); !strings.Contains(got, adapter) {
 		t.Errorf("doctor about an open route: %q", got)
 	}
@@ -108,7 +111,7 @@ func TestUnprovableDeploymentsAreRefused(t *testing.T) {
 		t.Errorf("doctor about a frozen route: %q", got)
 	}
 	for _, args := range [][]string{
-		initialize(routed...),
+		initialize(append(slices.Clip(routed), "--program", "2")...),
 		initialize(append(sp1, "--contract", report["contract"].(string))...),
 		slices.Concat([]string{"contract", "verifier"}, routed, asOwner),
 		slices.Concat([]string{"contract", "program", "schedule", "--version", "3", "--verifier", adapter}, asOwner),

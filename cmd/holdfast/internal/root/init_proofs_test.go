@@ -45,7 +45,7 @@ func TestInitDeploysVerifiers(t *testing.T) {
 		{"risc0 V2_2", "bb001d44", layer1.AdapterRiscZero, []string{"--proofs", "risc0", "--proof-key", keys["risc0 V2_1"], "--proof-version", "V2_2"}},
 		{"risc0 V2_2", "bb001d44", layer1.AdapterRiscZero, []string{"--proofs", "risc0", "--proof-key", keys["risc0 V2_1"], "--proof-version", "V2_2", "--verifier", "the last"}},
 	} {
-		args := append(append(slices.Clip(base), "--dir", filepath.Join(t.TempDir(), "c"), "--program", "1:"+program), c.args...)
+		args := append(append(slices.Clip(base), "--dir", filepath.Join(t.TempDir(), "c"), "--program", "2:"+program), c.args...)
 		for i := range args {
 			if args[i] == "the last" {
 				args[i] = verifier
@@ -57,7 +57,7 @@ func TestInitDeploysVerifiers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, err := layer1.NewContract(client, cfg.ContractAddress()).Program(t.Context(), zkvm.FirstVersion)
+		p, err := layer1.NewContract(client, cfg.ContractAddress()).Program(t.Context(), zkvm.NewestVersion)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -66,8 +66,8 @@ func TestInitDeploysVerifiers(t *testing.T) {
 			cfg.ZKVM.Program[0].Key != program {
 			t.Errorf("%s: told %v, on L1 %+v, configured %+v", c.version, reported, p, cfg.ZKVM)
 		}
-		shown := mustRun(t, "contract", "program", "show", "--config", report["configs"].([]any)[0].(string))["programs"].([]any)[0].(map[string]any)
-		if own, _ := zkvm.SP1Key(1); shown["verifies"] != string(c.kind) || shown["key"] != program || shown["selector"] != "0x"+c.selector || shown["sp1_key"] != own {
+		shown := mustRun(t, "contract", "program", "show", "--config", report["configs"].([]any)[0].(string))["programs"].([]any)[1].(map[string]any)
+		if own, _ := zkvm.SP1Key(2); shown["verifies"] != string(c.kind) || shown["key"] != program || shown["selector"] != "0x"+c.selector || shown["sp1_key"] != own {
 			t.Errorf("%s: contract program show says %v", c.version, shown)
 		}
 		if c.args[len(c.args)-1] == "the last" && reported["verifier"] != verifier {
@@ -88,10 +88,10 @@ func TestInitDeploysVerifiers(t *testing.T) {
 	if v := report["verifier"].(map[string]any); v["version"] != "development 1" {
 		t.Errorf("development proofs: %v", v)
 	}
-	if _, code, errs := runJSON(t, append(slices.Clip(base), "--dir", filepath.Join(t.TempDir(), "c"), "--program", "1:"+program, "--proofs", "ziren", "--proof-key", keys["ziren v1.2.5"]+","+keys["sp1 v5"])...); code != exitcode.Usage || !strings.Contains(errs, "nobody published") {
+	if _, code, errs := runJSON(t, append(slices.Clip(base), "--dir", filepath.Join(t.TempDir(), "c"), "--program", "2:"+program, "--proofs", "ziren", "--proof-key", keys["ziren v1.2.5"]+","+keys["sp1 v5"])...); code != exitcode.Usage || !strings.Contains(errs, "nobody published") {
 		t.Errorf("another system's key: status %d, %s", code, errs)
 	}
-	if _, code, errs := runJSON(t, append(slices.Clip(base), "--dir", filepath.Join(t.TempDir(), "c"), "--program", "1:"+program, "--proofs", "risc0", "--proof-key", keys["risc0 V2_1"], "--proof-version", "V9")...); code != exitcode.Usage || !strings.Contains(errs, "V2_1, V2_2, V3_0") {
+	if _, code, errs := runJSON(t, append(slices.Clip(base), "--dir", filepath.Join(t.TempDir(), "c"), "--program", "2:"+program, "--proofs", "risc0", "--proof-key", keys["risc0 V2_1"], "--proof-version", "V9")...); code != exitcode.Usage || !strings.Contains(errs, "V2_1, V2_2, V3_0") {
 		t.Errorf("an unknown version: status %d, %s", code, errs)
 	}
 }
@@ -109,7 +109,7 @@ func TestProgramsOnAChainOfValue(t *testing.T) {
 	made := mustRun(t, by("verifier", "--proofs", string(s.System), "--proof-key", s.KeyFile,
 		"--program", "1:0x00"+strings.Repeat("ab", 31), "--custom-prover")...)
 	adapter := made["adapter"].(string)
-	address := (&realChain{Chain: chain, t: t}).deployFirstContract(adapter)
+	address := deployFirstContract(t, chain, 0, adapter).Contract
 	at := output.AddressText(address)
 	schedule := func(verifier string) []string {
 		return by("program", "schedule", "--version", "2", "--verifier", verifier, "--contract", at)

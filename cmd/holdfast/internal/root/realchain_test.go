@@ -50,17 +50,20 @@ func (c *realChain) deployVerifier(flags ...string) map[string]any {
 	return mustRun(c.t, c.contract(slices.Concat([]string{"verifier"}, c.proofs, flags)...)...)
 }
 
-// deployFirstContract deploys a contract of version 1 whose submitter, key 0, is its owner and guardian too. No command
-// does that on a real chain, but such contracts exist.
-func (c *realChain) deployFirstContract(adapter string) [20]byte {
-	hot := embedded.DevAddress(0)
-	p := layer1.DeployParams{Owner: hot, Guardian: hot, Submitter: hot, Prover: embedded.DevAddress(1), ProgramVersion: 1}
-	p.Verifier, _ = config.ParseAddress(adapter)
-	d, err := layer1.Deploy(c.t.Context(), dialChain(c.t, c.Chain), signerOf(c.t, 0), p)
-	if err != nil {
-		c.t.Fatal(err)
+// deployFirstContract deploys a contract of version 1, as 0.5.0 could. Key 0 submits, and key 1 proves. Without an adapter
+// it gets the execution-only one.
+func deployFirstContract(t *testing.T, chain *embedded.Chain, owner int, adapter string) layer1.Deployment {
+	t.Helper()
+	p := layer1.DeployParams{
+		Owner: embedded.DevAddress(owner), Guardian: embedded.DevAddress(owner),
+		Submitter: embedded.DevAddress(0), Prover: embedded.DevAddress(1), ProgramVersion: 1,
 	}
-	return d.Contract
+	p.Verifier, _ = config.ParseAddress(adapter)
+	d, err := layer1.Deploy(t.Context(), dialChain(t, chain), signerOf(t, 0), p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return d
 }
 
 // join returns the command line of init for one replica on an existing contract.
@@ -127,7 +130,7 @@ func TestANewClusterOnARealChain(t *testing.T) {
 func TestAnUnsafeContractInUseOnARealChain(t *testing.T) {
 	t.Parallel()
 	c := startRealChain(t)
-	address := c.deployFirstContract(c.deployVerifier("--program", "1")["adapter"].(string))
+	address := deployFirstContract(t, c.Chain, 0, c.deployVerifier("--program", "1")["adapter"].(string)).Contract
 	mustRefuse(t, exitcode.Usage, "contract 1 has no exits", c.join(output.AddressText(address))...)
 
 	contract := layer1.NewContract(dialChain(t, c.Chain), address)

@@ -83,6 +83,9 @@ func (f *Options) validate() error {
 	if err := f.validateProduction(); err != nil {
 		return err
 	}
+	if f.L1 == "" || f.Contract != "" {
+		return nil // no contract is deployed
+	}
 	_, err := f.deployParams([20]byte{1}, [20]byte{2}) // any two accounts: the keys are not read yet
 	return err
 }

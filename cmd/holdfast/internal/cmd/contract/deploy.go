@@ -41,8 +41,7 @@ the execution-only adapter. Submitter and prover must be two accounts, because e
 needs nonces of its own. Owner and guardian default to the account that deploys.
 
 On a real chain it needs --rollup or --off-chain-data, and refuses the roles and terms that
-` + "`holdfast init`" + ` refuses. On a development chain, program version 1 gets version 1 of the
-contract, from which users cannot get their money out without the operator.`,
+` + "`holdfast init`" + ` refuses.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd.Context(), a) },
 	}
 	f.chain.Add(c.Flags(), false)
@@ -58,7 +57,7 @@ contract, from which users cannot get their money out without the operator.`,
 	c.Flags().StringVar(&f.root, "genesis-root", "", "root of the book that the cluster begins with, "+
 		"from holdfast market book check; without it the cluster begins empty")
 	c.Flags().DurationVar(&f.delay, "program-delay", 0, "delay between scheduling a program version and its use; it cannot be changed later "+
-		"(default: none on development chains, elsewhere 30 days, or seven with --program 1)")
+		"(default: none on development chains, elsewhere 30 days)")
 	c.Flags().BoolVar(&f.sign.Dry, "dry-run", false,
 		"print call data and estimate, and send nothing; --signer-address is then enough")
 	a.AddForce(c.Flags(), "deploy although a verifier cannot be tested")
@@ -147,8 +146,8 @@ func (f *deployFlags) checkAdapters(
 	if p.ProgramVersion, err = deploy.ProgramVersionFor(p.ProgramVersion, first.Key); err != nil {
 		return nil, err
 	}
-	if err = f.terms.Apply(p); err != nil || p.ContractVersion == layer1.ContractVersion1 {
-		return untested, err
+	if err = f.terms.Apply(p); err != nil {
+		return nil, err
 	}
 	if p.Verifier != ([20]byte{}) {
 		err = deploy.CheckAdapter("--verifier", first, p.ProgramVersion, client.ChainID())

@@ -100,7 +100,7 @@ says where.`,
 	}
 	addDevnetFlags(c, &o)
 	f := c.Flags()
-	f.StringVar(&program, "program", "", "program version: 2 (the default), or 1 on version 1 of the contract, which has no exits")
+	f.StringVar(&program, "program", "", "program version (default 2)")
 	f.BoolVar(&production, "production-settings", false,
 		"use the production settings in compressed time, with development proofs")
 	f.IntVar(&o.ProductionRate, "rate", 100, "with --production-settings: transitions per second that the run stands for")
