@@ -45,6 +45,7 @@ type Publisher struct {
 	blind    int             // failures in a row to read the needs
 	packed   *layer1.Posting // nil unless it is incomplete on L1
 	packedAt time.Time
+	paid     int      // bytes of it that are on L1
 	lacking  []uint64 // the unclaimed withdrawals whose batches it lacks
 }
 
@@ -74,12 +75,17 @@ func (p *Publisher) PublishIfDue(
 		if p.packed, p.lacking, err = p.packNewest(ctx, finalized, left); err != nil {
 			return err
 		}
-		p.packed.Blobs, p.packed.FollowsMs, p.packedAt = blobs, previousMs, time.Now()
+		p.packed.Blobs, p.packed.FollowsMs, p.packedAt, p.paid = blobs, previousMs, time.Now(), 0
 	}
-	if err = p.checkPrice(ctx, signer.Address(), p.packed); err != nil {
+	rest := &layer1.Posting{Data: p.packed.Data[p.paid:], Blobs: p.packed.Blobs}
+	if err = p.checkPrice(ctx, signer.Address(), rest); err != nil {
 		return err
 	}
-	if err = p.Contract.Post(ctx, signer, p.packed, func(part int, _ layer1.Receipt) { sent(p.packed, part) }); err != nil {
+	err = p.Contract.Post(ctx, signer, p.packed, func(part int, _ layer1.Receipt) {
+		p.paid = min(part*len(p.packed.Parts()[0]), len(p.packed.Data))
+		sent(p.packed, part)
+	})
+	if err != nil {
 		return err
 	}
 	if p.packed = nil; len(p.lacking) > 0 {

@@ -231,9 +231,13 @@ func (x *examination) anchoring(ctx context.Context) []Finding {
 // publisher checks the account that pays for checkpoints on L1.
 func (x *examination) publisher(ctx context.Context) Finding {
 	const key = "l1.publisher_key"
-	signer, err := node.Signer(x.cfg.L1.PublisherKey)
+	seen, err := layer1.NewContract(x.l1, x.cfg.ContractAddress()).Inspect(ctx, 0, layer1.Latest)
 	if err != nil {
-		return wrong(key, "name a key that this user can read", "%v", err)
+		return wrong(key, "use another endpoint", "%v", err)
+	}
+	signer, err := node.Publisher(x.cfg, seen.State.Submitter, seen.State.Prover)
+	if err != nil {
+		return wrong(key, "name the key of a third account, which this user can read", "%v", err)
 	}
 	address := fmt.Sprintf("0x%x", signer.Address())
 	switch balance, failed := x.l1.Balance(ctx, signer.Address(), layer1.Latest); {

@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
-	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
@@ -42,7 +41,7 @@ func (p *parts) publishCheckpoints(ctx context.Context, cfg *config.Config, mach
 			continue
 		}
 		polls = rebuildSoon
-		signer, err := publisherOf(cfg, l1)
+		signer, err := Publisher(cfg, l1.Submitter.Address(), l1.Prover.Address())
 		if err == nil {
 			err = p.publishCheckpoint(ctx, publisher, signer, machine.Cursor().ValidHeads().Finalized, log)
 		}
@@ -52,9 +51,9 @@ func (p *parts) publishCheckpoints(ctx context.Context, cfg *config.Config, mach
 	}
 }
 
-// publisherOf opens l1.publisher_key. That happens only when a checkpoint is due, because a fault of this key must not
-// keep a replica from voting.
-func publisherOf(cfg *config.Config, l1 *manager.L1Config) (layer1.Signer, error) {
+// Publisher opens l1.publisher_key. A replica does so only when a checkpoint is due, because a fault of this key must not
+// keep it from voting.
+func Publisher(cfg *config.Config, submitter, prover [20]byte) (layer1.Signer, error) {
 	if !cfg.L1.PublisherKey.Given() {
 		return nil, errors.New("l1.publisher_key names no account that pays for it")
 	}
@@ -62,7 +61,7 @@ func publisherOf(cfg *config.Config, l1 *manager.L1Config) (layer1.Signer, error
 	if err != nil {
 		return nil, fmt.Errorf("l1.publisher_key: %w", err)
 	}
-	if own := signer.Address(); own == l1.Submitter.Address() || own == l1.Prover.Address() {
+	if own := signer.Address(); own == submitter || own == prover {
 		return nil, errors.New("l1.publisher_key: must be another account than the submitter and the prover")
 	}
 	return signer, nil

@@ -60,8 +60,8 @@ func TestBookIsPublishedByHand(t *testing.T) {
 	if notes := findings(t, "rebuild", "note", "--config", file); !strings.Contains(notes, "needs the book") {
 		t.Errorf("doctor: %s", notes)
 	}
-	poor := "{file: " + writeKey(t, [32]byte{1}) + "}"
-	for key, says := range map[string]string{"{}": "no account pays", poor: "has no funds"} {
+	poor, prover := "{file: "+writeKey(t, [32]byte{1})+"}", "{file: "+writeKey(t, embedded.DevKey(1))+"}"
+	for key, says := range map[string]string{"{}": "no account pays", poor: "has no funds", prover: "another account"} {
 		var out strings.Builder
 		env := []string{"HOLDFAST_L1_PUBLISHER_KEY=" + key}
 		code := Execute(t.Context(), "", []string{"doctor", "--config", file, "--timeout=1m"}, env, &out, &out)
