@@ -17,7 +17,9 @@ func Example() {
 			panic(err)
 		}
 	}
-	evm := &runtime.Config{ChainConfig: params.AllDevChainProtocolChanges, GasLimit: 10_000_000}
+	osaka := *params.AllDevChainProtocolChanges // which gains forks, and their gas prices, with each release
+	osaka.AmsterdamTime, osaka.BogotaTime = nil, nil
+	evm := &runtime.Config{ChainConfig: &osaka, GasLimit: 10_000_000}
 	_, verifier, _, err := runtime.Create(common.FromHex(contract.ExecutionOnlyVerifierMetaData.Bin), evm)
 	check(err)
 	holdfast := contract.NewHoldfast()
