@@ -78,18 +78,25 @@ func (p *AltDA) ID() ProviderID { return ProviderAltDA }
 // Name implements Fetcher.
 func (p *AltDA) Name() string { return ProviderAltDA.String() }
 
-// Publish stores the payload that header names on the server, reads it back, and returns its reference. A generic
-// server stores the batch again at each call, and charges for it: to retry, use an [Upload].
+// Publish packs the payload that header names, stores it on the server, reads it back, and returns its reference. It
+// keeps nothing, so a replica uses an [Upload] of the archived batch instead.
 func (p *AltDA) Publish(ctx context.Context, header batch.Header, payload []byte) (cursor.Ref, error) {
-	u, err := p.NewUpload(header, payload)
+	if err := checkPayload(header, payload); err != nil {
+		return cursor.Ref{}, err
+	}
+	e, err := Pack(p.config.Codec, payload)
+	if err != nil {
+		return cursor.Ref{}, err
+	}
+	u, err := p.NewUpload(Object{Header: header, Envelope: e})
 	if err != nil {
 		return cursor.Ref{}, err
 	}
 	return u.Publish(ctx)
 }
 
-// Upload is one batch on its way to the server. It keeps the packed envelope and the server's commitment between
-// attempts, so a retry neither packs nor pays again. It must not be used concurrently.
+// Upload is one batch on its way to the server. It keeps the server's commitment between attempts, so a retry does
+// not pay again. It must not be used concurrently.
 type Upload struct {
 	server   *AltDA
 	header   batch.Header
@@ -98,20 +105,12 @@ type Upload struct {
 	stored   time.Time // when the server accepted the put; zero before
 }
 
-// NewUpload packs the payload that header names. It sends nothing yet.
-func (p *AltDA) NewUpload(header batch.Header, payload []byte) (*Upload, error) {
-	if len(payload) > p.config.LimitBytes {
-		return nil, fmt.Errorf("%w: payload of %d bytes, the limit is %d",
-			ErrTooLarge, len(payload), p.config.LimitBytes)
+// NewUpload prepares the upload of an archived batch's envelope. It sends nothing yet.
+func (p *AltDA) NewUpload(archived Object) (*Upload, error) {
+	if size := archived.Envelope.Size; uint64(size) > uint64(p.config.LimitBytes) {
+		return nil, fmt.Errorf("%w: payload of %d bytes, the limit is %d", ErrTooLarge, size, p.config.LimitBytes)
 	}
-	if err := checkPayload(header, payload); err != nil {
-		return nil, err
-	}
-	e, err := Pack(p.config.Codec, payload)
-	if err != nil {
-		return nil, err
-	}
-	return &Upload{server: p, header: header, envelope: e}, nil
+	return &Upload{server: p, header: archived.Header, envelope: archived.Envelope}, nil
 }
 
 // Publish puts the envelope unless the server has accepted it already, reads it back, and returns its reference. It
@@ -135,25 +134,36 @@ func (u *Upload) Publish(ctx context.Context) (_ cursor.Ref, err error) {
 // Stored returns when the server accepted the put; zero if it has not.
 func (u *Upload) Stored() time.Time { return u.stored }
 
-// Restore stores a committed batch again that the server has lost, so that ref is valid again. The error is ErrAbsent if the same
-// commitment cannot be reached. That is so for every generic server, because it makes a new one.
-func (p *AltDA) Restore(ctx context.Context, ref cursor.Ref, header batch.Header, payload []byte) error {
+// Restore stores an archived batch again that the server has lost, so that ref is valid again. The error is ErrAbsent
+// if the same commitment cannot be reached. That is so for every generic server, because it makes a new one.
+func (p *AltDA) Restore(ctx context.Context, ref cursor.Ref, archived Object) error {
+	n := archived.Header.Number
 	if p.config.Generic {
-		return fmt.Errorf("%w: batch %d: a generic alt-DA server gives no commitment twice", ErrAbsent, header.Number)
+		return fmt.Errorf("%w: batch %d: a generic alt-DA server gives no commitment twice", ErrAbsent, n)
 	}
-	e, err := Pack(Codec(ref.Codec), payload)
+	e, err := publishedEnvelope(ref, archived)
 	if err != nil {
-		return err
+		return fmt.Errorf("da: restore batch %d: %w", n, err)
 	}
-	again, err := p.put(ctx, e)
-	if err != nil {
-		return fmt.Errorf("da: put batch %d back: %w", header.Number, err)
+	if _, err = p.put(ctx, e); err != nil {
+		return fmt.Errorf("da: put batch %d back: %w", n, err)
 	}
-	if again.Commitment != ref.Commitment {
-		return fmt.Errorf("%w: batch %d was packed by another release", ErrAbsent, header.Number)
-	}
-	_, err = p.Fetch(ctx, ref, header)
+	_, err = p.Fetch(ctx, ref, archived.Header)
 	return err
+}
+
+// publishedEnvelope returns the envelope that an alt-DA reference commits to. That is the archived one, unless the
+// archive has lost the batch too and got it again, or a release up to 0.5.0 packed the payload a second time for the
+// server. Packing with the reference's codec is then the last chance.
+func publishedEnvelope(ref cursor.Ref, archived Object) (Envelope, error) {
+	if keccak256(archived.Envelope.Append(nil)) == ref.Commitment {
+		return archived.Envelope, nil
+	}
+	e, err := Pack(Codec(ref.Codec), archived.Payload)
+	if err == nil && keccak256(e.Append(nil)) != ref.Commitment {
+		return Envelope{}, fmt.Errorf("%w: the archive holds another envelope than the one that was published", ErrAbsent)
+	}
+	return e, err
 }
 
 func (p *AltDA) put(ctx context.Context, e Envelope) (cursor.Ref, error) {

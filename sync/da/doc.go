@@ -43,8 +43,11 @@
 //   - If an object is damaged, the publisher writes the batch again under its next name ("<hash>.1.batch", ...), and readers
 //     take the first intact copy. An operator may remove damaged objects at any time.
 //
-// Then the batch goes to the primary, if that is another provider. [AltDA] speaks the HTTP interface of OP's alt-DA servers,
-// with keccak256 and generic commitments. Blobs and call data are part of the commit transaction, so sending it publishes them.
+// Then the batch goes to the primary, if that is another provider. [AltDA] speaks the HTTP interface of OP's alt-DA
+// servers, with keccak256 and generic commitments. It gets the archived envelope ([Archive.Ensure]), so an object that
+// the server loses can be restored byte for byte, whatever a later compressor makes of the payload.
+//
+// Blobs and call data are part of the commit transaction, so sending it publishes them.
 // The envelopes of its batches lie one behind the other: over the data of 1 to 6 blobs ([Blob] has the layout over field
 // elements), or after the arguments of the contract's call, which the contract ignores. No envelope spans transactions. The
 // same envelopes in the same order give the same cargo, so any replica can rebuild the blobs of a transaction that another one

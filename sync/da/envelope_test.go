@@ -2,10 +2,7 @@ package da_test
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"errors"
-	"fmt"
-	"math/rand/v2"
 	"runtime"
 	"testing"
 
@@ -43,48 +40,6 @@ func TestPackUnpackIsTheIdentity(t *testing.T) {
 			}
 		}
 	})
-}
-
-// A lost object is packed again to restore it, and must get the commitment that L1 has. So the bytes must not depend on
-// what an encoder has packed before.
-func TestPackingAgainGivesTheSameBytes(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
-	for range 8 {
-		payload := make([]byte, 1+random.IntN(200_000))
-		for i := range payload {
-			payload[i] = byte(random.IntN(4)) // so that the payloads have many matches with each other
-		}
-		packed, err := da.Pack(da.CodecZstd, payload)
-		if err != nil {
-			t.Fatal(err)
-		}
-		fresh, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedBestCompression), zstd.WithEncoderConcurrency(1),
-			zstd.WithSingleSegment(true), zstd.WithEncoderCRC(false))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !bytes.Equal(packed.Data, fresh.EncodeAll(payload, nil)) {
-			t.Errorf("a new encoder packs a payload of %d bytes differently", len(payload))
-		}
-	}
-}
-
-// An earlier release may have packed the lost object, so the bytes must not depend on the release either. The zstd
-// library makes no such promise: its version 1.21 packs this payload differently.
-func TestZstdPacksAsTheReleasesDid(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
-	var payload []byte
-	for i := range 20_000 {
-		payload = fmt.Appendf(payload, "%d,%d,%d;", i, random.IntN(50), random.IntN(1000))
-	}
-	packed, err := da.Pack(da.CodecZstd, payload)
-	if err != nil {
-		t.Fatal(err)
-	}
-	const released = "936002b854b3"
-	if got := fmt.Sprintf("%.6x", sha256.Sum256(packed.Data)); got != released {
-		t.Errorf("the packed payload hashes to %s, and to %s in the releases", got, released)
-	}
 }
 
 // Unpack checks declared sizes before it allocates, so a decompression bomb is an error.

@@ -25,7 +25,7 @@ var (
 	ErrForeignReference = errors.New("da: reference belongs to another provider")
 	// ErrNoProvider: a Reader was asked for a reference that no configured provider serves.
 	ErrNoProvider = errors.New("da: no provider serves this reference")
-	// ErrRebuild: the retained payloads do not give the blobs that a signed transaction names.
+	// ErrRebuild: neither the archive nor the retained payloads give the blobs that a signed transaction names.
 	ErrRebuild = errors.New("da: a transaction's blobs cannot be rebuilt")
 )
 

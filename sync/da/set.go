@@ -264,7 +264,7 @@ func (s *Set) pack(parcels []Parcel) ([]Envelope, error) {
 // Rebuild makes the blobs of a signed commit transaction of these batches again; hashes are the transaction's versioned hashes.
 // It tries the configured codec first, and then the others, because the configuration may have changed since. Last it tries the
 // archived envelopes, because another release may have packed the payloads differently. The error is ErrRebuild if none of these
-// gives the blobs.
+// gives the blobs, and the archive has answered: a later call would fail too.
 func (s *Set) Rebuild(ctx context.Context, parcels []Parcel, hashes [][32]byte) ([]Blob, error) {
 	var failed error
 	try := func(envelope func(p Parcel) (Envelope, error)) []Blob {
@@ -291,12 +291,17 @@ func (s *Set) Rebuild(ctx context.Context, parcels []Parcel, hashes [][32]byte) 
 			return blobs, nil
 		}
 	}
+	var unread error
 	blobs := try(func(p Parcel) (Envelope, error) {
 		object, err := s.archive.Load(ctx, p.Header.Hash())
+		unread = err
 		return object.Envelope, err
 	})
 	if blobs != nil {
 		return blobs, nil
+	}
+	if unread != nil && !errors.Is(unread, ErrAbsent) {
+		return nil, fmt.Errorf("da: read the archived envelopes: %w", unread)
 	}
 	return nil, errors.Join(fmt.Errorf("%w: %d batches, %d blobs", ErrRebuild, len(parcels), len(hashes)), failed)
 }

@@ -5,8 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -319,25 +317,79 @@ func TestSetRebuildsBlobs(t *testing.T) {
 	// Another release packs a fourth batch differently from this one, with every codec.
 	header, payload := sealed(4, 5000)
 	parcels = []da.Parcel{{Header: header, Payload: payload}}
-	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithSingleSegment(true), zstd.WithEncoderCRC(true))
-	if err != nil {
-		t.Fatal(err)
-	}
-	foreign := da.Envelope{Codec: da.CodecZstd, Size: 5000, Data: encoder.EncodeAll(payload, nil)}
-	if cargo, err = da.LoadBlobs([]da.Envelope{foreign}, 1, quickHash); err != nil {
+	foreign := packedOtherwise(t, header, payload)
+	if cargo, err = da.LoadBlobs([]da.Envelope{foreign.Envelope}, 1, quickHash); err != nil {
 		t.Fatal(err)
 	}
 	if _, err = successor.Rebuild(t.Context(), parcels, cargo.Hashes); !errors.Is(err, da.ErrRebuild) || !errors.Is(err, da.ErrAbsent) {
 		t.Fatalf("neither packed so nor archived: %v", err)
 	}
-	object := foreign.Append(header.Append([]byte("HFDA\x01")))
-	sum := sha256.Sum256(object)
-	name := filepath.Join(strings.TrimPrefix(dir, "file://"), da.ObjectName(header.Hash()))
-	if err = os.WriteFile(name, append(object, sum[:]...), 0o600); err != nil {
+	if err = successor.Archive().Store(t.Context(), foreign); err != nil {
 		t.Fatal(err)
 	}
 	if again, err = successor.Rebuild(t.Context(), parcels, cargo.Hashes); err != nil || !slices.Equal(again, cargo.Blobs) {
 		t.Fatalf("as archived: %v", err)
+	}
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err = successor.Rebuild(ended, parcels, cargo.Hashes); err == nil || errors.Is(err, da.ErrRebuild) {
+		t.Fatalf("an archive that has not answered may have the envelopes: %v", err)
+	}
+}
+
+// packedOtherwise returns a batch as a release with another compressor archives it.
+func packedOtherwise(t *testing.T, header batch.Header, payload []byte) da.Object {
+	t.Helper()
+	encoder, err := zstd.NewWriter(nil, zstd.WithSingleSegment(true), zstd.WithEncoderCRC(true))
+	if err != nil {
+		t.Fatal(err)
+	}
+	e := da.Envelope{Codec: da.CodecZstd, Size: uint32(len(payload)), Data: encoder.EncodeAll(payload, nil)}
+	return da.Object{Header: header, Envelope: e, Payload: payload}
+}
+
+// The alt-DA server gets the archived envelope, so a release with another compressor can restore what the server loses.
+func TestAltDAIsRestoredFromTheArchive(t *testing.T) {
+	ctx := t.Context()
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	emptyServer := func() *da.AltDA {
+		return altda(t, da.AltDAConfig{URL: serve(t, altserver.New(altserver.Options{})), Codec: da.CodecRange})
+	}
+	archive := open(t, da.Config{Primary: da.ProviderArchive, Codec: da.CodecZstd}, nil).Archive()
+	header, payload := sealed(1, 5000)
+	foreign := packedOtherwise(t, header, payload)
+	check(archive.Store(ctx, foreign))
+	archived, err := archive.Ensure(ctx, header, payload)
+	check(err)
+	upload, err := emptyServer().NewUpload(archived)
+	check(err)
+	ref, err := upload.Publish(ctx)
+	check(err)
+	if int(ref.Bytes) != len(foreign.Envelope.Data) {
+		t.Errorf("published %d bytes, and the archive has %d", ref.Bytes, len(foreign.Envelope.Data))
+	}
+	server := emptyServer()
+	check(server.Restore(ctx, ref, archived))
+	if got, failed := server.Fetch(ctx, ref, header); failed != nil || !bytes.Equal(got, payload) {
+		t.Errorf("restored %d bytes: %v", len(got), failed)
+	}
+
+	// A release up to 0.5.0 packed the payload for the server with its own codec.
+	repacked, err := emptyServer().Publish(ctx, header, payload)
+	check(err)
+	check(server.Restore(ctx, repacked, archived))
+
+	// If the archive loses the batch too, the published bytes are gone.
+	check(archive.RemoveBatches(ctx, da.ObjectName(header.Hash())))
+	archived, err = archive.Ensure(ctx, header, payload)
+	check(err)
+	if err = emptyServer().Restore(ctx, ref, archived); !errors.Is(err, da.ErrAbsent) {
+		t.Errorf("restored from other bytes: %v", err)
 	}
 }
 

@@ -288,6 +288,31 @@ func TestBlobsThatCannotBeHad(t *testing.T) {
 	r.settle("committed", committed(1))
 }
 
+// A transaction whose blobs are lost for good is cancelled, and its batch is committed anew.
+func TestBlobsThatAreLostAreCancelled(t *testing.T) {
+	t.Parallel()
+	r := blobRig(t)
+	r.rep.seal(t, 1)
+	r.setFence(func() error { return errCrash })
+	if err := r.commitBlobs(1, 1); !errors.Is(err, layer1.ErrFenced) {
+		t.Fatal(err)
+	}
+	r.setFence(nil)
+	r.blobs(func(c *layer1.TxConfig) {
+		c.Blobs = func(context.Context, uint64, uint64, [][32]byte) ([]da.Blob, error) { return nil, da.ErrRebuild }
+	})
+	r.maintain()
+	if _, ok := alarmed[*layer1.SidecarError](r); !ok {
+		t.Errorf("alarms %v", r.alarms)
+	}
+	if attempts := r.anchorAt(0).Attempts; len(attempts) != 2 || !attempts[1].Cancel {
+		t.Fatalf("%d attempts, and no cancellation", len(attempts))
+	}
+	r.settle("cancelled", func(cursor.Heads) bool { return r.anchorAt(0).Status == cursor.StatusFailed })
+	r.mustCommitBlobs(1, 1)
+	r.settle("committed", committed(1))
+}
+
 // When the blob fee rises, the manager replaces all anchors in flight at once. One after the other, each would wait for
 // ReplaceAfter blocks.
 func TestBlobFeeSpike(t *testing.T) {

@@ -22,7 +22,8 @@ import (
 )
 
 // Blobs returns the blobs with these versioned hashes, which one transaction carries
-// for the batches first to last.
+// for the batches first to last. An error that matches [da.ErrRebuild] is final, and makes
+// the manager cancel the transaction.
 type Blobs func(ctx context.Context, first, last uint64, hashes [][32]byte) ([]da.Blob, error)
 
 // ErrPoolConflict means that blob and plain transactions of one account exclude

@@ -72,6 +72,9 @@ func (m *TxManager) send(ctx context.Context, a cursor.Anchor, attempt cursor.At
 	}
 	if contentOf(tx).blobs() { // before the fence, because the proofs take time
 		whole, serr := m.withSidecar(ctx, a, attempt.Cancel, tx, blobs)
+		if errors.Is(serr, da.ErrRebuild) {
+			return m.cancelUnsendable(ctx, a, serr)
+		}
 		if serr != nil {
 			m.alarm(fmt.Errorf("nonce %d is not sent: %w", a.Nonce, serr))
 			return nil
@@ -110,6 +113,18 @@ func (m *TxManager) send(ctx context.Context, a cursor.Anchor, attempt cursor.At
 		m.log.Warn("L1 send has an unknown outcome, will be repeated", "nonce", a.Nonce, "error", err)
 	}
 	return m.cfg.Failpoint.at(StepSent)
+}
+
+// cancelUnsendable cancels an anchor whose blobs are lost for good, so that its batches are committed anew. Without
+// its blobs a transaction can be neither sent again nor given higher fees, and it would block all later nonces.
+func (m *TxManager) cancelUnsendable(ctx context.Context, a cursor.Anchor, cause error) error {
+	m.alarm(fmt.Errorf("nonce %d is not sent: %w", a.Nonce, cause))
+	err := m.cancel(ctx, a)
+	if cannotReplace(err) {
+		m.alarm(fmt.Errorf("nonce %d is not cancelled: %w", a.Nonce, err))
+		return nil
+	}
+	return err
 }
 
 // rolledBack says whether a rollback has removed an attempt's content. The caller read the attempt from the cursor

@@ -156,7 +156,11 @@ func (p *publisher) restore(ctx context.Context, n uint64, ref cursor.Ref) error
 	if err != nil {
 		return err
 	}
-	if err = p.parts.DA.AltDA().Restore(ctx, ref, sealed.Header, sealed.Content()); err != nil {
+	archived, err := p.archive().Ensure(ctx, sealed.Header, sealed.Content())
+	if err != nil {
+		return fmt.Errorf("read the archive: %w", err)
+	}
+	if err = p.parts.DA.AltDA().Restore(ctx, ref, archived); err != nil {
 		return err
 	}
 	p.log.WarnContext(ctx, "a batch that the alt-DA server lost is there again", slog.Uint64("batch", n))

@@ -159,7 +159,11 @@ func (u *uploader) start(ctx context.Context, n uint64, hash cursor.Hash) {
 			if sealed.Hash != hash {
 				return fmt.Errorf("batch %d was rolled back", n)
 			}
-			if packed, err = u.parts.DA.AltDA().NewUpload(sealed.Header, sealed.Content()); err != nil {
+			archived, err := u.archive().Ensure(ctx, sealed.Header, sealed.Content())
+			if err != nil {
+				return fmt.Errorf("batch %d in the archive: %w", n, err)
+			}
+			if packed, err = u.parts.DA.AltDA().NewUpload(archived); err != nil {
 				return err
 			}
 		}
