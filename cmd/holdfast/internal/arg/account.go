@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 )
 
-// Account names an account by its id or by its L1 address. As a flag it has a released type, like Reference.
+// Account names an account by its id or by its L1 address.
 type Account struct {
 	ID      uint64
 	Address string // with 0x; empty for an id
@@ -41,7 +41,7 @@ func (x *Account) Given() bool { return *x != Account{} }
 func (x *Account) String() string { return cmp.Or(x.Address, fmt.Sprint(x.ID)) }
 
 // Type implements pflag.Value.
-func (x *Account) Type() string { return "uint64" }
+func (x *Account) Type() string { return "id|address" }
 
 // Set accepts an id or an address. The error continues a sentence about the text.
 func (x *Account) Set(text string) error {

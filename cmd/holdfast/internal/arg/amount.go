@@ -17,14 +17,13 @@ const AmountHelp = "\n\nA number with a symbol, such as 0.5ETH, is in whole unit
 // AssetHelp describes --asset of such a command.
 const AssetHelp = "the asset's id or symbol; by default the symbol of the amount"
 
-// Reference is the id or the symbol of an asset or a market; empty if none is given. As a flag it keeps the type under
-// which it was released, and the notations that go with that type.
+// Reference is the id or the symbol of an asset or a market; empty if none is given.
 type Reference string
 
 func (n *Reference) String() string { return string(*n) }
 
 // Type implements pflag.Value.
-func (n *Reference) Type() string { return "uint32" }
+func (n *Reference) Type() string { return "id|symbol" }
 
 // Set accepts an id or a symbol. The id 0 means none.
 func (n *Reference) Set(text string) error {
@@ -42,11 +41,11 @@ func (n *Reference) Set(text string) error {
 	return nil
 }
 
-// AmountFlag is an amount, with a released type like Reference.
+// AmountFlag is an amount as the value of a flag.
 type AmountFlag struct{ units.Amount }
 
 // Type implements pflag.Value.
-func (f *AmountFlag) Type() string { return "uint" }
+func (f *AmountFlag) Type() string { return "amount" }
 
 // Set accepts an integer of base units, or an amount in a form of package units.
 func (f *AmountFlag) Set(text string) (err error) {

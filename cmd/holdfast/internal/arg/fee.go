@@ -16,7 +16,7 @@ type Fee uint16
 func (f *Fee) String() string { return strconv.Itoa(int(*f)) }
 
 // Type implements pflag.Value.
-func (*Fee) Type() string { return "uint16" }
+func (*Fee) Type() string { return "rate" }
 
 // Set accepts 1000 or 0.1%.
 func (f *Fee) Set(text string) error {

@@ -61,7 +61,8 @@ func TestEachFlagHasOneMeaning(t *testing.T) {
 	}
 	// An id may be given as a number or as a name.
 	kinds := strings.NewReplacer("uint32", "string", "uint64", "string", "int64", "string", "uint", "string",
-		"int", "string", "float64", "string", "Slice", "", "Array", "")
+		"int", "string", "float64", "string", "id|symbol", "string", "id|address", "string", "amount", "string",
+		"Slice", "", "Array", "")
 	first := map[string]*pflag.Flag{}
 	for _, c := range listed(allCommands()) {
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) {

@@ -21,6 +21,7 @@ func TestEveryFlagUsesTheReaders(t *testing.T) {
 		"int": whole, "uint": whole, "intSlice": {"010,0x10": "[10,16]"}, "float": {"010": "10"},
 		"duration": {"14d": "336h0m0s", "1 day 010h": "34h0m0s", "-1.5s": "-1.5s", "0": "0s", "5": refused},
 		"bool":     nil, "string": nil, "stringSlice": nil, "stringArray": nil,
+		"id|symbol": whole, "id|address": whole, "amount": whole, "rate": whole,
 	}
 	var walk func(c *cobra.Command)
 	walk = func(c *cobra.Command) {
