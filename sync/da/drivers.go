@@ -66,10 +66,21 @@ func hasNoSubdomains(endpoint string) bool {
 	return err == nil && u.Host != "" && (net.ParseIP(u.Hostname()) != nil || !strings.Contains(u.Hostname(), "."))
 }
 
+// openers open the URLs whose driver's own opener is not used.
+var openers blob.URLMux
+
+// RegisterOpener makes archives with a scheme open through opener, and not through that of the scheme's driver. Call
+// it from an init function.
+func RegisterOpener(scheme string, opener blob.BucketURLOpener) { openers.RegisterBucket(scheme, opener) }
+
 // openBucket opens the bucket at u. The path of an object store's URL is the prefix of all names. Releases up to 0.2.0
 // ignored it, so an archive at the bucket's top level stays in use as long as there is none below the path.
 func openBucket(ctx context.Context, u *url.URL) (*connection, error) {
-	bucket, err := blob.OpenBucket(ctx, withDriverOptions(*u))
+	mux := blob.DefaultURLMux()
+	if openers.ValidBucketScheme(u.Scheme) {
+		mux = &openers
+	}
+	bucket, err := mux.OpenBucket(ctx, withDriverOptions(*u))
 	if dir, local := ArchiveDirectory(u); local && errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w: %s does not exist: %w", ErrUnreachable, dir, ErrNoDirectory)
 	}
