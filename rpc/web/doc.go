@@ -15,9 +15,10 @@
 //
 // # How a request becomes a call
 //
-// The handler reads the whole request, and a library (connectrpc.com/vanguard) translates it into gRPC. So no method has code
-// of its own here. The calls pass the same interceptors as those of gRPC, and have the same roles, rates, limits, audit trail
-// and errors.
+// The handler reads the whole request, and a library decodes it: connectrpc.com/connect for Connect and gRPC-Web, and
+// connectrpc.com/vanguard for REST. The call is then relayed to the replica's gRPC server in memory. So no method has
+// code of its own here. The calls pass the same interceptors as those of gRPC, and have the same roles, rates, limits,
+// audit trail and errors.
 //
 // # Who may call
 //

@@ -2,7 +2,6 @@ package web
 
 import (
 	"bytes"
-	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -10,11 +9,11 @@ import (
 	"sync"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// A REST path of a streaming method answers with server-sent events (HTML Standard, 9.2). The transcoder has no such
+// A REST path of a streaming method answers with server-sent events (HTML Standard, 9.2). The libraries have no such
 // protocol, so the request becomes one for a Connect stream, and each envelope of the answer becomes an event.
 //
 // Every watch has a field "mark" in its messages, and resumes behind the field "after" of its request. An event's id is
@@ -38,12 +37,13 @@ func asStream(r *http.Request, method protoreflect.MethodDescriptor) (*http.Requ
 	}
 	text, err := json.Marshal(request)
 	if err != nil {
-		return nil, connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("the header Last-Event-ID is %q; must be the id of an event", r.Header.Get("Last-Event-ID")))
+		return nil, connect.Errorf(connect.CodeInvalidArgument,
+			"the header Last-Event-ID is %q; must be the id of an event", r.Header.Get("Last-Event-ID"))
 	}
-	body := append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(text))), text...)
+	body := envelope(text)
 	out := r.Clone(r.Context())
 	out.Method, out.Header = http.MethodPost, http.Header{"Content-Type": {connectStream + "json"}}
-	out.URL.Path, out.URL.RawPath, out.URL.RawQuery = fmt.Sprintf("/%s/%s", method.Parent().FullName(), method.Name()), "", ""
+	out.URL.Path, out.URL.RawPath, out.URL.RawQuery = procedure(method), "", ""
 	out.Body, out.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
 	return out, nil
 }
@@ -115,17 +115,15 @@ func (w *eventWriter) Write(b []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.pending.Write(b)
-	for w.pending.Len() >= envelopeHead {
-		size := envelopeHead + int(binary.BigEndian.Uint32(w.pending.Bytes()[1:]))
-		if w.pending.Len() < size {
-			break
+	for {
+		flags, message, ok := nextEnvelope(&w.pending)
+		if !ok {
+			return len(b), nil
 		}
-		envelope := w.pending.Next(size)
-		if err := w.event(envelope[0], envelope[envelopeHead:]); err != nil {
+		if err := w.event(flags, message); err != nil {
 			return 0, err
 		}
 	}
-	return len(b), nil
 }
 
 // event writes one message, which is JSON in one line.

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"encoding/binary"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -13,11 +12,11 @@ import (
 func TestKeepalive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const message = `{"mark":1}`
-		envelope := append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...)
+		whole := envelope([]byte(message))
 		out := httptest.NewRecorder()
 		w := &eventWriter{flushWriter: out}
 		w.WriteHeader(http.StatusOK)
-		for _, part := range [][]byte{envelope[:8], envelope[8:]} {
+		for _, part := range [][]byte{whole[:8], whole[8:]} {
 			if _, err := w.Write(part); err != nil {
 				t.Fatal(err)
 			}

@@ -2,9 +2,12 @@ package web
 
 import (
 	"bytes"
+	"context"
 	"fmt"
+	"io"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connectproto"
 	"connectrpc.com/vanguard"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
@@ -15,29 +18,35 @@ import (
 
 // jsonCodec writes every number and list, so that a reader need not know defaults. It refuses a field that does not
 // exist, because an order with a misspelled field would be a different order.
-type jsonCodec struct{ vanguard.JSONCodec }
+type jsonCodec struct{ *vanguard.JSONCodec }
 
-func newJSONCodec(types vanguard.TypeResolver) vanguard.Codec {
-	return jsonCodec{vanguard.JSONCodec{
+func newJSONCodec(types connectproto.TypeResolver) vanguard.RESTCodec {
+	return jsonCodec{&vanguard.JSONCodec{JSONCodec: connectproto.JSONCodec{
 		MarshalOptions:   protojson.MarshalOptions{Resolver: types, EmitDefaultValues: true},
 		UnmarshalOptions: protojson.UnmarshalOptions{Resolver: types},
-	}}
+	}}}
 }
 
-// Unmarshal implements vanguard.Codec.
-func (c jsonCodec) Unmarshal(text []byte, m proto.Message) error {
-	if err := countValues(text); err != nil {
+// UnmarshalRead implements connect.Codec.
+func (c jsonCodec) UnmarshalRead(_ context.Context, src io.Reader, m any) error {
+	text, err := io.ReadAll(src)
+	if err != nil {
 		return err
 	}
-	return invalid(c.JSONCodec.Unmarshal(text, m))
+	if err = countValues(text); err != nil {
+		return err
+	}
+	return invalid(c.UnmarshalOptions.Unmarshal(text, m.(proto.Message)))
 }
 
 // UnmarshalField implements vanguard.RESTCodec.
-func (c jsonCodec) UnmarshalField(text []byte, m proto.Message, field protoreflect.FieldDescriptor) error {
+func (c jsonCodec) UnmarshalField(
+	ctx context.Context, text []byte, m proto.Message, field protoreflect.FieldDescriptor,
+) error {
 	if err := countValues(text); err != nil {
 		return err
 	}
-	return invalid(c.JSONCodec.UnmarshalField(text, m, field))
+	return invalid(c.JSONCodec.UnmarshalField(ctx, text, m, field))
 }
 
 // maxCommas bounds the values of a request, because three bytes of a list can take a hundred in memory. A request within
@@ -56,5 +65,5 @@ func invalid(err error) error {
 	if err == nil {
 		return nil
 	}
-	return connect.NewError(connect.CodeInvalidArgument, err)
+	return connect.NewError(connect.CodeInvalidArgument, err.Error())
 }

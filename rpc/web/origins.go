@@ -1,12 +1,11 @@
 package web
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 )
 
 // A browser calls a replica for any page that its user opens. It gives the answer only to a page whose origin the answer
@@ -23,8 +22,8 @@ func CheckOrigin(origin string) error {
 
 // foreign returns the error for a page whose origin may not call.
 func foreign(r *http.Request) error {
-	return connect.NewError(connect.CodePermissionDenied,
-		fmt.Errorf("a page of %s may not call this replica; http.allow_origins names those that may", r.Header.Get("Origin")))
+	return connect.Errorf(connect.CodePermissionDenied,
+		"a page of %s may not call this replica; http.allow_origins names those that may", r.Header.Get("Origin"))
 }
 
 // share lets pages of the allowed origins read the answer.
@@ -48,7 +47,8 @@ func (h *Handler) share(w http.ResponseWriter, r *http.Request) (shared bool) {
 func (h *Handler) preflight(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case r.Header.Get("Origin") == "":
-		h.refuse(w, r, connect.NewError(connect.CodeInvalidArgument, errors.New("an OPTIONS request must name the origin of a page in its Origin header")))
+		h.refuse(w, r, connect.NewError(connect.CodeInvalidArgument,
+			"an OPTIONS request must name the origin of a page in its Origin header"))
 	case !h.share(w, r):
 		h.refuse(w, r, foreign(r))
 	default:

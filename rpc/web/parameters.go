@@ -6,13 +6,13 @@ import (
 	"net/url"
 	"strings"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"google.golang.org/genproto/googleapis/api/annotations"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 )
 
-// The transcoder answers an unknown parameter of a REST path with an internal error. So the handler checks parameters first.
+// The handler checks the parameters of a REST path itself, because those of a watch never reach vanguard.
 
 // parameters finds the method of a REST path.
 type parameters struct {
@@ -45,15 +45,22 @@ func (p *parameters) method(r *http.Request) protoreflect.MethodDescriptor {
 	return p.methods[pattern]
 }
 
+// streams reports whether a rule is of a watch.
+func (p *parameters) streams(rule *annotations.HttpRule) bool {
+	method := p.methods["GET "+rule.GetGet()]
+	return method != nil && method.IsStreamingServer()
+}
+
 // check refuses a parameter that is not a field of the path's request.
 func (p *parameters) check(r *http.Request) error {
 	method := p.method(r)
 	if method == nil {
-		return nil // an unknown path: the transcoder refuses it
+		return nil // an unknown path: the handler refuses it later
 	}
 	for name := range r.URL.Query() {
 		if fieldsOf(method.Input(), name) == nil {
-			return connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("%s has no parameter %q; /openapi.json lists those that it has", r.URL.Path, name))
+			return connect.Errorf(connect.CodeInvalidArgument,
+				"%s has no parameter %q; /openapi.json lists those that it has", r.URL.Path, name)
 		}
 	}
 	return nil
@@ -84,7 +91,8 @@ func requestOf(m protoreflect.MessageDescriptor, query url.Values) (map[string]a
 		fields, object := fieldsOf(m, name), request
 		last := fields[len(fields)-1]
 		if len(values) > 1 || last.Message() != nil {
-			return nil, connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("the parameter %q must be given once, and name a single value", name))
+			return nil, connect.Errorf(connect.CodeInvalidArgument,
+				"the parameter %q must be given once, and name a single value", name)
 		}
 		for _, f := range fields[:len(fields)-1] {
 			if object[f.JSONName()] == nil {

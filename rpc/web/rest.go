@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 )
 
-// REST paths are further names for some methods. rest.json maps them by google.api.http rules, both for the transcoder
+// REST paths are further names for some methods. rest.json maps them by google.api.http rules, both for vanguard
 // and for the generator of the OpenAPI document.
 
 const restPrefix = "/v1/"
