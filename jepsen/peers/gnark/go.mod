@@ -1,10 +1,10 @@
 module github.com/holdfast-rollup/holdfast/jepsen/peers/gnark
 
-go 1.27.0
+go 1.27.5
 
 require (
 	github.com/consensys/gnark v0.14.0
-	github.com/consensys/gnark-crypto v0.22.0
+	github.com/consensys/gnark-crypto v0.23.0
 	github.com/holdfast-rollup/holdfast v0.0.0
 )
 
