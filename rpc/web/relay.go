@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -106,6 +107,9 @@ func (r relay) receive(info *connect.CallInfo, stream connect.ServerStream) (req
 	}
 	m := r.request.New().Interface()
 	if err = stream.Receive(m); err != nil {
+		if ofCodec, ok := errors.AsType[*connect.Error](errors.Unwrap(err)); ok {
+			return nil, ofCodec // without the library's prefix
+		}
 		return nil, err
 	}
 	request, err = proto.Marshal(m)

@@ -161,7 +161,7 @@ func publishedEnvelope(ref cursor.Ref, archived Object) (Envelope, error) {
 	}
 	e, err := Pack(Codec(ref.Codec), archived.Payload)
 	if err == nil && keccak256(e.Append(nil)) != ref.Commitment {
-		return Envelope{}, fmt.Errorf("%w: the archive holds another envelope than the one that was published", ErrAbsent)
+		return Envelope{}, fmt.Errorf("%w: the archive holds another envelope than the published one", ErrAbsent)
 	}
 	return e, err
 }

@@ -44,7 +44,10 @@ func TestAzureEndpoints(t *testing.T) {
 
 // An account's key signs the requests, whether it has its own variable or is part of a connection string.
 func TestArchiveOnAzureWithAKey(t *testing.T) {
-	for _, variable := range []string{"AZURE_STORAGE_KEY", "AZURE_STORAGE_CONNECTION_STRING"} {
+	for variable, value := range map[string]string{
+		"AZURE_STORAGE_KEY":               "a2V5",
+		"AZURE_STORAGE_CONNECTION_STRING": "AccountName=account;AccountKey=a2V5;BlobEndpoint=SERVER/account",
+	} {
 		t.Run(variable, func(t *testing.T) {
 			store := &container{objects: map[string][]byte{}, blocks: map[string][]byte{}}
 			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -55,10 +58,7 @@ func TestArchiveOnAzureWithAKey(t *testing.T) {
 			}))
 			t.Cleanup(server.Close)
 			t.Setenv("AZURE_STORAGE_ACCOUNT", "account")
-			t.Setenv(variable, map[string]string{
-				"AZURE_STORAGE_KEY":               "a2V5",
-				"AZURE_STORAGE_CONNECTION_STRING": "AccountName=account;AccountKey=a2V5;BlobEndpoint=" + server.URL + "/account",
-			}[variable])
+			t.Setenv(variable, strings.ReplaceAll(value, "SERVER", server.URL))
 			checkArchiveOn(t, &store.bucket, "azblob://container?protocol=http&domain="+server.Listener.Addr().String())
 		})
 	}

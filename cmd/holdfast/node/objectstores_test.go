@@ -71,7 +71,7 @@ type container struct {
 	blocks map[string][]byte // of objects that come in several, by name and id
 }
 
-// azureVersion is the version of Azure's API that release 0.4.0 asks for. A server that works with it need not know a
+// azureVersion is the version of Azure's API that the releases ask for. A server that works with it need not know a
 // later one, and refuses a version that it does not know.
 const azureVersion = "2026-06-06"
 
