@@ -71,7 +71,9 @@ var openers blob.URLMux
 
 // RegisterOpener makes archives with a scheme open through opener, and not through that of the scheme's driver. Call
 // it from an init function.
-func RegisterOpener(scheme string, opener blob.BucketURLOpener) { openers.RegisterBucket(scheme, opener) }
+func RegisterOpener(scheme string, opener blob.BucketURLOpener) {
+	openers.RegisterBucket(scheme, opener)
+}
 
 // openBucket opens the bucket at u. The path of an object store's URL is the prefix of all names. Releases up to 0.2.0
 // ignored it, so an archive at the bucket's top level stays in use as long as there is none below the path.
