@@ -2,6 +2,8 @@ module github.com/holdfast-rollup/holdfast/.tools
 
 go 1.27.0
 
+// buf stays at 1.75, because 1.76 needs a release candidate of protoc-gen-go.
+
 tool (
 	github.com/bufbuild/buf/cmd/buf
 	github.com/golangci/golangci-lint/v2/cmd/golangci-lint

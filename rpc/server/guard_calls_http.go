@@ -28,7 +28,7 @@ func (s *Server) bodyLimit(path string) int {
 	return textFactor * SmallRequest
 }
 
-// bodyCopies is how often a message is in memory while the transcoder has it: as text, decoded, and encoded again.
+// bodyCopies is how often a message is in memory while package web converts it: as text, decoded, and encoded again.
 const bodyCopies = 4
 
 // Exchange is one request of the API over HTTP. It is the writer of the answer, and gives the caller AnswerPatience to read
@@ -94,7 +94,7 @@ func (r heldReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// WriteHeader tells the caller of a stream at once that the stream has begun. The transcoder would wait for the first
+// WriteHeader tells the caller of a stream at once that the stream has begun. The HTTP server would wait for the first
 // message, and nginx until its buffer is full.
 func (x *Exchange) WriteHeader(code int) {
 	if x.Header().Get("Content-Length") != "" {

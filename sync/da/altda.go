@@ -31,8 +31,6 @@ type AltDAConfig struct {
 	URL string
 	// Generic servers choose their own commitments. The others store an input under its keccak256.
 	Generic bool
-	// Codec of the published envelopes.
-	Codec Codec
 	// LimitBytes is the size of the largest payload that is published or read; 0 means DefaultLimitBytes.
 	LimitBytes int
 	// Web has the timeouts and retries. A Timeout of 0 means 70 s here.
@@ -77,23 +75,6 @@ func (p *AltDA) ID() ProviderID { return ProviderAltDA }
 
 // Name implements Fetcher.
 func (p *AltDA) Name() string { return ProviderAltDA.String() }
-
-// Publish packs the payload that header names, stores it on the server, reads it back, and returns its reference. It
-// keeps nothing, so a replica uses an [Upload] of the archived batch instead.
-func (p *AltDA) Publish(ctx context.Context, header batch.Header, payload []byte) (cursor.Ref, error) {
-	if err := checkPayload(header, payload); err != nil {
-		return cursor.Ref{}, err
-	}
-	e, err := Pack(p.config.Codec, payload)
-	if err != nil {
-		return cursor.Ref{}, err
-	}
-	u, err := p.NewUpload(Object{Header: header, Envelope: e})
-	if err != nil {
-		return cursor.Ref{}, err
-	}
-	return u.Publish(ctx)
-}
 
 // Upload is one batch on its way to the server. It keeps the server's commitment between attempts, so a retry does
 // not pay again. It must not be used concurrently.

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/da/altserver"
@@ -30,15 +31,29 @@ func altda(t *testing.T, config da.AltDAConfig) *da.AltDA {
 	return p
 }
 
+// upload packs a payload with the range coder, and publishes it.
+func upload(t *testing.T, p *da.AltDA, header batch.Header, payload []byte) (cursor.Ref, error) {
+	t.Helper()
+	e, err := da.Pack(da.CodecRange, payload)
+	if err != nil {
+		t.Fatal(err)
+	}
+	u, err := p.NewUpload(da.Object{Header: header, Envelope: e})
+	if err != nil {
+		return cursor.Ref{}, err
+	}
+	return u.Publish(t.Context())
+}
+
 // The provider publishes to OP-style alt-DA servers and fetches from them, with keccak and with generic commitments.
 func TestAltDAPublishesAndFetches(t *testing.T) {
 	for _, generic := range []bool{false, true} {
 		t.Run(fmt.Sprintf("generic %v", generic), func(t *testing.T) {
 			url := serve(t, altserver.New(altserver.Options{Generic: generic}))
-			p := altda(t, da.AltDAConfig{URL: url, Generic: generic, Codec: da.CodecZstd})
+			p := altda(t, da.AltDAConfig{URL: url, Generic: generic})
 			for _, size := range []int{0, 1, 100_000} {
 				header, payload := sealed(1, size)
-				ref, err := p.Publish(t.Context(), header, payload)
+				ref, err := upload(t, p, header, payload)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -49,7 +64,7 @@ func TestAltDAPublishesAndFetches(t *testing.T) {
 				if err != nil || !bytes.Equal(got, payload) {
 					t.Fatalf("fetched %d bytes, %v", len(got), err)
 				}
-				again, err := p.Publish(t.Context(), header, payload)
+				again, err := upload(t, p, header, payload)
 				if err != nil || again.Commitment != ref.Commitment {
 					t.Fatalf("published twice: %+v, %v", again, err)
 				}
@@ -112,7 +127,7 @@ func TestAltDABindsItsServer(t *testing.T) {
 			w.Write(mangle.Load().(func([]byte) []byte)(rec.Bytes())) //nolint:errcheck // the client notices
 		}))
 		p := altda(t, da.AltDAConfig{URL: url, Generic: generic})
-		ref, err := p.Publish(t.Context(), header, payload)
+		ref, err := upload(t, p, header, payload)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -128,7 +143,7 @@ func TestAltDABindsItsServer(t *testing.T) {
 			if _, err := p.Fetch(t.Context(), ref, header); !errors.Is(err, da.ErrAbsent) || !errors.As(err, &wrong) {
 				t.Errorf("generic %v, %s: %v", generic, what, err)
 			}
-			if _, err := p.Publish(t.Context(), header, payload); !errors.Is(err, da.ErrAbsent) {
+			if _, err := upload(t, p, header, payload); !errors.Is(err, da.ErrAbsent) {
 				t.Errorf("generic %v, %s: published although it was not given back: %v", generic, what, err)
 			}
 		}
@@ -171,7 +186,7 @@ func TestAltDAErrorsAreTyped(t *testing.T) {
 	}))
 	p := altda(t, da.AltDAConfig{URL: url + "/", LimitBytes: 500, Web: da.WebOptions{Retries: 2}})
 	overloaded.Store(2)
-	ref, err := p.Publish(t.Context(), header, payload)
+	ref, err := upload(t, p, header, payload)
 	if err != nil {
 		t.Fatalf("overloaded twice: %v", err)
 	}
@@ -181,7 +196,7 @@ func TestAltDAErrorsAreTyped(t *testing.T) {
 		t.Fatalf("overloaded for good: %v", err)
 	}
 	large, largePayload := sealed(2, 501)
-	if _, err := p.Publish(t.Context(), large, largePayload); !errors.Is(err, da.ErrTooLarge) {
+	if _, err := upload(t, p, large, largePayload); !errors.Is(err, da.ErrTooLarge) {
 		t.Fatalf("too large to publish: %v", err)
 	}
 	huge := ref
@@ -191,11 +206,8 @@ func TestAltDAErrorsAreTyped(t *testing.T) {
 	}
 	second, secondPayload := sealed(3, 10)
 	asked.Store(0)
-	if _, err := p.Publish(t.Context(), second, secondPayload); !errors.As(err, &status) || status.Status != http.StatusInsufficientStorage {
+	if _, err := upload(t, p, second, secondPayload); !errors.As(err, &status) || status.Status != http.StatusInsufficientStorage {
 		t.Fatalf("full: %v", err)
-	}
-	if _, err := p.Publish(t.Context(), second, payload); !errors.Is(err, da.ErrMalformed) {
-		t.Fatalf("payload of another batch: %v", err)
 	}
 	if _, err := p.Fetch(t.Context(), cursor.Ref{Provider: 1}, header); !errors.Is(err, da.ErrForeignReference) {
 		t.Fatalf("foreign reference: %v", err)
@@ -231,14 +243,14 @@ func TestAltDAGivesUp(t *testing.T) {
 		}
 	}))
 	p := altda(t, da.AltDAConfig{URL: hung, Web: da.WebOptions{Timeout: 20 * time.Millisecond}})
-	if _, err := p.Publish(t.Context(), header, payload); !errors.Is(err, context.DeadlineExceeded) {
+	if _, err := upload(t, p, header, payload); !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatalf("hung: %v", err)
 	}
 	for what, answer := range map[string]string{"empty": "", "keccak": "\x00abc", "form alone": "\x01", "long": "\x01" + strings.Repeat("x", 4096)} {
 		url := serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			io.WriteString(w, answer) //nolint:errcheck // the client notices
 		}))
-		if _, err := altda(t, da.AltDAConfig{URL: url, Generic: true}).Publish(t.Context(), header, payload); !errors.Is(err, da.ErrMalformed) && !errors.Is(err, da.ErrTooLarge) {
+		if _, err := upload(t, altda(t, da.AltDAConfig{URL: url, Generic: true}), header, payload); !errors.Is(err, da.ErrMalformed) && !errors.Is(err, da.ErrTooLarge) {
 			t.Fatalf("%s: %v", what, err)
 		}
 	}
@@ -261,7 +273,7 @@ func TestWebFollowsNoRedirects(t *testing.T) {
 	for _, client := range []*http.Client{nil, {}} {
 		away.Store(0)
 		p := altda(t, da.AltDAConfig{URL: url, Web: da.WebOptions{Client: client}})
-		ref, err := p.Publish(t.Context(), header, payload)
+		ref, err := upload(t, p, header, payload)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -271,7 +283,7 @@ func TestWebFollowsNoRedirects(t *testing.T) {
 			if _, err := p.Fetch(t.Context(), ref, header); !errors.As(err, &status) || status.Status != code || errors.Is(err, da.ErrAbsent) {
 				t.Errorf("fetched: %v", err)
 			}
-			if _, err := p.Publish(t.Context(), header, payload); !errors.As(err, &status) || status.Status != code {
+			if _, err := upload(t, p, header, payload); !errors.As(err, &status) || status.Status != code {
 				t.Errorf("published: %v", err)
 			}
 		}

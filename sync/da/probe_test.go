@@ -45,7 +45,7 @@ func TestAltDADoesNotRepeatAPaidPut(t *testing.T) {
 			w.WriteHeader(status)
 		}))
 		p := altda(t, da.AltDAConfig{URL: url, Generic: true, Web: da.WebOptions{Retries: 2}})
-		_, err := p.Publish(t.Context(), header, payload)
+		_, err := upload(t, p, header, payload)
 		if _, answered := errors.AsType[*da.StatusError](err); !answered || puts.Load() != want {
 			t.Errorf("status %d: %d puts, %v", status, puts.Load(), err)
 		}

@@ -50,7 +50,7 @@ type Config struct {
 	// serves to read older batches that were committed with blobs.
 	Beacon BeaconConfig
 	// AltDA is the alt-DA server. It is required if the primary is altda. Otherwise it serves to read older batches.
-	// Its codec and limit are those above.
+	// Its limit is the one above.
 	AltDA AltDAConfig
 }
 
@@ -131,7 +131,7 @@ func Open(ctx context.Context, config Config, chain Chain, hash BlobHasher) (*Se
 	config.MaxBlobs = cmp.Or(config.MaxBlobs, MaxBlobs)
 	config.MaxCalldataBytes = cmp.Or(config.MaxCalldataBytes, defaultCalldataBytes)
 	config.LimitBytes = limitOr(config.LimitBytes)
-	config.AltDA.Codec, config.AltDA.LimitBytes = config.Codec, config.LimitBytes
+	config.AltDA.LimitBytes = config.LimitBytes
 	s := &Set{config: config, hash: hash}
 	fetchers, err := s.remote(chain)
 	if err != nil {

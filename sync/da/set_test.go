@@ -97,7 +97,7 @@ func published(t *testing.T, s *da.Set, sizes ...int) []da.Parcel {
 		ref, err := s.Archive().Publish(t.Context(), header, payload)
 		refs := []cursor.Ref{ref}
 		if err == nil && s.PrimaryID() == da.ProviderAltDA {
-			ref, err = s.AltDA().Publish(t.Context(), header, payload)
+			ref, err = upload(t, s.AltDA(), header, payload)
 			refs = append(refs, ref)
 		}
 		if err != nil {
@@ -361,7 +361,7 @@ func TestAltDAIsRestoredFromTheArchive(t *testing.T) {
 		}
 	}
 	emptyServer := func() *da.AltDA {
-		return altda(t, da.AltDAConfig{URL: serve(t, altserver.New(altserver.Options{})), Codec: da.CodecRange})
+		return altda(t, da.AltDAConfig{URL: serve(t, altserver.New(altserver.Options{}))})
 	}
 	archive := open(t, da.Config{Primary: da.ProviderArchive, Codec: da.CodecZstd}, nil).Archive()
 	header, payload := sealed(1, 5000)
@@ -369,9 +369,9 @@ func TestAltDAIsRestoredFromTheArchive(t *testing.T) {
 	check(archive.Store(ctx, foreign))
 	archived, err := archive.Ensure(ctx, header, payload)
 	check(err)
-	upload, err := emptyServer().NewUpload(archived)
+	first, err := emptyServer().NewUpload(archived)
 	check(err)
-	ref, err := upload.Publish(ctx)
+	ref, err := first.Publish(ctx)
 	check(err)
 	if int(ref.Bytes) != len(foreign.Envelope.Data) {
 		t.Errorf("published %d bytes, and the archive has %d", ref.Bytes, len(foreign.Envelope.Data))
@@ -383,7 +383,7 @@ func TestAltDAIsRestoredFromTheArchive(t *testing.T) {
 	}
 
 	// A release up to 0.5.0 packed the payload for the server with its own codec.
-	repacked, err := emptyServer().Publish(ctx, header, payload)
+	repacked, err := upload(t, emptyServer(), header, payload)
 	check(err)
 	check(server.Restore(ctx, repacked, archived))
 

@@ -217,7 +217,13 @@ func (w *world) batch(n int) *fsm.SealedBatch {
 	w.refs[number], err = w.set.Archive().Publish(w.t.Context(), b.Header, b.Content())
 	w.check(err)
 	if w.set.PrimaryID() == da.ProviderAltDA {
-		w.refs[number], err = w.set.AltDA().Publish(w.t.Context(), b.Header, b.Content())
+		var archived da.Object
+		archived, err = w.set.Archive().Load(w.t.Context(), b.Header.Hash())
+		w.check(err)
+		var upload *da.Upload
+		upload, err = w.set.AltDA().NewUpload(archived)
+		w.check(err)
+		w.refs[number], err = upload.Publish(w.t.Context())
 		w.check(err)
 	}
 	return b
