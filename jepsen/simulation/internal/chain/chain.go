@@ -164,9 +164,23 @@ func (c *Chain) include(tx *Tx) bool {
 		return false
 	}
 	c.finalise(b)
-	r.Logs = b.state.GetLogs(tx.Hash, b.Number, b.Hash, b.time)
-	b.Receipts = append(b.Receipts, r)
+	r.Logs = b.state.GetLogs(tx.Hash)
+	b.addReceipt(r)
 	return true
+}
+
+// addReceipt appends a receipt, and gives its logs their place in the chain, which the EVM leaves out.
+func (b *Block) addReceipt(r *Receipt) {
+	var index uint
+	for _, earlier := range b.Receipts {
+		index += uint(len(earlier.Logs))
+	}
+	for _, l := range r.Logs {
+		l.BlockNumber, l.BlockHash, l.BlockTimestamp = b.Number, b.Hash, b.time
+		l.TxHash, l.TxIndex, l.Index = r.Tx.Hash, uint(len(b.Receipts)), index
+		index++
+	}
+	b.Receipts = append(b.Receipts, r)
 }
 
 // Unwind takes the newest blocks off the canonical branch, and returns their receipts. Their transactions do not
