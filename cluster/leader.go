@@ -177,12 +177,19 @@ func (ls *leadership) lead(ctx context.Context, term uint64) {
 	}
 }
 
-// openTerm commits the term marker, and begins a history if there is none. Then this node may take writes.
+// openTerm commits the term marker, begins a history if there is none, and brings an old one up to date
+// (baseversion.go). Then this node may take writes.
 func (ls *leadership) openTerm(ctx context.Context, term uint64) error {
 	if err := ls.commitMarker(ctx, term); err != nil {
 		return err
 	}
-	return ls.ensureGenesis(ctx)
+	if err := ls.ensureGenesis(ctx); err != nil {
+		return err
+	}
+	if err := ls.ensureBaseVersion(ctx); err != nil {
+		return err
+	}
+	return ls.endFirstProtocolLease(ctx)
 }
 
 // commitMarker commits a term marker in exactly this term. It tries again for as long as this node leads in the term.

@@ -52,6 +52,9 @@ func (r *replica) decisions() *Decisions {
 	return d
 }
 
+// RecoveredMinVersion returns the minimum version of a cluster that is recovered with these decisions.
+func (d *Decisions) RecoveredMinVersion() uint32 { return max(d.MinVersion, BaseVersion) }
+
 // Digest is the same for equal decisions, at whichever index they were read.
 func (d *Decisions) Digest() [32]byte {
 	timeless := *d

@@ -27,21 +27,17 @@ type Inheritance struct {
 func (in Inheritance) genesis(g command.Genesis) command.Genesis {
 	d := in.Decisions
 	if d == nil {
+		g.MinVersion = max(g.MinVersion, BaseVersion)
 		return g
 	}
-	g.MinVersion, g.DepositDepth = d.MinVersion, d.Genesis.DepositDepth
-	if g.ProgramVersion > d.Program { // it was activated after the decisions, which takes this minimum version
-		g.MinVersion = max(g.MinVersion, Cores)
-	}
+	g.MinVersion, g.DepositDepth = d.RecoveredMinVersion(), d.Genesis.DepositDepth
 	g.CoreRequired, g.CoreName = g.CoreRequired || d.Genesis.CoreRequired, cmp.Or(d.Genesis.CoreName, g.CoreName)
-	if g.MinVersion < Cores {
-		g.CoreRequired, g.CoreName = false, ""
-	}
 	return g
 }
 
-// inherit installs the decisions, before the cursor is renewed.
+// inherit raises the minimum version and installs the decisions, before the cursor is renewed.
 func (r *replica) inherit(in Inheritance) {
+	r.raiseMinVersion(BaseVersion)
 	programs := []command.Activate{{ProgramVersion: in.Program}}
 	if d := in.Decisions; d != nil {
 		r.raiseMinVersion(d.MinVersion)

@@ -229,13 +229,13 @@ func leaseEvents(s *fsm.Subscription) (leases []fsm.Lease) {
 	return leases
 }
 
-// A checkpoint has the lease. The cluster that is recovered from it has none that is held, and below the minimum
-// version of leases none at all.
+// A checkpoint has the lease. The cluster that is recovered from it has none that is held, and it begins at the
+// base version or above.
 func TestLeaseAfterARecoveryFromACheckpoint(t *testing.T) {
 	h, _ := beginCores(t)
 	h.lead("primary", command.Attested, command.SwitchOff)
 	h.seal()
-	for minVersion, want := range map[uint32]fsm.LeaseState{fsm.Cores: fsm.LeaseEnded, fsm.Cores - 1: fsm.LeaseFree} {
+	for _, minVersion := range []uint32{0, fsm.Cores, fsm.Version} {
 		p, err := fsm.ReplayFrom(testConfig(), bytes.NewReader(h.snapshot()))
 		if err != nil {
 			t.Fatal(err)
@@ -249,8 +249,9 @@ func TestLeaseAfterARecoveryFromACheckpoint(t *testing.T) {
 		if err = errors.Join(err, recovered.m.Restore(io.NopCloser(&out))); err != nil {
 			t.Fatal(err)
 		}
-		if l := recovered.lease(); l.State != want || (l.Epoch == 0) != (want == fsm.LeaseFree) {
-			t.Errorf("minimum version %d: %+v", minVersion, l)
+		l, got := recovered.lease(), recovered.m.Status().MinVersion
+		if l.State != fsm.LeaseEnded || l.Epoch != 1 || got != max(minVersion, fsm.BaseVersion) {
+			t.Errorf("minimum version %d became %d: %+v", minVersion, got, l)
 		}
 	}
 }

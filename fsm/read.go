@@ -47,6 +47,19 @@ func (s Status) AllSealed() bool { return s.Open.Transitions == 0 && s.Cut.Numbe
 // older release stops at an event that it cannot decode.
 func (s Status) Allows(ev cursor.Event) bool { return s.MinVersion >= cursor.Since(ev) }
 
+// Activation returns the command that raises the minimum version and leaves the program of every batch as it is. It
+// repeats the newest scheduled program, because an activation replaces those of its batch and of later ones. It names
+// no batch before from.
+func (s Status) Activation(minVersion uint32, from uint64, timeMs int64) command.Activate {
+	last := command.Activate{ProgramVersion: s.Genesis.ProgramVersion}
+	if n := len(s.Activations); n > 0 {
+		last = s.Activations[n-1]
+	}
+	return command.Activate{
+		MinVersion: minVersion, ProgramVersion: last.ProgramVersion, AtBatch: max(from, last.AtBatch), TimeMs: timeMs,
+	}
+}
+
 // OpenBatch describes how full the open batch is.
 type OpenBatch struct {
 	Number        uint64

@@ -61,7 +61,7 @@ func TestSymbolsFollowTheirAssets(t *testing.T) {
 	}
 	expect("a restart", h.restart(testConfig()).m, "ETH,NEW")
 
-	for version, want := range map[uint32]string{fsm.Cores: "ETH,", fsm.Settings: ","} {
+	for _, version := range []uint32{fsm.Cores, fsm.Settings} {
 		p, err := fsm.ReplayFrom(testConfig(), bytes.NewReader(h.snapshot()))
 		if err != nil {
 			t.Fatal(err)
@@ -73,7 +73,7 @@ func TestSymbolsFollowTheirAssets(t *testing.T) {
 		if err = p.WriteSnapshot(&out, fsm.Handover{Genesis: genesis, Index: 1, Standing: standing}); err != nil {
 			t.Fatal(err)
 		}
-		expect("a recovery", machineFrom(t, &out), want)
+		expect("a recovery", machineFrom(t, &out), "ETH,")
 	}
 
 	if r := h.rollback(1); r.Err != nil {

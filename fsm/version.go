@@ -6,6 +6,11 @@ package fsm
 // minimum says that every replica can read it.
 const Version uint32 = 6
 
+// BaseVersion is the lowest minimum version under which a cluster serves. A leader activates it before it takes writes,
+// and a recovery begins at it or above. The rules of lower versions only replay old entries. It stays below Version, so
+// that an operator can return to the previous release.
+const BaseVersion uint32 = 5
+
 // SessionOwners is the minimum version from which sessions have owners.
 const SessionOwners uint32 = 2
 

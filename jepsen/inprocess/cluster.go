@@ -33,7 +33,7 @@ type Options struct {
 	IDs []string
 	// RPCAddrs are the addresses that the replicas advertise for their API, by position; nil for none that can be dialled.
 	RPCAddrs []string
-	// Genesis begins the history. A chain id, program version or payload kind of 0 gets the usual value.
+	// Genesis begins the history. A chain id, version or payload kind of 0 gets the usual value.
 	Genesis command.Genesis
 	// Configure changes a node's configuration each time that it opens.
 	Configure func(*cluster.Config)
@@ -76,6 +76,7 @@ func Start(o Options) (_ *Cluster, err error) {
 	}
 	g := &o.Genesis
 	g.ChainID, g.ProgramVersion = cmp.Or(g.ChainID, 1337), cmp.Or(g.ProgramVersion, 1)
+	g.MinVersion = cmp.Or(g.MinVersion, fsm.BaseVersion)
 	g.PayloadKind = cmp.Or(g.PayloadKind, uint8(batch.PayloadTransitions))
 	c := &Cluster{options: o}
 	if c.dir, err = os.MkdirTemp("", "holdfast-cluster"); err != nil {

@@ -49,19 +49,13 @@ func (u *upgradeService) Activate(ctx context.Context, req *pb.ActivateRequest) 
 		checkNotLower("minimum_version", req.GetMinimumVersion(), s.MinVersion)); err != nil {
 		return nil, err
 	}
-	last := command.Activate{ProgramVersion: s.Genesis.ProgramVersion}
-	if n := len(s.Activations); n > 0 {
-		last = s.Activations[n-1]
+	at := cmp.Or(req.GetAtBatch(), s.Open.Number+1)
+	if req.GetAtBatch() == 0 && req.GetProgramVersion() > s.ProgramVersion && s.Open.Transitions == 0 {
+		at = s.Open.Number // an idle cluster would otherwise never reach the new version
 	}
-	a := command.Activate{
-		MinVersion: cmp.Or(req.GetMinimumVersion(), fsm.Version), ProgramVersion: req.GetProgramVersion(),
-		AtBatch: cmp.Or(req.GetAtBatch(), s.Open.Number+1), TimeMs: u.cfg.Cluster.TimeMs(),
-	}
-	if req.GetAtBatch() == 0 && a.ProgramVersion > s.ProgramVersion && s.Open.Transitions == 0 {
-		a.AtBatch = s.Open.Number // an idle cluster would otherwise never reach the new version
-	}
-	if a.ProgramVersion == 0 { // the scheduled program version stays
-		a.ProgramVersion, a.AtBatch = last.ProgramVersion, max(a.AtBatch, last.AtBatch)
+	a := s.Activation(cmp.Or(req.GetMinimumVersion(), fsm.Version), at, u.cfg.Cluster.TimeMs())
+	if req.GetProgramVersion() != 0 { // otherwise the scheduled program version stays
+		a.ProgramVersion, a.AtBatch = req.GetProgramVersion(), at
 	}
 	if err := checkMemberVersions(u.cfg.Cluster.Membership(), a.MinVersion); err != nil {
 		return nil, err

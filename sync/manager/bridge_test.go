@@ -397,6 +397,7 @@ func (b *bridge) reverted(x *replica, sequence uint64) {
 	b.check(err)
 	kinds := map[command.Kind]int{}
 	covered := false
+	id, _ := session.Split(b.session)
 	for _, removed := range kept.Batches {
 		ts, err := removed.Decode()
 		b.check(err)
@@ -404,7 +405,7 @@ func (b *bridge) reverted(x *replica, sequence uint64) {
 			kinds[ts[i].Kind]++
 		}
 		for _, o := range removed.Origins {
-			covered = covered || o.Session == b.session && o.From <= sequence && sequence <= o.To
+			covered = covered || o.Session == id && o.From <= sequence && sequence <= o.To
 		}
 	}
 	if kinds[command.Deposit] != 1 || kinds[command.Place] != 2 || !covered {

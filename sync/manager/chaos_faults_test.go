@@ -250,7 +250,7 @@ func (c *chaos) loseObject() (func(), string) {
 	if err != nil {
 		return nil, "" // rolled back meanwhile
 	}
-	objects, err := filepath.Glob(filepath.Join(c.archiveDir, hex.EncodeToString(b.Hash[:])+"*"))
+	objects, err := filepath.Glob(filepath.Join(c.archiveDir, "*", hex.EncodeToString(b.Hash[:])+"*"))
 	c.check(err)
 	for _, path := range objects {
 		c.check(os.RemoveAll(path)) // a writer's temporary file may be gone by now

@@ -122,7 +122,7 @@ func TestCensusArchivesAgain(t *testing.T) {
 	r := newRigOn(t, da.ProviderCalldata)
 	r.submit(300)
 	r.awaitFinal()
-	objects, err := filepath.Glob(filepath.Join(r.archiveDir, "*.batch"))
+	objects, err := filepath.Glob(filepath.Join(r.archiveDir, "*", "*.batch"))
 	r.check(err)
 	if len(objects) == 0 {
 		t.Fatal("nothing is archived")
@@ -172,7 +172,8 @@ func TestPrunedPayloadsAreNotReported(t *testing.T) {
 		r.check(r.da.Archive().Put(t.Context(), fmt.Sprintf("pruned/%020d-%x", 1, hash), []byte("\n")))
 	}
 	mark([32]byte{1})
-	object := filepath.Join(r.archiveDir, fmt.Sprintf("%x.batch", first.Hash))
+	name := da.ObjectName(first.Hash)
+	object := filepath.Join(r.archiveDir, name[:3], name)
 	r.check(os.Remove(object))
 	r.eventually("archived again", func() bool { _, err := os.Stat(object); return err == nil })
 
@@ -257,8 +258,11 @@ func TestNothingCountsAsCommittedWithoutTheArchive(t *testing.T) {
 	r.chain.Stall(true)
 	r.submit(300)
 	r.awaitPublished()
-	objects, err := filepath.Glob(filepath.Join(r.archiveDir, "*.batch"))
+	objects, err := filepath.Glob(filepath.Join(r.archiveDir, "*", "*.batch"))
 	r.check(err)
+	if len(objects) == 0 {
+		t.Fatal("nothing is archived")
+	}
 	for _, path := range objects {
 		r.check(os.Remove(path))
 	}

@@ -4,7 +4,6 @@ package manager_test
 
 import (
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -45,9 +44,9 @@ func (r *rig) orderAside(o reconcile.Order) (done <-chan error) {
 }
 
 // revertsBeyondReach has the guardian revert all but the first batch, whose state the replicas have released.
-func revertsBeyondReach(t *testing.T, version uint32) *rig {
+func revertsBeyondReach(t *testing.T) *rig {
 	t.Helper()
-	r := startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: true, frugal: true, minVersion: version})
+	r := startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: true, frugal: true})
 	r.eventually("the state after the first batch is released", func() bool {
 		r.submit(1)
 		heads, err := r.leader().manager.Synchronize(t.Context(), manager.HeadSealed, nil)
@@ -69,34 +68,29 @@ func (r *rig) failsToRollBack(to uint64) {
 
 func TestARollbackThatStopsHoldsItsBatchesBack(t *testing.T) {
 	t.Parallel()
-	for _, version := range []uint32{cursor.TypedHalts - 1, cursor.TypedHalts} {
-		t.Run(fmt.Sprint("version ", version), func(t *testing.T) {
-			t.Parallel()
-			r := revertsBeyondReach(t, version)
-			r.failsToRollBack(1)
-			r.wantHaltAbove(1)
-			for _, h := range r.cursor().Causes() {
-				if first := r.cursor().Remedies(h)[0]; !strings.HasPrefix(first.Commands[0], "holdfast recover l1 ") {
-					t.Errorf("the first remedy for %s: %+v", h.Kind, first)
-				}
-			}
-			if r.cursor().HaltedFor(cursor.HaltHeldBack) != command.ScopeIntake|command.ScopeAnchoring {
-				t.Errorf("halts: %+v", r.cursor().Halts())
-			}
+	r := revertsBeyondReach(t)
+	r.failsToRollBack(1)
+	r.wantHaltAbove(1)
+	for _, h := range r.cursor().Causes() {
+		if first := r.cursor().Remedies(h)[0]; !strings.HasPrefix(first.Commands[0], "holdfast recover l1 ") {
+			t.Errorf("the first remedy for %s: %+v", h.Kind, first)
+		}
+	}
+	if r.cursor().HaltedFor(cursor.HaltHeldBack) != command.ScopeIntake|command.ScopeAnchoring {
+		t.Errorf("halts: %+v", r.cursor().Halts())
+	}
 
-			r.loseAllReplicas()
-			r.recoverFromL1(recovery.Target{Kind: recovery.ToLatest}, "", r.signer(guardianKey))
-			if cur := r.cursor(); cur.Heads().Sealed != 1 || len(cur.Halts()) > 0 {
-				t.Errorf("after the remedy: %+v, halts: %+v", cur.Heads(), cur.Halts())
-			}
-		})
+	r.loseAllReplicas()
+	r.recoverFromL1(recovery.Target{Kind: recovery.ToLatest}, "", r.signer(guardianKey))
+	if cur := r.cursor(); cur.Heads().Sealed != 1 || len(cur.Halts()) > 0 {
+		t.Errorf("after the remedy: %+v, halts: %+v", cur.Heads(), cur.Halts())
 	}
 }
 
-// Below TypedHalts the operator's own halt hides every other. The cursor must still know of the revert after the resume.
+// The cursor must still know of the revert after a resume that ends every halt.
 func TestAResumeAfterAFailedRollbackUndoesNoRevert(t *testing.T) {
 	t.Parallel()
-	r := revertsBeyondReach(t, cursor.TypedHalts-1)
+	r := revertsBeyondReach(t)
 	const all = command.ScopeIntake | command.ScopeAnchoring
 	r.propose(command.TypeHalt, command.Halt{Scope: all, Reason: "operator: theft", TimeMs: now()}.Append(nil))
 	r.failsToRollBack(1)
@@ -165,7 +159,7 @@ func TestAnOrderFindsAMissedRevert(t *testing.T) {
 	for name, rollBack := range map[string]bool{"a check": false, "a rollback that keeps the batch": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := startRig(&rig{t: t, strategy: consistency.Halt, proofs: true, minVersion: cursor.TypedHalts})
+			r := startRig(&rig{t: t, strategy: consistency.Halt, proofs: true})
 			n := r.missARevert()
 			r.wantHaltAbove(n)
 			var order reconcile.Order
@@ -210,9 +204,10 @@ func TestGuardianRevertsWhatTheCursorNeverSawLand(t *testing.T) {
 
 	r.submitter.down.Store(true)
 	r.mustReconcile(reconcile.Order{Reanchor: true})
-	r.propose(r.cursor().HaltCommand(cursor.Halting{ // the next halt does not ask about the same revert again
+	// The next halt does not ask about the same revert again.
+	r.propose(command.TypeCursor, cursor.Append(nil, cursor.Halting{
 		Scope: command.ScopeAnchoring, Kind: cursor.HaltAnotherChain,
-	}, cursor.TypedHalts))
+	}))
 	r.submitter.down.Store(false)
 	r.eventually("nothing halted", func() bool { return len(r.cursor().Halts()) == 0 })
 	r.awaitSettled()
@@ -239,7 +234,7 @@ func TestTheZKVMDisputesWhatIsAdopted(t *testing.T) {
 	t.Parallel()
 	var executor *faulty
 	r := startRig(&rig{
-		t: t, strategy: consistency.L1Wins, proofs: true, minVersion: cursor.TypedHalts,
+		t: t, strategy: consistency.L1Wins, proofs: true,
 		wrapExecutor: func(working manager.Executor) manager.Executor {
 			executor = wrong(working)
 			executor.mended.Store(true)
@@ -256,7 +251,7 @@ func TestTheZKVMDisputesWhatIsAdopted(t *testing.T) {
 	done := r.orderAside(reconcile.Order{AcceptForeign: true})
 	for range len(r.replicas) { // in the end, a replica repeats its statement
 		r.eventually("the halt for the dispute", disputed)
-		r.propose(resume.Command(cursor.TypedHalts))
+		r.propose(command.TypeCursor, cursor.Append(nil, resume))
 	}
 	r.eventually("the halt for the dispute", disputed)
 	r.followSomeBlocks()
@@ -268,7 +263,7 @@ func TestTheZKVMDisputesWhatIsAdopted(t *testing.T) {
 		t.Fatal(err)
 	}
 	executor.mended.Store(true)
-	r.propose(resume.Command(cursor.TypedHalts))
+	r.propose(command.TypeCursor, cursor.Append(nil, resume))
 	r.eventually("the batch is executed", func() bool { return r.heads().Executed > n })
 	r.wantHaltAbove(n)
 }

@@ -147,11 +147,9 @@ func TestAClusterReplacedBeforeItsFirstEpochIsToldToStop(t *testing.T) {
 			}
 		}
 	}
-	wantStop("below TypedHalts")
-	typed := command.Activate{MinVersion: cursor.TypedHalts, ProgramVersion: 1, AtBatch: head + 1, TimeMs: now()}
-	r.propose(command.TypeActivate, typed.Append(nil))
+	wantStop("at the start")
 	r.resume(both)
-	wantStop("with typed halts")
+	wantStop("after a resume")
 }
 
 // The question to L1 that refines the remedy must not delay the halt.
@@ -172,8 +170,7 @@ func TestASupersededClusterHaltsWithoutItsDetails(t *testing.T) {
 	r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
 }
 
-// Below TypedHalts, a halt that needs an operator hides the one for the missing take-over. The refused rollback then
-// names the take-over, so that the operator need not resume, and release the held batches, to see it.
+// A rollback that is refused for the missing take-over names the remedy of that halt, which ends no other halt.
 func TestARefusedRollbackNamesTheTakeOver(t *testing.T) {
 	t.Parallel()
 	r := newReconcilingRig(t, true)
@@ -182,7 +179,7 @@ func TestARefusedRollbackNamesTheTakeOver(t *testing.T) {
 	r.loseAllReplicas()
 	r.recoverFromL1(recovery.Target{Kind: recovery.ToLatest}, "", nil)
 	r.awaitHalt(both)
-	hidden := r.cursor().Halts()[0].Exit
+	remedy := r.cursor().Halts()[0].Exit
 	r.propose(command.TypeHalt, command.Halt{Scope: both, Reason: "operator: test", TimeMs: now()}.Append(nil))
 	awaitRefusal := func(other string) (text string) {
 		r.eventually("a refusal", func() bool {
@@ -193,7 +190,7 @@ func TestARefusedRollbackNamesTheTakeOver(t *testing.T) {
 		return text
 	}
 	refusal := awaitRefusal("")
-	if r.cursor().HaltedFor(cursor.HaltSuperseded) != 0 || !strings.HasSuffix(refusal, "; exit: "+hidden) {
+	if r.cursor().HaltedFor(cursor.HaltSuperseded) != both || !strings.HasSuffix(refusal, "; exit: "+remedy) {
 		t.Fatalf("the halts are %+v, and the refusal is %q", r.cursor().Halts(), refusal)
 	}
 	r.chain.Stall(true)
@@ -222,8 +219,6 @@ func TestATakeOverBelowTheRecoveredHead(t *testing.T) {
 	parent := r.sealedHeader(keep)
 	r.loseAllReplicas()
 	r.recoverFromL1(recovery.Target{Kind: recovery.ToLatest}, "", nil)
-	typed := command.Activate{MinVersion: cursor.TypedHalts, ProgramVersion: 1, AtBatch: keep + 2, TimeMs: now()}
-	r.propose(command.TypeActivate, typed.Append(nil))
 	r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
 	r.guardianReverts(keep+1, &parent.Header)
 	c := r.l1Contract()

@@ -337,7 +337,7 @@ func (w *world) object() (path string, content []byte) {
 	leader := w.leader()
 	sealed, err := leader.machine.SealedHeader(leader.machine.Cursor().Heads().Published)
 	w.check(err)
-	found, err := filepath.Glob(filepath.Join(w.archiveDir, "*"+hex.EncodeToString(sealed.Hash[:])+"*"))
+	found, err := filepath.Glob(filepath.Join(w.archiveDir, "*", "*"+hex.EncodeToString(sealed.Hash[:])+"*"))
 	w.check(err)
 	if len(found) == 0 {
 		w.t.Fatalf("no object of batch %d in the archive", sealed.Header.Number)

@@ -32,11 +32,7 @@ import (
 // newReconcilingRig is a rig whose leader acts by the default strategy.
 func newReconcilingRig(t *testing.T, proofs bool) *rig {
 	t.Helper()
-	r := &rig{t: t, strategy: consistency.L1Wins, proofs: proofs}
-	if proofs { // the other rigs store halts as earlier releases do
-		r.minVersion = cursor.TypedHalts
-	}
-	return startRig(r)
+	return startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: proofs})
 }
 
 // submitAndCommit submits and waits until all of it is on L1 at depth.
@@ -391,7 +387,7 @@ func TestNextLeaderLeavesWhatIsTakenBack(t *testing.T) {
 	r.haltByForeignCommit(foreign)
 	old, done := r.adoptsUntil("adopt")
 	r.eventually("rolled back", func() bool { return len(old.machine.Cursor().Rollbacks()) == 1 })
-	objects, err := filepath.Glob(filepath.Join(r.archiveDir, fmt.Sprintf("%x*", foreign.Hash)))
+	objects, err := filepath.Glob(filepath.Join(r.archiveDir, "*", fmt.Sprintf("%x*", foreign.Hash)))
 	r.check(err)
 	for _, o := range objects {
 		r.check(os.Remove(o))

@@ -67,25 +67,23 @@ func TestRemovedBatchesThatReturnWaitForAnOperator(t *testing.T) {
 		},
 		"by a reorg before the rollback": func(r *rig, keep uint64) { undoRevert(r, keep, func() {}) },
 	} {
-		for _, version := range []uint32{0, cursor.TypedHalts} {
-			t.Run(fmt.Sprint(name, "/", version), func(t *testing.T) {
-				t.Parallel()
-				r := startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: true, minVersion: version, finalized: 100})
-				r.submitAndCommit(100)
-				keep := r.heads().Sealed
-				removeInVain(r, keep)
-				r.chain.Stall(false)
-				r.awaitRevertRemedy(keep + 1)
-				r.submitter.down.Store(false)
-				r.guardianReverts(keep+1, &r.sealedHeader(keep).Header)
-				if r.heads().Sealed > keep {
-					r.mustReconcile(reconcile.Order{To: &keep})
-				}
-				if r.awaitSettled(); r.heads().Sealed != keep {
-					t.Errorf("heads %+v, want batch %d", r.heads(), keep)
-				}
-			})
-		}
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: true, finalized: 100})
+			r.submitAndCommit(100)
+			keep := r.heads().Sealed
+			removeInVain(r, keep)
+			r.chain.Stall(false)
+			r.awaitRevertRemedy(keep + 1)
+			r.submitter.down.Store(false)
+			r.guardianReverts(keep+1, &r.sealedHeader(keep).Header)
+			if r.heads().Sealed > keep {
+				r.mustReconcile(reconcile.Order{To: &keep})
+			}
+			if r.awaitSettled(); r.heads().Sealed != keep {
+				t.Errorf("heads %+v, want batch %d", r.heads(), keep)
+			}
+		})
 	}
 }
 

@@ -1,7 +1,6 @@
 package manager_test
 
 import (
-	"fmt"
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
@@ -15,52 +14,42 @@ import (
 // Somebody else commits the cluster's next batch, and the guardian reverts it. Each revert needs a decision of its own.
 func TestARevertOfAnotherSendersCommitHalts(t *testing.T) {
 	t.Parallel()
-	for _, version := range []uint32{0, cursor.TypedHalts} {
-		t.Run(fmt.Sprint(version), func(t *testing.T) {
-			t.Parallel()
-			r := startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: true, minVersion: version})
-			r.submitAndCommit(50)
-			n := r.sealUnanchored(20)
-			own, err := r.leader().machine.Sealed(n + 1)
-			r.check(err)
-			for _, meanwhile := range []func(){r.followSomeBlocks, func() {}} {
-				r.commit(own)
-				meanwhile()
-				r.guardianReverts(n+1, &r.sealedHeader(n).Header)
-				r.awaitHalt(command.ScopeAnchoring)
-				r.submitter.down.Store(false)
-				r.wantHaltAbove(n)
-				r.submitter.down.Store(true)
-				r.mustReconcile(reconcile.Order{Reanchor: true})
-			}
-			r.failover() // the next leader reads the reverts again
-			r.followSomeBlocks()
-			r.submitter.down.Store(false)
-			r.awaitSettled()
-		})
+	r := startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: true})
+	r.submitAndCommit(50)
+	n := r.sealUnanchored(20)
+	own, err := r.leader().machine.Sealed(n + 1)
+	r.check(err)
+	for _, meanwhile := range []func(){r.followSomeBlocks, func() {}} {
+		r.commit(own)
+		meanwhile()
+		r.guardianReverts(n+1, &r.sealedHeader(n).Header)
+		r.awaitHalt(command.ScopeAnchoring)
+		r.submitter.down.Store(false)
+		r.wantHaltAbove(n)
+		r.submitter.down.Store(true)
+		r.mustReconcile(reconcile.Order{Reanchor: true})
 	}
+	r.failover() // the next leader reads the reverts again
+	r.followSomeBlocks()
+	r.submitter.down.Store(false)
+	r.awaitSettled()
 }
 
 // After a revert and a second commit of the same header, the contract's state is the same as before. The halt
-// outlasts another that hides it, and a resume that was decided before it.
+// outlasts another halt, and a resume that was decided before it.
 func TestARevertHaltsAlthoughTheBatchIsCommittedAgain(t *testing.T) {
 	t.Parallel()
-	for _, version := range []uint32{0, cursor.TypedHalts} {
-		t.Run(fmt.Sprint(version), func(t *testing.T) {
-			t.Parallel()
-			r := startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: true, minVersion: version})
-			r.submitAndCommit(50)
-			r.submitAndCommit(20)
-			r.propose(command.TypeHalt, command.Halt{Scope: command.ScopeAnchoring, Reason: "operator: test", TimeMs: now()}.Append(nil))
-			n := r.revertAndCommitAgain()
-			r.followSomeBlocks()
-			r.resume(command.ScopeAnchoring)
-			r.awaitRevertRemedy(n)
-			r.order(reconcile.Order{}, false)
-			r.failover()
-			r.submitAndCommit(20)
-		})
-	}
+	r := startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: true})
+	r.submitAndCommit(50)
+	r.submitAndCommit(20)
+	r.propose(command.TypeHalt, command.Halt{Scope: command.ScopeAnchoring, Reason: "operator: test", TimeMs: now()}.Append(nil))
+	n := r.revertAndCommitAgain()
+	r.followSomeBlocks()
+	r.resume(command.ScopeAnchoring)
+	r.awaitRevertRemedy(n)
+	r.order(reconcile.Order{}, false)
+	r.failover()
+	r.submitAndCommit(20)
 }
 
 // revertAndCommitAgain does so with the newest batch while no replica runs, and returns that batch.
@@ -83,12 +72,12 @@ func (r *rig) revertAndCommitAgain() uint64 {
 // The operator follows the remedy of another halt, and does not know that the guardian has reverted an earlier batch.
 func TestTheRemedyOfAnotherHaltAcceptsNoRevert(t *testing.T) {
 	t.Parallel()
-	r := startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: true, minVersion: cursor.TypedHalts})
+	r := startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: true})
 	for range 3 {
 		r.submitAndCommit(20)
 	}
 	keep := r.heads().Sealed - 1
-	r.propose(r.cursor().HaltCommand(cursor.NotRolledBack(keep+1), cursor.TypedHalts))
+	r.propose(command.TypeCursor, cursor.Append(nil, cursor.NotRolledBack(keep+1)))
 	r.guardianReverts(keep, &r.sealedHeader(keep-1).Header)
 	r.followSomeBlocks()
 	r.mustReconcile(reconcile.Order{To: &keep})

@@ -150,10 +150,9 @@ type rig struct {
 	// wrapExecutor, if not nil, makes the rig's executor out of the real one.
 	wrapExecutor func(manager.Executor) manager.Executor
 	// ownParts, if not nil, gives each replica a submitter and an archive of its own, and lets leaders hand over.
-	ownParts   func(id string) (layer1.Signer, *da.Set)
-	searches   atomic.Int64 // for a successor
-	minVersion uint32       // of the genesis, on contract 1
-	frugal     bool         // replicas release the payload of a batch as soon as it is committed
+	ownParts func(id string) (layer1.Signer, *da.Set)
+	searches atomic.Int64 // for a successor
+	frugal   bool         // replicas release the payload of a batch as soon as it is committed
 
 	session  uint64
 	sequence uint64
@@ -293,7 +292,6 @@ func (r *rig) startReplicas() {
 		Genesis: command.Genesis{ChainID: r.chain.ChainID(), Contract: r.contract, DepositDepth: r.depth},
 		Attach:  r.attach, OnFatal: r.fatal, Configure: r.tune,
 	}
-	o.Genesis.MinVersion = r.minVersion
 	if r.frugal {
 		o.Genesis.Limits = command.DefaultLimits()
 		o.Genesis.Limits.RecentVersions, o.Genesis.Limits.RetainedBytes = 2, 1

@@ -223,6 +223,8 @@ func (a *aged) answer(q quirk.Request) *quirk.Answer {
 				hash = a.commit(n).HeaderHash
 			}
 			out, err = method.Outputs.Pack(state, hash)
+		case method.Name == "programs": // none has a verifier, and none is retired
+			out = make([]byte, 64)
 		default: // the block of its creation, and the genesis root
 			out = make([]byte, 32)
 		}

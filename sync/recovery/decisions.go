@@ -219,8 +219,8 @@ func (p *Plan) shared(ctx context.Context, batches []batch.Header) (uint64, erro
 // firstUnretired returns the oldest program version that the contract has a verifier for, if the owner has retired an
 // earlier one; otherwise 0. Batches of a retired version could never be verified, whatever old decisions say.
 func (p *Plan) firstUnretired(ctx context.Context) (uint32, error) {
-	if d := p.learned.newest.Decisions; p.config.Contract == nil || d != nil && d.MinVersion < fsm.Cores {
-		return 0, nil // the releases of that minimum version have only one program
+	if p.config.Contract == nil {
+		return 0, nil
 	}
 	retired := false
 	for v := uint32(1); v <= guest.ProgramVersion; v++ {

@@ -134,7 +134,7 @@ func TestDecisionsSurviveEveryRecovery(t *testing.T) {
 			var text strings.Builder
 			w.check(report.Text(&text))
 			for what, kept := range map[string]bool{
-				"versions":  s.MinVersion == minVersion && s.ProgramVersion == 2,
+				"versions":  s.MinVersion == max(minVersion, fsm.BaseVersion) && s.ProgramVersion == 2,
 				"lease":     s.Lease.State == fsm.LeaseEnded && s.Lease.Epoch == 1,
 				"limit":     slices.Equal(c.Outflows(got.ms), []cursor.Outflow{{Asset: 1, Daily: 25, Withdrawn: 10}}),
 				"setting":   c.CoreRequired(),

@@ -228,7 +228,7 @@ func (outcome) symbols() []string {
 
 func (o outcome) versions() []string {
 	d := o.Decisions
-	out := []string{fmt.Sprint("minimum ", d.MinVersion), fmt.Sprint("program ", d.Program)}
+	out := []string{fmt.Sprint("minimum ", d.RecoveredMinVersion()), fmt.Sprint("program ", d.Program)}
 	for _, a := range d.Pending {
 		out = append(out, fmt.Sprintf("program %d from batch %d", a.ProgramVersion, a.AtBatch))
 	}
