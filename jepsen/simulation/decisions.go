@@ -76,11 +76,10 @@ func decisionsOf(m *fsm.Machine) decided {
 	}
 	disputes := map[cursor.HaltKind]uint64{}
 	for _, h := range cur.Halts() {
-		switch {
-		case at.MinVersion < cursor.TypedHalts: // one halt can hide another
-		case h.Kind == cursor.HaltOperator:
+		switch h.Kind { //nolint:exhaustive // the other halts are no decisions
+		case cursor.HaltOperator:
 			d[fmt.Sprint(ownHalt, h.Scope)] = h.Reason
-		case h.Kind == cursor.HaltDisputedRoots, h.Kind == cursor.HaltExecution, h.Kind == cursor.HaltCoreDispute:
+		case cursor.HaltDisputedRoots, cursor.HaltExecution, cursor.HaltCoreDispute:
 			disputes[h.Kind] = h.Batch
 		}
 	}

@@ -64,8 +64,8 @@ func deploymentOf(seed uint64) deployment {
 		d.engines = r.chance(40)
 		return d
 	}
-	d.minVersion = 1 + uint32(r.below(int(fsm.Version)))
-	if d.minVersion < fsm.Cores || r.chance(40) {
+	d.minVersion = fsm.BaseVersion + uint32(r.below(int(fsm.Version-fsm.BaseVersion+1)))
+	if r.chance(15) { // a tenth of all seeds
 		d.program = state.Version1
 	}
 	d.tls, d.logStore = r.chance(20), pick(r, storage.StoreWAL, storage.StoreWAL, storage.StoreBoltDB)
@@ -73,8 +73,7 @@ func deploymentOf(seed uint64) deployment {
 	d.proved, d.earlyCredit, d.watched = r.chance(25), r.chance(50), r.chance(25)
 	d.frugal = d.earlyCredit && r.chance(60)
 	d.ranged = d.proved && d.program == state.Version2 && r.chance(50)
-	d.leased = d.minVersion >= fsm.Cores && r.chance(35)
-	d.limited = d.minVersion >= fsm.Cores && r.chance(30)
+	d.leased, d.limited = r.chance(35), r.chance(30)
 	if r.chance(80) {
 		d.endpoints, d.quorum = pick(r, 1, 2, 2), 1
 	}

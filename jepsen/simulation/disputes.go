@@ -91,7 +91,7 @@ func coreDiffers(s *simulation) {
 }
 
 // expectDispute reports whether a batch comes to be disputed, which an earlier incident can prevent. The cluster must
-// then show a halt of that kind. Where halts are a set, no other may hide it.
+// then show a halt of that kind, which no other may hide.
 func (s *simulation) expectDispute(kind cursor.HaltKind, disputed func(*cursor.Cursor) (uint64, bool)) bool {
 	var number uint64
 	if !await(reportLimit, func() (ok bool) { number, ok = disputed(s.newest().Cursor()); return ok }) {
@@ -100,7 +100,7 @@ func (s *simulation) expectDispute(kind cursor.HaltKind, disputed func(*cursor.C
 	return s.within(reportLimit, "report", func() error {
 		cur := s.newest().Cursor()
 		b, exists := cur.Batch(number)
-		if !exists || s.newest().Status().MinVersion < cursor.TypedHalts && cur.Halted(cursor.ScopeAnchoring) {
+		if !exists {
 			return nil
 		}
 		if cur.HaltedFor(kind)&cursor.ScopeAnchoring == 0 {

@@ -11,8 +11,8 @@
 //
 // A seed draws a deployment (deployment.go) and a plan (plan.go). Every third deployment is the one for production: TLS,
 // a rollup in call data, proofs of ranges, a lease with a required core, a limit on withdrawals, a quorum of two of
-// three endpoints, and a watcher. The others draw each of these, and the minimum version, the log's store and how
-// early deposits are credited.
+// three endpoints, and a watcher. The others draw each of these, the minimum version (5 or 6), the log's store and
+// how early deposits are credited. A tenth of all seeds run program 1.
 //
 // Clients trade and retry, read and wait for finality (readers.go), and watch (watches.go). Sequencers misbehave
 // (sequencers.go), or run an engine under the Go client (engines.go). Users deposit, exit and claim on L1, and the

@@ -5,7 +5,6 @@ import (
 	"math"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/jepsen/engine"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	rpcclient "github.com/holdfast-rollup/holdfast/rpc/client"
@@ -19,7 +18,7 @@ func (s *simulation) runEngine(faulty context.Context, name string) {
 		life, stop := context.WithTimeout(faulty, s.random.upTo(40*time.Second))
 		l := s.current()
 		err := s.api.RunCore(life, engine.New(), rpcclient.CoreConfig{
-			Name: name, Trade: s.tradeInTenure, LeaseDuration: leaseDuration, Checked: s.drawChecked(s.minVersion),
+			Name: name, Trade: s.tradeInTenure, LeaseDuration: leaseDuration, Checked: s.random.chance(s.checked),
 			Diverged: func(batch uint64) { s.checks.fail("the stream leaves an engine different at batch %d", batch) },
 		})
 		if life.Err() == nil && s.current() == l {
@@ -49,9 +48,4 @@ func (s *simulation) tradeInTenure(ctx context.Context, t *rpcclient.Tenure) err
 		}
 	}
 	return nil
-}
-
-// drawChecked draws a lease's mode. Only protocol 2 lets a core in checked mode keep to a withdrawal limit.
-func (s *simulation) drawChecked(minVersion uint32) bool {
-	return s.random.chance(s.checked) && (!s.limited || minVersion >= fsm.SecondProtocol)
 }

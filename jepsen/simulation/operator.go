@@ -96,12 +96,12 @@ func (s *simulation) limitWithdrawals() {
 }
 
 func changeSetting(s *simulation) {
-	switch version := s.newest().Status().MinVersion; {
+	switch {
 	case s.limited && s.schedule.chance(30):
 		s.limitWithdrawals()
 	case s.leased && s.schedule.chance(30):
 		s.insist("config set core.required true")
-	case version >= fsm.Settings:
+	default:
 		key := pick(s.schedule, "l1.max_fee_gwei", "l1.max_blob_fee_gwei", "sessions.max_sessions")
 		typed := time.Now()
 		s.archiveDown.Store(s.schedule.chance(75))
@@ -144,7 +144,7 @@ func (s *simulation) haltScope(scope string) {
 func haltByHand(s *simulation) {
 	scope := pick(s.schedule, "intake", "anchoring", "all", "all")
 	s.haltScope(scope)
-	if scope != "anchoring" && s.newest().Status().MinVersion >= cursor.TypedHalts { // below, a scope has one halt
+	if scope != "anchoring" {
 		s.current().StopIntake(true)
 		if scope == "all" && s.schedule.chance(75) { // intake must stay halted; after a failure, mend resumes both
 			_, _ = s.command("cluster resume --scope anchoring --cause operator --reason %s", maintenance)

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 )
@@ -57,7 +56,7 @@ func planOf(seed uint64) plan {
 	} else if p.frugal && d.chance(40) {
 		bad.incidents = slices.Insert(bad.incidents, 0, lateRevert)
 	}
-	if p.minVersion >= cursor.TypedHalts && d.chance(30) { // below it, the cluster halts, as documented
+	if d.chance(30) {
 		p.lag = pick(d, lags...)
 	}
 	if !lost && d.chance(15) {

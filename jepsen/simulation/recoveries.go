@@ -171,7 +171,7 @@ const markInterval = 30 * time.Second
 // restoreVolumes puts an older snapshot of each replica's volume back. Only the archive and L1 can tell, so they work
 // meanwhile. The cluster must halt before it accepts anything.
 func restoreVolumes(s *simulation) {
-	if s.minVersion >= cursor.TypedHalts && s.schedule.chance(50) { // then L1 cannot tell
+	if s.schedule.chance(50) { // then L1 cannot tell
 		s.haltScope("anchoring")
 	}
 	older := map[*replica]volume.Image{}

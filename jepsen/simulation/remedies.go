@@ -120,44 +120,24 @@ func (s *simulation) chooseRemedy(halt *pb.ActiveHalt, tries map[string]int) (co
 }
 
 var (
-	recovering   = regexp.MustCompile(`^recover (l1|quorum|--config) `)
-	rollBackExit = regexp.MustCompile("exit: `holdfast (recover reconcile --batch [^`]*)`")
-	quoted       = regexp.MustCompile("holdfast [^`]*")
+	recovering = regexp.MustCompile(`^recover (l1|quorum|--config) `)
+	quoted     = regexp.MustCompile("holdfast [^`]*")
 )
 
-// follow takes a remedy. Below TypedHalts a halt can be outdated, or hide another. Then only the refused command names
-// the remedy.
+// follow takes a remedy.
 func (s *simulation) follow(halt *pb.ActiveHalt, commands []string) error {
 	s.trace.note("remedy", "for the halt %s: %s", halt.GetCause(), halt.GetReason())
 	s.release(halt, strings.Contains(strings.Join(commands, " "), "--batch"))
 	err := s.runRemedy(halt, commands)
 	_, refusal, superseded := strings.Cut(fmt.Sprint(err), manager.ErrSuperseded.Error())
-	switch {
-	case superseded && !strings.Contains(refusal, "exit: "):
+	if superseded && !strings.Contains(refusal, "exit: ") {
 		s.checks.fail("a remedy leads nowhere: %w", err)
-	case s.newest().Status().MinVersion >= cursor.TypedHalts:
-	case halt.GetCause() == cursor.HaltSuperseded.String(): // it can hide a difference from L1
-		if exit := rollBackExit.FindStringSubmatch(fmt.Sprint(err)); exit != nil {
-			_, err = s.command("%s", exit[1])
-		}
-	case commands == nil || err != nil && !superseded && strings.HasPrefix(commands[0], "holdfast recover reconcile"):
-		if commands == nil { // the stored remedy is outdated
-			_, err = s.command("recover reconcile")
-		}
-		if _, exit, named := strings.Cut(fmt.Sprint(err), "exit: "); named {
-			first, _, _ := strings.Cut(exit, "; or ")
-			err = s.runRemedy(halt, quoted.FindAllString(first, -1))
-		}
-	case superseded:
-		choice := pick(s.schedule, strings.Split(refusal, "; or ")...)
-		err = errors.Join(err, s.runRemedy(halt, quoted.FindAllString(choice, -1)))
 	}
 	return err
 }
 
 // runRemedy runs the commands of a remedy until one fails. The state may have changed since it was printed.
 func (s *simulation) runRemedy(halt *pb.ActiveHalt, commands []string) (err error) {
-	untyped := s.newest().Status().MinVersion < cursor.TypedHalts
 	for _, line := range commands {
 		if line = strings.TrimPrefix(line, "holdfast "); recovering.MatchString(line) {
 			lost := s.loseAll()
@@ -169,10 +149,7 @@ func (s *simulation) runRemedy(halt *pb.ActiveHalt, commands []string) (err erro
 			line += asGuardian // a replica does not know how the guardian signs
 			s.day.meddled.Store(true)
 		}
-		_, err = s.command("%s", line)
-		// Below TypedHalts a halt cannot be replaced, so its remedy can begin with a step that is done.
-		doneBefore := untyped && strings.Contains(fmt.Sprint(err), "LineageReused")
-		if err != nil && !doneBefore {
+		if _, err = s.command("%s", line); err != nil {
 			break
 		}
 		s.awaitFinal()
@@ -184,7 +161,7 @@ func (s *simulation) runRemedy(halt *pb.ActiveHalt, commands []string) (err erro
 // waited behind a halt, and those that this halt is about, unless the remedy removes them.
 func (s *simulation) release(halt *pb.ActiveHalt, removes bool) {
 	m, cause := s.newest(), halt.GetCause()
-	namesAll := cause == cursor.HaltHeldBack.String() || m.Status().MinVersion < cursor.TypedHalts
+	namesAll := cause == cursor.HaltHeldBack.String()
 	for key := range s.day.heldBack.Range {
 		if h := key.(held); h.why == cursor.HaltOperator || !removes && (namesAll || h.why.String() == cause) {
 			s.day.heldBack.Delete(key)

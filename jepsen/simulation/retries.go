@@ -7,7 +7,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/holdfast-rollup/holdfast/fsm"
 	rpcclient "github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -58,7 +57,7 @@ func (s *simulation) retryOldKeys(ctx context.Context) error {
 			return err
 		}
 		request := &pb.SubmitOnceRequest{Transition: t, Key: r.key, Lineage: r.lineage.id[:]}
-		if r.lineage.next == s.current() && r.receipt.GetIndex() <= r.lineage.saved && s.minVersion >= fsm.Cores {
+		if r.lineage.next == s.current() && r.receipt.GetIndex() <= r.lineage.saved {
 			request.Lineage = nil // so only the key prevents a second execution
 		}
 		again, err := rpcclient.Ask(ctx, s.api, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce,

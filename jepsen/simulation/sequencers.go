@@ -47,7 +47,7 @@ func (s *simulation) compete(ctx, faulty context.Context, name string) error {
 		if seen.Lease.State == fsm.LeaseHeld && s.random.chance(70) {
 			continue
 		}
-		g, err := q.lead(ctx, seen.Lease.Epoch, seen.MinVersion)
+		g, err := q.lead(ctx, seen.Lease.Epoch)
 		if err == nil {
 			err = q.hold(ctx, faulty, g)
 		}
@@ -58,19 +58,16 @@ func (s *simulation) compete(ctx, faulty context.Context, name string) error {
 	return nil
 }
 
-func (q *sequencer) lead(ctx context.Context, epoch uint64, minVersion uint32) (*grant, error) {
+func (q *sequencer) lead(ctx context.Context, epoch uint64) (*grant, error) {
 	q.leads++
 	q.lineage = q.sim.lineage.Load()
 	g := &grant{renewed: time.Now(), asked: &pb.LeadRequest{
 		ExpectedEpoch: epoch, TakeOver: q.sim.random.chance(10), Holder: q.name,
-		DurationMs: leaseDuration.Milliseconds(),
-		Nonce:      fmt.Appendf(nil, "%.1s%015d", q.name, q.leads), Mode: pb.CoreMode_CORE_MODE_ATTESTED,
+		DurationMs: leaseDuration.Milliseconds(), Protocol: command.Protocol2,
+		Nonce: fmt.Appendf(nil, "%.1s%015d", q.name, q.leads), Mode: pb.CoreMode_CORE_MODE_ATTESTED,
 	}}
-	if q.sim.drawChecked(minVersion) {
+	if q.sim.random.chance(q.sim.checked) {
 		g.asked.Mode = checkedMode
-	}
-	if q.sim.limited {
-		g.asked.Protocol = command.Protocol2
 	}
 	err := q.atLeader(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		r, err := pb.NewCoreServiceClient(conn).Lead(ctx, g.asked)

@@ -57,7 +57,7 @@ func removedBatchLands(s *simulation) {
 		awaitDepth(anchorDepth + 1)
 		s.insist("cluster halt --reason theft")
 		s.insist("recover reconcile --batch %d --reason theft", committedBy(kept.Data)[0].Number-1)
-		if s.newest().Status().MinVersion < cursor.TypedHalts || s.schedule.chance(70) {
+		if s.schedule.chance(70) {
 			s.insist("cluster resume --scope all --cause operator --reason replaced")
 		}
 		l.with(func() {

@@ -26,15 +26,14 @@ func (s *simulation) importBook(ctx context.Context) error {
 	return nil
 }
 
-// trade is one client's life, which lasts as long as the faults. Where the cluster takes keys, every second
-// group has them.
+// trade is one client's life, which lasts as long as the faults. Every second group has keys.
 func (s *simulation) trade(ctx, faulty context.Context, longestPause time.Duration) error {
 	for faulty.Err() == nil {
 		c := &client{sim: s}
 		err := c.open(ctx)
 		for group := 0; err == nil && harness.Sleep(faulty, s.random.upTo(longestPause)); group++ {
 			name := c.number
-			if s.minVersion >= fsm.KeyedEntries && group%2 == 1 {
+			if group%2 == 1 {
 				name = c.withKeys
 			}
 			_, err = c.send(ctx, name(s.nextTransitions()))
@@ -83,7 +82,7 @@ func (s *simulation) tradeInSessions(ctx, faulty context.Context) error {
 }
 
 // refusesUsedIDs reports whether the Go client's sessions refuse an order's client id after its first use.
-func (d deployment) refusesUsedIDs() bool { return !d.leased && d.minVersion >= fsm.SessionOwners }
+func (d deployment) refusesUsedIDs() bool { return !d.leased }
 
 func (s *simulation) submitOne(ctx context.Context, session *rpcclient.Session, sub submission) error {
 	receipt, err := session.Submit(ctx, sub.transition)
@@ -133,9 +132,7 @@ func (s *simulation) nextTransitions() []command.Transition {
 }
 
 // takesKeptSizes reports whether a trader may move an order without restating its size. Checked mode does not allow it.
-func (d deployment) takesKeptSizes() bool {
-	return d.minVersion >= fsm.KeptSizes && (!d.leased || d.checked == 0)
-}
+func (d deployment) takesKeptSizes() bool { return !d.leased || d.checked == 0 }
 
 // boundsAmends reports whether the replicas reject every amend that adds size without saying so.
 func (d deployment) boundsAmends() bool {
