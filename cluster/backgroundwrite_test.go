@@ -5,8 +5,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/holdfast-rollup/holdfast/fsm"
 )
 
 // A commit waits for the slower of the leader's and a follower's sync, not for their sum. The time is simulated.
@@ -14,15 +12,13 @@ func TestCommitWaitsForOneSync(t *testing.T) {
 	const ms = time.Millisecond
 	for name, c := range map[string]struct {
 		replicas         int
-		version          uint32
 		leader, follower time.Duration
 		want             time.Duration
 	}{
-		"equal disks":         {3, fsm.BackgroundWrites, 10 * ms, 10 * ms, 10 * ms},
-		"a slow leader":       {3, fsm.BackgroundWrites, 30 * ms, 10 * ms, 30 * ms},
-		"slow followers":      {5, fsm.BackgroundWrites, 10 * ms, 30 * ms, 30 * ms},
-		"a single voter":      {1, fsm.BackgroundWrites, 10 * ms, 0, 10 * ms},
-		"an earlier protocol": {3, fsm.BackgroundWrites - 1, 10 * ms, 10 * ms, 20 * ms},
+		"equal disks":    {3, 10 * ms, 10 * ms, 10 * ms},
+		"a slow leader":  {3, 30 * ms, 10 * ms, 30 * ms},
+		"slow followers": {5, 10 * ms, 30 * ms, 30 * ms},
+		"a single voter": {1, 10 * ms, 0, 10 * ms},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -30,7 +26,6 @@ func TestCommitWaitsForOneSync(t *testing.T) {
 				g := newMeshGroup(t, c.replicas, slowLogs(delays))
 				leader, cl := g.leader(), &client{g: g, session: 1}
 				for _, r := range g.members() {
-					r.ledger.version.Store(c.version)
 					delays[r.id].Store(int64(c.follower))
 				}
 				delays[leader.id].Store(int64(c.leader))

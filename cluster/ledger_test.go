@@ -30,7 +30,6 @@ type ledger struct {
 
 	cursor  atomic.Pointer[cursor.Cursor] // returned by Cursor, if set
 	backlog atomic.Pointer[fsm.Backlog]
-	version atomic.Uint32 // the minimum version; 0 for the newest
 
 	mu      sync.Mutex
 	changed chan struct{}
@@ -81,7 +80,7 @@ func (l *ledger) Status() fsm.Status {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return fsm.Status{
-		ClockMs: l.ClockMs, MinVersion: cmp.Or(l.version.Load(), fsm.Version),
+		ClockMs: l.ClockMs, MinVersion: fsm.Version,
 		Backlog: *cmp.Or(l.backlog.Load(), &fsm.Backlog{}),
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
-	"github.com/holdfast-rollup/holdfast/fsm"
 )
 
 // A node opens its directory, then its listener, then its stores, and starts Raft on them. It takes no Raft message
@@ -180,11 +179,9 @@ func (n *Node) openRaft(raftLog *raftLogger) (err error) {
 	return nil
 }
 
-// mayWriteInBackground reports whether this replica leads and needs a follower for every commit. Followers of earlier
-// releases take each entry that they receive for a promise of the leader's disk.
+// mayWriteInBackground reports whether this replica leads and needs a follower for every commit.
 func (n *Node) mayWriteInBackground() bool {
-	return n.raft.Leads() && n.raft.ConfigCommitted() && n.raft.SeveralVoters() &&
-		n.machine.Status().MinVersion >= fsm.BackgroundWrites
+	return n.raft.Leads() && n.raft.ConfigCommitted() && n.raft.SeveralVoters()
 }
 
 // repairable reports whether an error of openRaft is damage that the other replicas can repair.

@@ -11,7 +11,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
@@ -50,7 +49,6 @@ func TestRecordsShareSyncsWithOrders(t *testing.T) {
 			c.Seams.WrapLogStore = func(s raft.LogStore) raft.LogStore { log.LogStore = s; return log }
 		})
 		leader, cl := g.leader(), &client{g: g, session: 1}
-		leader.ledger.version.Store(fsm.BackgroundWrites)
 		trading, stop := context.WithCancel(t.Context())
 		var trader, duties sync.WaitGroup
 		trader.Go(func() {

@@ -111,13 +111,6 @@ func (r *replica) renew(s Standing) error {
 		return err
 	}
 	r.beginHalted(s)
-	if r.minVersion < Cores { // the new cluster's, which may be lower than that of a checkpoint
-		r.lease = Lease{}
-	}
-	if r.minVersion < SecondProtocol {
-		r.lease.Protocol, r.lease.ConsumedAfter = 0, 0
-		r.cursor.ForgetHolders()
-	}
 	r.keepSymbols(r.cursor)
 	r.historyReplaced(0, EndRecovery, "the cluster was recovered under a new lineage")
 	r.followLease()
@@ -136,13 +129,8 @@ func (r *replica) renew(s Standing) error {
 
 // beginHalted adds the recovery's own halts.
 func (r *replica) beginHalted(s Standing) {
-	const both = cursor.ScopeIntake | cursor.ScopeAnchoring
-	switch {
-	case s.Halt == "":
-	case r.minVersion < cursor.TypedHalts && r.cursor.Halted(both): // an inherited halt must not hide this one
-		r.cursor.BeginHalted(cursor.Halting{Scope: both, Kind: cursor.HaltOther, Reason: s.Halt}, r.at())
-	default:
-		r.cursor.Halt(both, s.Halt, s.Exit, r.at())
+	if s.Halt != "" {
+		r.cursor.Halt(cursor.ScopeIntake|cursor.ScopeAnchoring, s.Halt, s.Exit, r.at())
 	}
 	for _, h := range s.Inherits.Halts {
 		r.cursor.BeginHalted(h, r.at())

@@ -31,9 +31,6 @@ const Cores uint32 = 3
 // its client ids and its times.
 const ProvenBatches uint32 = 3
 
-// BackgroundWrites is the minimum version from which a leader replicates an entry while it writes it to its own disk.
-const BackgroundWrites uint32 = 3
-
 // KeyedEntries is the minimum version from which a submission may have a key instead of a session.
 const KeyedEntries uint32 = 3
 

@@ -19,11 +19,11 @@ var errOnlyARecoveryEnds = errors.New("no resume ends the halt recovered_without
 
 // HaltsToEnd returns the halts of one scope that end if an operator names these causes. It refuses if the resume would
 // also end a cause that is not named, as it does where several causes share one record.
-func (c *Cursor) HaltsToEnd(scope command.Scope, named []HaltKind, minVersion uint32) ([]HaltRecord, error) {
+func (c *Cursor) HaltsToEnd(scope command.Scope, named []HaltKind) ([]HaltRecord, error) {
 	if c.contract.Frozen {
 		return nil, ErrFrozen
 	}
-	ending := c.endedWith(scope, named, minVersion < TypedHalts)
+	ending := c.endedWith(scope, named, false)
 	kinds := kindsOf(ending)
 	if slices.Contains(kinds, HaltRecoveredWithoutL1) {
 		return nil, errOnlyARecoveryEnds
@@ -35,8 +35,8 @@ func (c *Cursor) HaltsToEnd(scope command.Scope, named []HaltKind, minVersion ui
 	return c.withExits(ending), nil
 }
 
-// endedWith returns the halts of the scopes that have one of the causes. With wholeScope, which is how a resume acts
-// below TypedHalts, it also returns the other halts of each scope that has such a halt.
+// endedWith returns the halts of the scopes that have one of the causes. With wholeScope it also returns the other
+// halts of each scope that has such a halt.
 func (c *Cursor) endedWith(scopes command.Scope, causes []HaltKind, wholeScope bool) []HaltRecord {
 	lacksCause := func(h HaltRecord) bool {
 		return !slices.ContainsFunc(h.kinds(), func(k HaltKind) bool { return slices.Contains(causes, k) })
@@ -56,7 +56,7 @@ func (c *Cursor) endedWith(scopes command.Scope, causes []HaltKind, wholeScope b
 func (h HaltRecord) kinds() []HaltKind {
 	kinds := []HaltKind{h.Kind}
 	for _, reason := range strings.Split(h.Reason, alsoMark)[1:] {
-		// HaltOther never joins an operator's record (see fitHalts), so such words are the operator's own.
+		// No release joined HaltOther to an operator's record, so such words are the operator's own.
 		if k := readOldHalt(reason, "").Kind; k != HaltOther || h.Kind != HaltOperator {
 			kinds = append(kinds, k)
 		}

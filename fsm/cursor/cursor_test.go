@@ -464,21 +464,18 @@ func TestLandedInAnEarlierBlock(t *testing.T) {
 	}
 }
 
-// A recovered cursor knows the recovery's L1 block, but only where its snapshots may have it. The follow point takes
-// that block's place, even if a reorg has made the chain shorter.
+// A recovered cursor knows the recovery's L1 block. The follow point takes that block's place, even if a reorg has made
+// the chain shorter.
 func TestReachedBlockAfterARecovery(t *testing.T) {
-	for version, want := range map[uint32]uint64{3: 0, 4: 90} {
-		w := newWorld(t, 0)
-		standing := cursor.Standing{Lineage: [16]byte{2}, Block: block(90, 0)}
-		if err := w.c.Renew(standing, cursor.Context{MinVersion: version}); err != nil {
-			t.Fatal(err)
-		}
-		if got := w.c.ReachedBlock(); got != want {
-			t.Errorf("minimum version %d: block %d, want %d", version, got, want)
-		}
-		w.must(cursor.L1Observed{Latest: block(89, 0), Ring: []cursor.BlockRef{block(89, 0)}})
-		if got := w.c.ReachedBlock(); got != 89 {
-			t.Errorf("minimum version %d: block %d, want the follow point", version, got)
-		}
+	w := newWorld(t, 0)
+	if err := w.c.Renew(cursor.Standing{Lineage: [16]byte{2}, Block: block(90, 0)}, w.at); err != nil {
+		t.Fatal(err)
+	}
+	if got := w.c.ReachedBlock(); got != 90 {
+		t.Errorf("block %d, want that of the recovery", got)
+	}
+	w.must(cursor.L1Observed{Latest: block(89, 0), Ring: []cursor.BlockRef{block(89, 0)}})
+	if got := w.c.ReachedBlock(); got != 89 {
+		t.Errorf("block %d, want the follow point", got)
 	}
 }

@@ -97,7 +97,7 @@
 //
 //   - Append its [HaltKind], and give it a row in haltRows (haltkinds.go): who may end it, and its remedies.
 //     A kind that is added after a release needs a minimum version of its own.
-//   - Its safeguard proposes [Cursor.HaltCommand] whenever the condition holds and [Cursor.Lacks] the halt.
+//   - Its safeguard proposes a [Halting] whenever the condition holds and [Cursor.Lacks] the halt.
 //   - Describe it in deploy/manual/repair/halts.md.
 //
 // # Minimum versions

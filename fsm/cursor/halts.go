@@ -79,7 +79,7 @@ type Halting struct {
 	Scope command.Scope
 	Kind  HaltKind
 	HaltDetails
-	Reason string // below TypedHalts, the kind is read from it again (oldhalts.go)
+	Reason string
 	TimeMs int64
 }
 
@@ -115,27 +115,14 @@ func (c *Cursor) outdates(e Halting, h HaltRecord) bool {
 }
 
 // Lacks returns those of the halt's scopes in which it would change something. While its condition holds, a safeguard
-// proposes its halt whenever this is not 0. Below TypedHalts, a hidden halt then appears once the other one has ended.
-func (c *Cursor) Lacks(e Halting, minVersion uint32) command.Scope {
-	if minVersion < TypedHalts {
-		return c.Unhalted(e.Scope, e.Reason)
-	}
+// proposes its halt whenever this is not 0.
+func (c *Cursor) Lacks(e Halting) command.Scope {
 	for _, h := range c.halts {
 		if h.Kind == e.Kind && !c.outdates(e, h) {
 			e.Scope &^= h.Scope
 		}
 	}
 	return e.Scope
-}
-
-// HaltCommand returns the command that records a halt under a minimum version.
-func (c *Cursor) HaltCommand(e Halting, minVersion uint32) (command.Type, []byte) {
-	e.Reason = Clip(e.Reason, command.MaxReason)
-	if minVersion >= TypedHalts {
-		return command.TypeCursor, Append(nil, e)
-	}
-	old := command.Halt{Scope: e.Scope, Reason: e.Reason, Exit: c.exitToStore(e), TimeMs: e.TimeMs}
-	return command.TypeHalt, old.Append(nil)
 }
 
 // HaltFor records a halt that the state machine itself decides on. oldExit is stored with it below TypedHalts, where
@@ -150,7 +137,7 @@ func (c *Cursor) HaltFor(e Halting, oldExit string, at Context) {
 }
 
 func (c *Cursor) addHalt(e Halting, exit string, at Context) {
-	scopes := c.Lacks(e, TypedHalts)
+	scopes := c.Lacks(e)
 	c.removeHalts(func(h HaltRecord) bool { return h.Kind == e.Kind && h.Scope&scopes != 0 })
 	for _, s := range []command.Scope{ScopeIntake, ScopeAnchoring} {
 		if scopes&s != 0 {
@@ -185,16 +172,6 @@ func (e *Resuming) fields(c *codec) {
 	list(c, &e.Kinds, int(lastHaltKind), 1, func(c *codec, k *HaltKind) { enum(c, k, lastHaltKind) })
 	c.text(&e.Reason)
 	c.ms(&e.TimeMs)
-}
-
-// Command returns the command that records the resume under a minimum version. Below TypedHalts it ends the one halt of
-// each scope, whatever its kind.
-func (e Resuming) Command(minVersion uint32) (command.Type, []byte) {
-	e.Reason = Clip(e.Reason, command.MaxReason)
-	if minVersion >= TypedHalts {
-		return command.TypeCursor, Append(nil, e)
-	}
-	return command.TypeResume, command.Resume{Scope: e.Scope, Reason: e.Reason, TimeMs: e.TimeMs}.Append(nil)
 }
 
 // apply ends the halts, and with the halt for a dispute with a required core, that dispute.

@@ -1,14 +1,12 @@
 package cursor_test
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
@@ -27,19 +25,35 @@ func underBothForms(t *testing.T, test func(t *testing.T, w *world)) {
 	}
 }
 
-// halt records a halt as its proposer would.
+// halt records a halt as its proposer would, or as that of an earlier release did.
 func (w *world) halt(e cursor.Halting) {
 	w.t.Helper()
-	kind, body := w.c.HaltCommand(e, w.at.MinVersion)
-	if kind == command.TypeCursor {
+	switch {
+	case w.at.MinVersion >= cursor.TypedHalts:
 		w.must(e)
-		return
+	case e.Obstacle == cursor.ObstacleUnvouched: // only the exit named the batch
+		w.c.Halt(e.Scope, e.Reason, fmt.Sprintf("`holdfast contract revert --from %d`", e.Batch), w.at)
+	default:
+		w.c.Halt(e.Scope, e.Reason, "", w.at)
 	}
-	old, err := command.DecodeHalt(body)
-	if err != nil {
-		w.t.Fatal(err)
+}
+
+// beginHalted gives a cursor the halts of a recovery. Below TypedHalts, earlier releases stored them in one record, the
+// first halt's.
+func beginHalted(c *cursor.Cursor, at cursor.Context, exit string, halts ...cursor.Halting) {
+	var reasons []string
+	for _, h := range halts {
+		if reasons = append(reasons, h.Reason); at.MinVersion >= cursor.TypedHalts {
+			c.BeginHalted(h, at)
+		}
 	}
-	w.c.Halt(old.Scope, old.Reason, old.Exit, w.at)
+	if at.MinVersion < cursor.TypedHalts {
+		c.Halt(halts[0].Scope, strings.Join(reasons, "; also "), exit, at)
+	}
+}
+
+func withoutL1() cursor.Halting {
+	return cursor.Halting{Scope: everything, Kind: cursor.HaltRecoveredWithoutL1, Reason: "recovered without L1"}
 }
 
 // wantRemedy checks the commands of the safe remedy for a cause, as a replica shows them after a restart.
@@ -275,12 +289,7 @@ func TestRemediesAfterAStoppedPlan(t *testing.T) {
 func TestRecoveryLosesNoHalt(t *testing.T) {
 	underBothForms(t, func(t *testing.T, w *world) {
 		t.Helper()
-		w.halt(maintenance())
-		w.c.BeginHalted(cursor.UnknownDecisions(), w.at)
-		w.c.BeginHalted(cursor.HeldBack(3), w.at)
-		if w.at.MinVersion < cursor.TypedHalts && !bytes.HasSuffix(w.c.Append(nil), make([]byte, 32)) {
-			t.Error("the cursor ends with a section that earlier releases cannot read")
-		}
+		beginHalted(w.c, w.at, "", cursor.HeldBack(3), cursor.UnknownDecisions(), maintenance())
 		want := "recover reconcile --batch 2, cluster resume --scope all --cause held_back"
 		if w.at.MinVersion < cursor.TypedHalts { // the three halts share a record
 			want += ",unknown_decisions,operator"
@@ -307,8 +316,7 @@ func TestNoBatchIsOnL1AfterARecoveryWithoutIt(t *testing.T) {
 		if w.c.ValidHeads().Committed == 0 {
 			t.Fatal("no batch is committed")
 		}
-		w.c.Halt(cursor.ScopeIntake|cursor.ScopeAnchoring, "recovered without L1", "", w.at)
-		w.c.BeginHalted(cursor.HeldBack(3), w.at) // below TypedHalts, the shared record gets this kind
+		beginHalted(w.c, w.at, "", cursor.HeldBack(3), withoutL1())
 		if h := w.c.ValidHeads(); h.Committed != 0 {
 			t.Errorf("with the halts %+v, the heads are %+v", w.c.Halts(), h)
 		}
@@ -324,8 +332,11 @@ func TestRecoveryEndsItsShareOfAHaltWithoutL1(t *testing.T) {
 		t.Helper()
 		for _, other := range []cursor.Halting{cursor.HeldBack(3), maintenance()} { // it comes second, and first
 			lost, next := cursor.New(), cursor.New()
-			lost.Halt(other.Scope, "recovered without L1", "recover again", w.at)
-			lost.BeginHalted(other, w.at)
+			if other.Kind == cursor.HaltHeldBack {
+				beginHalted(lost, w.at, "", other, withoutL1())
+			} else {
+				beginHalted(lost, w.at, "recover again", withoutL1(), other)
+			}
 			next.Inherit(lost, []cursor.HaltKind{cursor.HaltRecoveredWithoutL1}, 3, w.at)
 			for _, h := range next.Halts() {
 				if h.Kind != other.Kind || h.Reason != other.Reason || h.Exit == "recover again" {
@@ -342,8 +353,9 @@ func TestRecoveryEndsItsShareOfAHaltWithoutL1(t *testing.T) {
 func TestRecoveryEndsNoSharedRecord(t *testing.T) {
 	underBothForms(t, func(t *testing.T, w *world) {
 		t.Helper()
-		w.c.Halt(cursor.ScopeAnchoring, maintenance().Reason, "", w.at)
-		w.c.BeginHalted(cursor.HeldBack(3), w.at)
+		halts := []cursor.Halting{cursor.HeldBack(3), maintenance()}
+		halts[0].Scope, halts[1].Scope = cursor.ScopeAnchoring, cursor.ScopeAnchoring
+		beginHalted(w.c, w.at, "", halts...)
 		next := cursor.New()
 		next.Inherit(w.c, []cursor.HaltKind{cursor.HaltHeldBack}, 2, w.at)
 		if left := next.Halts(); len(left) != 1 || !strings.Contains(left[0].Reason, maintenance().Reason) {

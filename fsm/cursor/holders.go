@@ -137,15 +137,6 @@ func (c *Cursor) LastDifference() (d Difference, found bool) {
 // LeaseEnds returns how many leases have ended since the minimum version is Holders, for each cause that has occurred.
 func (c *Cursor) LeaseEnds() []LeaseEnds { return slices.Clone(c.holders.ends) }
 
-// ForgetHolders empties the record, for a recovery into a cluster whose minimum version is below Holders.
-func (c *Cursor) ForgetHolders() {
-	c.unshare()
-	c.holders, c.core.statements = holderRecord{}, slices.Clone(c.core.statements)
-	for i := range c.core.statements {
-		c.core.statements[i].caller = ""
-	}
-}
-
 func (c *Cursor) noHolders() bool {
 	h := &c.holders
 	return len(h.tenures) == 0 && len(h.ends) == 0 && h.difference == Difference{} &&

@@ -70,9 +70,6 @@ type Standing struct {
 	Block    BlockRef // at which the recovery has read the contract; zero without an L1
 }
 
-// keepsRecoveryBlock is the minimum version from which a recovered cursor has the block of its [Standing].
-const keepsRecoveryBlock uint32 = 4
-
 // Renew moves the cursor to a new lineage. The audit trail, halts, quarantines,
 // rollbacks, settings, symbols, withdrawal limits and the records of cores and of the
 // contract stay. Anchors, verdicts, the follow point, recorded deposits, the
@@ -83,7 +80,8 @@ func (c *Cursor) Renew(s Standing, at Context) error {
 		return fmt.Errorf("renew as %x: %w", s.Lineage, ErrLineage)
 	}
 	next := &Cursor{
-		epoch: Epoch{Lineage: s.Lineage}, haltSet: c.haltSet, quarantines: c.quarantines, rollbacks: c.rollbacks,
+		epoch:   Epoch{Lineage: s.Lineage, L1Block: s.Block.Number, L1Hash: s.Block.Hash},
+		haltSet: c.haltSet, quarantines: c.quarantines, rollbacks: c.rollbacks,
 		auditTrail: c.auditTrail, illegal: c.illegal, revertedAck: c.revertedAck, settings: c.settings, core: c.core,
 		holders: c.holders, outflows: c.outflows, contract: c.contract, symbols: c.symbols,
 		inboxFrom: s.InboxNext, inboxHash: s.InboxHash,
@@ -91,9 +89,6 @@ func (c *Cursor) Renew(s Standing, at Context) error {
 			Applied: s.Applied, Executed: s.Committed, Published: s.Committed, Committed: s.Committed,
 			Proven: s.Proven, Finalized: s.Finalized, Attested: c.heads.Attested,
 		},
-	}
-	if at.MinVersion >= keepsRecoveryBlock {
-		next.epoch.L1Block, next.epoch.L1Hash = s.Block.Number, s.Block.Hash
 	}
 	if last, _ := c.LastVerdict(LocalCore); last.Finding == Divergent {
 		next.verdicts = []VerdictRecord{last}
@@ -117,7 +112,6 @@ func (c *Cursor) Renew(s Standing, at Context) error {
 	*c = *next
 	c.shared = true // earlier clones share the slices that stayed
 	c.unshare()
-	c.fitHalts(at.MinVersion)
 	c.rollBackCore(c.heads.Sealed, at)
 	c.addAudit(at, AuditGenesis, s.Committed, fmt.Sprintf("%x", s.Lineage), origin+": "+s.Detail)
 	return nil

@@ -169,12 +169,6 @@ func (h HaltRecord) reread() HaltRecord {
 	return readOldHalt(h.Reason, h.Exit).record(h.Scope, h.Exit, Context{Index: h.Index, TimeMs: h.TimeMs})
 }
 
-// exitToStore returns the exit that replicas of earlier releases show for a halt.
-func (c *Cursor) exitToStore(e Halting) string {
-	now := Context{TimeMs: 1<<63 - 1} // later than every rollback and recovery
-	return Clip(Advice(c.ownRemedies(e.record(e.Scope, "", now))), command.MaxReason)
-}
-
 // Halt applies a [command.Halt]. Its kind is read from the reason.
 func (c *Cursor) Halt(scope command.Scope, reason, exit string, at Context) {
 	c.unshare()
@@ -187,9 +181,9 @@ func (c *Cursor) Halt(scope command.Scope, reason, exit string, at Context) {
 	c.addHalt(e, exit, at)
 }
 
-// Unhalted returns the scopes that a halt for the given reason would halt below TypedHalts. A halt that a
+// unhalted returns the scopes that a halt for the given reason would halt below TypedHalts. A halt that a
 // reconciliation may end gives way to one that it must not end. Every other halt stays as it is.
-func (c *Cursor) Unhalted(scope command.Scope, reason string) command.Scope {
+func (c *Cursor) unhalted(scope command.Scope, reason string) command.Scope {
 	for _, h := range c.halts {
 		if h.Cause == NeedsOperator || causeOf(reason) == L1Differs {
 			scope &^= h.Scope
@@ -199,7 +193,7 @@ func (c *Cursor) Unhalted(scope command.Scope, reason string) command.Scope {
 }
 
 func (c *Cursor) addOldHalt(scope command.Scope, reason, exit string, at Context) {
-	scope = c.Unhalted(scope, reason)
+	scope = c.unhalted(scope, reason)
 	c.removeHalts(func(h HaltRecord) bool { return h.Scope&scope != 0 })
 	for _, s := range []command.Scope{ScopeIntake, ScopeAnchoring} {
 		if scope&s != 0 {

@@ -1,7 +1,6 @@
 package cursor
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -54,36 +53,7 @@ func UnknownDecisions() Halting {
 }
 
 // BeginHalted adds a halt to the cursor of a recovered cluster, after [Cursor.Renew] and before any replica runs on it.
-// No halt is lost under any minimum version: below TypedHalts, the halts of a scope share one record.
 func (c *Cursor) BeginHalted(e Halting, at Context) {
 	c.unshare()
 	c.addHalt(e, "", at)
-	c.fitHalts(at.MinVersion)
-}
-
-// fitHalts stores the halts in the form that a minimum version allows. Of the halts that come to share a record, the
-// one that is most dangerous to overlook gives it its kind.
-func (c *Cursor) fitHalts(minVersion uint32) {
-	if minVersion >= TypedHalts {
-		return
-	}
-	c.waivedMark = 0
-	if !c.typed {
-		return
-	}
-	rank := func(h HaltRecord) int {
-		return slices.Index([]bool{
-			h.Kind == HaltHeldBack, h.Cause == NeedsOperator && h.Kind != HaltOperator, h.Cause == NeedsOperator, true,
-		}, true)
-	}
-	halts := slices.SortedStableFunc(slices.Values(c.halts), func(a, b HaltRecord) int { return rank(a) - rank(b) })
-	c.haltSet = haltSet{}
-	for _, h := range halts {
-		if c.Halted(h.Scope) {
-			c.nameInOldHalt(h.Scope, Clip(h.Reason, MaxText/4))
-			continue
-		}
-		h.Exit = cmp.Or(h.Exit, Advice(c.ownRemedies(h)))
-		c.insertHalt(h.reread())
-	}
 }

@@ -132,7 +132,6 @@ func writerMutants() []coreMutant {
 		m("acks do not wait for the leader's disk", "internal/transport/guarded.go",
 			"return n.durable(lastCompared(q))", "return nil", "", ""),
 		m("a single voter writes in the background", "open.go", "n.raft.SeveralVoters()", "true", "cluster", one),
-		m("the minimum version is ignored", "open.go", ">= fsm.BackgroundWrites", "<= fsm.BackgroundWrites", "cluster", one),
 		m("a follower writes in the background", "open.go", "n.raft.Leads() && n.raft.ConfigCommitted()", "true", "cluster", one),
 		m("a configuration is written in the background", log, "|| !commands", "|| !commands && false", "cluster/storage", others),
 		m("a term does not wait", "storage/votes.go", "_ = p.log.drain()", "", "cluster/storage", others),

@@ -367,8 +367,8 @@ func endDispute(t *testing.T, g *group, n uint64) {
 		t.Fatalf("halts %+v, heads %+v", halts, l.machine.Cursor().Heads())
 	}
 	resume := cursor.Resuming{Scope: halts[0].Scope, Kinds: []cursor.HaltKind{halts[0].Kind}, Reason: "test"}
-	kind, body := resume.Command(l.machine.Status().MinVersion)
-	if r, err := l.node.Propose(t.Context(), kind, body); err != nil || r.Err != nil {
+	r, err := l.node.Propose(t.Context(), command.TypeCursor, cursor.Append(nil, resume))
+	if err != nil || r.Err != nil {
 		t.Fatalf("resume: %v %v", err, r)
 	}
 }

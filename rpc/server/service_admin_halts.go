@@ -53,8 +53,7 @@ func (a *adminService) Halt(ctx context.Context, req *pb.HaltRequest) (*pb.HaltR
 		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.Halt, req)
 	}
 	halt := cursor.OperatorHalt(scope, req.GetReason(), a.cfg.Cluster.TimeMs())
-	t, body := a.cfg.Machine.Cursor().HaltCommand(halt, a.cfg.Machine.Status().MinVersion)
-	r, err := propose(ctx, a.cfg.Cluster, t, body)
+	r, err := propose(ctx, a.cfg.Cluster, command.TypeCursor, cursor.Append(nil, halt))
 	if err != nil {
 		return nil, err
 	}
@@ -84,12 +83,12 @@ func (a *adminService) Resume(ctx context.Context, req *pb.ResumeRequest) (*pb.R
 	if _, err = a.cfg.Cluster.ReadBarrier(ctx); err != nil {
 		return nil, err
 	}
-	cur, version := a.cfg.Machine.Cursor(), a.cfg.Machine.Status().MinVersion
-	ending, err := cur.HaltsToEnd(scope, causes, version)
+	cur := a.cfg.Machine.Cursor()
+	ending, err := cur.HaltsToEnd(scope, causes)
 	if err != nil {
 		return nil, refused(err)
 	}
-	if len(ending) == 0 { // nothing is proposed: below TypedHalts, any resume ends the scope's halt
+	if len(ending) == 0 {
 		texts, _ := a.halts()
 		return &pb.ResumeResponse{Position: positionProto(a.cfg.Machine.Position()), Halts: texts}, nil
 	}
@@ -101,8 +100,7 @@ func (a *adminService) Resume(ctx context.Context, req *pb.ResumeRequest) (*pb.R
 		resume.Kinds, resp.Ended = append(resume.Kinds, h.Kind), append(resp.Ended, haltProto(cur, h))
 	}
 	resume.TimeMs = a.cfg.Cluster.TimeMs()
-	t, body := resume.Command(version)
-	r, err := a.cfg.Cluster.Propose(ctx, t, body)
+	r, err := a.cfg.Cluster.Propose(ctx, command.TypeCursor, cursor.Append(nil, resume))
 	switch {
 	case err != nil:
 		return nil, err

@@ -2,6 +2,8 @@ package server
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -34,13 +36,17 @@ func TestResumeEndsOnlyTheNamedCause(t *testing.T) {
 		{[]cursor.Halting{withoutL1, cursor.HeldBack(3)}, "held_back,recovered_without_l1", 3, "refused"},
 	} {
 		cur := cursor.New()
-		for _, h := range c.halts {
-			cur.BeginHalted(h, cursor.Context{MinVersion: c.version})
+		if at := (cursor.Context{MinVersion: c.version}); c.version < cursor.TypedHalts {
+			cur.Halt(cursor.ScopeIntake|cursor.ScopeAnchoring, sharedReason(c.halts), "", at)
+		} else {
+			for _, h := range c.halts {
+				cur.BeginHalted(h, at)
+			}
 		}
 		var ending []cursor.HaltRecord
 		causes, err := parseCauses(c.cause)
 		if err == nil {
-			ending, err = cur.HaltsToEnd(cursor.ScopeAnchoring, causes, c.version)
+			ending, err = cur.HaltsToEnd(cursor.ScopeAnchoring, causes)
 		}
 		var got []byte
 		if err != nil {
@@ -54,4 +60,17 @@ func TestResumeEndsOnlyTheNamedCause(t *testing.T) {
 			t.Errorf("%+v: %s, %v", c, got, err)
 		}
 	}
+}
+
+// sharedReason returns the reason of the one record in which a recovery below cursor.TypedHalts stored some halts.
+func sharedReason(halts []cursor.Halting) string {
+	var reasons []string
+	for _, h := range halts {
+		if h.Kind == cursor.HaltHeldBack {
+			reasons = slices.Insert(reasons, 0, h.Reason)
+		} else {
+			reasons = append(reasons, h.Reason)
+		}
+	}
+	return strings.Join(reasons, "; also ")
 }

@@ -89,11 +89,10 @@ func checkNotLower(field string, named, inUse uint32) error {
 }
 
 // mayExecute checks that a new program version can come into use. The leader's program must contain it, so the minimum
-// version must be the leader's own, and L1 must verify it. For program 2, minimum version 3 is enough, because every
-// build of that version contains it.
+// version must be the leader's own, and L1 must verify it. For program 2 any minimum version is enough, because
+// every build of fsm.BaseVersion contains it.
 func (u *upgradeService) mayExecute(ctx context.Context, a command.Activate) error {
-	everywhere := a.ProgramVersion <= 2 && a.MinVersion >= fsm.Cores
-	if a.MinVersion != fsm.Version && !everywhere {
+	if a.MinVersion != fsm.Version && a.ProgramVersion > 2 {
 		return &wire.FieldError{Field: "minimum_version", Problem: fmt.Sprintf("is %d; with a new program version it must be the leader's own, %d: older programs cannot execute it", a.MinVersion, fsm.Version)}
 	}
 	op, err := (&operationsService{Server: u.Server}).requireOperations()

@@ -78,9 +78,6 @@ func TestRecordLimitFollowsMemory(t *testing.T) {
 			t.Errorf("%d bytes allow %d records, want %d: %v", memory, l.m.Status().MaxRecords, want, err)
 		}
 	}
-	old, oldManager, _ := leaderWithDirectory(t, 2)
-	expect(old, oldManager, 1e9, cursor.MaxRecords)
-
 	l, m, _ := leaderWithDirectory(t, fsm.Version)
 	expect(l, m, 0, cursor.MaxRecords)
 	expect(l, m, 1e9, 2e6)

@@ -11,7 +11,7 @@ func (r *replica) coreStep(ctx context.Context) (bool, error) {
 	if r.config.CoreOptional {
 		setting, due = cur.WaiveCore()
 	}
-	if !due || !r.parts.Machine.Status().Allows(setting) {
+	if !due {
 		return false, nil
 	}
 	return true, r.record(ctx, setting)

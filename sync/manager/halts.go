@@ -9,13 +9,11 @@ import (
 
 // halt proposes a halt, unless the cursor has it. A safeguard calls it at every step at which its condition holds.
 func (r *replica) halt(ctx context.Context, h cursor.Halting) error {
-	cur, version := r.parts.Machine.Cursor(), r.parts.Machine.Status().MinVersion
-	if h.Scope = cur.Lacks(h, version); h.Scope == 0 {
+	if h.Scope = r.parts.Machine.Cursor().Lacks(h); h.Scope == 0 {
 		return nil
 	}
 	h.Reason, h.TimeMs = clip(h.Reason, command.MaxReason), r.parts.Cluster.TimeMs()
-	t, body := cur.HaltCommand(h, version)
-	return r.commit(ctx, command.TypeHalt.String(), t, body)
+	return r.record(ctx, h)
 }
 
 // bothScopes are intake and anchoring.

@@ -67,7 +67,7 @@ func (a *Anchorer) haltIfSuperseded(ctx context.Context, seen layer1.Inspection)
 }
 
 // refuseIfSuperseded returns an error unless the contract belongs to this lineage both at depth and at the head. The
-// error names the remedy, because below cursor.TypedHalts another halt can hide the one that shows it.
+// error names the remedy.
 func (r *replica) refuseIfSuperseded(ctx context.Context, cur *cursor.Cursor, deep, newest layer1.Inspection) error {
 	own := r.parts.Machine.Status().Lineage
 	foreign := func(lineage [16]byte) bool { return lineage != [16]byte{} && lineage != own }

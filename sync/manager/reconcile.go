@@ -34,7 +34,7 @@ func (r *reconciler) reconcileStep(ctx context.Context) (bool, error) {
 	if plan, ok := cur.Reconciling(); ok {
 		return r.advancePlan(ctx, cur, plan)
 	}
-	if h := haltForRevert(cur); cur.Lacks(h, r.parts.Machine.Status().MinVersion) != 0 {
+	if h := haltForRevert(cur); cur.Lacks(h) != 0 {
 		return true, r.halt(ctx, h)
 	}
 	if r.config.Strategy == "" || !needsDecision(cur) && !r.nextIsInherited(cur) {
@@ -112,8 +112,7 @@ func (r *reconciler) enact(ctx context.Context, cur *cursor.Cursor, d reconcile.
 func (r *reconciler) haltAtObstacle(ctx context.Context, cur *cursor.Cursor, h cursor.Halting) error {
 	outdated := cur.HaltedFor(cursor.HaltAnotherChain) | cur.HaltedFor(cursor.HaltSuperseded)
 	h.Scope |= cur.HaltedFor(cursor.HaltL1Differs) | outdated
-	version := r.parts.Machine.Status().MinVersion // read first: below TypedHalts, the halt may change nothing
-	if err := r.halt(ctx, h); err != nil || outdated == 0 || version < cursor.TypedHalts {
+	if err := r.halt(ctx, h); err != nil || outdated == 0 {
 		return err
 	}
 	return r.record(ctx, cursor.Resuming{
@@ -127,13 +126,12 @@ func (r *reconciler) resume(ctx context.Context, cur *cursor.Cursor, scopes comm
 	if scopes &= reconcile.Ends(cur, 0); scopes == 0 {
 		return nil
 	}
-	t, body := cursor.Resuming{
+	return r.record(ctx, cursor.Resuming{
 		Scope: scopes, Reason: clip(cursor.L1Differs.Mark(reason), command.MaxReason), TimeMs: r.parts.Cluster.TimeMs(),
 		Kinds: slices.DeleteFunc(cursor.HaltKinds(), func(k cursor.HaltKind) bool {
 			return k.EndedBy() != cursor.L1Differs
 		}),
-	}.Command(r.parts.Machine.Status().MinVersion)
-	return r.commit(ctx, command.TypeResume.String(), t, body)
+	})
 }
 
 // decideOn has the reconcile duty decide by an operator's command, and begin the plan if there is one.

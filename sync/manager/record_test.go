@@ -29,7 +29,7 @@ func (*proposalRecorder) TimeMs() int64 { return 1 }
 // Text from outside never ends a replica: an endpoint's error page of any length and encoding can be recorded.
 func TestTextFromOutsideIsCut(t *testing.T) {
 	p := &proposalRecorder{bodies: map[command.Type][]byte{}}
-	m := managerOf(t, Config{}, Parts{Cluster: p, Machine: fsm.New(fsm.Config{})})
+	m := managerOf(t, Config{}, Parts{Cluster: p, Machine: &fakeReplica{t: t, cursor: cursor.New()}})
 	page := strings.Repeat("bad gateway \xff \u00e9", 2000)
 	if err := m.record(t.Context(), cursor.Failed{Kind: cursor.Commit, Reason: page}); err != nil {
 		t.Fatal(err)
@@ -44,8 +44,8 @@ func TestTextFromOutsideIsCut(t *testing.T) {
 	if err = m.halt(t.Context(), halting(command.ScopeAnchoring, cursor.HaltFinalityReorg, page)); err != nil {
 		t.Fatal(err)
 	}
-	h, err := command.DecodeHalt(p.bodies[command.TypeHalt])
-	if err != nil || !utf8.ValidString(h.Reason) || len(h.Reason) > command.MaxReason {
+	ev, err = cursor.DecodeEvent(p.bodies[command.TypeCursor])
+	if h, ok := ev.(cursor.Halting); !ok || !utf8.ValidString(h.Reason) || len(h.Reason) > command.MaxReason {
 		t.Errorf("halt: %v, %d bytes", err, len(h.Reason))
 	}
 }

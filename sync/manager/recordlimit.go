@@ -14,7 +14,7 @@ const recordBytes = 500
 // beyond it already may still grow by a quarter, so that HoldfastStateFilling fires before an order is rejected.
 func (r *replica) recordLimitStep(ctx context.Context) (bool, error) {
 	status, memory := r.parts.Machine.Status(), r.parts.Memory()
-	if memory == 0 || !status.Allows(cursor.RecordLimit{}) {
+	if memory == 0 {
 		return false, nil
 	}
 	current := r.parts.Machine.Cursor().DefaultRecords()

@@ -33,8 +33,8 @@ func CheckRollupMode(payloadLimit int, kind batch.PayloadKind) error {
 
 // checkOnL1 looks at a commit that begins with a header. If the batch's data would not be on L1, it refuses the commit
 // in rollup mode, and otherwise raises an alarm unless that is the configuration. Batches are cut to fit, so one is
-// too large only if the limit was lowered after its seal, if it is below fsm.MinPayloadLimit, or if the minimum version
-// or net diffs allow only an estimate.
+// too large only if the limit was lowered after its seal, if it is below fsm.MinPayloadLimit, if it was cut below
+// minimum version 3, or if net diffs allow only an estimate.
 func (a *Anchorer) checkOnL1(ctx context.Context, cur *cursor.Cursor, first batch.Header, cargo da.Cargo) error {
 	limit, rollup := a.parts.DA.PayloadLimit(), cur.Contract().Rollup
 	switch {

@@ -41,10 +41,7 @@ type sealer struct {
 func (s *sealer) sealStep(ctx context.Context) (bool, error) {
 	status, p := s.parts.Machine.Status(), s.config.Seal
 	limit := cursor.PayloadLimit{Bytes: uint32(s.parts.DA.PayloadLimit())}
-	switch {
-	case !status.Allows(limit) && limit.Bytes > 0: // the machine cannot enforce it, so the estimate has to do
-		p.MaxBytes = min(p.MaxBytes, int(limit.Bytes))
-	case status.Allows(limit) && limit != s.parts.Machine.Cursor().PayloadLimit():
+	if limit != s.parts.Machine.Cursor().PayloadLimit() {
 		return true, s.record(ctx, limit)
 	}
 	if status.Cut.Number != 0 {

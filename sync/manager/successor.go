@@ -169,21 +169,15 @@ func (f *successorFence) refusal() string {
 
 // evidence describes what shows that another lineage has the contract. It is empty if nothing does, and once intake
 // is halted for that cause, because the halt's receipt tells more. During another halt the refusal stays: an order that
-// is admitted then can follow that halt's resume in the log. Below TypedHalts one halt hides all others, so there any
-// halt counts once L1 has shown the other lineage.
+// is admitted then can follow that halt's resume in the log.
 func (f *successorFence) evidence() string {
 	cur := f.parts.Machine.Cursor()
 	other, found := succession(cur.Epoch(), f.fromL1.Load(), f.fromArchive.Load()).Successor()
-	if !found {
-		return ""
-	}
-	fromL1 := other.Signer == [20]byte{}
-	hidden := fromL1 && f.parts.Machine.Status().MinVersion < cursor.TypedHalts
-	if cur.Halted(cursor.ScopeIntake) && (hidden || cur.HaltedFor(cursor.HaltSuperseded)&cursor.ScopeIntake != 0) {
+	if !found || cur.HaltedFor(cursor.HaltSuperseded)&cursor.ScopeIntake != 0 {
 		return ""
 	}
 	source := "L1"
-	if !fromL1 {
+	if other.Signer != [20]byte{} {
 		source = fmt.Sprintf("the archive's notice %s, signed by %#x", f.board().Name(other.Lineage), other.Signer)
 	}
 	return fmt.Sprintf("%v: %x had it at block %d, according to %s", ErrSuperseded, other.Lineage, other.Block, source)

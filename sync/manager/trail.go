@@ -15,14 +15,12 @@ type trail struct {
 }
 
 // step archives the oldest complete block that the archive lacks. It first tells the cursor to keep the entries from
-// there on, so that none is lost while the archive is away. Below minimum version 3 the cursor cannot do that, and each
-// leader begins again with the oldest entry that is left.
+// there on, so that none is lost while the archive is away.
 func (t *trail) step(ctx context.Context) (bool, error) {
 	cur, status := t.parts.Machine.Cursor(), t.parts.Machine.Status()
 	first := max(t.next, cur.AuditHeld(), 1)
-	if held := (cursor.AuditHeld{From: first}); status.Allows(held) && first > cur.AuditHeld() &&
-		cur.AuditCount() >= recovery.AuditBlock {
-		return true, t.record(ctx, held)
+	if first > cur.AuditHeld() && cur.AuditCount() >= recovery.AuditBlock {
+		return true, t.record(ctx, cursor.AuditHeld{From: first})
 	}
 	if blockEnd(first) > cur.AuditCount() {
 		return false, nil

@@ -54,7 +54,6 @@ type Machine interface {
 	Position() fsm.Position
 	Unfinalized() []fsm.SealInfo
 	Cursor() *cursor.Cursor
-	Status() fsm.Status
 }
 
 // Raft is what the exchange needs of the consensus instance.

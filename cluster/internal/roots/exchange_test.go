@@ -37,8 +37,6 @@ type cluster struct {
 	cursor cursor.Cursor
 }
 
-func (c *cluster) Status() fsm.Status { return fsm.Status{} }
-
 func (c *cluster) Cursor() (cur *cursor.Cursor) {
 	c.locked(func() { cur = c.cursor.Clone() })
 	return cur
@@ -72,10 +70,10 @@ func (m member) note(what string) { m.locked(func() { m.events = append(m.events
 func (m member) IsLeader() bool { return m.LeaderID() == m.id }
 
 func (m member) Commit(_ context.Context, t command.Type, body []byte) error {
-	if h, err := command.DecodeHalt(body); t == command.TypeHalt && err == nil {
-		m.locked(func() { m.cursor.Halt(h.Scope, h.Reason, h.Exit, cursor.Context{}) })
+	if halt, err := cursor.DecodeEvent(body); t == command.TypeCursor && err == nil {
+		m.locked(func() { _ = m.cursor.Apply(halt, cursor.Context{MinVersion: fsm.BaseVersion}) })
 	}
-	m.note(map[command.Type]string{command.TypeHalt: "halts", command.TypeQuarantine: "records a quarantine"}[t])
+	m.note(map[command.Type]string{command.TypeCursor: "halts", command.TypeQuarantine: "records a quarantine"}[t])
 	return nil
 }
 
@@ -227,7 +225,7 @@ func TestRootsOfOthersAreRefused(t *testing.T) {
 	}
 }
 
-// Below the minimum version of typed halts, a halt for maintenance hides that of the dispute.
+// A resume of every halt does not end that of a dispute which lasts.
 func TestDisputeHaltsForAsLongAsItLasts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const both = command.ScopeIntake | command.ScopeAnchoring

@@ -63,7 +63,7 @@ func (x *Exchange) commit(t command.Type, body []byte) error {
 }
 
 // keepHalted runs for as long as a seal is disputed. Whenever this replica leads and the halt is absent, it proposes
-// the halt: an operator may have resumed, or have ended another halt that hid this one.
+// the halt: an operator may have resumed.
 func (x *Exchange) keepHalted(k sealKey) {
 	defer x.acted.Delete(haltAction(k))
 	h := cursor.Halting{
@@ -72,13 +72,13 @@ func (x *Exchange) keepHalted(k sealKey) {
 		Reason: fmt.Sprintf("replicas state different roots for batch %d and none has a majority", k.batch),
 	}
 	for ctx := x.cfg.Tasks.Context(); ctx.Err() == nil; task.Sleep(ctx, pushBackoff) {
-		cur, version := x.cfg.Machine.Cursor(), x.cfg.Machine.Status().MinVersion
+		cur := x.cfg.Machine.Cursor()
 		if !x.disputed(cur, k) {
 			return
 		}
-		if x.cfg.Log.IsLeader() && cur.Lacks(h, version) != 0 {
+		if x.cfg.Log.IsLeader() && cur.Lacks(h) != 0 {
 			h.TimeMs = x.cfg.NowMs()
-			_ = x.commit(cur.HaltCommand(h, version)) // the next round tries again
+			_ = x.commit(command.TypeCursor, cursor.Append(nil, h)) // the next round tries again
 		}
 	}
 }

@@ -39,7 +39,7 @@ func (w writer) leaseEnds(c *cursor.Cursor) {
 		counts[fsm.EndCause(e.Cause)] = e.Count
 	}
 	for _, cause := range fsm.EndCauses() {
-		w.counter("lease_ends_total", "Leases of the sequencer that have ended, by cause; from minimum version 4 on.",
+		w.counter("lease_ends_total", "Leases of the sequencer that have ended, by cause.",
 			counts[cause], "cause", string(cause))
 	}
 }
