@@ -102,6 +102,8 @@ type Client struct {
 
 	lineage atomic.Pointer[[]byte] // the cluster's, as SubmitOnce last learned it
 
+	supported atomic.Bool // the cluster has passed checkVersion
+
 	unsettled unsettledKeys
 
 	mu     sync.Mutex // guards the fields below; never held during a call
@@ -189,6 +191,7 @@ func (c *Client) conn(addr string) (*grpc.ClientConn, error) {
 // dial makes a new connection, which the caller must close.
 func (c *Client) dial(addr string) (*grpc.ClientConn, error) {
 	opts := slices.Concat(compat.Guard{Timeout: c.cfg.TryTimeout}.DialOptions(), []grpc.DialOption{
+		grpc.WithChainUnaryInterceptor(c.checkBeforeCall), grpc.WithChainStreamInterceptor(c.checkBeforeStream),
 		grpc.WithTransportCredentials(c.tls),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 20 * time.Second, Timeout: 5 * time.Second}),
 		grpc.WithDefaultCallOptions(
@@ -275,6 +278,9 @@ func retryable(err error) bool {
 
 // perhapsApplied reports whether a write may have taken effect although its try failed.
 func perhapsApplied(err error) bool {
+	if _, unsent := errors.AsType[notSentError](err); unsent {
+		return false
+	}
 	switch wire.ErrorDetails(err).Reason {
 	case wire.ReasonUnknownOutcome, wire.ReasonShuttingDown, wire.ReasonBroken:
 		return true

@@ -6,6 +6,7 @@ import { Code, ConnectError } from '@connectrpc/connect'
 import { handshakeFailed, reasonOf, retryable, retryAfterMs } from './errors.js'
 import { isLeft, Lookout } from './lookout.js'
 import { sleep } from './sleep.js'
+import { checkVersion } from './version.js'
 
 export interface CallOptions {
   /** Ends the call, which then throws the signal's reason. */
@@ -38,6 +39,8 @@ export class Cluster {
   members: Replica[] = []
   private readonly open = new Set<AbortController>()
   private closed: ConnectError | undefined
+  /** The cluster has passed checkVersion. */
+  private supported = false
 
   /** `duplex` says whether the transports have streams in both directions, which browsers lack. */
   constructor(readonly endpoints: Replica[], readonly duplex: boolean, readonly defaults: ClientOptions) {
@@ -78,7 +81,10 @@ export class Cluster {
       for (;;) {
         signal.throwIfAborted()
         const replica = lookout?.next() ?? this.current
-        const send = (signal: AbortSignal) => attempt(replica.transport, { signal, timeoutMs: retries.tryTimeoutMs })
+        const send = async (signal: AbortSignal) => {
+          if (!this.supported) await this.check(replica, signal, retries.tryTimeoutMs)
+          return attempt(replica.transport, { signal, timeoutMs: retries.tryTimeoutMs })
+        }
         try {
           return await (lookout ? lookout.during(replica, signal, send) : send(signal))
         } catch (error) {
@@ -88,6 +94,11 @@ export class Cluster {
     } finally {
       end()
     }
+  }
+
+  /** Throws if the cluster is too old for this client. It asks the replica only until one check has passed. */
+  async check({ transport }: Replica, signal: AbortSignal | undefined, timeoutMs: number) {
+    if (!this.supported && await checkVersion(transport, { ...signal && { signal }, timeoutMs })) this.supported = true
   }
 
   /** A signal that follows `outer` and the client's close, until `end` aborts it. */

@@ -11,6 +11,7 @@ import { CoreMode, TransitionSchema } from './gen/index.js'
 import { Run } from './run.js'
 import type { TransitionInit } from './session.js'
 import { frozen } from './transport.js'
+import { isTooOld } from './version.js'
 
 export interface SequencerOptions<C extends Core> {
   /** The name under which this process attests and leads, 1 to 64 bytes. Give each process its own. */
@@ -71,6 +72,7 @@ export class Sequencer<C extends Core = Core> {
         const cause = await this.run.ended
         // A replica calls the mark invalid if it has another root for that batch than the one that gave the mark.
         const lostMark = fieldOf(cause) === 'after'
+        if (isTooOld(cause)) throw cause
         if (cause !== stop.reason && cause instanceof ConnectError && fatal.includes(cause.code) && !lostMark) throw cause
         log(`discarding the core: ${messageOf(cause)}`)
         pauseMs = this.run.agreed ? 0 : Math.min(2 * pauseMs + 100, 5000)

@@ -149,8 +149,11 @@ function repeating(cluster: Cluster): Transport {
         throw tries.perhapsApplied && !answered && !(error instanceof UnknownOutcome) ? unknown(method, error) : error
       }
     },
-    stream: (method, signal, timeoutMs, header, input, values) =>
-      cluster.current.transport.stream(method, signal, timeoutMs, header, checked(method.input, input), values),
+    async stream(method, signal, timeoutMs, header, input, values) {
+      const replica = cluster.current
+      await cluster.check(replica, signal, Math.min(timeoutMs ?? Infinity, cluster.tryTimeoutMs))
+      return replica.transport.stream(method, signal, timeoutMs, header, checked(method.input, input), values)
+    },
   }
 }
 

@@ -50,6 +50,7 @@ async function* resume<M, T>(cluster: Cluster, options: WatchOptions, source: So
         options.onOpen?.()
       }
       try {
+        await cluster.check(replica, attempt.signal, retries.tryTimeoutMs)
         const messages = source.open(replica.transport, { signal: attempt.signal, onHeader })
         expect(retries.tryTimeoutMs)
         for await (const message of messages) {

@@ -18,6 +18,7 @@ from grpc.aio import Channel, UnaryStreamCall
 from . import v1 as pb
 from .errors import CallError, HoldfastError, UnknownOutcome
 from .lookout import LOOK_EVERY, Left, Lookout, Question
+from .version import check_version
 
 log = logging.getLogger("holdfast")
 
@@ -90,6 +91,7 @@ class Cluster:
         self._channels: dict[str, Channel] = {}
         self._retired: list[Channel] = []  # with earlier credentials; their calls may still be in flight
         self._questions: dict[str, Question] = {}
+        self._supported = False  # the cluster has passed check_version
         self._closed = False
 
     async def close(self) -> None:
@@ -133,7 +135,7 @@ class Cluster:
                 sent = time.time()  # the wall clock also runs while the machine sleeps
             elif time.time() - sent > resend_for:
                 raise UnknownOutcome(f"the outcome is unknown, and it is too late to send again; {informative}")
-            answer = attempt(channel)
+            answer = attempt(channel) if self._supported else self._check_first(attempt, channel)
             if submits:
                 answer = lookout.during(answer, self._replicas, address)
             try:
@@ -174,9 +176,10 @@ class Cluster:
         failures = lacking = 0
         while True:
             address, channel = self._connect()
-            stream, limit = resume(channel), math.inf
-            messages = aiter(stream)
+            stream, limit = None, math.inf
             try:
+                await self._within(self.try_timeout, self._check(channel))
+                messages = aiter(stream := resume(channel))
                 while (message := await self._within(limit, anext(messages, None))) is not None:
                     failures = lacking = 0
                     limit = silence(message) or limit
@@ -185,7 +188,8 @@ class Cluster:
             except CallError as failure:
                 error = failure
             finally:
-                stream.cancel()
+                if stream:
+                    stream.cancel()
             # Another replica may still have the entries after the mark, or run a newer release.
             lacks = error.reason == "MARK_RELEASED" or error.code == StatusCode.UNIMPLEMENTED
             lacking += lacks
@@ -193,6 +197,14 @@ class Cluster:
                 raise error
             await asyncio.sleep(self._fail_over(address, error, failures))
             failures += 1
+
+    async def _check(self, channel: Channel) -> None:
+        if not self._supported and await check_version(channel):
+            self._supported = True
+
+    async def _check_first[T](self, attempt: Callable[[Channel], Awaitable[T]], channel: Channel) -> T:
+        await self._check(channel)
+        return await attempt(channel)
 
     async def _within[T](self, seconds: float, answer: Awaitable[T]) -> T:
         """Waits for a replica's answer, and turns each failure of the transport into a CallError."""
