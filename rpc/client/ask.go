@@ -79,13 +79,10 @@ func withinLineage[S, Q, A any](c *Client, once *pb.SubmitOnceRequest, method Me
 		once.Lineage = first
 	}
 	named, _ := any(once).(*Q)
-	began := time.Now().Round(0)
 	return func(service S, ctx context.Context, _ *Q, opts ...grpc.CallOption) (*A, error) {
 		resp, err := method(service, ctx, named, opts...)
 		if d := wire.ErrorDetails(err); d.Reason == wire.ReasonLineageChanged {
-			// A leader of 0.3.0 executes even a request for zeros. Its key is lost only by a recovery during this call.
-			ago, absent := time.ParseDuration(d.Metadata[wire.MetaRecoveredAgo] + "ms")
-			if sent && ([16]byte(once.GetLineage()) != [16]byte{} || absent == nil && ago <= time.Since(began)) {
+			if sent && [16]byte(once.GetLineage()) != [16]byte{} { // no cluster executes a request for zeros
 				return nil, fmt.Errorf("%w: %s", ErrUnknownOutcome, tryError{err}.Error())
 			}
 			lineage, malformed := hex.DecodeString(d.Metadata[wire.MetaLineage])

@@ -23,7 +23,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
-	"github.com/holdfast-rollup/holdfast/rpc/internal/compat"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -35,8 +34,8 @@ import (
 var ErrUnknownOutcome = errors.New("outcome unknown")
 
 // ErrSessionLost says that this program can no longer use its session. The session expired, was closed, belongs to another
-// lineage, or another program uses it. Check for ErrTakenOver and ErrStaleState before you open another session. The
-// error also matches ErrUnknownOutcome if a submission may have taken effect before.
+// lineage, or another program uses it. Check for ErrTakenOver before you open another session. The error also
+// matches ErrUnknownOutcome if a submission may have taken effect before.
 var ErrSessionLost = errors.New("session lost")
 
 // ErrTakenOver says that another program has resumed the session. This one must stop: with a new session, both would
@@ -44,9 +43,9 @@ var ErrSessionLost = errors.New("session lost")
 var ErrTakenOver = fmt.Errorf("%w: another program has taken it over", ErrSessionLost)
 
 // ErrStaleState says that this program's next sequence number is not the session's, so it does not know what the
-// session has submitted. It must bring its state up to date, and then use Client.TakeOverSession. Check for it first:
-// it also matches ErrSessionLost, except where Client.ResumeSession says otherwise.
-var ErrStaleState = fmt.Errorf("%w: this program's state is stale", ErrSessionLost)
+// session has submitted. It must bring its state up to date, and then use Client.TakeOverSession. The session is alive,
+// and a new one would repeat or skip transitions, so the error does not match ErrSessionLost.
+var ErrStaleState = errors.New("this program's state is stale")
 
 // Config names the replicas of the cluster, and sets the client's limits.
 type Config struct {
@@ -190,7 +189,7 @@ func (c *Client) conn(addr string) (*grpc.ClientConn, error) {
 
 // dial makes a new connection, which the caller must close.
 func (c *Client) dial(addr string) (*grpc.ClientConn, error) {
-	opts := slices.Concat(compat.Guard{Timeout: c.cfg.TryTimeout}.DialOptions(), []grpc.DialOption{
+	opts := slices.Concat([]grpc.DialOption{
 		grpc.WithChainUnaryInterceptor(c.checkBeforeCall), grpc.WithChainStreamInterceptor(c.checkBeforeStream),
 		grpc.WithTransportCredentials(c.tls),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 20 * time.Second, Timeout: 5 * time.Second}),

@@ -201,7 +201,7 @@ func disputed(r *pb.Receipt) bool { return r.GetCode() == uint32(state.ClaimDiff
 
 // fail ends the round after an error of the lease's session.
 func (t *Tenure) fail(err error) {
-	if errors.Is(err, ErrSessionLost) {
+	if errors.Is(err, ErrSessionLost) || errors.Is(err, ErrStaleState) {
 		err = reload("its lease of epoch %d has ended: %w", t.Granted.GetLease().GetEpoch(), err)
 	}
 	t.end(err)

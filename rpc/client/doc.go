@@ -49,8 +49,9 @@
 // # Errors
 //
 // A rejection is a receipt with a code, not an error. Definite failures are returned at once: *status.Status errors with
-// wire.ErrorDetails, or [ErrSessionLost]. The client repeats every other request until its fate is known, the caller's context
-// ends, or no replica can tell its fate any more. Then the error matches [ErrUnknownOutcome], and perhaps others too.
+// wire.ErrorDetails, [ErrSessionLost] or [ErrStaleState]. The client repeats every other request until its fate is
+// known, the caller's context ends, or no replica can tell its fate any more. Then the error matches
+// [ErrUnknownOutcome], and perhaps others too.
 //
 // # What a proof shows
 //

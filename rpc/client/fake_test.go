@@ -1,13 +1,24 @@
 package client_test
 
 import (
+	"context"
 	"net"
 	"testing"
 
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
+
+// resumable lets a client resume any session, at any number.
+type resumable struct {
+	pb.UnimplementedSequencerServiceServer
+}
+
+func (resumable) ResumeSession(_ context.Context, q *pb.ResumeSessionRequest) (*pb.ResumeSessionResponse, error) {
+	return &pb.ResumeSessionResponse{Reference: q.GetSession(), NextSequence: q.GetNextSequence()}, nil
+}
 
 // clientOfFake serves a fake of one service until stop is called or the test ends. It returns a client of that server.
 func clientOfFake(t *testing.T, cfg client.Config, service *grpc.ServiceDesc, fake any) (_ *client.Client, stop func()) {

@@ -52,11 +52,6 @@ func OfBatch(n uint64) *pb.FinalityRequest {
 // Finality asks some replica how far a submission, transition or batch has come. With wait_ms 0 it answers at once.
 func (c *Client) Finality(ctx context.Context, req *pb.FinalityRequest) (*pb.FinalityResponse, error) {
 	resp, err := Ask(ctx, c, pb.NewFinalityServiceClient, pb.FinalityServiceClient.Finality, req)
-	reverted := resp.GetFinality().GetOutcome() == pb.FinalityOutcome_FINALITY_OUTCOME_REVERTED
-	// An older replica ignores the field.
-	if err == nil && req.GetRejected() && req.GetSubmission() != nil && !reverted {
-		resp.Finality = &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_REJECTED}
-	}
 	return resp, withAction("ask for finality", err)
 }
 
@@ -89,14 +84,6 @@ func (c *Client) WaitFor(ctx context.Context, of *pb.FinalityRequest, head pb.He
 				req.Subject = number.GetSubject()
 				continue
 			}
-			if req.MinIndex == 0 { // a replica of 0.2.0 says so even if it is behind
-				if req.MinIndex, err = c.currentIndex(ctx); err != nil {
-					return nil, cannotTell(of, err)
-				}
-				if req.MinIndex > 0 {
-					continue
-				}
-			}
 			return resp, fmt.Errorf("%s: %w", subjectText(of), ErrUnknownTransition)
 		case pb.FinalityOutcome_FINALITY_OUTCOME_PENDING, pb.FinalityOutcome_FINALITY_OUTCOME_UNSPECIFIED: // ask again
 		}
@@ -124,13 +111,6 @@ func numberOf(last, unknown *pb.FinalityResponse) *pb.FinalityRequest {
 
 func cannotTell(of *pb.FinalityRequest, cause error) error {
 	return fmt.Errorf("cannot tell now what became of %s: %w", subjectText(of), cause)
-}
-
-// currentIndex returns an index that covers everything acknowledged before the call. Any linearizable read gives one.
-func (c *Client) currentIndex(ctx context.Context) (uint64, error) {
-	req := &pb.ListMarketsRequest{Limit: 1}
-	resp, err := Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.ListMarkets, req)
-	return resp.GetPosition().GetIndex(), err
 }
 
 func subjectText(of *pb.FinalityRequest) string {

@@ -115,23 +115,6 @@ func TestARejectedSubmissionReachesNoHead(t *testing.T) {
 	}
 }
 
-func TestAReceiptOverrulesAnOlderReplica(t *testing.T) {
-	for number := range pb.FinalityOutcome_name {
-		said, want := pb.FinalityOutcome(number), pb.FinalityOutcome_FINALITY_OUTCOME_REJECTED
-		if said == pb.FinalityOutcome_FINALITY_OUTCOME_REVERTED {
-			want = said
-		}
-		fake := forgetful{pending: make(chan *pb.Finality, 1)}
-		fake.pending <- &pb.Finality{Outcome: said}
-		c, _ := clientOfFake(t, client.Config{}, &pb.FinalityService_ServiceDesc, fake)
-		of := client.OfReceipt(&pb.Receipt{Session: 1, Sequence: 2, Index: 9, Code: 1})
-		resp, err := c.WaitFor(t.Context(), of, pb.Head_HEAD_FINALIZED)
-		if err == nil || resp.GetFinality().GetOutcome() != want {
-			t.Errorf("the replica said %v: %v, %v", said, resp, err)
-		}
-	}
-}
-
 // Invariant 6: a rollback that removes the transition ends every wait for it with
 // REVERTED, on every replica, and so does each later question, also when its numbers are in use again.
 func TestWaitsEndWithRevertedWhenARollbackRemovesIt(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 
 // hangingReplica is a replica that does not answer the first submission.
 type hangingReplica struct {
-	pb.UnimplementedSequencerServiceServer
+	resumable
 	calls    atomic.Int32
 	deadline atomic.Bool // the first one came with a deadline
 }
@@ -91,7 +91,7 @@ func TestATryThatIsCancelledAtItsDeadlineHasTimedOut(t *testing.T) {
 
 // member is a replica whose answers a test decides.
 type member struct {
-	pb.UnimplementedSequencerServiceServer
+	resumable
 	pb.UnimplementedAdminServiceServer
 	status      atomic.Pointer[pb.StatusResponse]
 	asked, took atomic.Int32  // statuses, and submissions

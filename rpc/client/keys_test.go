@@ -140,50 +140,27 @@ func TestAKeyIsNotResentToARecoveredCluster(t *testing.T) {
 	})
 }
 
-// A leader of 0.3.0 ignores the lineage, and its answer to the key "lost" does not arrive. Its successor checks it.
-func TestAKeyThatAnOldLeaderMayHaveExecuted(t *testing.T) {
-	for name, row := range map[string]struct {
-		keys         []string
-		recoveredAgo string
-		want         error
-	}{
-		"a later call":        {[]string{"a", "lost"}, "", client.ErrUnknownOutcome},
-		"a recovery":          {[]string{"lost"}, "0", client.ErrUnknownOutcome},
-		"a failover":          {[]string{"lost"}, "", nil},
-		"an earlier recovery": {[]string{"lost"}, "3600000", nil},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			c, err := client.New(client.Config{Endpoints: []string{"127.0.0.1:1"}}) // never dialed
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer func() { _ = c.Close() }()
-			lineage := [16]byte{1}
-			replica := func(
-				_ pb.SequencerServiceClient, _ context.Context, req *pb.SubmitOnceRequest, _ ...grpc.CallOption,
-			) (*pb.SubmitOnceResponse, error) {
-				own := lineage
-				if own[0] == 1 && req.GetKey() == "lost" {
-					lineage[0]++
-					return nil, status.Error(codes.Unavailable, "the connection broke")
-				}
-				if own[0] == 1 || [16]byte(req.GetLineage()) == own {
-					return &pb.SubmitOnceResponse{Position: &pb.Position{Lineage: own[:]}}, nil
-				}
-				refusal, _ := status.New(codes.FailedPrecondition, "").WithDetails(&errdetails.ErrorInfo{
-					Domain: wire.Domain, Reason: string(wire.ReasonLineageChanged), Metadata: map[string]string{
-						wire.MetaLineage: hex.EncodeToString(own[:]), wire.MetaRecoveredAgo: row.recoveredAgo,
-					},
-				})
-				return nil, refusal.Err()
-			}
-			for _, k := range row.keys {
-				_, err = client.Ask(t.Context(), c, pb.NewSequencerServiceClient, replica,
-					&pb.SubmitOnceRequest{Key: k})
-			}
-			if !errors.Is(err, row.want) {
-				t.Errorf("%s: %v", name, err)
-			}
+// A client's first try names no lineage that a cluster has, so it cannot have run.
+func TestAFirstCallOutlastsAFailover(t *testing.T) {
+	c := newClient(t, client.Config{Endpoints: []string{"127.0.0.1:1"}}) // never dialed
+	own, tries := [16]byte{1}, 0
+	replica := func(
+		_ pb.SequencerServiceClient, _ context.Context, req *pb.SubmitOnceRequest, _ ...grpc.CallOption,
+	) (*pb.SubmitOnceResponse, error) {
+		if tries++; tries == 1 {
+			return nil, status.Error(codes.Unavailable, "the connection broke")
+		}
+		if [16]byte(req.GetLineage()) == own {
+			return &pb.SubmitOnceResponse{}, nil
+		}
+		refusal, _ := status.New(codes.FailedPrecondition, "").WithDetails(&errdetails.ErrorInfo{
+			Domain: wire.Domain, Reason: string(wire.ReasonLineageChanged),
+			Metadata: map[string]string{wire.MetaLineage: hex.EncodeToString(own[:])},
 		})
+		return nil, refusal.Err()
+	}
+	_, err := client.Ask(t.Context(), c, pb.NewSequencerServiceClient, replica, &pb.SubmitOnceRequest{Key: "k"})
+	if err != nil || tries != 3 {
+		t.Errorf("%v, after %d tries", err, tries)
 	}
 }

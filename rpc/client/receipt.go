@@ -26,10 +26,10 @@ func (s *Session) checkSettled(r *pb.Receipt) error {
 		return fmt.Errorf("%w: sequence %d of session %d was used for another transition", ErrStaleState,
 			r.GetSequence(), r.GetSession())
 	case pb.ReceiptStatus_RECEIPT_STATUS_ACKNOWLEDGED: // a Session never repeats a number that it has acknowledged
-		return s.misnumbered(fmt.Errorf("sequence %d of session %d was used and acknowledged", r.GetSequence(),
+		return misnumbered(fmt.Errorf("sequence %d of session %d was used and acknowledged", r.GetSequence(),
 			r.GetSession()))
 	case pb.ReceiptStatus_RECEIPT_STATUS_GAP: // all earlier numbers are settled, so no retry can fill the gap
-		s.ahead = s.misnumbered(fmt.Errorf("session %d has not reached sequence %d; a recovery may have lost some",
+		s.ahead = misnumbered(fmt.Errorf("session %d has not reached sequence %d; a recovery may have lost some",
 			r.GetSession(), r.GetSequence()))
 		return s.ahead
 	default:

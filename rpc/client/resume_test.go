@@ -43,11 +43,15 @@ func TestStaleStateIsRefused(t *testing.T) {
 				"Stream": errors.Join(stream.Send(ctx, []command.Transition{order}), stream.Close(ctx)),
 			} {
 				if !errors.Is(err, client.ErrStaleState) || errors.Is(err, client.ErrUnknownOutcome) ||
-					errors.Is(err, client.ErrSessionLost) != (name == "TakeOverSession") {
+					errors.Is(err, client.ErrSessionLost) {
 					t.Errorf("%s: %v", name, err)
 				}
 			}
-			if r, err := idle.Submit(ctx, order); !errors.Is(err, client.ErrSessionLost) { // without owners too
+			behind := client.ErrTakenOver
+			if version < fsm.SessionOwners {
+				behind = client.ErrStaleState
+			}
+			if r, err := idle.Submit(ctx, order); !errors.Is(err, behind) {
 				t.Errorf("a program that has fallen behind since it resumed: %v, %v", r, err)
 			}
 			mustAccept(t, owner, order)
@@ -71,7 +75,7 @@ type recoveredCluster struct {
 }
 
 func (recoveredCluster) OpenSession(context.Context, *pb.OpenSessionRequest) (*pb.OpenSessionResponse, error) {
-	return &pb.OpenSessionResponse{Session: 7, MaxInFlight: 8}, nil
+	return &pb.OpenSessionResponse{Session: 7, Reference: 7, MaxInFlight: 8}, nil
 }
 
 func (recoveredCluster) SubmitOne(_ context.Context, q *pb.SubmitOneRequest) (*pb.SubmitOneResponse, error) {

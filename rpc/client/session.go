@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -29,7 +27,6 @@ type Session struct {
 	// reference is the session's name in requests; 0 until this program has resumed the session.
 	reference uint64
 	leased    bool   // the session belongs to a Lease
-	takenOver bool   // the session comes from TakeOverSession
 	resumedAt uint64 // state.Next when the session was resumed
 	stale     error  // why the cluster's session cannot continue there
 	ahead     error  // a receipt has shown that the cluster's session has not reached state.Next
@@ -58,34 +55,13 @@ func (c *Client) OpenSession(ctx context.Context, owner string) (*Session, error
 		ContinueAfterRollback: c.cfg.ContinueAfterRollback,
 	}
 	resp, err := ask(ctx, c.urgent, pb.NewSequencerServiceClient, pb.SequencerServiceClient.OpenSession, req)
-	if err == nil {
-		err = c.checkOptions(resp)
-	}
 	if err != nil {
 		return nil, fmt.Errorf("open session: %w", err)
 	}
 	s := &Session{client: c, window: int(resp.GetMaxInFlight()), state: SessionState{ID: resp.GetSession(), Next: 1}}
-	s.reference = max(resp.GetReference(), resp.GetSession()) // replicas before version 2 give no reference
+	s.reference = resp.GetReference()
 	copy(s.state.Lineage[:], resp.GetPosition().GetLineage())
 	return s, nil
-}
-
-// sessionOptions is the answer to a call that opens or resumes a session.
-type sessionOptions interface {
-	GetRefuseUsedIdsMs() int64
-	GetStopOnRollback() bool
-}
-
-// checkOptions fails if the replica is of a release that ignores an option of the client's sessions.
-func (c *Client) checkOptions(got sessionOptions) error {
-	const tooOld = "the replica is too old to %s; upgrade the cluster, or leave %s"
-	switch {
-	case got.GetRefuseUsedIdsMs() != c.refuseMs():
-		return status.Errorf(codes.FailedPrecondition, tooOld, "refuse used client ids", "RefuseUsedIDs 0")
-	case c.cfg.StopOnRollback && !got.GetStopOnRollback():
-		return status.Errorf(codes.FailedPrecondition, tooOld, "stop a session on a rollback", "StopOnRollback false")
-	}
-	return nil
 }
 
 // refuseMs is Config.RefuseUsedIDs in whole milliseconds, rounded up.

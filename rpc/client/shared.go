@@ -165,7 +165,7 @@ func signal(c chan struct{}) {
 	}
 }
 
-// run opens a stream and serves it. A follower, a replica of an older release and a closed connection refuse it.
+// run opens a stream and serves it. A follower and a closed connection refuse it.
 func (s *sharer) run(conn *grpc.ClientConn) {
 	defer time.AfterFunc(sharedPause, func() {
 		s.mu.Lock()

@@ -150,7 +150,7 @@ func TestSharedStreamTakesWhatSucceeds(t *testing.T) {
 // faultyReplica is a replica whose shared stream has the fault that the test sets. A receipt's order id says which way its
 // call came.
 type faultyReplica struct {
-	pb.UnimplementedSequencerServiceServer
+	resumable
 	fault atomic.Value // string
 }
 

@@ -20,7 +20,7 @@ import (
 // lossyReplica executes the first order under each sequence number, and may lose its answers. A receipt names its order by the
 // client's id.
 type lossyReplica struct {
-	pb.UnimplementedSequencerServiceServer
+	resumable
 
 	mu     sync.Mutex        // guards the fields below
 	orders map[uint64]uint64 // executed, by sequence

@@ -18,7 +18,6 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
-	"github.com/holdfast-rollup/holdfast/rpc/internal/compat"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
@@ -34,7 +33,6 @@ type forwarder struct {
 	cluster     Cluster
 	maxBytes    int
 	credentials *mtls.Store // nil for plaintext
-	guard       compat.Guard
 
 	mu     sync.Mutex // guards conns
 	conns  map[route]*grpc.ClientConn
@@ -47,9 +45,6 @@ type route struct{ id, addr, who string }
 func newForwarder(cfg *Config) *forwarder {
 	return &forwarder{
 		nodeID: cfg.NodeID, cluster: cfg.Cluster, maxBytes: cfg.MaxMessageBytes, credentials: cfg.Credentials,
-		guard: compat.Guard{
-			Timeout: cfg.CallTimeout, Minimum: func() uint32 { return cfg.Machine.Status().MinVersion },
-		},
 		conns: map[route]*grpc.ClientConn{},
 	}
 }
@@ -67,7 +62,7 @@ func (f *forwarder) conn(at route) (*grpc.ClientConn, error) {
 	if f.credentials != nil {
 		transport = f.credentials.ClientCredentials(mtls.IsNode(at.id))
 	}
-	c, err := grpc.NewClient("passthrough:///"+at.addr, append(f.guard.DialOptions(),
+	c, err := grpc.NewClient("passthrough:///"+at.addr,
 		grpc.WithTransportCredentials(transport),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 20 * time.Second, Timeout: 5 * time.Second}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32), grpc.MaxCallSendMsgSize(f.maxBytes)),
@@ -75,7 +70,7 @@ func (f *forwarder) conn(at route) (*grpc.ClientConn, error) {
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 10 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
 			MinConnectTimeout: handshakeLimit, // as long as the leader itself allows
-		}))...)
+		}))
 	if err != nil {
 		return nil, err
 	}

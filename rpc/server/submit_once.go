@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
-	"strconv"
 	"time"
 
 	"google.golang.org/grpc/metadata"
@@ -15,9 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
-	"github.com/holdfast-rollup/holdfast/rpc/internal/compat"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -48,9 +45,6 @@ func (q *sequencerService) SubmitOnce(
 	} else {
 		led, cancel := q.forwarder.whileLeads(ctx)
 		defer cancel()
-		if err = q.checkLineageForLeader(led, req.GetLineage()); err != nil {
-			return nil, err
-		}
 		if head := req.GetWaitFor(); head != pb.Head_HEAD_UNSPECIFIED && head != pb.Head_HEAD_APPLIED {
 			led = ctx // a former leader finishes that wait, and a caller over HTTP may not repeat it
 		}
@@ -111,23 +105,6 @@ func (q *sequencerService) onceOnLeader(
 	return resp, nil
 }
 
-// checkLineageForLeader is checkFirstLineage at a follower, if the leader is too old to check the lineage itself.
-func (q *sequencerService) checkLineageForLeader(ctx context.Context, named []byte) error {
-	refusal := q.checkFirstLineage(named, q.cfg.Machine.Status().Lineage)
-	if refusal == nil {
-		return nil
-	}
-	ctx, conn, err := q.forwarder.toLeader(ctx)
-	if err != nil {
-		return err
-	}
-	drops, err := q.forwarder.guard.Drops(ctx, conn, compat.OnceLineage)
-	if drops {
-		return refusal
-	}
-	return err
-}
-
 // checkFirstLineage refuses a request that was first sent to another lineage. Its transition may be part of the
 // recovered history although its key was lost.
 func (q *sequencerService) checkFirstLineage(named []byte, own [16]byte) error {
@@ -141,15 +118,8 @@ func (q *sequencerService) checkFirstLineage(named []byte, own [16]byte) error {
 	case [16]byte(named) == own:
 		return nil
 	}
-	meta := map[string]string{wire.MetaLineage: hex.EncodeToString(own[:])}
-	trail, _, _ := q.cfg.Machine.Cursor().Audit()
-	for _, e := range trail {
-		if e.Kind == cursor.AuditGenesis && e.Detail != "" { // a first genesis has no detail
-			meta[wire.MetaRecoveredAgo] = strconv.FormatInt(q.cfg.Cluster.TimeMs()-e.TimeMs, 10)
-		}
-	}
 	return &failure{
-		reason: wire.ReasonLineageChanged, meta: meta,
+		reason: wire.ReasonLineageChanged, meta: map[string]string{wire.MetaLineage: hex.EncodeToString(own[:])},
 		message: fmt.Sprintf("the request is for lineage %x, and the cluster has %x; "+
 			"if it was sent before, look at the account to see whether it was executed", named, own),
 	}

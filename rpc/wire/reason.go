@@ -87,8 +87,6 @@ const (
 	MetaEnd = "end"
 	// MetaLineage is the cluster's lineage in hex.
 	MetaLineage = "lineage"
-	// MetaRecoveredAgo is the time since a recovery began that lineage, in milliseconds, while the audit trail has it.
-	MetaRecoveredAgo = "recovered_ago_ms"
 	// MetaOldestMark is the oldest StreamMark from which the refused Follow would work, in JSON.
 	MetaOldestMark = "oldest_mark"
 	// MetaOldestSequence is the accepted sequence that follows that mark, in decimal.

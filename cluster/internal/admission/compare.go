@@ -103,7 +103,6 @@ func (g *Gate) VerifyCall(req *peerv1.ExchangeRequest) {
 	s := req.GetStatus()
 	g.verify(s.GetNode(), req.GetRemembered())
 	switch {
-	case s.GetBiography() == nil: // its release keeps no records
 	case req.GetCallee() == "" && req.GetRemembered() == nil:
 		return // it only wants this replica's status, as before a transfer, and has left its record out
 	case lostRun(s.GetBiography(), g.Remembered(s.GetNode())) != "":

@@ -31,13 +31,12 @@ func TestWhichAnswersAreAComparison(t *testing.T) {
 		answer *answer
 		counts bool
 	}{
-		"both are intact":     {&answer{Status: statusAt(5)}, true},
-		"none":                {nil, false},
-		"this one is a copy":  {&answer{Status: statusAt(5), Remembered: &peerv1.Promise{Runs: 2}}, false},
-		"the peer is a copy":  {&answer{Status: &peerv1.NodeStatus{Node: "b", Waiting: true}}, false},
-		"it may be a clone":   {&answer{Status: &peerv1.NodeStatus{Node: "b", Unproven: true}}, false},
-		"of another replica":  {&answer{Status: &peerv1.NodeStatus{Node: "c"}}, false},
-		"it keeps no records": {&answer{Status: &peerv1.NodeStatus{Node: "b"}}, true},
+		"both are intact":    {&answer{Status: statusAt(5)}, true},
+		"none":               {nil, false},
+		"this one is a copy": {&answer{Status: statusAt(5), Remembered: &peerv1.Promise{Runs: 2}}, false},
+		"the peer is a copy": {&answer{Status: &peerv1.NodeStatus{Node: "b", Waiting: true}}, false},
+		"it may be a clone":  {&answer{Status: &peerv1.NodeStatus{Node: "b", Unproven: true}}, false},
+		"of another replica": {&answer{Status: &peerv1.NodeStatus{Node: "c"}}, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r, began := startedAlone(t), time.Now()
@@ -56,13 +55,13 @@ func TestWhichCallsAreAComparison(t *testing.T) {
 		call   *call
 		counts bool
 	}{
-		"both are intact":     {&call{Status: statusAt(5), Callee: "a"}, true},
-		"this one is a copy":  {&call{Status: statusAt(5), Remembered: &peerv1.Promise{Runs: 2}}, false},
-		"the peer is a copy":  {&call{Status: statusAt(4), Callee: "a"}, false},
-		"before a transfer":   {&call{Status: statusAt(5)}, false},
-		"a probe":             {&call{Status: &peerv1.NodeStatus{Node: "b", Unproven: true}}, false},
-		"it names no callee":  {&call{Status: statusAt(5), Remembered: &peerv1.Promise{}}, true},
-		"it keeps no records": {&call{Status: &peerv1.NodeStatus{Node: "b"}}, true},
+		"both are intact":    {&call{Status: statusAt(5), Callee: "a"}, true},
+		"this one is a copy": {&call{Status: statusAt(5), Remembered: &peerv1.Promise{Runs: 2}}, false},
+		"the peer is a copy": {&call{Status: statusAt(4), Callee: "a"}, false},
+		"before a transfer":  {&call{Status: statusAt(5)}, false},
+		"a probe":            {&call{Status: &peerv1.NodeStatus{Node: "b", Unproven: true}}, false},
+		"it names no callee": {&call{Status: statusAt(5), Remembered: &peerv1.Promise{}}, true},
+		"it lists no runs":   {&call{Status: &peerv1.NodeStatus{Node: "b"}, Callee: "a"}, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r := startedAlone(t)

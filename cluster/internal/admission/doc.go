@@ -70,8 +70,7 @@
 //
 // Each new connection needs a new comparison, since it may lead to another process. So one end is enough to enforce the
 // rule, and a witness also keeps out a copy that runs an older release, if the copy lacks a run or a beat. Only the copy
-// itself can find a smaller loss. Release 0.1.0 keeps no records, so any status of it counts. A connection that has
-// passed stays usable while status exchanges fail.
+// itself can find a smaller loss. A connection that has passed stays usable while status exchanges fail.
 //
 // # Why there are no false alarms
 //

@@ -2,9 +2,9 @@ package devnet
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -17,14 +17,10 @@ func CheckDevelopment(ctx context.Context, c *client.Client) error {
 	if err != nil {
 		return err
 	}
-	if chain := status.GetChainId(); chain != 0 {
-		return checkDevelopmentChain(chain)
+	if status.GetChainId() == 0 {
+		return errors.New("the replica does not know its chain yet, so the cluster may hold real money")
 	}
-	// Replicas up to release 0.2.0 do not report their chain, but they allow these two policies on no other.
-	if policy := status.GetProofPolicy(); policy != config.ProofsExecution && policy != config.ProofsDevelopment {
-		return fmt.Errorf("the cluster does not report its chain, and needs %s proofs: it may hold real money", policy)
-	}
-	return nil
+	return checkDevelopmentChain(status.GetChainId())
 }
 
 func checkDevelopmentChain(chain uint64) error {

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/shell"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
@@ -205,13 +205,8 @@ func (x *examination) self(ctx context.Context) []Finding {
 	if s.GetLeader() == "" {
 		out = append(out, x.noLeader(ctx)...)
 	}
-	for i, halt := range s.GetHalts() {
-		reason, exit, _ := strings.Cut(halt, "; exit: ") // a replica of an earlier release has only the text
-		if typed := s.GetActiveHalts(); i < len(typed) {
-			exit = typed[i].GetExit()
-			reason = strings.TrimSuffix(halt, "; exit: "+exit)
-		}
-		out = append(out, wrong(own.id, exit, "%s", reason))
+	for _, halt := range s.GetActiveHalts() {
+		out = append(out, wrong(own.id, halt.GetExit(), "%s halted: %s", output.NameOf(halt.GetScope()), halt.GetReason()))
 	}
 	if why := s.GetDisk().GetRefuses(); why != "" {
 		out = append(out, wrong(own.id, "free space on its disk", "it refuses transitions: %s", why))

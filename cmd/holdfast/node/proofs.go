@@ -86,7 +86,7 @@ func OpenRegistry(cfg *config.Config) (*proof.Registry, map[uint32][32]byte, err
 		}
 		keys = append(keys, proof.Key{System: proof.System(cfg.ZKVM.Proofs), File: file})
 	}
-	for _, p := range append(rehearsalDefault(&cfg.ZKVM), cfg.ZKVM.Program...) {
+	for _, p := range cfg.ZKVM.Program {
 		key, err := p.Hash()
 		if err != nil {
 			return nil, nil, fmt.Errorf("zkvm.program: %w", err)
@@ -98,17 +98,6 @@ func OpenRegistry(cfg *config.Config) (*proof.Registry, map[uint32][32]byte, err
 		return nil, nil, fmt.Errorf("zkvm.keys: %w", err)
 	}
 	return registry, programs, nil
-}
-
-// rehearsalDefault returns this build's key of the cluster's first program version, in a rehearsal of SP1. The
-// runbook of release 0.2.0 names only the key of version 1, with which clusters began then. The default is safe,
-// because no proof of a rehearsal goes to L1.
-func rehearsalDefault(z *config.ZKVM) []config.Program {
-	key, err := zkvm.SP1Key(z.GenesisVersion)
-	if err != nil || !z.Rehearsal || z.System() != cursor.ProofSP1 {
-		return nil
-	}
-	return []config.Program{{Version: z.GenesisVersion, Key: key}}
 }
 
 // checkPrograms compares the contract's schedule of programs with the configuration. It only logs a warning if L1 does

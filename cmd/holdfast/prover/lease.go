@@ -88,12 +88,9 @@ func (w *worker) resume(ctx context.Context, j *pb.ProofJob, began time.Time) (*
 			w.idle(ctx, resp, err)
 		case sameJob(resp.GetJob(), j):
 			return resp, nil
-		case resp.GetJob().GetBatch() == j.GetBatch(): // the batch was rolled back, or the range was halved
+		default: // the batch was rolled back, or the range was halved
 			w.release(ctx, resp.GetLease(), nil)
 			return nil, &leaseEnd{"gone"}
-		default: // a leader of release 0.2.0 offers another batch while another worker holds this one
-			w.release(ctx, resp.GetLease(), nil)
-			sleep(ctx, time.Duration(resp.GetExpiresMs())*time.Millisecond/3)
 		}
 	}
 }

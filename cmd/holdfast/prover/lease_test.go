@@ -31,12 +31,7 @@ func TestRunningProofSurvives(t *testing.T) {
 		}
 	}
 	for name, fault := range map[string]func(*cluster){
-		"another worker was first": func(c *cluster) { c.q.Begin(2); rival(c) },
-		"an older leader offers another batch": func(c *cluster) {
-			c.change(func() { c.older = true })
-			c.q.Begin(2)
-			rival(c)
-		},
+		"another worker was first":    func(c *cluster) { c.q.Begin(2); rival(c) },
 		"the leader's duties restart": func(c *cluster) { c.q.Begin(1) },
 		"calls fail for a while": func(c *cluster) {
 			c.change(func() { c.down = true })

@@ -37,8 +37,8 @@ type cluster struct {
 	fetched   int
 	spoil     func([]byte) []byte // of the input
 	resumed   []uint64
-	older     bool // the leader is of release 0.2.0, which ignores the newer fields of a request
-	down      bool // LeaseJob fails
+
+	down bool // LeaseJob fails
 }
 
 func header(n uint64) batch.Header {
@@ -95,9 +95,7 @@ func (c *cluster) LeaseJob(ctx context.Context, req *pb.LeaseJobRequest) (*pb.Le
 	c.mu.Lock()
 	c.resumed = append(c.resumed, req.GetResumeBatch())
 	r := queue.Request{Prover: req.GetProver(), Worker: queue.Worker(req.GetWorker()), Resume: req.GetResumeBatch()}
-	if !c.older {
-		r.Ranges, r.ResumeOnly = req.GetRanges(), req.GetResumeOnly()
-	}
+	r.Ranges, r.ResumeOnly = req.GetRanges(), req.GetResumeOnly()
 	down := c.down
 	c.mu.Unlock()
 	if down {

@@ -14,9 +14,6 @@
 // Members out and reports nothing about leaders or quorums. The caller must therefore fail if it cannot read a fact
 // that it should have: an empty list must mean that all is well.
 //
-// Replicas of release 0.2.0 serve the facts but not the alerts. For them package client calls Evaluate, so that an
-// operator sees the same alerts during an upgrade.
-//
 // # Adding an alert
 //
 //  1. Add the Prometheus rule and its test in deploy/prometheus, the runbook in deploy/manual/runbooks, and the fault

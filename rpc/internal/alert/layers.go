@@ -119,7 +119,7 @@ func headLagging(f *Facts, fire fireFunc) {
 
 // tooLate reports whether the lag of a head, in seconds, is beyond its threshold in this cluster.
 func tooLate(l *pb.LayersResponse, head pb.Head, lag float64) bool {
-	anchors := l.GetL1Configured() || l.GetL1Latest().GetNumber() > 0 // release 0.1.0 reports only the block
+	anchors := l.GetL1Configured()
 	proofs := l.GetProofPolicy() != "execution"
 	switch head {
 	case pb.Head_HEAD_ATTESTED:

@@ -22,15 +22,16 @@ class Replica:
         self.now, self.keys = time.time(), list[str]()
         self.answers: list[pb.FinalityResponse] = []  # about the submission
         self.recovers = False  # after the first transition
-        self.old = False  # until then it ignores the lineage, as 0.3.0 does
+        self.rejected: list[bool] = []  # of each request for finality
+        self.unreachable = False  # for the next transition
 
     async def submit_once(self, request: bytes, context: grpc.aio.ServicerContext[Any, Any]) -> bytes:
         lineage = bytes([2 if self.recovers and self.keys else 1] * 16)
-        checks = self.keys or not self.old
-        if checks and pb.SubmitOnceRequest.FromString(request).lineage not in (b"", lineage):
+        if self.unreachable:
+            self.unreachable = False
+            await context.abort(grpc.StatusCode.UNAVAILABLE, "the connection broke")
+        if pb.SubmitOnceRequest.FromString(request).lineage not in (b"", lineage):
             info = ErrorInfo(domain="holdfast", reason="LINEAGE_CHANGED", metadata={"lineage": lineage.hex()})
-            if self.old and self.recovers:
-                info.metadata["recovered_ago_ms"] = "0"
             status = Status()
             status.details.add().Pack(info)
             details = (("grpc-status-details-bin", status.SerializeToString()),)
@@ -43,6 +44,7 @@ class Replica:
 
     async def finality(self, request: bytes, _: object) -> bytes:
         asked = pb.FinalityRequest.FromString(request)
+        self.rejected.append(asked.rejected)
         if asked.accepted_sequence == RECEIPT.accepted_sequence or asked.batch == RECEIPT.batch:
             return answer(REACHED, b"").SerializeToString()  # every lineage has a transition with that number
         return self.answers.pop(0).SerializeToString()
@@ -80,13 +82,12 @@ async def test_a_key_is_resent_for_two_minutes(
 
 
 async def test_a_first_call_outlasts_a_failover(client: Client, replica: Replica) -> None:
-    replica.old = True
+    replica.unreachable = True
     assert (await client.submit_once(bid())).status == pb.RECEIPT_STATUS_EXECUTED
 
 
-@pytest.mark.parametrize("old", [False, True])
-async def test_a_key_is_not_resent_to_a_recovered_cluster(client: Client, replica: Replica, old: bool) -> None:
-    replica.recovers, replica.old = True, old
+async def test_a_key_is_not_resent_to_a_recovered_cluster(client: Client, replica: Replica) -> None:
+    replica.recovers = True
     with pytest.raises(UnknownOutcome) as unknown:
         await client.submit_once(bid(), "a")
     with pytest.raises(UnknownOutcome):
@@ -119,9 +120,7 @@ async def test_a_forgotten_submission_is_found_by_its_number_only_within_a_linea
     assert (await client.wait_for(RECEIPT, pb.HEAD_FINALIZED)).outcome == outcome
 
 
-@pytest.mark.parametrize("said", [REACHED, PENDING, UNKNOWN, pb.FINALITY_OUTCOME_REVERTED])
-async def test_a_rejected_submission_reaches_no_head(client: Client, replica: Replica, said: Outcome) -> None:
-    replica.answers = [answer(said, b"a")]
-    rejected = pb.Receipt(session=1, sequence=2, status=pb.RECEIPT_STATUS_EXECUTED, code=1)
-    want = said if said == pb.FINALITY_OUTCOME_REVERTED else pb.FINALITY_OUTCOME_REJECTED
-    assert await client.wait_for(rejected, pb.HEAD_FINALIZED) == pb.Finality(outcome=want)
+async def test_a_wait_says_that_its_submission_was_rejected(client: Client, replica: Replica) -> None:
+    replica.answers = [answer(pb.FINALITY_OUTCOME_REJECTED, b"a")]
+    await client.wait_for(pb.Receipt(session=1, sequence=2, code=1), pb.HEAD_FINALIZED)
+    assert replica.rejected == [True]

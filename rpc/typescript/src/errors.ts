@@ -109,7 +109,7 @@ const passingReasons = [
   'TOO_SLOW',
 ]
 
-/** A proxy or an older release refuses with these codes and no reason. Every other code can come from a connection. */
+/** A proxy, or gRPC itself, refuses with these codes and no reason. Every other code can come from a connection. */
 const refusalCodes = [
   Code.NotFound, Code.FailedPrecondition, Code.OutOfRange, Code.Unimplemented, Code.Unauthenticated,
   Code.PermissionDenied,

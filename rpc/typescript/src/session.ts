@@ -1,7 +1,7 @@
 // A session: the identity under which the cluster executes each transition exactly once.
 import type { MessageInitShape } from '@bufbuild/protobuf'
 import type { Client } from '@connectrpc/connect'
-import { Code, ConnectError, createClient } from '@connectrpc/connect'
+import { createClient } from '@connectrpc/connect'
 import type { Cluster } from './cluster.js'
 import { reasonOf, SessionLost } from './errors.js'
 import type { Receipt, TransitionSchema } from './gen/index.js'
@@ -42,18 +42,15 @@ export class Session {
   static async open(cluster: Cluster, owner: string, options: SessionOptions): Promise<Session> {
     const request = { ...requested(options), owner, nonce: crypto.getRandomValues(new Uint8Array(16)) }
     const answer = await createClient(SequencerService, failover(cluster)).openSession(request)
-    checkOptions(request, answer)
     const { session, reference, maxInFlight } = answer
-    return new Session(cluster, session, { reference: reference || session, maxInFlight, next: 1n, used: 0n })
+    return new Session(cluster, session, { reference, maxInFlight, next: 1n, used: 0n })
   }
 
   /** @internal */
   static async resume(cluster: Cluster, id: bigint, next: bigint, options: SessionOptions): Promise<Session> {
     const request = { ...requested(options), session: id, nextSequence: next }
     const answer = await createClient(SequencerService, failover(cluster)).resumeSession(request)
-    checkOptions(request, answer)
     const { reference, maxInFlight, nextSequence, acknowledged } = answer
-    if (!nextSequence) throw tooOld('name the next sequence')
     if (next > nextSequence) throw new SessionLost(ReceiptStatus.GAP)
     if (next && next <= acknowledged) throw new SessionLost(ReceiptStatus.ACKNOWLEDGED)
     return new Session(cluster, id, { reference, maxInFlight, next: next || nextSequence, used: nextSequence - 1n })
@@ -93,16 +90,4 @@ function requested({ refuseUsedIdsMs = 0, stopOnRollback, ...others }: SessionOp
     refuseUsedIdsMs: BigInt(Math.ceil(refuseUsedIdsMs)), stopOnRollback: stopOnRollback ?? false,
     continueAfterRollback: stopOnRollback === false,
   }
-}
-
-interface Echo { refuseUsedIdsMs: bigint, stopOnRollback: boolean }
-
-/** A replica of an earlier release ignores the options that it does not know, and does not echo them. */
-function checkOptions(want: Echo, got: Echo) {
-  if (got.refuseUsedIdsMs !== want.refuseUsedIdsMs) throw tooOld('refuse used client ids')
-  if (want.stopOnRollback && !got.stopOnRollback) throw tooOld('stop a session on a rollback')
-}
-
-function tooOld(what: string) {
-  return new ConnectError(`the replica is too old to ${what}; upgrade the cluster`, Code.FailedPrecondition)
 }

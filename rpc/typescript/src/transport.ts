@@ -92,15 +92,13 @@ function withinLineage(cluster: Cluster, request: SubmitOnceRequest) {
   const unsettled = unsettledKeys.get(cluster) ?? new Map<string, Uint8Array>(), first = unsettled.get(request.key)
   unsettledKeys.set(cluster, unsettled)
   request.lineage = first ?? lineages.get(cluster) ?? new Uint8Array(16)
-  const began = Date.now()
   const follow = async <T>(send: () => Promise<T>, sentBefore: boolean) => {
     try {
       return await send()
     } catch (error) {
       const lineage = metadataOf(error, 'lineage').match(/../g)?.map(digits => parseInt(digits, 16))
-      // A leader of 0.3.0 executes even a request for zeros. Its key is lost only by a recovery during this call.
-      const recovered = parseInt(metadataOf(error, 'recovered_ago_ms')) <= Date.now() - began
-      if (!lineage || (sentBefore && (recovered || request.lineage.some(Boolean)))) throw error
+      // No cluster executes a request for zeros.
+      if (!lineage || (sentBefore && request.lineage.some(Boolean))) throw error
       lineages.set(cluster, request.lineage = Uint8Array.from(lineage))
       return await send()
     }

@@ -61,11 +61,10 @@ test('a wait that fails returns the receipt', async () => {
   expect([receipt?.acceptedSequence, finality?.outcome]).toEqual([7n, FinalityOutcome.PENDING])
 })
 
-function otherLineage(own: string, recoveredAgo = '') {
+function otherLineage(own: string) {
   const error = new ConnectError('another lineage', Code.FailedPrecondition), bytes = WireType.LengthDelimited
   const value = new BinaryWriter().tag(1, bytes).string('LINEAGE_CHANGED')
-    .tag(3, bytes).fork().tag(1, bytes).string('lineage').tag(2, bytes).string(own).join()
-    .tag(3, bytes).fork().tag(1, bytes).string('recovered_ago_ms').tag(2, bytes).string(recoveredAgo).join().finish()
+    .tag(3, bytes).fork().tag(1, bytes).string('lineage').tag(2, bytes).string(own).join().finish()
   error.details = [{ type: 'google.rpc.ErrorInfo', value }]
   return error
 }
@@ -89,21 +88,15 @@ test('a transition without a key gets one', async () => {
   expect(keys).toEqual([expect.stringMatching(/.{16}/), keys[0]])
 })
 
-for (const [name, later, recoveredAgo, resent] of [
-  ['a later call', true, '', false], ['a recovery', false, '0', false],
-  ['a failover', false, '', true], ['an earlier recovery', false, '3600000', true],
-] as const) {
-  test(`a key that a leader of 0.3.0 may have executed: ${name}`, async () => {
-    let sent = 0
-    const replica = sequencer(({ key, lineage }) => {
-      if (sent > 0 && lineage[0] !== 2) throw otherLineage('02'.repeat(16), recoveredAgo)
-      return key === 'lost' && ++sent === 1 ? restartAfter(0) : executed
-    })
-    if (later) await replica.submitOnce({ key: 'a' })
-    const outcome = await replica.submitOnce({ key: 'lost' }).catch((error: unknown) => error)
-    expect([outcome instanceof UnknownOutcome, sent]).toEqual([!resent, resent ? 2 : 1])
-  })
-}
+test('a first call outlasts a failover before it has learned the lineage', async () => {
+  let sent = 0
+  const { receipt } = await sequencer(({ lineage }) => {
+    if (++sent === 1) restartAfter(0)
+    if (lineage[0] !== 2) throw otherLineage('02'.repeat(16))
+    return executed
+  }).submitOnce({ key: 'k' })
+  expect([receipt?.acceptedSequence, sent]).toEqual([7n, 3])
+})
 
 test('a write leaves a silent replica also after a failed try at the leader', async () => {
   let sent = 0, lost = 0

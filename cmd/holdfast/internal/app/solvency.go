@@ -71,7 +71,7 @@ func solvencyAt(
 	case err != nil:
 		return nil, err
 	case s == nil:
-		return nil, errors.New("it has no L1, or runs an older release")
+		return nil, errors.New("it has no L1")
 	case s.GetChainId() != chain || !bytes.Equal(s.GetContract(), contract[:]):
 		return nil, errors.New("it belongs to another contract")
 	case s.GetError() != "":

@@ -203,7 +203,7 @@ func Accounts(ctx context.Context, c *client.Client, address [20]byte) (ids []ui
 			return nil, fmt.Errorf("find the accounts: %w", err)
 		}
 		id := resp.GetAccount().GetId()
-		if id <= req.GetAfter() { // there is no further one, or an older release repeats the first
+		if id <= req.GetAfter() { // there is no further one
 			return ids, nil
 		}
 		ids, req.After = append(ids, id), id

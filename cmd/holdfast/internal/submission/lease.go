@@ -5,8 +5,6 @@ import (
 	"fmt"
 
 	"github.com/spf13/pflag"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
@@ -26,7 +24,7 @@ func guardLease(ctx context.Context, a *app.App, kind command.Kind) error {
 		return nil
 	}
 	holder, err := remote.Obtain(ctx, a.Cluster, remote.CheckedHolder)
-	if err != nil && status.Code(err) != codes.Unimplemented { // a replica that is so old has no lease
+	if err != nil {
 		return err
 	}
 	if holder == "" {

@@ -3,7 +3,6 @@
 import math
 import os
 import re
-import time
 import uuid
 from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
 from contextlib import aclosing
@@ -116,8 +115,6 @@ class Client:
             continue_after_rollback=stop_on_rollback is False,
         )
         opened = await self.call(lambda channel: pb.SequencerServiceStub(channel).OpenSession(request))
-        if not opened.reference or (stop_on_rollback and not opened.stop_on_rollback):
-            raise CallError(StatusCode.FAILED_PRECONDITION, "the replica is too old for such a session; upgrade it")
         return Session(self._cluster, SessionState(opened.session, 1), opened)
 
     async def resume_session(self, state: SessionState, *, stop_on_rollback: bool = True) -> Session:
@@ -136,8 +133,6 @@ class Client:
             if lost := {"NOT_FOUND": SessionLost, "STALE_SEQUENCE": StaleState}.get(error.reason):
                 raise lost(str(error)) from error
             raise
-        if not resumed.next_sequence:
-            raise CallError(StatusCode.FAILED_PRECONDITION, "the replica is too old to resume a session; upgrade it")
         if state.next > resumed.next_sequence:
             raise StaleState(f"session {state.id} continues at {resumed.next_sequence}, not at {state.next}")
         return Session(self._cluster, SessionState(state.id, state.next or resumed.next_sequence), resumed)
@@ -154,7 +149,7 @@ class Client:
         """
         request = pb.SubmitOnceRequest(transition=transition, key=key or str(uuid.uuid4()))
         lineage = lineage or self._unsettled.get(request.key)
-        request.lineage, began = lineage or self._lineage, time.time()
+        request.lineage = lineage or self._lineage
         sent = False  # an attempt may have taken effect
 
         async def send(channel: Channel) -> pb.Receipt:
@@ -170,9 +165,8 @@ class Client:
                     if error.reason != "LINEAGE_CHANGED":
                         raise
                     self._lineage = bytes.fromhex(error.metadata["lineage"])
-                    # A recovery may keep a transition and lose its key, and 0.3.0 executes even a request for zeros.
-                    ago = float(error.metadata.get("recovered_ago_ms", "inf")) / 1000
-                    if lineage or (earlier and (any(request.lineage) or ago <= time.time() - began)):
+                    # A recovery may keep a transition and lose its key. No cluster executes a request for zeros.
+                    if lineage or (earlier and any(request.lineage)):
                         raise UnknownOutcome(f"the outcome is unknown: {error}") from error
                     request.lineage, sent = self._lineage, earlier
                 else:
@@ -210,8 +204,6 @@ class Client:
         last = pb.FinalityResponse()
         while True:
             answer = await self.call(lambda c: pb.FinalityServiceStub(c).Finality(request), timeout=math.inf)
-            if request.rejected and answer.finality.outcome != pb.FINALITY_OUTCOME_REVERTED:
-                return pb.Finality(outcome=pb.FINALITY_OUTCOME_REJECTED)  # an older replica ignores the field
             if answer.finality.outcome == pb.FINALITY_OUTCOME_PENDING:
                 last = answer
                 continue

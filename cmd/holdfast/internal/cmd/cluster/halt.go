@@ -186,15 +186,10 @@ func drainLayers(ctx context.Context, a *app.App, until pb.Head, wait time.Durat
 				return nil, err
 			}
 			until = pb.Head_HEAD_FINALIZED
-			if !hasL1(layers) {
+			if !layers.GetL1Configured() {
 				until = pb.Head_HEAD_EXECUTED
 			}
 		}
 		return remote.AwaitHead(ctx, a.Printer, c, until)
 	})
-}
-
-// hasL1 reports whether the cluster anchors. A replica of the first release shows that only by the L1 block that it follows.
-func hasL1(layers *pb.LayersResponse) bool {
-	return layers.GetL1Configured() || layers.GetL1Latest().GetNumber() > 0
 }

@@ -88,7 +88,6 @@ func runProve(ctx context.Context, a *app.App, req *pb.ProveRequest, file string
 		return fmt.Errorf("%w under the root it came with: %w", client.ErrProofFailed, err)
 	}
 	if file != "" {
-		p.Version = wire.ProofVersion // an older replica states none
 		b, err := protojson.MarshalOptions{Multiline: true}.Marshal(p)
 		if err != nil {
 			return fmt.Errorf("encode proof: %w", err)
