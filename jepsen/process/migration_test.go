@@ -87,7 +87,9 @@ func TestContractMigrationByOneCommand(t *testing.T) {
 		"holdfast config set risk.daily_withdrawals.100 10 --endpoints 127.0.0.1:7101",
 		"holdfast config set core.required false --endpoints 127.0.0.1:7101",
 	})
-	_, err := c.client.Lead(t.Context(), &pb.LeadRequest{Holder: "core", Mode: pb.CoreMode_CORE_MODE_CHECKED, DurationMs: 600_000})
+	_, err := c.client.Lead(t.Context(), &pb.LeadRequest{
+		Holder: "core", Mode: pb.CoreMode_CORE_MODE_CHECKED, DurationMs: 600_000, Protocol: 2,
+	})
 	must(t, err)
 	c.runBlock([]string{"holdfast exit request --account 77777 --asset 100 --key-file keys/leaver" + at})
 	if out, failed := c.runLine(page[0][0]); failed == nil || !strings.Contains(out, "run this again") {

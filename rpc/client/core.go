@@ -185,7 +185,7 @@ func (l *coreLoop) leadRequest(epoch uint64) *pb.LeadRequest {
 	req := &pb.LeadRequest{
 		ExpectedEpoch: epoch, TakeOver: l.cfg.TakeOver && !l.hasLed, Holder: l.cfg.Name, Mode: pb.CoreMode_CORE_MODE_ATTESTED,
 		DurationMs: l.cfg.LeaseDuration.Milliseconds(), DeadMansSwitch: l.cfg.DeadMansSwitch,
-		GraceMs: l.cfg.Grace.Milliseconds(), Protocol: command.Protocol2, // an older cluster grants the first one
+		GraceMs: l.cfg.Grace.Milliseconds(), Protocol: command.Protocol2,
 	}
 	if l.cfg.Checked {
 		req.Mode = pb.CoreMode_CORE_MODE_CHECKED

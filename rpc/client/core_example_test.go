@@ -19,7 +19,7 @@ import (
 func ExampleClient_RunCore() {
 	tb := &exampleTB{}
 	defer tb.end()
-	endpoints := startGroup(tb, options{replicas: 1, minVersion: fsm.Cores}).endpoints() // yours are those of a cluster
+	endpoints := startGroup(tb, options{replicas: 1, minVersion: fsm.Version}).endpoints() // yours are those of a cluster
 	c, err := client.New(client.Config{Endpoints: endpoints})
 	check(err)
 	defer func() { check(c.Close()) }()

@@ -15,19 +15,13 @@ import (
 )
 
 // A core follows an exit that cancels an order. In checked mode it has the exit consumed under its own lease, and
-// submits the deposit behind it. Under the first protocol the leader consumes the exit, and the core leads again.
+// submits the deposit behind it.
 func TestCoreTradesAfterAnExit(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		checked  bool
-		version  uint32
 		byLeader uint64 // entries that the leader consumes
-		epoch    uint64 // in which the core trades afterwards
-	}{
-		"attested":       {false, fsm.Version, 2, 1},
-		"checked":        {true, fsm.Version, 0, 1},
-		"first protocol": {true, fsm.Cores, 1, 2},
-	} {
+	}{"attested": {false, 2}, "checked": {true, 0}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			g, _ := startExchange(t, 1)
@@ -38,7 +32,9 @@ func TestCoreTradesAfterAnExit(t *testing.T) {
 					t.Fatalf("%s: %v %v", kind, err, r)
 				}
 			}
-			activate := command.Activate{MinVersion: c.version, ProgramVersion: 2, AtBatch: machine.Status().Open.Number}
+			activate := command.Activate{
+				MinVersion: fsm.Version, ProgramVersion: 2, AtBatch: machine.Status().Open.Number,
+			}
 			propose(command.TypeActivate, activate.Append(nil))
 			core := g.run(t, client.CoreConfig{Name: "a", Checked: c.checked}, true)
 			held := core.leads(1)
@@ -54,9 +50,6 @@ func TestCoreTradesAfterAnExit(t *testing.T) {
 			propose(command.TypeCursor, cursor.Append(nil, cursor.InboxEvent([]cursor.Deposit{exit, deposit})))
 			for i := range c.byLeader {
 				propose(command.TypeCredit, command.Credit{From: i, To: i + 1}.Append(nil))
-			}
-			if c.epoch > 1 {
-				held = core.leads(c.epoch)
 			}
 			eventually(t, "cancel, exit and deposit", func() bool { return machine.Status().Heads.Applied == before+3 })
 			held.trades(command.Transition{Kind: command.Withdraw, Account: 2, Asset: 1, Amount: 50, Address: owner})

@@ -58,6 +58,7 @@ func newTenure(ctx context.Context, lease *Lease, r *coreRound) *Tenure {
 		Granted: lease.Granted, ctx: ctx, end: r.end, lease: lease, core: r.core, delivered: make(chan struct{}, 1),
 		checked: r.cfg.Checked,
 	}
+	// A leader of 0.5.0 grants the first protocol while its minimum version is below 4.
 	if r.cfg.Checked && lease.Granted.GetLease().GetProtocol() >= command.Protocol2 {
 		t.gate = r.gate
 	}

@@ -202,7 +202,7 @@ func (g *group) awaitAttestation(t *testing.T, core string, b *fsm.SealedBatch) 
 // startExchange returns a cluster whose batch 1 has the setup and an ask, and a plain session.
 func startExchange(t *testing.T, replicas int) (*group, *client.Session) {
 	t.Helper()
-	g := startGroup(t, options{replicas: replicas, minVersion: fsm.Cores})
+	g := startGroup(t, options{replicas: replicas, minVersion: fsm.Version})
 	s := openWith(t, g.client(nil), append(setup(), ask(100, 1000, 1))...)
 	g.seal()
 	return g, s

@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -41,6 +42,9 @@ func (c *Client) GetLease(ctx context.Context) (*pb.GetLeaseResponse, error) {
 // Lead takes the lease, or fails with ErrFenced. It draws a nonce if the request has none. After ErrUnknownOutcome,
 // repeat the call with a nonce of your own, or wait until the lease has expired.
 //
+// In checked mode the request must have protocol 2, by which the caller promises to apply the policies and to handle
+// exit requests. In attested mode that protocol asks nothing of the caller, and is the default.
+//
 // Every submission that the cluster takes renews the lease. Call Renew whenever no receipt has come for a third of the
 // lease's duration: the holder may be idle, or the cluster overloaded.
 func (c *Client) Lead(ctx context.Context, req *pb.LeadRequest) (*Lease, error) {
@@ -50,6 +54,9 @@ func (c *Client) Lead(ctx context.Context, req *pb.LeadRequest) (*Lease, error) 
 		rand.Read(req.Nonce)
 	}
 	req.RefuseUsedIdsMs = cmp.Or(req.GetRefuseUsedIdsMs(), c.refuseMs())
+	if req.GetMode() != pb.CoreMode_CORE_MODE_CHECKED {
+		req.Protocol = cmp.Or(req.GetProtocol(), command.Protocol2)
+	}
 	resp, err := ask(ctx, c.urgent, pb.NewCoreServiceClient, pb.CoreServiceClient.Lead, req)
 	if err != nil {
 		return nil, fmt.Errorf("lead: %w", markFenced(err))

@@ -15,7 +15,7 @@ import (
 // core's own matching and the seals between the turns are not timed.
 func BenchmarkChecked(b *testing.B) {
 	const turn, size = 1 << 16, 512
-	g := startGroup(b, options{replicas: 3, minVersion: fsm.Cores, limits: limits(65536, 64, 3_600_000)})
+	g := startGroup(b, options{replicas: 3, minVersion: fsm.Version, limits: limits(65536, 64, 3_600_000)})
 	c, core := g.client(nil), newMirror(b)
 	plain := openWith(b, c, setup()...)
 	orders := slices.Repeat([]command.Transition{
@@ -70,7 +70,7 @@ func BenchmarkChecked(b *testing.B) {
 // crash, the lease's duration is subtracted. The standby asks for the lease every 5 ms.
 func BenchmarkTakeover(b *testing.B) {
 	const poll = 5 * time.Millisecond
-	g := startGroup(b, options{replicas: 3, minVersion: fsm.Cores})
+	g := startGroup(b, options{replicas: 3, minVersion: fsm.Version})
 	clients := []*client.Client{g.client(nil), g.client(nil)}
 	openWith(b, clients[0], setup()...)
 	for _, way := range []struct {

@@ -33,6 +33,7 @@ func mustLead(tb testing.TB, c *client.Client, req *pb.LeadRequest) *client.Leas
 	if req.ExpectedEpoch = now.GetLease().GetEpoch(); req.GetDurationMs() == 0 {
 		req.DurationMs = command.MaxLeaseMs
 	}
+	req.Protocol = command.Protocol2
 	lease, err := c.Lead(ctx, req)
 	if err != nil {
 		tb.Fatal(err)
@@ -83,7 +84,7 @@ func (m mirror) claims(ts ...command.Transition) (claims []command.Claim) {
 // submitting.
 func TestOneSequencerTrades(t *testing.T) {
 	t.Parallel()
-	g := startGroup(t, options{replicas: 3, minVersion: fsm.Cores})
+	g := startGroup(t, options{replicas: 3, minVersion: fsm.Version})
 	ctx, c := within(t, 2*time.Minute), g.client(nil, append([]string{g.follower().rpc}, g.endpoints()...)...)
 	other := openWith(t, c, setup()...)
 	primary := mustLead(t, c, &pb.LeadRequest{Holder: "primary"})
@@ -133,7 +134,7 @@ func TestOneSequencerTrades(t *testing.T) {
 
 func TestLeaderExpiresTheLeaseAndRunsTheSwitch(t *testing.T) {
 	t.Parallel()
-	g := startGroup(t, options{replicas: 1, minVersion: fsm.Cores})
+	g := startGroup(t, options{replicas: 1, minVersion: fsm.Version})
 	c := g.client(nil)
 	openWith(t, c, append(setup(), bid(100, 1, 1))...)
 	mustLead(t, c, &pb.LeadRequest{
@@ -150,7 +151,7 @@ func TestLeaderExpiresTheLeaseAndRunsTheSwitch(t *testing.T) {
 // Groups in flight behind a dispute get receipts that say exactly which transitions have run.
 func TestCheckedStreamEndsAtTheDispute(t *testing.T) {
 	t.Parallel()
-	g := startGroup(t, options{replicas: 1, minVersion: fsm.Cores})
+	g := startGroup(t, options{replicas: 1, minVersion: fsm.Version})
 	ctx, c, core := within(t, time.Minute), g.client(nil), newMirror(t)
 	openWith(t, c, setup()...)
 	lease := mustLead(t, c, &pb.LeadRequest{Holder: "primary", Mode: pb.CoreMode_CORE_MODE_CHECKED})
@@ -187,7 +188,7 @@ func TestCheckedStreamEndsAtTheDispute(t *testing.T) {
 
 func TestHolderSubmitsOneDepositAndIgnoresTheNext(t *testing.T) {
 	t.Parallel()
-	g := startGroup(t, options{replicas: 1, minVersion: fsm.Cores})
+	g := startGroup(t, options{replicas: 1, minVersion: fsm.Version})
 	ctx, c, core, leader := within(t, time.Minute), g.client(nil), newMirror(t), g.leader()
 	openWith(t, c, setup()...)
 	lease := mustLead(t, c, &pb.LeadRequest{Holder: "primary", Mode: pb.CoreMode_CORE_MODE_CHECKED})
@@ -223,7 +224,7 @@ func TestLeaseBetweenIdentities(t *testing.T) {
 	ca := newTestCA(t)
 	node := ca.issue(mtls.Node, "n1", time.Hour)
 	g := &tlsGroup{ca: ca, group: startGroup(t, options{
-		replicas: 1, minVersion: fsm.Cores,
+		replicas: 1, minVersion: fsm.Version,
 		cluster: func(c *cluster.Config) { c.TLS = node },
 		server:  func(c *server.Config) { c.Credentials, c.Rate = node, server.Rate{Messages: 5} },
 	})}
@@ -251,12 +252,12 @@ func TestLeaseBetweenIdentities(t *testing.T) {
 
 func TestLeaseOverHTTP(t *testing.T) {
 	t.Parallel()
-	s := serveHTTP(t, startGroup(t, options{replicas: 1, minVersion: fsm.Cores}).leader(), web.Options{})
+	s := serveHTTP(t, startGroup(t, options{replicas: 1, minVersion: fsm.Version}).leader(), web.Options{})
 	const nonce = `"nonce":"AQEBAQEBAQEBAQEBAQEBAQ=="`
 	for field, body := range map[string]string{
 		"nonce": `"holder":"a"`, "holder": nonce, "duration_ms": nonce + `,"holder":"a","durationMs":99`,
 		"grace_ms": nonce + `,"holder":"a","graceMs":-1`, "mode": nonce + `,"holder":"a","mode":3`,
-		"dead_mans_switch": nonce + `,"holder":"a","deadMansSwitch":256`,
+		"dead_mans_switch": nonce + `,"holder":"a","deadMansSwitch":256`, "protocol": nonce + `,"holder":"a"`,
 	} {
 		if a := s.post(pb.CoreService_Lead_FullMethodName, "{"+body+"}"); a.status != http.StatusBadRequest ||
 			!strings.Contains(a.body, field+": ") {
@@ -266,6 +267,7 @@ func TestLeaseOverHTTP(t *testing.T) {
 	granted := &pb.LeadResponse{}
 	s.call(pb.CoreService_Lead_FullMethodName, &pb.LeadRequest{
 		Nonce: make([]byte, 16), Holder: "a", Mode: pb.CoreMode_CORE_MODE_CHECKED, DurationMs: command.MaxLeaseMs,
+		Protocol: command.Protocol2,
 	}, granted)
 	const submit = `{"submission":{"sequence":"%d","transition":{"endImport":{}},
 		"claim":{"checksums":{"orders":"0"},"accepted":true}}}`
@@ -302,29 +304,25 @@ func TestInvalidSubmissionOfALease(t *testing.T) {
 	g := startGroup(t, options{replicas: 3, minVersion: fsm.Version})
 	ctx, c := within(t, 2*time.Minute), g.client(nil)
 	openWith(t, c, setup()...)
-	for protocol, want := range map[uint32][]string{
-		0: {"accepted", string(wire.ReasonInvalid)},
-		2: {"accepted", "malformed", "accepted"},
-	} {
-		for _, at := range []*replica{g.follower(), g.leader()} {
-			lease := mustLead(t, c, &pb.LeadRequest{Holder: "adapter", TakeOver: true, Protocol: protocol})
-			var got []string
-			for i, size := range []uint64{1, 0, 1} {
-				order, _ := wire.TransitionProto(new(bid(100, 1, 0)))
-				order.GetPlace().Size = size
-				r, err := client.AskAt(ctx, c, at.rpc, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOne,
-					&pb.SubmitOneRequest{
-						Session: lease.Granted.GetSession(), Submission: &pb.Submission{Sequence: uint64(i + 1), Transition: order},
-					})
-				if err != nil {
-					got = append(got, string(wire.ErrorDetails(err).Reason))
-					break
-				}
-				got = append(got, r.GetReceipt().GetCodeName())
+	want := []string{"accepted", "malformed", "accepted"}
+	for _, at := range []*replica{g.follower(), g.leader()} {
+		lease := mustLead(t, c, &pb.LeadRequest{Holder: "adapter", TakeOver: true})
+		var got []string
+		for i, size := range []uint64{1, 0, 1} {
+			order, _ := wire.TransitionProto(new(bid(100, 1, 0)))
+			order.GetPlace().Size = size
+			r, err := client.AskAt(ctx, c, at.rpc, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOne,
+				&pb.SubmitOneRequest{
+					Session: lease.Granted.GetSession(), Submission: &pb.Submission{Sequence: uint64(i + 1), Transition: order},
+				})
+			if err != nil {
+				got = append(got, string(wire.ErrorDetails(err).Reason))
+				break
 			}
-			if err := lease.Renew(ctx); err != nil || !slices.Equal(got, want) {
-				t.Errorf("protocol %d at %s: %v, want %v; renewal: %v", protocol, at.rpc, got, want, err)
-			}
+			got = append(got, r.GetReceipt().GetCodeName())
+		}
+		if err := lease.Renew(ctx); err != nil || !slices.Equal(got, want) {
+			t.Errorf("at %s: %v, want %v; renewal: %v", at.rpc, got, want, err)
 		}
 	}
 }
@@ -345,6 +343,27 @@ func TestAMoveIsRetriedAtANewerLeader(t *testing.T) {
 			})
 		if err != nil || r.GetReceipt().GetCodeName() != "malformed" {
 			t.Errorf("with the field seen %t: %v, %v", seen, r, err)
+		}
+	}
+}
+
+// No replica grants the first protocol, and the client promises the second one only where that needs no code.
+func TestLeadGrantsOnlyProtocol2(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, options{replicas: 1, minVersion: fsm.Version})
+	ctx, c := within(t, time.Minute), g.client(nil)
+	const attested, checked = pb.CoreMode_CORE_MODE_ATTESTED, pb.CoreMode_CORE_MODE_CHECKED
+	for _, row := range []struct {
+		mode           pb.CoreMode
+		asked, granted uint32 // 0 is granted by a refusal
+	}{{checked, 0, 0}, {checked, 1, 0}, {attested, 1, 0}, {attested, 0, 2}, {checked, 2, 2}, {checked, 3, 2}} {
+		epoch := g.leader().machine.Status().Lease.Epoch
+		lease, err := c.Lead(ctx, &pb.LeadRequest{
+			Holder: "a", TakeOver: true, ExpectedEpoch: epoch, Mode: row.mode, Protocol: row.asked,
+		})
+		if row.granted == 0 && wire.ErrorDetails(err).Reason != wire.ReasonInvalid ||
+			row.granted != 0 && (err != nil || lease.Granted.GetLease().GetProtocol() != row.granted) {
+			t.Errorf("%+v: %v, %v", row, lease, err)
 		}
 	}
 }

@@ -179,7 +179,7 @@ func (d *soloSequencer) open(owner string) error {
 
 func tryLead(t *testing.T, req *pb.LeadRequest) string {
 	t.Helper()
-	req.Nonce = make([]byte, 16)
+	req.Nonce, req.Protocol = make([]byte, 16), command.Protocol2
 	_, err := (&coreService{Server: newSoloSequencer(t).Server}).Lead(t.Context(), req)
 	return reason(err)
 }

@@ -29,9 +29,6 @@ func (c *coreService) Lead(ctx context.Context, req *pb.LeadRequest) (*pb.LeadRe
 	if !c.cfg.Cluster.IsLeader() {
 		return forward(ctx, c.forwarder, pb.NewCoreServiceClient, pb.CoreServiceClient.Lead, req)
 	}
-	if req.GetProtocol() >= command.Protocol2 && c.cfg.Machine.Status().MinVersion >= fsm.SecondProtocol {
-		terms.Protocol = command.Protocol2
-	}
 	lead := command.Lead{
 		ExpectedEpoch: req.GetExpectedEpoch(), TakeOver: req.GetTakeOver(), Nonce: [16]byte(req.GetNonce()),
 		Owner: terms.Holder, Terms: terms, RefuseUsedMs: req.GetRefuseUsedIdsMs(), TimeMs: c.cfg.Cluster.TimeMs(),
@@ -55,7 +52,7 @@ func (c *coreService) Lead(ctx context.Context, req *pb.LeadRequest) (*pb.LeadRe
 // decode.
 func leaseTerms(req *pb.LeadRequest) (command.LeaseTerms, error) {
 	t := command.LeaseTerms{
-		Holder: req.GetHolder(), Switch: command.DeadMansSwitch(req.GetDeadMansSwitch()),
+		Holder: req.GetHolder(), Switch: command.DeadMansSwitch(req.GetDeadMansSwitch()), Protocol: command.Protocol2,
 		DurationMs: cmp.Or(req.GetDurationMs(), defaultLeaseMs), GraceMs: cmp.Or(req.GetGraceMs(), defaultGraceMs),
 	}
 	if req.GetMode() == pb.CoreMode_CORE_MODE_CHECKED {
@@ -67,7 +64,18 @@ func leaseTerms(req *pb.LeadRequest) (command.LeaseTerms, error) {
 		checkRange("duration_ms", t.DurationMs, command.MinLeaseMs, command.MaxLeaseMs),
 		checkRange("dead_mans_switch", req.GetDeadMansSwitch(), 0, pb.DeadMansSwitch_DEAD_MANS_SWITCH_CANCEL_ALL),
 		checkRange("grace_ms", t.GraceMs, 0, command.MaxGraceMs),
+		checkProtocol(req.GetProtocol()),
 	)
+}
+
+// checkProtocol refuses a holder that implements only the first protocol, under which anybody's exit request ends a
+// lease in checked mode.
+func checkProtocol(newest uint32) error {
+	if newest < command.Protocol2 {
+		return &wire.FieldError{Field: "protocol", Problem: fmt.Sprintf("is %d; must be 2, with which a holder in "+
+			"checked mode applies the stream's policy and calls Credit for exit requests", newest)}
+	}
+	return nil
 }
 
 func checkRange[T ~int32 | ~int64](field string, v, least, most T) error {

@@ -23,7 +23,7 @@ type Options<C extends Core> = SequencerOptions<C> & { leaseMs: number, log: (li
 /** What outlives a run. `sawLease` says whether this process has ever seen a lease that was held or had ended. */
 interface Past { sawLease: boolean, hasLed: boolean }
 
-/** The newest protocol of the lease that this loop implements. An older cluster grants the first one. */
+/** The protocol of the lease. A leader of 0.5.0 grants the first one while its minimum version is below 4. */
 const protocol = 2
 
 /** How long a core that differs follows the stream after its run, for a seal to report that at. */

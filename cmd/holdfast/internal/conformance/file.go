@@ -53,12 +53,11 @@ const (
 	Standby Flow = "standby"
 	// Rollback rules are played, rolled back and played again.
 	Rollback Flow = "rollback"
-	// Queue rules have entries of the L1 queue that end a lease of the first protocol. For such a core they are
-	// Standby.
+	// Queue rules have entries of the L1 queue.
 	Queue Flow = "queue"
-	// Policy rules have settings, which only a core in checked mode under protocol 2 must apply.
+	// Policy rules have settings, which only a core in checked mode must apply.
 	Policy Flow = "policy"
-	// Failover rules lose the cluster's leader. A core of the first protocol gets them as Standby.
+	// Failover rules lose the cluster's leader.
 	Failover Flow = "failover"
 )
 

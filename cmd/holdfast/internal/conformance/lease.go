@@ -57,7 +57,7 @@ func (p *player) handOver(ctx context.Context, limit time.Duration) (*pb.Lease, 
 	if !held {
 		return nil, err
 	}
-	p.led, p.protocol = true, lease.GetProtocol()
+	p.led = true
 	return lease, err
 }
 

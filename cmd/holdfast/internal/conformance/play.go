@@ -44,8 +44,6 @@ type player struct {
 	own   *client.Lease // the player's lease; nil if it has none
 	epoch uint64        // of the lease under which the core matches; 0 if it has none
 	led   bool          // the core has taken the lease when it was offered
-	// protocol is that of the core's newest lease.
-	protocol uint32
 	// post gives a core in checked mode a transition. It is nil for a core that follows.
 	post func(context.Context, []byte) (answer, error)
 }
@@ -90,14 +88,8 @@ func Play(ctx context.Context, f *File, o Options) (*Verdict, error) {
 	return v, nil
 }
 
-// cooperates reports whether the core leads in checked mode under protocol 2.
-func (p *player) cooperates() bool { return p.post != nil && p.protocol >= command.Protocol2 }
-
 // matches reports whether the core executes a rule's steps first.
 func (p *player) matches(rule *Rule) bool {
-	if rule.Flow == Queue || rule.Flow == Failover {
-		return p.cooperates()
-	}
 	return p.post != nil && rule.Flow != Standby
 }
 
@@ -109,9 +101,9 @@ func (p *player) playFlow(ctx context.Context, rule *Rule) error {
 	switch {
 	case rule.Flow == Rollback:
 		return p.playTwice(ctx, rule, play)
-	case rule.Flow == Policy && p.cooperates():
+	case rule.Flow == Policy && p.matches(rule):
 		return p.matchUnderPolicy(ctx, rule)
-	case rule.Flow == Failover && p.cooperates():
+	case rule.Flow == Failover && p.matches(rule):
 		return p.matchDuringFailover(ctx, rule)
 	case rule.Flow == Failover:
 		if err := cmp.Or(p.takeLease(ctx), p.Failover(ctx)); err != nil {

@@ -76,10 +76,6 @@ func (p *player) notChecked(f *File, v *Verdict) (all []string) {
 	} else {
 		add("%d rejected or invalid steps, which no stream shows: checked mode needs %s", refused, flag)
 	}
-	if v.Matched && p.led && !p.cooperates() {
-		add("policies, exit requests and a failover under the core's lease, because it does not ask for protocol 2; " +
-			"in production any user can end its lease")
-	}
 	add("balances and fees, unless the core's checksums include funds: the kit cannot see whether they do")
 	if !p.led && v.Difference == nil {
 		add("leading, because the core did not take the lease when it was free")

@@ -64,6 +64,7 @@ func TestOperatorSeesAndReleasesTheLease(t *testing.T) {
 	expect("market update 1 --maker-fee 7%", exitcode.Usage, "at most 6.5535%")
 	if _, err = c.Lead(t.Context(), &pb.LeadRequest{
 		ExpectedEpoch: 1, Holder: "primary", DurationMs: command.MaxLeaseMs, Mode: pb.CoreMode_CORE_MODE_CHECKED,
+		Protocol: command.Protocol2,
 	}); err != nil {
 		t.Fatal(err)
 	}

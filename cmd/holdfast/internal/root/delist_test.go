@@ -35,6 +35,7 @@ func TestDelistLeavesNoFundsLocked(t *testing.T) {
 		t.Helper()
 		req := &pb.LeadRequest{
 			ExpectedEpoch: epoch, TakeOver: true, Holder: "a", Mode: mode, DurationMs: command.MaxLeaseMs,
+			Protocol: command.Protocol2,
 		}
 		if _, err = c.Lead(t.Context(), req); err != nil {
 			t.Fatal(err)

@@ -22,7 +22,7 @@ from .policy import Gate
 from .tenure import FROM_INBOX, Reload, Tenure
 
 ATTEST_INTERVAL = 0.25  # an attestation is a log entry, and covers all earlier batches
-PROTOCOL = 2  # the newest one of the lease that this loop implements; an older cluster grants the first one
+PROTOCOL = 2  # of the lease; a leader of 0.5.0 grants the first one while its minimum version is below 4
 SEAL_WAIT = 10  # how long a core that differs follows the stream after its round, for a seal to report that at
 STEADY_ROUND = 10  # a round that lasts this long resets the backoff
 
