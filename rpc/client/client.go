@@ -73,7 +73,7 @@ type Config struct {
 	// RefuseUsedIDs makes the client's sessions refuse client ids for this long after an accepted order has used them, at most a
 	// day. So a program that places its order again after a timeout or a restart, in whichever session, does not trade twice:
 	// the repeated order is rejected with code duplicate_client_id, and its receipt names the first one. With 0 an id is free
-	// again as soon as its order rests no longer. The cluster's minimum version must be 2.
+	// again as soon as its order rests no longer.
 	RefuseUsedIDs time.Duration
 	// A session stops when a rollback removes one of its submissions. The cluster then rejects its submissions with
 	// code rollback_unacknowledged, until Session.AcknowledgeRollback. So none runs on a state that the program has not

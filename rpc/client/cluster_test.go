@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -55,7 +56,7 @@ type group struct {
 }
 
 type options struct {
-	minVersion uint32 // of the genesis
+	minVersion uint32 // of the genesis; 0 for the lowest at which a leader serves
 	replicas   int
 	limits     command.Limits
 	server     func(*server.Config)
@@ -83,6 +84,7 @@ func startGroup(tb testing.TB, o options) *group {
 	if o.limits == (command.Limits{}) {
 		o.limits = limits(4096, 64, 3_600_000)
 	}
+	o.minVersion = cmp.Or(o.minVersion, fsm.KeptSizes)
 	var ids, addrs []string
 	listeners := map[string]net.Listener{}
 	for i := range o.replicas {

@@ -147,6 +147,7 @@ func TestWaitsEndWithRevertedWhenARollbackRemovesIt(t *testing.T) {
 	for _, w := range stays {
 		g.wantReached(w, pb.Head_HEAD_SEALED, 2)
 	}
+	continueAfter(t, s, 1)
 	again := mustAccept(t, s, bid(7, 1, 3)) // takes the numbers of the lost one
 	if again.GetAcceptedSequence() != lost.GetAcceptedSequence() || again.GetBatch() != sealed.Header.Number {
 		t.Fatalf("%v after %v", again, lost)
@@ -237,6 +238,7 @@ func TestWatchHeadsResumesAnywhere(t *testing.T) {
 	mustAccept(t, s, bid(5, 1, 1))
 	g.seal()
 	g.rollBack(1)
+	continueAfter(t, s, 1)
 	mustAccept(t, s, bid(5, 1, 2))
 	g.seal()
 	type change struct {

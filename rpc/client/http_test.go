@@ -18,7 +18,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
-	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -383,18 +382,7 @@ func TestHTTPReads(t *testing.T) {
 // One request places an order. With a key it is placed once, through whichever replica it is repeated.
 func TestHTTPPlacesAnOrderInOneRequest(t *testing.T) {
 	t.Parallel()
-	for version, sessions := range map[uint32]int{fsm.KeyedEntries - 1: 3, fsm.KeyedEntries: 1} {
-		t.Run(fmt.Sprint("version ", version), func(t *testing.T) {
-			t.Parallel()
-			placeInOneRequest(t, version, sessions)
-		})
-	}
-}
-
-// placeInOneRequest places orders with two keys and without, and expects so many open sessions, with the trader's.
-func placeInOneRequest(t *testing.T, minVersion uint32, sessions int) {
-	t.Helper()
-	g := startGroup(t, options{replicas: 3, minVersion: minVersion})
+	g := startGroup(t, options{replicas: 3})
 	session, err := g.client(nil).OpenSession(t.Context(), "")
 	if err != nil {
 		t.Fatal(err)
@@ -435,8 +423,8 @@ func placeInOneRequest(t *testing.T, minVersion uint32, sessions int) {
 	if a := place(sites[0], strings.Repeat("k", 65), 1); a.status != http.StatusBadRequest {
 		t.Errorf("a long key: %+v", a)
 	}
-	if open := g.leader().machine.Status().Sessions; open != sessions {
-		t.Errorf("%d sessions are open, want %d", open, sessions)
+	if open := g.leader().machine.Status().Sessions; open != 1 {
+		t.Errorf("%d sessions are open, want only the trader's", open)
 	}
 	for _, site := range sites {
 		if a := place(site, "a", 2); a.status != http.StatusConflict || !strings.Contains(a.body, "KEY_REUSED") {

@@ -282,22 +282,6 @@ func TestLeaseOverHTTP(t *testing.T) {
 	}
 }
 
-// Replicas of an earlier release could not read these entries.
-func TestLeasesAndClaimsNeedTheirVersion(t *testing.T) {
-	t.Parallel()
-	g := startGroup(t, options{replicas: 1, minVersion: fsm.Cores - 1})
-	ctx, c := within(t, time.Minute), g.client(nil)
-	s := openWith(t, c)
-	before := g.leader().machine.AppliedIndex()
-	_, led := c.Lead(ctx, &pb.LeadRequest{Holder: "primary"})
-	_, claimed := s.SubmitClaimed(ctx, setup()[0], command.Claim{Covers: command.OrdersOnly})
-	for _, err := range []error{led, claimed} {
-		if wire.ErrorDetails(err).Reason != wire.ReasonRefused || g.leader().machine.AppliedIndex() != before {
-			t.Errorf("%v, at index %d after %d", err, g.leader().machine.AppliedIndex(), before)
-		}
-	}
-}
-
 // An adapter that checks nothing submits an order of size 0 between two good ones, at a follower and at the leader.
 func TestInvalidSubmissionOfALease(t *testing.T) {
 	t.Parallel()
@@ -323,26 +307,6 @@ func TestInvalidSubmissionOfALease(t *testing.T) {
 		}
 		if err := lease.Renew(ctx); err != nil || !slices.Equal(got, want) {
 			t.Errorf("at %s: %v, want %v; renewal: %v", at.rpc, got, want, err)
-		}
-	}
-}
-
-// A leader of 0.4.0 sees an amend with keep_size as one of size 0. If its answer is lost, the next leader must take the
-// retry for the same submission.
-func TestAMoveIsRetriedAtANewerLeader(t *testing.T) {
-	t.Parallel()
-	g := startGroup(t, options{replicas: 1, minVersion: fsm.KeptSizes - 1})
-	ctx, c := within(t, time.Minute), g.client(nil)
-	lease := mustLead(t, c, &pb.LeadRequest{Holder: "adapter", Protocol: command.Protocol2})
-	for _, seen := range []bool{false, true} {
-		move := &pb.Transition_Amend{Amend: &pb.Amend{Account: 1, OrderId: 1, Price: 1, KeepSize: seen}}
-		r, err := client.AskAt(ctx, c, g.leader().rpc,
-			pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOne, &pb.SubmitOneRequest{
-				Session:    lease.Granted.GetSession(),
-				Submission: &pb.Submission{Sequence: 1, Transition: &pb.Transition{Kind: move}},
-			})
-		if err != nil || r.GetReceipt().GetCodeName() != "malformed" {
-			t.Errorf("with the field seen %t: %v, %v", seen, r, err)
 		}
 	}
 }

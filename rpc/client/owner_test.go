@@ -81,17 +81,9 @@ func TestUsedClientIDIsRefused(t *testing.T) {
 	mustAccept(t, again, order)
 }
 
-// A session that should refuse used ids fails to open if the cluster is too old for that.
-func TestRefusalNeedsItsVersion(t *testing.T) {
+func TestUsedIDsAreRefusedForAtMostADay(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
-	c := g.refusingClient(time.Nanosecond)
-	if _, err := c.OpenSession(within(t, time.Minute), "test"); err == nil {
-		t.Error("opened a session that refuses nothing")
-	}
-	if _, err := c.ResumeSession(openWith(t, g.client(nil), setup()...).State()).Submit(within(t, time.Minute), bid(100, 7, 1)); err == nil {
-		t.Error("resumed a session that refuses nothing")
-	}
 	if _, err := g.refusingClient(25*time.Hour).OpenSession(within(t, time.Minute), "test"); err == nil {
 		t.Error("opened a session for more than a day")
 	}

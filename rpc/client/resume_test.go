@@ -18,7 +18,7 @@ import (
 // A program with an old saved number is refused however it submits, and neither fences the session's owner nor closes
 // its session. So is one whose number the session has not reached.
 func TestStaleStateIsRefused(t *testing.T) {
-	for _, version := range []uint32{1, fsm.Version} {
+	for _, version := range []uint32{fsm.KeptSizes, fsm.Version} {
 		t.Run(fmt.Sprint("minimum version ", version), func(t *testing.T) {
 			t.Parallel()
 			g := startGroup(t, options{replicas: 1, minVersion: version})
@@ -47,11 +47,7 @@ func TestStaleStateIsRefused(t *testing.T) {
 					t.Errorf("%s: %v", name, err)
 				}
 			}
-			behind := client.ErrTakenOver
-			if version < fsm.SessionOwners {
-				behind = client.ErrStaleState
-			}
-			if r, err := idle.Submit(ctx, order); !errors.Is(err, behind) {
+			if r, err := idle.Submit(ctx, order); !errors.Is(err, client.ErrTakenOver) {
 				t.Errorf("a program that has fallen behind since it resumed: %v, %v", r, err)
 			}
 			mustAccept(t, owner, order)
@@ -166,19 +162,29 @@ func TestASessionWhoseGapWasFilledCloses(t *testing.T) {
 	}
 }
 
+// acknowledgingCluster has acknowledged every number, and shows that only in receipts.
+type acknowledgingCluster struct{ resumable }
+
+func (acknowledgingCluster) SubmitOne(context.Context, *pb.SubmitOneRequest) (*pb.SubmitOneResponse, error) {
+	return &pb.SubmitOneResponse{Receipt: &pb.Receipt{Status: pb.ReceiptStatus_RECEIPT_STATUS_ACKNOWLEDGED}}, nil
+}
+
 // A program replays its journal from an old state. It gets no error that asks for a new session or a retry, whether the
 // resumption or a receipt shows that the number was acknowledged. After the remedy each order has run once.
 func TestReplayedJournalRunsOnce(t *testing.T) {
 	t.Parallel()
-	g := startGroup(t, options{replicas: 1, minVersion: 1}) // without owners, so that behind is not fenced
+	g := startGroup(t, options{replicas: 1})
 	c, ctx := g.client(nil), within(t, time.Minute)
-	behind := openWith(t, c, setup()...)
-	saved, journal := behind.State(), []command.Transition{bid(100, 1, 0), bid(100, 2, 0), bid(100, 3, 0)}
+	saved := openWith(t, c, setup()...).State()
+	journal := []command.Transition{bid(100, 1, 0), bid(100, 2, 0), bid(100, 3, 0)}
 	crashed := c.ResumeSession(saved)
 	mustAccept(t, crashed, journal[0])
 	mustAccept(t, crashed, journal[1])
 
-	for name, s := range map[string]*client.Session{"resumption": c.ResumeSession(saved), "receipt": behind} {
+	fake, _ := clientOfFake(t, client.Config{}, &pb.SequencerService_ServiceDesc, acknowledgingCluster{})
+	for name, s := range map[string]*client.Session{
+		"resumption": c.ResumeSession(saved), "receipt": fake.ResumeSession(saved),
+	} {
 		if _, err := s.Submit(ctx, journal[0]); !errors.Is(err, client.ErrStaleState) ||
 			errors.Is(err, client.ErrSessionLost) || errors.Is(err, client.ErrUnknownOutcome) {
 			t.Errorf("%s: %v", name, err)
@@ -201,7 +207,7 @@ func TestReplayedJournalRunsOnce(t *testing.T) {
 // A standby that knows only the session's id fences the primary before it submits, and continues at the next number.
 // The primary stays fenced when it repeats its OpenSession.
 func TestTakeOverFencesForGood(t *testing.T) {
-	for _, version := range []uint32{fsm.SessionOwners, fsm.Version} {
+	for _, version := range []uint32{fsm.KeptSizes, fsm.Version} {
 		t.Run(fmt.Sprint("minimum version ", version), func(t *testing.T) {
 			t.Parallel()
 			g := startGroup(t, options{replicas: 1, minVersion: version})
@@ -238,33 +244,29 @@ func TestTakeOverFencesForGood(t *testing.T) {
 	}
 }
 
-// An UpdateMarket that keeps the fees changes only the status, and needs its minimum version.
+// An UpdateMarket that keeps the fees changes only the status.
 func TestUpdateMarketKeepsFees(t *testing.T) {
-	for version, want := range map[uint32]string{fsm.Cores - 1: "malformed", fsm.Cores: "accepted"} {
-		t.Run(want, func(t *testing.T) {
-			t.Parallel()
-			g := startGroup(t, options{replicas: 1, minVersion: version})
-			c, ctx := g.client(nil), within(t, time.Minute)
-			s := openWith(t, c, append(setup(),
-				command.Transition{Kind: command.UpdateMarket, Market: 1, MakerFee: 10, TakerFee: 20, Explicit: true})...)
-			update := command.Transition{
-				Kind: command.UpdateMarket, Market: 1, Status: command.Halted | command.KeepFees,
-			}
-			if r, err := s.Submit(ctx, update); err != nil || r.GetCodeName() != want {
-				t.Fatalf("%v, %v", r, err)
-			}
-			got, err := client.Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.GetMarket,
-				&pb.GetMarketRequest{Market: 1})
-			m := got.GetMarket()
-			if halted := m.GetStatus() == pb.MarketStatus_MARKET_STATUS_HALTED; err != nil || m.GetMakerFee() != 10 ||
-				m.GetTakerFee() != 20 || halted != (want == "accepted") {
-				t.Errorf("%v, %v", m, err)
-			}
-			update.TakerFee = 5
-			var field *wire.FieldError
-			if _, err = s.Submit(ctx, update); !errors.As(err, &field) {
-				t.Errorf("with a fee: %v", err)
-			}
-		})
+	t.Parallel()
+	g := startGroup(t, options{replicas: 1})
+	c, ctx := g.client(nil), within(t, time.Minute)
+	s := openWith(t, c, append(setup(),
+		command.Transition{Kind: command.UpdateMarket, Market: 1, MakerFee: 10, TakerFee: 20, Explicit: true})...)
+	update := command.Transition{
+		Kind: command.UpdateMarket, Market: 1, Status: command.Halted | command.KeepFees,
+	}
+	if r, err := s.Submit(ctx, update); err != nil || !client.Accepted(r) {
+		t.Fatalf("%v, %v", r, err)
+	}
+	got, err := client.Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.GetMarket,
+		&pb.GetMarketRequest{Market: 1})
+	m := got.GetMarket()
+	if halted := m.GetStatus() == pb.MarketStatus_MARKET_STATUS_HALTED; err != nil || m.GetMakerFee() != 10 ||
+		m.GetTakerFee() != 20 || !halted {
+		t.Errorf("%v, %v", m, err)
+	}
+	update.TakerFee = 5
+	var field *wire.FieldError
+	if _, err = s.Submit(ctx, update); !errors.As(err, &field) {
+		t.Errorf("with a fee: %v", err)
 	}
 }

@@ -26,6 +26,14 @@ func (g *group) rollBack(to uint64) {
 	}
 }
 
+// continueAfter acknowledges the rollback that has stopped a session.
+func continueAfter(t *testing.T, s *client.Session, rollback uint64) {
+	t.Helper()
+	if err := s.AcknowledgeRollback(within(t, time.Minute), rollback); err != nil {
+		t.Fatal(err)
+	}
+}
+
 var errEnough = errors.New("enough")
 
 // entries reads n entries after a mark.
@@ -87,6 +95,7 @@ func TestWatchRevertedResumesAnywhereUntilAcknowledged(t *testing.T) {
 	}
 
 	// A watcher sees the next rollback. After the acknowledgement no replica has the first one.
+	continueAfter(t, s, 1)
 	mustAccept(t, s, bid(7, 10, 4))
 	if err := c.AcknowledgeReverted(within(t, time.Minute), 1); err != nil {
 		t.Fatal(err)

@@ -21,7 +21,6 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
-	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -371,39 +370,21 @@ func TestPlaintextCallsAreRecorded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	last := resp.GetEntries()[len(resp.GetEntries())-1]
-	if last.GetSubject() != "plaintext 127.0.0.1" || !strings.HasPrefix(last.GetDetail(), "AdminService/Resume") {
-		t.Errorf("the newest entry is %v", last)
+	call := resp.GetEntries()[len(resp.GetEntries())-2] // its outcome follows
+	if call.GetSubject() != "plaintext 127.0.0.1" || !strings.HasPrefix(call.GetDetail(), "AdminService/Resume") {
+		t.Errorf("the entry of the call is %v", call)
 	}
 }
 
-// Below its minimum version a cluster refuses a setting, and records no outcome: an older replica would stop at either. From
-// then on a follower passes a change on, and has its outcome recorded.
-func TestSettingsAndOutcomesNeedTheirVersion(t *testing.T) {
+// A follower passes the change of a setting on, and has its outcome recorded.
+func TestAFollowerChangesASetting(t *testing.T) {
 	t.Parallel()
-	g := startGroup(t, options{replicas: 3, minVersion: 1})
+	g := startGroup(t, options{replicas: 3})
 	c := g.client(nil)
 	change := func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ChangeSettingResponse, error) {
 		return pb.NewAdminServiceClient(conn).ChangeSetting(ctx, &pb.ChangeSettingRequest{Name: "sessions.max_sessions", Value: "77"})
 	}
-	if _, err := callOnce(t, c, g.follower().rpc, change); wire.ErrorDetails(err).Reason != wire.ReasonRefused || !strings.Contains(err.Error(), "upgrade activate") {
-		t.Fatalf("below the version: %v", err)
-	}
-	if strings.Contains(trail(g.leader()), "entry ") {
-		t.Errorf("below the version the trail is:\n%s", trail(g.leader()))
-	}
-	activate := command.Activate{MinVersion: fsm.Settings, ProgramVersion: 1, AtBatch: 2}.Append(nil)
-	if err := retryWithoutLeader(func() error {
-		_, err := g.leader().node.Propose(t.Context(), command.TypeActivate, activate)
-		return err
-	}); err != nil {
-		t.Fatal(err)
-	}
-	at := g.follower()
-	if err := at.machine.WaitApplied(t.Context(), g.leader().machine.AppliedIndex()); err != nil {
-		t.Fatal(err)
-	}
-	if resp, err := callOnce(t, c, at.rpc, change); err != nil || resp.GetAfter().GetSource() != "operator" {
+	if resp, err := callOnce(t, c, g.follower().rpc, change); err != nil || resp.GetAfter().GetSource() != "operator" {
 		t.Fatalf("%v, %v", resp, err)
 	}
 	for _, r := range g.replicas {

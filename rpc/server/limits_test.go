@@ -210,7 +210,6 @@ func limitsOf(t *testing.T) []limitRow {
 		{"Open sessions of one owner", table.MaxSessions / 16 * 15, "", "sessions.max_sessions", true, "SESSION_LIMIT", false, trySessionsOfOne(t)},
 		{"[Idempotency keys](#idempotency-keys) with their fills and reductions, of one identity", session.MaxKeyedOfCaller, "", "", true, "SESSION_LIMIT", false, keptKeys(1)},
 		{"Idempotency keys with their fills and reductions", session.MaxKeyed, "", "", true, "SESSION_LIMIT", false, keptKeys(2)},
-		{"Idempotency keys below minimum version 3, where each holds a session; other open sessions count too", table.MaxSessions / 2, "", "sessions.max_sessions", true, "SESSION_LIMIT", false, tryKeys(t)},
 		{"Unacknowledged receipts of a session", table.MaxInFlight, "", "sessions.max_in_flight", true, "WINDOW_FULL", false, func(t *testing.T, n int) string {
 			t.Helper()
 			return trySession(t, table, n)

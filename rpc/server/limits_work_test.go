@@ -1,7 +1,6 @@
 package server
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -246,19 +245,6 @@ func trySessionsOfOne(t *testing.T) func(*testing.T, int) string {
 			}
 		}
 		return reason(refused)
-	}
-}
-
-func tryKeys(t *testing.T) func(*testing.T, int) string {
-	t.Helper()
-	d, used := newSoloSequencer(t), 0
-	return func(t *testing.T, n int) string {
-		t.Helper()
-		return reason(repeatUntilError(n-d.cfg.Machine.Status().Sessions, func() error {
-			used++
-			_, err := d.openForOne(t.Context(), fmt.Sprint(used))
-			return err
-		}))
 	}
 }
 

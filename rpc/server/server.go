@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -53,14 +52,13 @@ type Server struct {
 	contact   *leaderContact
 
 	// State of single services. It is here because gRPC and HTTP each register the services.
-	fills            *fillLog
-	heads            *headLog
-	books            *bookLog
-	stream           *streamService
-	withdrawals      *withdrawalIndex
-	journal          *journal.Journal
-	fetches          chan struct{} // has an element for each input that is being sent to a prover
-	lastExpirySearch atomic.Int64  // when the sessions were last searched for expired ones (submit_once.go), in log time
+	fills       *fillLog
+	heads       *headLog
+	books       *bookLog
+	stream      *streamService
+	withdrawals *withdrawalIndex
+	journal     *journal.Journal
+	fetches     chan struct{} // has an element for each input that is being sent to a prover
 }
 
 // New makes a server. Zero limits take the defaults of a single node's configuration.

@@ -36,7 +36,7 @@ func (c *coreService) Lead(ctx context.Context, req *pb.LeadRequest) (*pb.LeadRe
 	if from := callerOf(ctx); from.proven {
 		lead.Owner = from.who
 	}
-	r, err := c.proposeLease(ctx, command.TypeLead, lead.Append(nil))
+	r, err := propose(ctx, c.cfg.Cluster, command.TypeLead, lead.Append(nil))
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +116,7 @@ func (c *coreService) changeOwnLease(ctx context.Context, change command.LeaseCh
 		return nil, err
 	}
 	change.TimeMs = c.cfg.Cluster.TimeMs()
-	return c.proposeLease(ctx, command.TypeLeaseChange, change.Append(nil))
+	return propose(ctx, c.cfg.Cluster, command.TypeLeaseChange, change.Append(nil))
 }
 
 func (c *coreService) Release(ctx context.Context, req *pb.ReleaseRequest) (*pb.ReleaseResponse, error) {
@@ -127,28 +127,11 @@ func (c *coreService) Release(ctx context.Context, req *pb.ReleaseRequest) (*pb.
 		return forward(ctx, c.forwarder, pb.NewCoreServiceClient, pb.CoreServiceClient.Release, req)
 	}
 	change := command.LeaseChange{Action: command.LeaseRelease, TimeMs: c.cfg.Cluster.TimeMs()}
-	r, err := c.proposeLease(ctx, command.TypeLeaseChange, change.Append(nil))
+	r, err := propose(ctx, c.cfg.Cluster, command.TypeLeaseChange, change.Append(nil))
 	if err != nil {
 		return nil, err
 	}
 	return &pb.ReleaseResponse{Lease: leaseProto(r.Lease), Leader: c.cfg.NodeID}, nil
-}
-
-func (c *coreService) proposeLease(ctx context.Context, t command.Type, body []byte) (*fsm.Result, error) {
-	if err := checkLeaseVersion(c.cfg.Machine.Status().MinVersion); err != nil {
-		return nil, err
-	}
-	return propose(ctx, c.cfg.Cluster, t, body)
-}
-
-// checkLeaseVersion keeps leases and claims out of the log while a replica could still be too old to read them.
-func checkLeaseVersion(minVersion uint32) error {
-	if minVersion < fsm.Cores {
-		return fail(wire.ReasonRefused,
-			"leases need the minimum version %d, and the cluster's is %d; see `holdfast cluster upgrade`", fsm.Cores,
-			minVersion)
-	}
-	return nil
 }
 
 func (c *coreService) GetLease(ctx context.Context, req *pb.GetLeaseRequest) (*pb.GetLeaseResponse, error) {

@@ -24,10 +24,6 @@ func (h *holderService) Credit(ctx context.Context, req *pb.CreditRequest) (*pb.
 	if !c.cfg.Cluster.IsLeader() {
 		return forward(ctx, c.forwarder, pb.NewHolderServiceClient, pb.HolderServiceClient.Credit, req)
 	}
-	if have := c.cfg.Machine.Status().MinVersion; have < fsm.SecondProtocol {
-		return nil, fail(wire.ReasonRefused, "Credit needs the minimum version %d, and the cluster's is %d",
-			fsm.SecondProtocol, have)
-	}
 	change := command.LeaseChange{Action: command.LeaseConsume, Session: req.GetSession(), Seen: req.GetInbox()}
 	r, err := c.changeOwnLease(ctx, change)
 	if err != nil {

@@ -52,9 +52,7 @@ func (q *sequencerService) OpenSession(ctx context.Context, req *pb.OpenSessionR
 		owner = c.who // the certificate's identity overrides the request's
 	}
 	open := command.SessionOpen{Nonce: [16]byte(req.GetNonce()), Owner: owner, TimeMs: q.cfg.Cluster.TimeMs()}
-	if err := cmp.Or(
-		q.checkRefusalVersion(req.GetRefuseUsedIdsMs()), q.checkStopOptions(req),
-	); err != nil {
+	if err := checkStopOptions(req); err != nil {
 		return nil, err
 	}
 	body := fsm.RefuseUsed(open.Append(nil), req.GetRefuseUsedIdsMs())
@@ -76,8 +74,8 @@ func (q *sequencerService) OpenSession(ctx context.Context, req *pb.OpenSessionR
 		MaxInFlight: q.cfg.Machine.Status().Limits.SessionInFlight, Leader: q.cfg.NodeID,
 		RefuseUsedIdsMs: req.GetRefuseUsedIdsMs(), StopOnRollback: req.GetStopOnRollback(),
 	}
-	if info.Resumed { // below the minimum version Cores, the machine's result is the reference of the present owner
-		resp.Reference, resp.Fenced = session.Opener(info.ID), true
+	if info.Resumed { // a repeated call, after another program has taken the session over
+		resp.Fenced = true
 		return resp, nil
 	}
 	return resp, q.stopOnRollback(ctx, r.Session, req)
@@ -89,16 +87,16 @@ type stopOptions interface {
 	GetContinueAfterRollback() bool
 }
 
-func (q *sequencerService) checkStopOptions(req stopOptions) error {
+func checkStopOptions(req stopOptions) error {
 	if req.GetStopOnRollback() && req.GetContinueAfterRollback() {
 		return &wire.FieldError{Field: "continue_after_rollback", Problem: "must not be set with stop_on_rollback"}
 	}
-	return q.checkStopVersion(req.GetStopOnRollback())
+	return nil
 }
 
-// stopOnRollback makes a session stop at rollbacks, unless its client declines that or the cluster cannot do it yet.
+// stopOnRollback makes a session stop at rollbacks, unless its client declines that.
 func (q *sequencerService) stopOnRollback(ctx context.Context, reference uint64, req stopOptions) error {
-	if req.GetContinueAfterRollback() || q.cfg.Machine.Status().MinVersion < fsm.Cores {
+	if req.GetContinueAfterRollback() {
 		return nil
 	}
 	if info, _, err := q.sessionInfo(reference); err != nil || info.Stops {
@@ -122,16 +120,6 @@ func (s *Server) sessionInfo(reference uint64) (info session.Info, at fsm.Positi
 	return info, at, err
 }
 
-// checkStopVersion refuses to stop or continue a session while a replica could still be too old to read that in the
-// log.
-func (q *sequencerService) checkStopVersion(wanted bool) error {
-	if v := q.cfg.Machine.Status().MinVersion; wanted && v < fsm.Cores {
-		return fail(wire.ReasonRefused, "sessions stop on a rollback from the minimum version %d on, "+
-			"and the cluster's is %d; see `holdfast cluster upgrade`", fsm.Cores, v)
-	}
-	return nil
-}
-
 func (q *sequencerService) proposeRollbackRule(ctx context.Context, c command.SessionRollback) (*fsm.Result, error) {
 	c.TimeMs = q.cfg.Cluster.TimeMs()
 	return propose(ctx, q.cfg.Cluster, command.TypeSessionRollback, c.Append(nil))
@@ -152,15 +140,6 @@ func checkRefusal(ms int64) error {
 	return nil
 }
 
-// checkRefusalVersion refuses the option refuse_used_ids_ms while a replica could still be too old to read it in the log.
-func (q *sequencerService) checkRefusalVersion(ms int64) error {
-	if v := q.cfg.Machine.Status().MinVersion; ms > 0 && v < fsm.SessionOwners {
-		return fail(wire.ReasonRefused, "used client ids are refused from the minimum version %d on, "+
-			"and the cluster's is %d; see `holdfast cluster upgrade`", fsm.SessionOwners, v)
-	}
-	return nil
-}
-
 func (q *sequencerService) ResumeSession(ctx context.Context, req *pb.ResumeSessionRequest) (*pb.ResumeSessionResponse, error) {
 	if req.GetSession() == 0 {
 		return nil, &wire.FieldError{Field: "session", Problem: "must not be 0"}
@@ -171,10 +150,7 @@ func (q *sequencerService) ResumeSession(ctx context.Context, req *pb.ResumeSess
 	if !q.cfg.Cluster.IsLeader() {
 		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.ResumeSession, req)
 	}
-	if err := cmp.Or(
-		q.checkOwner(ctx, req.GetSession()), q.checkRefusalVersion(req.GetRefuseUsedIdsMs()),
-		q.checkStopOptions(req), q.checkNextSequence(req),
-	); err != nil {
+	if err := cmp.Or(q.checkOwner(ctx, req.GetSession()), checkStopOptions(req), q.checkNextSequence(req)); err != nil {
 		return nil, err
 	}
 	reference, err := q.takeOver(ctx, req)
@@ -205,10 +181,6 @@ func (q *sequencerService) checkNextSequence(req *pb.ResumeSessionRequest) error
 
 // takeOver makes the caller the session's owner, with the options of its request, and returns its reference.
 func (q *sequencerService) takeOver(ctx context.Context, req *pb.ResumeSessionRequest) (uint64, error) {
-	if q.cfg.Machine.Status().MinVersion < fsm.SessionOwners {
-		_, err := q.cfg.Cluster.ReadBarrier(ctx) // a deposed leader would name an old sequence
-		return req.GetSession(), err
-	}
 	resume := command.SessionResume{Session: req.GetSession(), TimeMs: q.cfg.Cluster.TimeMs()}
 	r, err := propose(ctx, q.cfg.Cluster, command.TypeSessionResume, fsm.RefuseUsed(resume.Append(nil), req.GetRefuseUsedIdsMs()))
 	if err != nil {

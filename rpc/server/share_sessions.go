@@ -55,7 +55,7 @@ const spareSessions = 16
 // mayHaveSpare reports whether the table is nearly full, and the owner may open a session beyond its limit.
 func (q *sequencerService) mayHaveSpare(ctx context.Context, open *command.SessionOpen) bool {
 	st := q.cfg.Machine.Status()
-	if most := int(st.Limits.Sessions); st.MinVersion < fsm.Settings || st.Sessions < most-most/16 {
+	if most := int(st.Limits.Sessions); st.Sessions < most-most/16 {
 		return false
 	}
 	has := 0

@@ -161,8 +161,7 @@ func (q *sequencerService) checkOnLeader(req wire.Request) error {
 	lease := &status.Lease
 	for i := range req.Submissions {
 		if req.Submissions[i].Claim.Covers == command.Declined {
-			if req.Session == lease.Session && lease.Protocol != command.Protocol2 ||
-				status.MinVersion < fsm.SecondProtocol {
+			if req.Session == lease.Session && lease.Protocol != command.Protocol2 {
 				return &wire.FieldError{
 					Field: fmt.Sprintf("submissions[%d].claim.rejection", i), Problem: "needs a lease with protocol 2",
 				}
@@ -177,11 +176,6 @@ func (q *sequencerService) checkOnLeader(req wire.Request) error {
 			return &wire.FieldError{
 				Field:   fmt.Sprintf("submissions[%d].claim", i),
 				Problem: fmt.Sprintf("is needed in checked mode, refused in others; the mode is %s", lease.Mode),
-			}
-		}
-		if claimed {
-			if err := checkLeaseVersion(status.MinVersion); err != nil {
-				return err
 			}
 		}
 	}

@@ -17,14 +17,13 @@ func (q *sequencerService) boundAmends(subs []command.Submission) {
 	if !slices.ContainsFunc(subs, func(s command.Submission) bool { return s.Transition.Kind == command.Amend }) {
 		return
 	}
-	version := q.cfg.Machine.Status().MinVersion
-	if version >= fsm.BoundedAmends {
+	if q.cfg.Machine.Status().MinVersion >= fsm.BoundedAmends {
 		return
 	}
 	_ = q.cfg.Machine.Read(func(r *fsm.Reader) error { // fails only if this function does
 		for i := range subs {
 			s := &subs[i]
-			if version >= fsm.SecondProtocol && !s.Claim.Stated() && r.AddsSizeUnasked(&s.Transition) {
+			if !s.Claim.Stated() && r.AddsSizeUnasked(&s.Transition) {
 				s.Claim = command.Claim{Covers: command.Declined, Code: uint16(session.AmendAddsSize)}
 			}
 			if s.Transition.Kind == command.Amend { // an older leader drops the flag, and may get the retry

@@ -29,9 +29,6 @@ func (q *sequencerService) declineInvalid(req *wire.Request, err error) error {
 	for i := range req.Submissions {
 		s := &req.Submissions[i]
 		kind := s.Transition.Kind
-		if s.Transition.KeepsSize() && status.MinVersion < fsm.KeptSizes {
-			kind = 0 // it is invalid for an older leader, which may have logged the first try
-		}
 		forged := kind.FromInbox() && (kind != command.Deposit || !s.Claim.Stated())
 		forged = forged || checkImport(&status.Genesis, kind) != nil
 		if state.Rules(status.ProgramVersion).Allows(kind) && !forged {
@@ -54,7 +51,7 @@ func speaksProtocol2(l *fsm.Lease, reference uint64) bool {
 // wasLeased reports whether a session belongs to a lease before the newest one, whose protocol is no longer known. It
 // executes nothing new, but its holder must still get the receipts of the valid submissions in a request.
 func (q *sequencerService) wasLeased(status *fsm.Status, reference uint64) (leased bool) {
-	if status.MinVersion < fsm.SecondProtocol || reference == status.Lease.Session {
+	if reference == status.Lease.Session {
 		return false
 	}
 	id, _ := session.Split(reference)

@@ -3,7 +3,6 @@ package server
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"encoding/hex"
 	"fmt"
 	"time"
@@ -20,8 +19,7 @@ import (
 )
 
 // SubmitOnce submits one transition with a key instead of a session (fsm/session/keys.go), in the same log entry as
-// other callers' transitions. Below the minimum version fsm.KeyedEntries it first opens a session, whose nonce is the
-// key's ID. Either way a repeated call gets the first receipt (invariant 8).
+// other callers' transitions. A repeated call gets the first receipt (invariant 8).
 
 // maxKey is the longest key of a transition, in bytes.
 const maxKey = 64
@@ -65,34 +63,18 @@ func (q *sequencerService) onceOnLeader(
 	s, status := &one.Submissions[0], q.cfg.Machine.Status()
 	t := s.Transition
 	if err := cmp.Or(q.cfg.authorizeKind(callerOf(ctx), t.Kind), checkActive(&status, t.Kind)); err != nil {
-		return nil, err // before it takes a session
+		return nil, err
 	}
 	if err := q.checkFirstLineage(lineage, status.Lineage); err != nil {
 		return nil, err
 	}
-	var reference uint64
-	if status.MinVersion < fsm.KeyedEntries {
-		var err error
-		reference, err = q.openForOne(ctx, key)
-		if err != nil && q.cfg.Machine.Status().MinVersion < fsm.KeyedEntries { // else see session.ErrKeyed
-			return nil, err
-		}
-	}
-	if s.Session = reference; reference == 0 {
-		s.Key = session.NewKey(keyOwner(ctx), key)
-	}
+	s.Key = session.NewKey(keyOwner(ctx), key)
 	raw, err := q.submitGroup(ctx, &group{
 		count: 1, subs: one.Submissions, outcome: make(chan cluster.Outcome, 1), waitFor: one.WaitFor, waitMs: one.WaitMs,
 		key: s.Key.ID,
 	})
 	if err != nil {
 		return nil, err
-	}
-	if reference != 0 && key == "" { // without a key, no caller can ask for this receipt again
-		end := command.SessionClose{Session: reference, TimeMs: q.cfg.Cluster.TimeMs()}
-		if _, err := propose(ctx, q.cfg.Cluster, command.TypeSessionClose, end.Append(nil)); err != nil {
-			q.log.InfoContext(ctx, "the session of a single transition stays open until it expires", "error", err)
-		}
 	}
 	resp := &pb.SubmitOnceResponse{}
 	if err := proto.Unmarshal(*raw, resp); err != nil {
@@ -181,47 +163,4 @@ func (q *sequencerService) intakeHaltError() error {
 		}
 	}
 	return nil
-}
-
-// openForOne opens the session of one transition, or finds the session that an earlier call with the same key has
-// opened.
-func (q *sequencerService) openForOne(ctx context.Context, key string) (reference uint64, err error) {
-	owner := keyOwner(ctx)
-	open := command.SessionOpen{Nonce: session.NewKey(owner, key).ID, Owner: owner, TimeMs: q.cfg.Cluster.TimeMs()}
-	if key == "" {
-		_, _ = rand.Read(open.Nonce[:]) // never fails
-	}
-	if err = q.roomForOne(&open); err != nil {
-		return 0, err
-	}
-	r, err := propose(ctx, q.cfg.Cluster, command.TypeSessionOpen, open.Append(nil))
-	if err != nil {
-		return 0, err
-	}
-	return r.Session, nil
-}
-
-// expirySearchGapMs is the least time between two searches for expired sessions.
-const expirySearchGapMs = 1000 // milliseconds
-
-// roomForOne refuses another session for a single transition when half of the session table is taken: the other half is
-// for clients with sessions of their own. A repeated call is still answered. An expired session keeps its place until
-// the next seal, and a seal needs a transition. So one call a second may pass if any session has expired.
-func (q *sequencerService) roomForOne(open *command.SessionOpen) error {
-	st := q.cfg.Machine.Status()
-	most := int(st.Limits.Sessions) / 2
-	if st.Sessions < most {
-		return nil
-	}
-	last := q.lastExpirySearch.Load()
-	look := open.TimeMs-last >= expirySearchGapMs && q.lastExpirySearch.CompareAndSwap(last, open.TimeMs)
-	room := false
-	err := q.cfg.Machine.Read(func(r *fsm.Reader) error {
-		room = r.HasSession(open.Nonce) || look && r.AnyExpired(open.TimeMs)
-		return nil
-	})
-	if err != nil || room {
-		return err
-	}
-	return fail(wire.ReasonSessionLimit, "%d sessions are open; from %d on, a transition needs a session of its own: open a session and submit there", st.Sessions, most)
 }

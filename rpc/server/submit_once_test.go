@@ -86,62 +86,6 @@ func TestSingleTransitionIsOneEntry(t *testing.T) {
 	}
 }
 
-// Below the minimum version fsm.KeyedEntries, a transition with a key keeps its session until the session expires.
-// These sessions take at most half of the table. A repeated call gets its first receipt (invariant 8).
-func TestTransitionsWithAKeyTakeHalfOfTheSessions(t *testing.T) {
-	const most, expiry = 4, 1000
-	c := &soloCluster{machine: fsm.New(fsm.Config{NodeID: "n1"}), ms: 1}
-	t.Cleanup(c.machine.Close)
-	limits := command.DefaultLimits()
-	limits.Sessions, limits.SessionExpiryMs = 2*most, expiry
-	propose := func(kind command.Type, body []byte) {
-		t.Helper()
-		if r, _ := c.Propose(t.Context(), kind, body); r.Err != nil {
-			t.Fatal(r.Err)
-		}
-	}
-	propose(command.TypeGenesis, command.Genesis{
-		Lineage: [16]byte{1}, ChainID: 1337, ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions), Limits: limits, TimeMs: 1, MinVersion: fsm.SessionOwners,
-	}.Append(nil))
-	s, err := New(Config{NodeID: "n1", Cluster: c, Machine: c.machine})
-	if err != nil {
-		t.Fatal(err)
-	}
-	q := &sequencerService{Server: s}
-	once := func(key string) string {
-		t.Helper()
-		resp, err := q.SubmitOnce(t.Context(), &pb.SubmitOnceRequest{Key: key, Transition: &pb.Transition{Kind: &pb.Transition_RegisterAsset{
-			RegisterAsset: &pb.RegisterAsset{Asset: 1 + uint32(key[0]), Token: append(make([]byte, 19), key[0])},
-		}}})
-		if err != nil {
-			return string(wire.ErrorDetails(statusError(err)).Reason)
-		}
-		return resp.GetReceipt().GetStatus().String()
-	}
-	const executed, duplicate, full = "RECEIPT_STATUS_EXECUTED", "RECEIPT_STATUS_DUPLICATE", string(wire.ReasonSessionLimit)
-	expect := func(want string, keys ...string) {
-		t.Helper()
-		for _, key := range keys {
-			if got := once(key); got != want {
-				t.Errorf("%s at %d ms: %s, want %s", key, c.ms, got, want)
-			}
-		}
-	}
-	expect(executed, "a", "b", "c", "d")
-	expect(full, "e", "f")
-	expect(duplicate, "a", "d")
-	for n := range byte(most - 1) { // the other half is for traders
-		propose(command.TypeSessionOpen, command.SessionOpen{Nonce: [16]byte{n + 1}, Owner: "trader", TimeMs: c.ms}.Append(nil))
-	}
-	expect(duplicate, "b")
-	c.ms += expiry + 1
-	expect(executed, "e") // all have expired, and the next seal removes them
-	expect(full, "f")
-	propose(command.TypeSeal, command.Seal{Number: 1, TimeMs: c.ms, ProgramVersion: 1}.Append(nil))
-	expect(executed, "f", "g", "h")
-	expect(full, "i")
-}
-
 func TestAnotherLineageRefusesASingleTransition(t *testing.T) {
 	d := newSoloSequencer(t)
 	before := d.cfg.Machine.Position()

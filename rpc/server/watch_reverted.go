@@ -193,7 +193,7 @@ func (q *sequencerService) acknowledge(ctx context.Context, session, rollback ui
 	if session == 0 {
 		return record(ctx, q.cfg.Cluster, q.cfg.Machine, cursor.RevertedAcked{Rollback: rollback})
 	}
-	if err := cmp.Or(q.checkOwner(ctx, session), q.checkStopVersion(true)); err != nil {
+	if err := q.checkOwner(ctx, session); err != nil {
 		return nil, err
 	}
 	return q.proposeRollbackRule(ctx, command.SessionRollback{Session: session, Acknowledged: rollback})

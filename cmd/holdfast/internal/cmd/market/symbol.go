@@ -108,16 +108,6 @@ func (s *newSymbol) check(ctx context.Context, a *app.App) error {
 	if owner, taken := c.Find(string(*s)); taken {
 		return fmt.Errorf("%s has the symbol %s already", owner, *s)
 	}
-	needed := cursor.Since(cursor.Named{Symbol: string(*s)})
-	if err != nil || needed == cursor.Since(cursor.Named{}) {
-		return err
-	}
-	v, err := remote.Ask(ctx, a.Cluster, pb.NewUpgradeServiceClient, pb.UpgradeServiceClient.Versions,
-		&pb.VersionsRequest{})
-	if err == nil && v.GetMinimumVersion() < needed {
-		return fmt.Errorf("nothing was created: the symbol %s needs minimum version %d; "+
-			"`holdfast cluster upgrade activate` raises it", *s, needed)
-	}
 	return err
 }
 
