@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	"net/http"
 	"sync"
 
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
@@ -105,5 +107,17 @@ func (a *Archive) expect(ctx context.Context, name string, want []byte) error {
 		return fmt.Errorf("the object holds %q instead of %q", got, want)
 	}
 	_, err = a.Head(ctx, name, 1)
+	return err
+}
+
+// ProbePut stores a few bytes, always the same, and reads them back.
+func (p *AltDA) ProbePut(ctx context.Context) error {
+	payload := []byte("holdfast doctor")
+	e, err := Pack(CodecRaw, payload)
+	if err != nil {
+		return err
+	}
+	upload := Upload{server: p, header: batch.Header{PayloadHash: sha256.Sum256(payload)}, envelope: e}
+	_, err = upload.Publish(ctx)
 	return err
 }

@@ -3,14 +3,12 @@ package doctor
 import (
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
 	"errors"
 	"net/http"
 	"os"
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
@@ -139,9 +137,7 @@ func (x *examination) altDA(ctx context.Context, cfg da.Config) Finding {
 	case cfg.AltDA.Generic:
 		return good(key, "the alt-DA server answers; no put was tried, because it costs a fee")
 	}
-	payload := []byte("holdfast doctor")
-	_, err = p.Publish(ctx, batch.Header{PayloadHash: sha256.Sum256(payload)}, payload)
-	switch {
+	switch err = p.ProbePut(ctx); {
 	case err == nil:
 		return good(key, "the alt-DA server stores an input and returns it")
 	case ctx.Err() != nil:
