@@ -114,8 +114,17 @@ func (c *Cursor) outdates(e Halting, h HaltRecord) bool {
 	return e.HaltDetails != h.HaltDetails && (e.Obstacle != 0 || e.Kind == HaltSuperseded || e.Kind == HaltOlderCopy)
 }
 
-// Lacks returns those of the halt's scopes in which it would change something. While its condition holds, a safeguard
-// proposes its halt whenever this is not 0.
+// HaltsToPropose returns the events that record a halt, in order; none if the cursor has it. While its condition holds,
+// a safeguard proposes them. A halt replaces an outdated record of its kind. So the other causes that an earlier release
+// put into that record first get records of their own.
+func (c *Cursor) HaltsToPropose(e Halting) []Halting {
+	if e.Scope = c.Lacks(e); e.Scope == 0 {
+		return nil
+	}
+	return append(c.sharedCauses(e), e)
+}
+
+// Lacks returns those of the halt's scopes in which it would change something.
 func (c *Cursor) Lacks(e Halting) command.Scope {
 	for _, h := range c.halts {
 		if h.Kind == e.Kind && !c.outdates(e, h) {

@@ -416,3 +416,31 @@ func TestOldHaltsKeepTheirMeaning(t *testing.T) {
 		}
 	}
 }
+
+// A halt that replaces a record from before TypedHalts does not end the other causes that share the record.
+func TestANewHaltKeepsTheCausesOfASharedRecord(t *testing.T) {
+	for name, halt := range map[string]func(w *world, e cursor.Halting){
+		"proposed": func(w *world, e cursor.Halting) {
+			for _, next := range w.c.HaltsToPropose(e) {
+				w.must(next)
+			}
+		},
+		"by a recovery": func(w *world, e cursor.Halting) { w.c.BeginHalted(e, w.at) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, 5)
+			w.at = cursor.Context{Index: 10, TimeMs: 100, MinVersion: cursor.TypedHalts - 1}
+			beginHalted(w.c, w.at, "", cursor.HeldBack(4), cursor.UnknownDecisions(), withoutL1())
+			w.at.MinVersion = cursor.TypedHalts
+			if again := w.c.HaltsToPropose(cursor.HeldBack(4)); again != nil {
+				t.Errorf("the same halt needs %+v", again)
+			}
+			halt(w, cursor.NotRolledBack(3))
+			for _, kind := range []cursor.HaltKind{cursor.HaltHeldBack, cursor.HaltUnknownDecisions, cursor.HaltRecoveredWithoutL1} {
+				if got := w.c.HaltedFor(kind); got != everything {
+					t.Errorf("%s halts the scopes %d", kind, got)
+				}
+			}
+		})
+	}
+}

@@ -209,6 +209,22 @@ const alsoMark = "; also "
 // NamesOthers reports whether further halts share this record, so that ending it would end them too.
 func (h HaltRecord) NamesOthers() bool { return strings.Contains(h.Reason, alsoMark) }
 
+// sharedCauses returns the halts that exist only as parts of the records that e replaces.
+func (c *Cursor) sharedCauses(e Halting) (causes []Halting) {
+	for _, h := range c.halts {
+		if h.Kind != e.Kind || h.Scope&e.Scope == 0 {
+			continue
+		}
+		for _, reason := range strings.Split(h.Reason, alsoMark)[1:] {
+			if other := readOldHalt(reason, ""); c.HaltedFor(other.Kind)&h.Scope == 0 {
+				other.Scope = h.Scope
+				causes = append(causes, other)
+			}
+		}
+	}
+	return causes
+}
+
 // sharedReasons returns the reasons of the other halts in the records that the resume of h ends.
 func (c *Cursor) sharedReasons(h HaltRecord) (reasons []string) {
 	for _, o := range c.halts {

@@ -55,5 +55,7 @@ func UnknownDecisions() Halting {
 // BeginHalted adds a halt to the cursor of a recovered cluster, after [Cursor.Renew] and before any replica runs on it.
 func (c *Cursor) BeginHalted(e Halting, at Context) {
 	c.unshare()
-	c.addHalt(e, "", at)
+	for _, h := range c.HaltsToPropose(e) {
+		c.addHalt(h, "", at)
+	}
 }

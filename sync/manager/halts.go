@@ -9,11 +9,13 @@ import (
 
 // halt proposes a halt, unless the cursor has it. A safeguard calls it at every step at which its condition holds.
 func (r *replica) halt(ctx context.Context, h cursor.Halting) error {
-	if h.Scope = r.parts.Machine.Cursor().Lacks(h); h.Scope == 0 {
-		return nil
+	for _, e := range r.parts.Machine.Cursor().HaltsToPropose(h) {
+		e.Reason, e.TimeMs = clip(e.Reason, command.MaxReason), r.parts.Cluster.TimeMs()
+		if err := r.record(ctx, e); err != nil {
+			return err
+		}
 	}
-	h.Reason, h.TimeMs = clip(h.Reason, command.MaxReason), r.parts.Cluster.TimeMs()
-	return r.record(ctx, h)
+	return nil
 }
 
 // bothScopes are intake and anchoring.

@@ -76,9 +76,11 @@ func (x *Exchange) keepHalted(k sealKey) {
 		if !x.disputed(cur, k) {
 			return
 		}
-		if x.cfg.Log.IsLeader() && cur.Lacks(h) != 0 {
-			h.TimeMs = x.cfg.NowMs()
-			_ = x.commit(command.TypeCursor, cursor.Append(nil, h)) // the next round tries again
+		for _, e := range cur.HaltsToPropose(h) {
+			e.TimeMs = x.cfg.NowMs()
+			if !x.cfg.Log.IsLeader() || x.commit(command.TypeCursor, cursor.Append(nil, e)) != nil {
+				break // the next round tries again
+			}
 		}
 	}
 }
