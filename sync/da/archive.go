@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"sync/atomic"
 	"time"
 
 	"github.com/ethereum/go-ethereum/common/lru" //nolint:depguard // a cache, which does not speak to L1
@@ -43,11 +42,10 @@ type ArchiveOptions struct {
 
 // Archive is the provider on a bucket. Its objects are named by header hash and are self-describing.
 type Archive struct {
-	store   store
-	codec   Codec
-	limit   int
-	dir     string      // directory of a bucket on a file system that OpenArchive opened, else empty
-	sharded atomic.Bool // see Shard
+	store store
+	codec Codec
+	limit int
+	dir   string // directory of a bucket on a file system that OpenArchive opened, else empty
 
 	unpacked  cache // of decode: payloads by their object's checksum
 	envelopes cache // of envelope: encoded envelopes by their header's hash

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"syscall"
@@ -363,7 +364,7 @@ func TestFileArchiveSurvivesReopening(t *testing.T) {
 	if err != nil || !bytes.Equal(got, payload) {
 		t.Fatalf("after reopening: %v", err)
 	}
-	entries, err := os.ReadDir(dir)
+	entries, err := os.ReadDir(filepath.Join(dir, da.ObjectName(header.Hash())[:3]))
 	if err != nil || len(entries) != 1 || entries[0].Name() != da.ObjectName(header.Hash()) {
 		t.Fatalf("directory holds %v (%v)", entries, err)
 	}

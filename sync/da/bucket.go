@@ -39,7 +39,7 @@ type Entry struct {
 const pageSize = 1000
 
 // Entries calls fn for every object whose name begins with prefix, in the order of their names. In a directory with
-// both layouts (see Shard), the batches of a subdirectory come before the others that begin with the same digits.
+// both layouts (see places), the batches of a subdirectory come before the others that begin with the same digits.
 func (a *Archive) Entries(ctx context.Context, prefix string, fn func(Entry) error) error {
 	if a.dir != "" {
 		return a.walk(ctx, path.Dir(prefix+"x"), prefix, fn)

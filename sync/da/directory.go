@@ -25,13 +25,9 @@ import (
 // subdirectories gains 7,700 files a year. A single directory of ext4 is full after about ten million.
 const shardDigits = 3
 
-// Shard makes an archive in a directory write further batches into subdirectories. Their names in this package stay the
-// same, and readers look in both places. Releases up to 0.2.0 do not, so call it only when none of them shares the
-// archive.
-func (a *Archive) Shard() { a.sharded.Store(a.dir != "") }
-
-// places returns the keys under which an object may be stored. Buckets have both too, because a directory may be copied
-// there.
+// places returns the keys under which an object may be stored. Batches are written to a bucket's top level, and to a
+// directory's subdirectories. Both are read in both, because a directory may be copied to a bucket, and because earlier
+// releases wrote to a directory's top level.
 func places(name string) []string {
 	if !IsBatch(name) || strings.Contains(name, "/") {
 		return []string{name}
@@ -72,9 +68,7 @@ func (a *Archive) writeFile(
 		return err
 	}
 	keys := places(name)
-	if a.sharded.Load() {
-		slices.Reverse(keys)
-	}
+	slices.Reverse(keys)
 	for _, other := range keys[1:] {
 		if _, err := os.Stat(a.pathOf(other)); err == nil {
 			return errTaken

@@ -31,7 +31,7 @@
 //
 // Every batch goes to the archive first. The archive uses gocloud.dev/blob: a directory by default, or an object store through
 // its driver. Each batch is one self-describing [Object], named by its header hash in hexadecimal with the suffix ".batch".
-// A directory can keep them in subdirectories ([Archive.Shard]).
+// A directory keeps them in subdirectories.
 // Publish reads the object back before it returns. In a directory it also syncs the file and the directory. The publisher may
 // fail at any point:
 //

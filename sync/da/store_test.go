@@ -114,7 +114,11 @@ func TestShardedArchiveKeepsItsOldBatches(t *testing.T) {
 			t.Fatal(err)
 		}
 		names = append(names, da.ObjectName(header.Hash()))
-		writer.Shard()
+		if len(names) == 1 { // as an earlier release wrote it
+			if err := os.Rename(filepath.Join(dir, names[0][:3], names[0]), filepath.Join(dir, names[0])); err != nil {
+				t.Fatal(err)
+			}
+		}
 	}
 	for _, path := range []string{names[0], filepath.Join(names[1][:3], names[1])} {
 		if _, err := os.Stat(filepath.Join(dir, path)); err != nil {

@@ -62,7 +62,7 @@ func (c *Census) count(ctx context.Context, n uint64) error {
 			c.log.ErrorContext(ctx, "cannot confirm that the archive has a committed batch", slog.Uint64("batch", n),
 				slog.Any("error", err))
 		}
-	} else if header, err = c.archive().Header(ctx, commit.HeaderHash); errors.Is(err, da.ErrAbsent) {
+	} else if header, err = c.parts.DA.Archive().Header(ctx, commit.HeaderHash); errors.Is(err, da.ErrAbsent) {
 		return nil // the refill looks after finalized batches
 	} else if err != nil {
 		return fmt.Errorf("census of batch %d: %w", n, err)

@@ -156,7 +156,7 @@ func (p *publisher) restore(ctx context.Context, n uint64, ref cursor.Ref) error
 	if err != nil {
 		return err
 	}
-	archived, err := p.archive().Ensure(ctx, sealed.Header, sealed.Content())
+	archived, err := p.parts.DA.Archive().Ensure(ctx, sealed.Header, sealed.Content())
 	if err != nil {
 		return fmt.Errorf("read the archive: %w", err)
 	}
@@ -174,7 +174,7 @@ func (r *replica) ensureArchived(
 ) (header batch.Header, filled bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, archiveTimeout)
 	defer cancel()
-	if object, err := r.archive().Load(ctx, commit.HeaderHash); !errors.Is(err, da.ErrAbsent) {
+	if object, err := r.parts.DA.Archive().Load(ctx, commit.HeaderHash); !errors.Is(err, da.ErrAbsent) {
 		return object.Header, false, err
 	}
 	from := "this replica"
@@ -184,7 +184,7 @@ func (r *replica) ensureArchived(
 		header = kept.Header
 	}
 	if own && kept.Payload != nil {
-		_, err = r.archive().Publish(ctx, header, kept.Content())
+		_, err = r.parts.DA.Archive().Publish(ctx, header, kept.Content())
 	} else {
 		header, from, err = r.reader().Knowing(&header).Refill(ctx, commit)
 	}

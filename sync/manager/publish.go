@@ -16,8 +16,6 @@ import (
 )
 
 const (
-	// shardedArchive is the minimum version from which every replica finds batches in the archive's subdirectories.
-	shardedArchive = 3
 	// uploadWindow is how many consecutive batches may be on their way to the alt-DA server. At a batch a second,
 	// publishing keeps up with puts of four minutes.
 	uploadWindow     = 256
@@ -62,15 +60,6 @@ func (f *frontier) next(cur *cursor.Cursor) uint64 {
 	return f.last + 1
 }
 
-// archive returns the archive, set to the layout that every replica can read.
-func (r *replica) archive() *da.Archive {
-	archive := r.parts.DA.Archive()
-	if r.parts.Machine.Status().MinVersion >= shardedArchive {
-		archive.Shard()
-	}
-	return archive
-}
-
 // publishStep archives the first uncommitted batch that the archive lacks. It leaves out a batch whose root no majority
 // of the replicas reported: its header may be wrong, and the archive finds a batch by its header's hash alone.
 func (p *publisher) publishStep(ctx context.Context, archived *frontier) (bool, error) {
@@ -87,7 +76,7 @@ func (p *publisher) publishStep(ctx context.Context, archived *frontier) (bool, 
 	if sealed.Hash != record.HeaderHash {
 		return true, nil // rolled back meanwhile; the new one has no majority yet
 	}
-	ref, err := p.archive().Publish(ctx, sealed.Header, sealed.Content())
+	ref, err := p.parts.DA.Archive().Publish(ctx, sealed.Header, sealed.Content())
 	if err != nil {
 		return false, fmt.Errorf("publish batch %d: %w", n, err)
 	}
@@ -159,7 +148,7 @@ func (u *uploader) start(ctx context.Context, n uint64, hash cursor.Hash) {
 			if sealed.Hash != hash {
 				return fmt.Errorf("batch %d was rolled back", n)
 			}
-			archived, err := u.archive().Ensure(ctx, sealed.Header, sealed.Content())
+			archived, err := u.parts.DA.Archive().Ensure(ctx, sealed.Header, sealed.Content())
 			if err != nil {
 				return fmt.Errorf("batch %d in the archive: %w", n, err)
 			}

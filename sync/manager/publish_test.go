@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -138,19 +137,6 @@ func TestSlowAltDAKeepsUpAndIsPaidOnce(t *testing.T) {
 			t.Errorf("the server lacks batch %d after %d puts", next, puts)
 		}
 	})
-}
-
-// Batches stay at the archive's top level as long as a replica of 0.2.0 may read it.
-func TestArchiveIsShardedFromVersion3(t *testing.T) {
-	for version, pattern := range map[uint32]string{0: "*.batch", 3: "*/*.batch"} {
-		dir := t.TempDir()
-		l, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "file://" + dir}, version)
-		l.seal(1)
-		_, err := m.publisher.publishStep(t.Context(), &frontier{provider: da.ProviderArchive})
-		if found, _ := filepath.Glob(filepath.Join(dir, pattern)); err != nil || len(found) != 1 {
-			t.Errorf("minimum version %d: found %v, %v", version, found, err)
-		}
-	}
 }
 
 // The frontier continues where it stopped, but not in a history that has replaced the one it saw.

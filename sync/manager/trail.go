@@ -29,7 +29,7 @@ func (t *trail) step(ctx context.Context) (bool, error) {
 	oldest := entries[0].Number
 	first = max(first, oldest)
 	last := blockEnd(first)
-	if err := recovery.WriteAudit(ctx, t.archive(), status.Lineage, entries[first-oldest:last-oldest+1]); err != nil {
+	if err := recovery.WriteAudit(ctx, t.parts.DA.Archive(), status.Lineage, entries[first-oldest:last-oldest+1]); err != nil {
 		return false, fmt.Errorf("archive the audit trail from entry %d: %w", first, err)
 	}
 	t.next = last + 1

@@ -20,7 +20,7 @@ import (
 
 // objectOf returns the file of a batch in the archive.
 func (w *world) objectOf(b *fsm.SealedBatch) string {
-	return filepath.Join(w.archive, da.ObjectName(b.Hash))
+	return batchFile(w.archive, b.Hash)
 }
 
 // checked plans a recovery into dir and checks it. It returns the text of the dry run.
@@ -188,4 +188,10 @@ func (w *world) awaitFinalized(n uint64) {
 		w.check(err)
 	}
 	w.t.Fatalf("batch %d is not finalized", n)
+}
+
+// batchFile returns the path of a batch in an archive's directory.
+func batchFile(dir string, hash [32]byte) string {
+	name := da.ObjectName(hash)
+	return filepath.Join(dir, name[:3], name)
 }

@@ -243,7 +243,7 @@ func TestAFailedReadLosesNoCheckpointAfterAGap(t *testing.T) {
 	w.batch(5)
 	last, err := w.m.Sealed(2)
 	w.check(err)
-	w.check(os.Remove(filepath.Join(w.archive, da.ObjectName([32]byte(before.HeaderHash)))))
+	w.check(os.Remove(batchFile(w.archive, [32]byte(before.HeaderHash))))
 	w.failEachRead(func(set *da.Set) (string, error) {
 		config := w.config(filepath.Join(t.TempDir(), "data"))
 		config.Set = set

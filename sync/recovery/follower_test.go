@@ -5,7 +5,6 @@ import (
 	"errors"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -234,7 +233,7 @@ func TestFollowerReportsMissingDataAndOutages(t *testing.T) {
 	object := func(dir string, n uint64) string {
 		b, err := w.m.SealedHeader(n)
 		w.check(err)
-		return filepath.Join(dir, da.ObjectName(b.Hash))
+		return batchFile(dir, b.Hash)
 	}
 	w.check(os.Rename(object(w.archive, 2), object(w.archive, 2)+".away"))
 	dir := t.TempDir()

@@ -362,7 +362,7 @@ func TestRecoverWithoutTheArchive(t *testing.T) {
 	for n := uint64(1); n <= 4; n++ {
 		b, err := w.m.SealedHeader(n)
 		w.check(err)
-		path := filepath.Join(w.archive, da.ObjectName(b.Hash))
+		path := batchFile(w.archive, b.Hash)
 		if n%2 == 0 {
 			damage(t, path)
 		} else {
@@ -386,7 +386,7 @@ func TestLostPayloadEndsTheRecovery(t *testing.T) {
 	b := w.batch(10)
 	w.batch(10)
 	w.anchor(3)
-	damage(t, filepath.Join(w.archive, da.ObjectName(b.Hash)))
+	damage(t, batchFile(w.archive, b.Hash))
 	_, dir, err := w.run("latest", "", nil)
 	if !errors.Is(err, da.ErrAbsent) || !strings.Contains(err.Error(), "batch 2") || !strings.Contains(err.Error(), `--to "batch 1"`) {
 		t.Fatalf("%v", err)

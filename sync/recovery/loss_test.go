@@ -73,7 +73,7 @@ func TestLossWithoutAMarkNamesLaterLineages(t *testing.T) {
 	w.anchor(1)
 	gap, err := w.m.Sealed(2)
 	w.check(err)
-	w.check(os.Remove(filepath.Join(w.archive, da.ObjectName(gap.Header.Hash()))))
+	w.check(os.Remove(batchFile(w.archive, gap.Header.Hash())))
 	by := recovery.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
 	later := recovery.Mark{Lineage: [16]byte{0xe2}, Term: 3, Sequence: 3, TimeMs: w.now() + 1}
 	w.check(recovery.WriteMark(t.Context(), w.set.Archive(), w.signer(submitter), by, later))

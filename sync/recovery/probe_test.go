@@ -83,7 +83,7 @@ func TestAProbesVerdictIsTheRecoverys(t *testing.T) {
 	}
 	w.anchor(w.anchored + 1) // which is not verified
 	var objects []string
-	for _, pattern := range []string{"*.batch", "checkpoints/*.json", "chunks/*/*"} {
+	for _, pattern := range []string{"*/*.batch", "checkpoints/*.json", "chunks/*/*"} {
 		found, err := filepath.Glob(filepath.Join(w.archive, pattern))
 		w.check(err)
 		objects = append(objects, found...)

@@ -119,7 +119,7 @@ func TestRestoreEndsAtTheNewestState(t *testing.T) {
 		"a missing batch": {basis: "archive", lost: true, after: func(w *world, here func()) {
 			w.batch(9)
 			here()
-			damage(w.t, filepath.Join(w.archive, da.ObjectName(w.batch(9).Hash)))
+			damage(w.t, batchFile(w.archive, w.batch(9).Hash))
 			w.batch(9)
 		}},
 	} {
@@ -199,13 +199,13 @@ func TestBackup(t *testing.T) {
 	w.batch(20)
 	w.backUp(dir, false)
 	w.batch(20)
-	damage(t, filepath.Join(w.archive, da.ObjectName(w.batch(20).Hash)))
+	damage(t, batchFile(w.archive, w.batch(20).Hash))
 	b, copied := w.backUp(dir, false)
 	if copied.Payloads != 1 || len(copied.Damaged) != 1 || b.Payloads != 2 || b.Manifest.Batch != 3 {
 		t.Fatalf("copied %+v into %+v", copied, b)
 	}
 	w.check(b.Verify(t.Context(), fsm.Config{}))
-	payloads, _ := filepath.Glob(filepath.Join(dir, "*.batch"))
+	payloads, _ := filepath.Glob(filepath.Join(dir, "*/*.batch"))
 	sum, _ := b.Manifest.Chunks[0].SHA256.MarshalText()
 	for _, path := range append(payloads, filepath.Join(dir, "chunks", string(sum[:2]), string(sum))) {
 		intact, err := os.ReadFile(path)
@@ -233,7 +233,7 @@ func TestBackupRepairs(t *testing.T) {
 	first := w.batch(20)
 	w.batch(20)
 	w.backUp(dir, false)
-	damage(t, filepath.Join(dir, da.ObjectName(first.Hash)))
+	damage(t, batchFile(dir, first.Hash))
 	if _, copied := w.backUp(dir, false); copied.Unread != 2 || copied.Payloads != 0 {
 		t.Errorf("an incremental backup: %+v", copied)
 	}

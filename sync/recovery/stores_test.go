@@ -26,7 +26,7 @@ func TestUnreadableObjectMattersOnlyIfNeeded(t *testing.T) {
 	w.batch(3)
 	first, err := w.m.Sealed(1)
 	w.check(err)
-	path := filepath.Join(w.archive, da.ObjectName(first.Hash))
+	path := batchFile(w.archive, first.Hash)
 	w.check(errors.Join(os.Remove(path), os.Symlink(path, path)))
 	c, root := w.config(filepath.Join(t.TempDir(), "data")), w.m.Position().Root
 	for _, needed := range [][32]byte{root, first.Header.PostRoot} {

@@ -78,7 +78,7 @@ func TestRecoverFromTheArchiveAlone(t *testing.T) {
 	}
 	parent, err := w.m.Sealed(2)
 	w.check(err)
-	w.check(os.Remove(filepath.Join(w.archive, da.ObjectName(parent.Hash))))
+	w.check(os.Remove(batchFile(w.archive, parent.Hash)))
 	if _, err = recovery.PlanDA(t.Context(), c, b.Header.PostRoot); !errors.Is(err, da.ErrAbsent) || !strings.Contains(err.Error(), "batch 2") {
 		t.Errorf("a missing link: %v", err)
 	}
@@ -414,7 +414,7 @@ func TestRecoverRange(t *testing.T) {
 	for n := uint64(1); n <= 10; n++ {
 		b, serr := w.m.Sealed(n)
 		w.check(serr)
-		path := filepath.Join(w.archive, da.ObjectName(b.Hash))
+		path := batchFile(w.archive, b.Hash)
 		if n >= 5 && n <= 8 {
 			info, ierr := os.Stat(path)
 			w.check(ierr)

@@ -59,7 +59,6 @@ func Write(ctx context.Context, place string, fill func(*da.Archive) error) (err
 		if failed != nil {
 			return failed
 		}
-		store.Shard()
 		return errors.Join(fill(store), store.Close())
 	}
 	if _, err = os.Lstat(place); err == nil {
