@@ -230,9 +230,6 @@ func (r *Reader) Sessions(from uint64, fn func(session.Info) bool) { r.r.session
 // HasSession reports whether a session that was opened with this nonce is open.
 func (r *Reader) HasSession(nonce [16]byte) bool { return r.r.sessions.Has(nonce) }
 
-// AnyExpired reports whether an expired session still takes a place. The next seal removes it.
-func (r *Reader) AnyExpired(nowMs int64) bool { return r.r.sessions.AnyExpired(nowMs) }
-
 // Stats counts events since the process started. It is not part of the replicated state.
 type Stats struct {
 	Entries, Accepted, Rejected, Duplicates, Refused uint64

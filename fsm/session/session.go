@@ -370,7 +370,7 @@ func (t *Table) Ack(reference, low uint64, nowMs int64) {
 // Sweep removes every session that has expired, and idle ones if all together hold too much. It frees client ids and
 // keys too.
 func (t *Table) Sweep(nowMs int64) {
-	if t.AnyExpired(nowMs) {
+	if t.anyExpired(nowMs) {
 		t.removeAll(func(r *record) bool { return t.expired(r, nowMs) })
 	}
 	t.expireIdle(nowMs)
@@ -389,8 +389,8 @@ func (t *Table) removeAll(gone func(*record) bool) {
 	})
 }
 
-// AnyExpired reports whether the table still has an expired session.
-func (t *Table) AnyExpired(nowMs int64) bool {
+// anyExpired reports whether the table still has an expired session.
+func (t *Table) anyExpired(nowMs int64) bool {
 	return slices.ContainsFunc(t.sessions, func(r *record) bool { return t.expired(r, nowMs) })
 }
 

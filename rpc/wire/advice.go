@@ -28,9 +28,8 @@ type Rejection struct {
 func (r *Rejection) Advice() string {
 	t, m := &r.Transition, &r.Market
 	switch {
-	case r.Code == state.Malformed && t.KeepsSize():
-		return "an amend without a size needs minimum version 5: give the size, or have the operator activate it"
-	case r.Code == session.AmendAddsSize, r.Code == state.Malformed && t.Kind == command.Amend: // the latter below 6
+	case r.Code == session.AmendAddsSize,
+		r.Code == state.Malformed && t.Kind == command.Amend && !t.KeepsSize(): // its code below minimum version 6
 		return "less than this size remains, perhaps after a fill: give a smaller size or none, or allow it to add size"
 	case r.Code == state.InvalidMarket:
 		return r.marketTerms()

@@ -429,7 +429,7 @@ type Program struct {
 	Key string `yaml:"key"`
 }
 
-// Core says how the sequencer's trading core takes part in the comparison of layers. It needs minimum version 3.
+// Core says how the sequencer's trading core takes part in the comparison of layers.
 type Core struct {
 	// Required makes anchoring wait until the counted core, if there is one, has attested a batch, and halts anchoring if
 	// its checksums differ. While it does not attest, withdrawals wait too. With false a difference is only reported.

@@ -74,12 +74,9 @@ func (d *decoder) warnOfMissingProgram() {
 	if len(z.Program) == 0 || slices.ContainsFunc(z.Program, usable) {
 		return
 	}
-	effect := "no batch can be proved"
-	if z.Rehearsal && z.System() == cursor.ProofSP1 {
-		effect = "the rehearsal uses this build's"
-	}
 	d.warn(Fault{Path: "zkvm.program", Problem: fmt.Sprintf(
-		"has no key of program version %d, with which the cluster begins, so %s: add one", z.GenesisVersion, effect)})
+		"has no key of program version %d, with which the cluster begins, so no batch can be proved: add one",
+		z.GenesisVersion)})
 }
 
 // Hash returns the key as bytes.

@@ -1,6 +1,6 @@
 // The state of the cluster in one sentence, above every view.
 import type { ConsistencyResponse, StatusResponse } from '@holdfast-rollup/client'
-import { LeaseState, VerdictKind } from '@holdfast-rollup/client'
+import { HaltScope, LeaseState, VerdictKind } from '@holdfast-rollup/client'
 import type { Cluster } from './cluster'
 import { Fit } from './fit'
 import { counted, grouped } from './format'
@@ -24,10 +24,10 @@ function clusterSummary(status: StatusResponse, cluster: Cluster): Summary | und
   if (members.error) return ['warned', 'The leader does not answer. Orders wait until a replica leads.']
   if (!members.value) return ['unknown', 'Asking the leader…']
   if (!members.value.leader) return ['broken', 'No replica leads. Nothing is accepted until one does.']
-  if (status.halts.some(h => h.startsWith('intake'))) return ['broken', 'Trading is halted.']
+  if (status.activeHalts.some(h => h.scope === HaltScope.INTAKE)) return ['broken', 'Trading is halted.']
   if (status.lease?.state === LeaseState.ENDED) return ['broken', 'Nobody trades until a sequencer takes the lease.']
   if (!layers || !consistency) return undefined
-  if (status.halts.length) {
+  if (status.activeHalts.length) {
     return [consistency.consistent ? 'warned' : 'broken', 'Trading runs, but nothing is sent to L1.']
   }
   if (!consistency.consistent) return ['broken', 'The layers state different things.']

@@ -3,7 +3,6 @@ package remote
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
@@ -11,13 +10,15 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// haltsIntake reports whether the text of a halt is about intake.
-func haltsIntake(halt string) bool { return strings.HasPrefix(halt, "intake") }
-
-// IntakeHalts asks some replica for the halts of intake.
-func IntakeHalts(ctx context.Context, c *client.Client) ([]string, error) {
+// IntakeHalts asks some replica for the halts of intake, and describes each with its remedies.
+func IntakeHalts(ctx context.Context, c *client.Client) (halts []string, err error) {
 	resp, err := client.Ask(ctx, c, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
-	return slices.DeleteFunc(resp.GetHalts(), func(h string) bool { return !haltsIntake(h) }), err
+	for _, h := range resp.GetActiveHalts() {
+		if h.GetScope() == pb.HaltScope_HALT_SCOPE_INTAKE {
+			halts = append(halts, "intake halted: "+h.GetReason()+"; exit: "+h.GetExit())
+		}
+	}
+	return halts, err
 }
 
 // HaltedError returns the error of a command that cannot submit because of these halts of intake.
