@@ -2614,7 +2614,7 @@ func (x *ListSettingsResponse) GetSettings() []*Setting {
 // ChangeSettingRequest names a setting and its value.
 type ChangeSettingRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A name that ListSettings reports, or from minimum version 3 "symbols.asset.ID" or "symbols.market.ID".
+	// A name that ListSettings reports, "symbols.asset.ID" or "symbols.market.ID".
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// A decimal number, a duration such as "1h30m", a log level, or a symbol. Empty clears the operator's value.
 	Value         string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`

@@ -68,7 +68,7 @@ type AdminServiceClient interface {
 	// ListSettings reports the configuration keys that an operator can change at run time, with their values at the leader. A
 	// follower forwards it.
 	ListSettings(ctx context.Context, in *ListSettingsRequest, opts ...grpc.CallOption) (*ListSettingsResponse, error)
-	// ChangeSetting sets or clears the replicated value of one of these keys. It needs minimum version 2. A follower forwards
+	// ChangeSetting sets or clears the replicated value of one of these keys. A follower forwards
 	// it. Repeating it is harmless.
 	ChangeSetting(ctx context.Context, in *ChangeSettingRequest, opts ...grpc.CallOption) (*ChangeSettingResponse, error)
 	// SubmitLatency reports how long submissions took at the leader. A follower forwards it.
@@ -256,7 +256,7 @@ type AdminServiceServer interface {
 	// ListSettings reports the configuration keys that an operator can change at run time, with their values at the leader. A
 	// follower forwards it.
 	ListSettings(context.Context, *ListSettingsRequest) (*ListSettingsResponse, error)
-	// ChangeSetting sets or clears the replicated value of one of these keys. It needs minimum version 2. A follower forwards
+	// ChangeSetting sets or clears the replicated value of one of these keys. A follower forwards
 	// it. Repeating it is harmless.
 	ChangeSetting(context.Context, *ChangeSettingRequest) (*ChangeSettingResponse, error)
 	// SubmitLatency reports how long submissions took at the leader. A follower forwards it.

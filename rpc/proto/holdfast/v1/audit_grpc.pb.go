@@ -34,7 +34,7 @@ type AuditServiceClient interface {
 	Audit(ctx context.Context, in *AuditRequest, opts ...grpc.CallOption) (*AuditResponse, error)
 	// RecordAction records an administrative call that another replica received. Only replicas call it, on the leader.
 	RecordAction(ctx context.Context, in *RecordActionRequest, opts ...grpc.CallOption) (*RecordActionResponse, error)
-	// RecordOutcome records how a recorded call ended. Only replicas call it, on the leader. It needs minimum version 2.
+	// RecordOutcome records how a recorded call ended. Only replicas call it, on the leader.
 	RecordOutcome(ctx context.Context, in *RecordOutcomeRequest, opts ...grpc.CallOption) (*RecordOutcomeResponse, error)
 }
 
@@ -86,7 +86,7 @@ type AuditServiceServer interface {
 	Audit(context.Context, *AuditRequest) (*AuditResponse, error)
 	// RecordAction records an administrative call that another replica received. Only replicas call it, on the leader.
 	RecordAction(context.Context, *RecordActionRequest) (*RecordActionResponse, error)
-	// RecordOutcome records how a recorded call ended. Only replicas call it, on the leader. It needs minimum version 2.
+	// RecordOutcome records how a recorded call ended. Only replicas call it, on the leader.
 	RecordOutcome(context.Context, *RecordOutcomeRequest) (*RecordOutcomeResponse, error)
 	mustEmbedUnimplementedAuditServiceServer()
 }

@@ -208,7 +208,7 @@ type Lease struct {
 	EndDetail string `protobuf:"bytes,9,opt,name=end_detail,json=endDetail,proto3" json:"end_detail,omitempty"`
 	// When it was taken or, if it has ended, when it ended; by the log's clock.
 	SinceMs int64 `protobuf:"varint,10,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
-	// The protocol that the cluster granted to the holder: 2, or 0 for the first one.
+	// The protocol that the cluster granted to the holder: 2, or 0 if an earlier release granted the first one.
 	Protocol      uint32 `protobuf:"varint,11,opt,name=protocol,proto3" json:"protocol,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -343,9 +343,8 @@ type LeadRequest struct {
 	GraceMs int64 `protobuf:"varint,8,opt,name=grace_ms,json=graceMs,proto3" json:"grace_ms,omitempty"`
 	// As in OpenSessionRequest, for the lease's session.
 	RefuseUsedIdsMs int64 `protobuf:"varint,9,opt,name=refuse_used_ids_ms,json=refuseUsedIdsMs,proto3" json:"refuse_used_ids_ms,omitempty"`
-	// The newest protocol that the caller implements; 0 for the first one. Under protocol 2 an invalid submission is
-	// rejected alone, and a holder in checked mode applies the stream's Policy and calls Credit. It needs minimum version
-	// 4. Below that the call succeeds too, so read the lease's protocol in the response.
+	// The newest protocol that the caller implements, at least 2. Under protocol 2 an invalid submission is rejected
+	// alone, and a holder in checked mode applies the stream's Policy and calls Credit.
 	Protocol      uint32 `protobuf:"varint,10,opt,name=protocol,proto3" json:"protocol,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1266,7 +1265,7 @@ type AttestRequest struct {
 	Checksums *Checksums `protobuf:"bytes,3,opt,name=checksums,proto3" json:"checksums,omitempty"`
 	// In place of header_hash: the core has seen that it differs at this mark, within a batch. checksums are those at the
 	// mark. The leader seals that batch at once. If it ends at the mark, they are the core's statement about it. Otherwise
-	// the answer has no checksums, and the core attests the seal when the stream brings it. Release 0.4.0 answers INVALID.
+	// the answer has no checksums, and the core attests the seal when the stream brings it.
 	DiffersAt     *StreamMark `protobuf:"bytes,4,opt,name=differs_at,json=differsAt,proto3" json:"differs_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -32,7 +32,7 @@ const (
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
 // CoreService connects a sequencer's trading core: it makes one sequencer the only writer, and compares the core's state
-// with the replicated one. Any replica accepts any call. Writes need minimum version 3.
+// with the replicated one. Any replica accepts any call.
 type CoreServiceClient interface {
 	// Lead takes the lease, by a compare-and-swap on its epoch. From then on only the lease's session trades.
 	Lead(ctx context.Context, in *LeadRequest, opts ...grpc.CallOption) (*LeadResponse, error)
@@ -121,7 +121,7 @@ func (c *coreServiceClient) Attest(ctx context.Context, in *AttestRequest, opts 
 // for forward compatibility.
 //
 // CoreService connects a sequencer's trading core: it makes one sequencer the only writer, and compares the core's state
-// with the replicated one. Any replica accepts any call. Writes need minimum version 3.
+// with the replicated one. Any replica accepts any call.
 type CoreServiceServer interface {
 	// Lead takes the lease, by a compare-and-swap on its epoch. From then on only the lease's session trades.
 	Lead(context.Context, *LeadRequest) (*LeadResponse, error)

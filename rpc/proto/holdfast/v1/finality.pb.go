@@ -255,7 +255,7 @@ type FinalityRequest struct {
 	// Waits first until the replica has applied this Raft index (read your own writes); 0 for none.
 	MinIndex uint64 `protobuf:"varint,6,opt,name=min_index,json=minIndex,proto3" json:"min_index,omitempty"`
 	// The caller's receipt says that the submission was rejected, which the cluster may have forgotten. The outcome is then
-	// REJECTED or REVERTED, without a wait. Replicas up to release 0.4.0 ignore this field.
+	// REJECTED or REVERTED, without a wait.
 	Rejected      bool `protobuf:"varint,7,opt,name=rejected,proto3" json:"rejected,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

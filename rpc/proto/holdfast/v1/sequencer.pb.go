@@ -152,9 +152,9 @@ type OpenSessionRequest struct {
 	// ids of resting orders. An accepted order uses its id, even if it was filled at once or cancelled; a rejected order does
 	// not. Ids count per account: the session also refuses ids that any other session with this option used, for that
 	// session's period. The cluster rejects the repeated order with DUPLICATE_CLIENT_ID (code 14), and its receipt names the
-	// first order. Needs minimum version 2.
+	// first order.
 	RefuseUsedIdsMs int64 `protobuf:"varint,3,opt,name=refuse_used_ids_ms,json=refuseUsedIdsMs,proto3" json:"refuse_used_ids_ms,omitempty"`
-	// Refuses the call if the cluster cannot stop the session, which it can from minimum version 3 on. A session stops
+	// Makes a leader of 0.5.0 stop the session too, as later releases do by default. A session stops
 	// whenever a rollback removes one of its submissions, so that none runs on a state that the client has not seen. The
 	// cluster then rejects its submissions with rollback_unacknowledged (code 35), until the client calls
 	// AcknowledgeReverted with the session.
@@ -435,8 +435,7 @@ func (x *ResumeSessionRequest) GetContinueAfterRollback() bool {
 // ResumeSessionResponse confirms that the caller now owns the session.
 type ResumeSessionResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The value that the new owner passes in the field session of its requests. Below minimum version 2 sessions have no
-	// owners, and this is the plain id.
+	// The value that the new owner passes in the field session of its requests.
 	Reference uint64 `protobuf:"varint,1,opt,name=reference,proto3" json:"reference,omitempty"`
 	// Name of the leader that handled the call.
 	Leader string `protobuf:"bytes,2,opt,name=leader,proto3" json:"leader,omitempty"`

@@ -454,7 +454,7 @@ type CheckAssetResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Each problem in words; empty if none was found. A replica without an L1 checks only the rollup's own assets.
 	Problems []string `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
-	// The token's own decimals. Not set if it states none, or if the replica has no L1 or is of release 0.4.0.
+	// The token's own decimals. Not set if it states none, or if the replica has no L1.
 	TokenDecimals *uint32 `protobuf:"varint,2,opt,name=token_decimals,json=tokenDecimals,proto3,oneof" json:"token_decimals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -1360,7 +1360,7 @@ type Amend struct {
 	// How to treat a match of the amended order with an order of the same account.
 	SelfTradePrevention SelfTradePrevention `protobuf:"varint,6,opt,name=self_trade_prevention,json=selfTradePrevention,proto3,enum=holdfast.v1.SelfTradePrevention" json:"self_trade_prevention,omitempty"`
 	// Confirms that a size of 0 keeps the size. Only a submission with a claim needs it, because its core may have read
-	// the 0 differently. Below minimum version 5, an amend without a size is malformed or invalid.
+	// the 0 differently.
 	KeepSize bool `protobuf:"varint,7,opt,name=keep_size,json=keepSize,proto3" json:"keep_size,omitempty"`
 	// Allows a size above what remains. Otherwise such an amend is rejected with amend_adds_size (code 65), except
 	// in checked mode, where the core knows what remains. Not set in the history.
@@ -1805,7 +1805,7 @@ type UpdateMarket struct {
 	// New status of the market.
 	Status MarketStatus `protobuf:"varint,4,opt,name=status,proto3,enum=holdfast.v1.MarketStatus" json:"status,omitempty"`
 	// Confirms that the market keeps its fees, which must then be absent or 0. Only a submission with a claim needs it,
-	// because its core may have read absent fees as 0. Below minimum version 3, an update without fees is malformed.
+	// because its core may have read absent fees as 0.
 	KeepFees      bool `protobuf:"varint,5,opt,name=keep_fees,json=keepFees,proto3" json:"keep_fees,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
