@@ -446,7 +446,7 @@ func TestFileArchiveOnAFullFileSystem(t *testing.T) {
 	if _, err := archive.Publish(t.Context(), small, smallPayload); err != nil {
 		t.Fatalf("after the failure: %v", err)
 	}
-	entries, err := os.ReadDir(dir)
+	entries, err := filepath.Glob(filepath.Join(dir, "*", "*"))
 	if err != nil || len(entries) != 1 {
 		t.Fatalf("the failed write left something: %v (%v)", entries, err)
 	}
