@@ -38,9 +38,27 @@ type Entry struct {
 // pageSize is how many names one call to the store lists.
 const pageSize = 1000
 
-// Entries calls fn for every object whose name begins with prefix, in the order of their names. In a directory with
-// both layouts (see places), the batches of a subdirectory come before the others that begin with the same digits.
+// Entries calls fn for every object whose name begins with prefix, in the order of their names, which not every store
+// lists them in. The empty prefix takes in the batches, which are too many to hold, so its objects come in any order.
 func (a *Archive) Entries(ctx context.Context, prefix string, fn func(Entry) error) error {
+	if prefix == "" {
+		return a.list(ctx, prefix, fn)
+	}
+	var entries []Entry
+	if err := a.list(ctx, prefix, func(e Entry) error { entries = append(entries, e); return nil }); err != nil {
+		return err
+	}
+	slices.SortFunc(entries, func(x, y Entry) int { return strings.Compare(x.Name, y.Name) })
+	for _, e := range entries {
+		if err := fn(e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// list calls fn for every object whose name begins with prefix, in the store's order.
+func (a *Archive) list(ctx context.Context, prefix string, fn func(Entry) error) error {
 	if a.dir != "" {
 		return a.walk(ctx, path.Dir(prefix+"x"), prefix, fn)
 	}

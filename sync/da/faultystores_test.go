@@ -46,6 +46,24 @@ func (d *unreachableStore) ErrorCode(err error) gcerrors.ErrorCode {
 	return gcerrors.Unknown
 }
 
+// unsortedStore lists its names in their given order, one on a page, as Storj's gateway may.
+type unsortedStore struct {
+	driver.Bucket
+
+	names []string
+}
+
+func (d *unsortedStore) ListPaged(_ context.Context, o *driver.ListOptions) (*driver.ListPage, error) {
+	i := len(o.PageToken)
+	page := &driver.ListPage{Objects: []*driver.ListObject{{Key: d.names[i]}}}
+	if i+1 < len(d.names) {
+		page.NextPageToken = make([]byte, i+1)
+	}
+	return page, nil
+}
+
+func (d *unsortedStore) Close() error { return nil }
+
 // badSector is a store with one unreadable object among others. It implements only the methods that an archive calls.
 type badSector struct {
 	driver.Bucket

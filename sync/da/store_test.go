@@ -162,3 +162,14 @@ func TestArchiveWithoutItsDirectory(t *testing.T) {
 		}
 	}
 }
+
+func TestEntriesAreSortedWhateverTheStoreDoes(t *testing.T) {
+	names := []string{"marks/b", "marks/c", "marks/a"}
+	archive := da.NewArchive(blob.NewBucket(&unsortedStore{names: names}), da.ArchiveOptions{})
+	t.Cleanup(func() { closed(t, archive) })
+	var listed []string
+	err := archive.Entries(t.Context(), "marks/", func(e da.Entry) error { listed = append(listed, e.Name); return nil })
+	if err != nil || !slices.Equal(listed, slices.Sorted(slices.Values(names))) {
+		t.Errorf("listed %v: %v", listed, err)
+	}
+}
