@@ -5,9 +5,7 @@ package recovery
 // was lost.
 
 import (
-	"cmp"
 	"context"
-	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -38,6 +36,8 @@ var (
 	ErrNoBackup = errors.New("recovery: no complete backup")
 	// ErrOwnArchive says that a backup would be written into the archive that it copies.
 	ErrOwnArchive = errors.New("recovery: this is the cluster's own archive, and a backup belongs somewhere else")
+	// ErrOtherHistory says that a backup would replace that of another history.
+	ErrOtherHistory = errors.New("recovery: this place holds the backups of another history, so name a new one")
 )
 
 // backupDescription is the content of backupName.
@@ -95,6 +95,9 @@ func MakeBackup(
 	if err := checkDistinct(ctx, archive, store, m); err != nil {
 		return nil, Copied{}, err
 	}
+	if err := checkSameHistory(ctx, archive, store, m); err != nil {
+		return nil, Copied{}, err
+	}
 	if err := copyCheckpoints(ctx, archive, store, m); err != nil {
 		return nil, Copied{}, err
 	}
@@ -110,23 +113,6 @@ func MakeBackup(
 		err = store.Put(ctx, backupName, append(raw, '\n'))
 	}
 	return &Backup{Manifest: m, Payloads: held, store: store}, copied, err
-}
-
-// checkDistinct refuses a store that is the archive under any name. Only a store that has the checkpoint already can be
-// the archive; an object that is then written to it shows whether it is.
-func checkDistinct(ctx context.Context, archive, store *da.Archive, m *Manifest) (err error) {
-	if _, err = NewCheckpoints(store).Load(ctx, m.Name()); err != nil {
-		return nil // the copy reports a store that fails
-	}
-	name := "backup-probe-" + rand.Text()
-	if err = store.Put(ctx, name, []byte("probe\n")); err != nil {
-		return err
-	}
-	defer func() { _ = store.Remove(ctx, name) }() // a bucket for backups may forbid it
-	if _, err = archive.Head(ctx, name, 1); errors.Is(err, da.ErrAbsent) {
-		return nil
-	}
-	return cmp.Or(err, ErrOwnArchive)
 }
 
 // Verify reads the whole backup. It builds the checkpoint's state, and compares each payload with its header.

@@ -25,7 +25,7 @@ func WithStatus(err error) error {
 	if errors.Is(err, recovery.ErrNoBackup) || errors.Is(err, tarstore.ErrMalformed) {
 		return &exitcode.Error{Code: exitcode.Inconsistent, Err: err}
 	}
-	if errors.Is(err, recovery.ErrOwnArchive) {
+	if errors.Is(err, recovery.ErrOwnArchive) || errors.Is(err, recovery.ErrOtherHistory) {
 		return &exitcode.Error{Code: exitcode.Usage, Err: err}
 	}
 	return exitcode.WrapRecovery(err)

@@ -1,0 +1,47 @@
+package recovery_test
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+// A backup replaces that of an earlier lineage of its history, and never that of another history.
+func TestABackupReplacesOnlyItsOwnHistory(t *testing.T) {
+	t.Parallel()
+	history := func(lineage, contract byte, chain uint64) *world {
+		w := newContract(t, da.ProviderArchive, [32]byte{})
+		g := w.genesis()
+		g.Lineage, g.Contract, g.ChainID = [16]byte{lineage}, [20]byte{contract}, chain
+		g.PayloadKind, g.TimeMs = uint8(batch.PayloadTransitions), w.now()
+		w.must(command.TypeGenesis, g.Append(nil))
+		w.openSession()
+		w.submit(setup()...)
+		w.batch(1)
+		return w
+	}
+	anchored, unanchored := history(1, 1, 1), history(2, 0, 1)
+	for name, c := range map[string]struct {
+		first, second *world
+		want          error
+	}{
+		"another lineage":        {anchored, history(3, 1, 1), nil},
+		"another contract":       {anchored, history(4, 2, 1), recovery.ErrOtherHistory},
+		"another chain":          {anchored, history(5, 1, 2), recovery.ErrOtherHistory},
+		"another one without L1": {unanchored, history(6, 0, 1), recovery.ErrOtherHistory},
+	} {
+		dir, w := t.TempDir(), c.second
+		before, _ := c.first.backUp(dir, false)
+		_, _, err := recovery.MakeBackup(t.Context(), w.set.Archive(), w.store(dir), w.checkpoint(), fsm.Config{}, false)
+		after, failed := recovery.OpenBackup(t.Context(), w.store(dir))
+		w.check(failed)
+		if kept := after.Manifest.Name() == before.Manifest.Name(); !errors.Is(err, c.want) || kept != (c.want != nil) {
+			t.Errorf("%s: the first backup is kept: %v; %v", name, kept, err)
+		}
+	}
+}
