@@ -63,9 +63,9 @@ func stoppedGroup(t *testing.T, minVersion uint32, frames ...[]byte) *group {
 	g := &group{t: t}
 	seed := storage.SeedConfig{Cluster: "holdfast", Lineage: genesis.Lineage, Index: old.AppliedIndex(), Term: 1}
 	for _, id := range ids(3) {
-		l, err := loopback.Listen()
-		if err != nil {
-			t.Fatal(err)
+		l, failed := loopback.Listen()
+		if failed != nil {
+			t.Fatal(failed)
 		}
 		seed.Peers = append(seed.Peers, Peer{ID: id, Addr: l.Addr().String()})
 		r := &replica{id: id, cfg: Config{NodeID: id, DataDir: t.TempDir(), Bind: l.Addr().String(), Listener: l}}

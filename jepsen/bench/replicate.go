@@ -41,11 +41,11 @@ func DefaultReplicate() ReplicateOptions {
 func (o ReplicateOptions) Validate() error {
 	errs := []error{figures.Within("rounds", o.Rounds, 1, 1000)}
 	if !slices.Contains([]int{1, 3, 5}, o.Replicas) {
-		errs = append(errs, &figures.OptionError{"replicas", o.Replicas, "1, 3 or 5"})
+		errs = append(errs, &figures.OptionError{Option: "replicas", Value: o.Replicas, Want: "1, 3 or 5"})
 	}
 	for _, name := range o.LogStores {
 		if name != storage.StoreBoltDB && name != storage.StoreWAL {
-			errs = append(errs, &figures.OptionError{"log-store", name, "boltdb or wal"})
+			errs = append(errs, &figures.OptionError{Option: "log-store", Value: name, Want: "boltdb or wal"})
 		}
 	}
 	for _, n := range o.Callers {
@@ -55,7 +55,7 @@ func (o ReplicateOptions) Validate() error {
 		errs = append(errs, errors.New("--log-store and --callers need at least one value each"))
 	}
 	if o.Duration <= 0 {
-		errs = append(errs, &figures.OptionError{"duration", o.Duration, "positive"})
+		errs = append(errs, &figures.OptionError{Option: "duration", Value: o.Duration, Want: "positive"})
 	}
 	return errors.Join(errs...)
 }

@@ -45,7 +45,7 @@ func (o StallsOptions) Validate() error {
 	r := ReplicateOptions{Rounds: 1, Replicas: o.Replicas, LogStores: []string{o.LogStore}, Callers: []int{o.Callers}, Duration: o.Duration}
 	errs := []error{r.Validate()}
 	if o.Stall <= 0 || o.Every <= 0 {
-		errs = append(errs, &figures.OptionError{"stall", o.Stall, "positive, as must --every"})
+		errs = append(errs, &figures.OptionError{Option: "stall", Value: o.Stall, Want: "positive, as must --every"})
 	}
 	return errors.Join(errs...)
 }

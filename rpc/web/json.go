@@ -21,10 +21,10 @@ import (
 type jsonCodec struct{ *vanguard.JSONCodec }
 
 func newJSONCodec(types connectproto.TypeResolver) vanguard.RESTCodec {
-	return jsonCodec{&vanguard.JSONCodec{JSONCodec: connectproto.JSONCodec{
+	return jsonCodec{&vanguard.JSONCodec{
 		MarshalOptions:   protojson.MarshalOptions{Resolver: types, EmitDefaultValues: true},
 		UnmarshalOptions: protojson.UnmarshalOptions{Resolver: types},
-	}}}
+	}}
 }
 
 // UnmarshalRead implements connect.Codec.

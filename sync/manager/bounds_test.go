@@ -61,10 +61,10 @@ func TestOneReportOfThreeIsNoAgreement(t *testing.T) {
 	}
 }
 
-func leaderWithDirectory(t *testing.T, minVersion uint32) (l *loneLeader, m *Manager, dir string) {
+func leaderWithDirectory(t *testing.T) (l *loneLeader, m *Manager, dir string) {
 	t.Helper()
 	dir = t.TempDir()
-	l, m = newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "file://" + dir}, minVersion)
+	l, m = newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "file://" + dir})
 	return l, m, dir
 }
 
@@ -78,7 +78,7 @@ func TestRecordLimitFollowsMemory(t *testing.T) {
 			t.Errorf("%d bytes allow %d records, want %d: %v", memory, l.m.Status().MaxRecords, want, err)
 		}
 	}
-	l, m, _ := leaderWithDirectory(t, fsm.Version)
+	l, m, _ := leaderWithDirectory(t)
 	expect(l, m, 0, cursor.MaxRecords)
 	expect(l, m, 1e9, 2e6)
 	expect(l, m, 1<<60, cursor.MaxRecords)
@@ -95,7 +95,7 @@ func TestRecordLimitFollowsMemory(t *testing.T) {
 
 // No entry of the audit trail is lost, although the archive is away for a thousand calls and the leader changes.
 func TestAuditTrailOutlastsTheArchive(t *testing.T) {
-	l, m, dir := leaderWithDirectory(t, fsm.Version)
+	l, m, dir := leaderWithDirectory(t)
 	callAndArchive := func(calls int) (err error) {
 		duty := &trail{replica: m.replica}
 		for range calls {
@@ -129,7 +129,7 @@ func TestAuditTrailOutlastsTheArchive(t *testing.T) {
 
 // A history is recoverable if and only if the archive has an intact checkpoint or the genesis, and every later batch.
 func TestRecoverStatusChecksWhatARecoveryNeeds(t *testing.T) {
-	l, m, dir := leaderWithDirectory(t, fsm.Version)
+	l, m, dir := leaderWithDirectory(t)
 	const batches = aloneWindow + 8
 	archived := &frontier{provider: da.ProviderArchive}
 	for n := uint64(1); n <= batches; n++ {

@@ -44,7 +44,7 @@ func restarted(t *testing.T, m *Manager, found traces) *Manager {
 // An older copy that has passed the mark while the archive was away publishes nothing, and a later process sees that
 // the mark is of another history. Every mark of its own history passes, however old.
 func TestAnOlderCopyThatPassedTheMarkIsFound(t *testing.T) {
-	l, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"}, fsm.Version)
+	l, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"})
 	l.seal(1)
 	own := []recovery.Mark{l.accept(1000)}
 	l.aheadMs = 10_000 - l.TimeMs()
@@ -103,7 +103,7 @@ func leaderOfTwoBatches(t *testing.T, found traces) (*loneLeader, *Manager) {
 		t.Fatal(err)
 	}
 	providers := da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"}
-	l, m := newLoneLeader(t, Config{Strategy: consistency.L1Wins}, providers, fsm.Version)
+	l, m := newLoneLeader(t, Config{Strategy: consistency.L1Wins}, providers)
 	l.seal(1)
 	l.seal(2)
 	m = restarted(t, m, found)

@@ -5,14 +5,13 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // A leader records the decisions when it begins and when they change. Only the last two terms keep their records.
 func TestDecisionsAreRecordedWhenTheyChange(t *testing.T) {
-	l, m, dir := leaderWithDirectory(t, fsm.Version)
+	l, m, dir := leaderWithDirectory(t)
 	var recorder *decisionsRecorder
 	step := func(want int) []string {
 		t.Helper()
@@ -40,7 +39,7 @@ func TestDecisionsAreRecordedWhenTheyChange(t *testing.T) {
 }
 
 func TestLeaderLearnsOfABackup(t *testing.T) {
-	l, m, _ := leaderWithDirectory(t, fsm.Version)
+	l, m, _ := leaderWithDirectory(t)
 	l.seal(1)
 	made, _, err := m.Keeper.CreateCheckpoint(t.Context(), nil)
 	if err == nil {

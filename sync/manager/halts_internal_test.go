@@ -47,7 +47,7 @@ func TestPlanProgress(t *testing.T) {
 
 // The transitions that a remedy removes may not be sealed yet.
 func TestRollbackToTheNewestBatchRemovesTheOpenOne(t *testing.T) {
-	l, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"}, fsm.Version)
+	l, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"})
 	l.seal(1)
 	sealed := l.m.Status().Heads.Applied
 	l.accept(1000)

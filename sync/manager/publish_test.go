@@ -34,7 +34,7 @@ type loneLeader struct {
 	snapshots int
 }
 
-func newLoneLeader(t *testing.T, config Config, providers da.Config, minVersion uint32) (*loneLeader, *Manager) {
+func newLoneLeader(t *testing.T, config Config, providers da.Config) (*loneLeader, *Manager) {
 	t.Helper()
 	set, err := da.Open(t.Context(), providers, nil, nil)
 	if err != nil {
@@ -45,7 +45,7 @@ func newLoneLeader(t *testing.T, config Config, providers da.Config, minVersion 
 	t.Cleanup(l.m.Close)
 	l.apply(command.TypeGenesis, command.Genesis{
 		Lineage: [16]byte{1}, ChainID: 1337, ProgramVersion: 1, PayloadKind: 1, Limits: command.DefaultLimits(),
-		TimeMs: 1, MinVersion: minVersion,
+		TimeMs: 1, MinVersion: fsm.Version,
 	}.Append(nil))
 	return l, managerOf(t, config, Parts{Machine: l.m, Cluster: l, DA: set, Snapshots: l})
 }
@@ -108,7 +108,7 @@ func TestSlowAltDAKeepsUpAndIsPaidOnce(t *testing.T) {
 		providers := da.Config{Primary: da.ProviderAltDA, ArchiveURL: "mem://", AltDA: da.AltDAConfig{
 			URL: "http://127.0.0.1", Generic: true, Web: da.WebOptions{Client: &http.Client{Transport: server}},
 		}}
-		l, m := newLoneLeader(t, Config{}, providers, fsm.Version)
+		l, m := newLoneLeader(t, Config{}, providers)
 		ctx, cancel := context.WithCancel(t.Context())
 		var duties sync.WaitGroup
 		defer duties.Wait()
@@ -169,7 +169,7 @@ func TestFrontierNoticesAnotherHistory(t *testing.T) {
 func TestCheckpointScheduleAndOutage(t *testing.T) {
 	dir := t.TempDir()
 	l, m := newLoneLeader(t, Config{Checkpoints: CheckpointPolicy{Interval: time.Hour}},
-		da.Config{Primary: da.ProviderArchive, ArchiveURL: "file://" + dir}, fsm.Version)
+		da.Config{Primary: da.ProviderArchive, ArchiveURL: "file://" + dir})
 	step := func(fails bool, snapshots int) {
 		t.Helper()
 		if _, err := m.Keeper.checkpointStep(t.Context()); (err != nil) != fails || l.snapshots != snapshots {

@@ -8,7 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -33,7 +32,7 @@ func TestTheFenceWithAnL1ThatHangs(t *testing.T) {
 	t.Cleanup(client.Close)
 	signer, err := layer1.NewKeySigner(embedded.DevKey(0))
 	check(err)
-	_, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"}, fsm.Version)
+	_, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"})
 	m.l1 = &l1Reader{config: L1Config{Client: client}, contract: layer1.NewContract(client, [20]byte{})}
 	f := newSuccessorFence(m.replica)
 	check(f.board().Write(t.Context(), signer, [16]byte{1}, layer1.Block{Number: 10}))
@@ -68,7 +67,7 @@ func TestTheFenceAsksOftenUntilL1Answers(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer client.Close()
-		_, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"}, fsm.Version)
+		_, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"})
 		m.l1 = &l1Reader{
 			config:   L1Config{Client: client, PollInterval: time.Minute},
 			contract: layer1.NewContract(client, [20]byte{}),
@@ -83,7 +82,7 @@ func TestTheFenceAsksOftenUntilL1Answers(t *testing.T) {
 }
 
 func TestAnotherHaltDoesNotEndTheRefusal(t *testing.T) {
-	l, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"}, fsm.Version)
+	l, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"})
 	f, look := newSuccessorFence(m.replica), &l1Look{}
 	look.seen.State.Lineage, look.seen.Block.Number = [16]byte{2}, 10
 	f.fromL1.Store(look)

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -37,7 +36,7 @@ func TestProofsCountByTheProgramOfEachBatch(t *testing.T) {
 		ProgramVersion: 1, Verifier: verifier,
 	})
 	check(err)
-	_, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"}, fsm.Version)
+	_, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"})
 	m.l1 = &l1Reader{contract: layer1.NewContract(client, deployed.Contract)}
 	for versions, want := range map[[3]uint32]bool{
 		{1, 1, 1}: true, {2, 1, 1}: false, {1, 2, 1}: false, {1, 1, 2}: false,

@@ -124,6 +124,6 @@ type azureAPIVersion struct{}
 
 // Do implements policy.Policy.
 func (azureAPIVersion) Do(r *policy.Request) (*http.Response, error) {
-	r.Raw().Header["x-ms-version"] = []string{"2026-06-06"} //nolint:staticcheck // the library's own spelling of the key
+	r.Raw().Header["x-ms-version"] = []string{"2026-06-06"} // the library's own spelling of the key
 	return r.Next()
 }

@@ -177,7 +177,7 @@ func (b *Block) addReceipt(r *Receipt) {
 	}
 	for _, l := range r.Logs {
 		l.BlockNumber, l.BlockHash, l.BlockTimestamp = b.Number, b.Hash, b.time
-		l.TxHash, l.TxIndex, l.Index = r.Tx.Hash, uint(len(b.Receipts)), index
+		l.TxHash, l.TxIndex, l.Index = r.Hash, uint(len(b.Receipts)), index
 		index++
 	}
 	b.Receipts = append(b.Receipts, r)
