@@ -95,7 +95,7 @@ func TestAltDACommitsCertificates(t *testing.T) {
 	}))
 	s := open(t, da.Config{Primary: da.ProviderAltDA, AltDA: da.AltDAConfig{URL: url, Generic: true}}, nil)
 	parcels := published(t, s, make([]int, 40)...)
-	cargo, err := s.Load(t.Context(), parcels)
+	cargo, err := s.Load(parcels)
 	if err != nil {
 		t.Fatal(err)
 	}

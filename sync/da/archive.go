@@ -25,8 +25,8 @@ import (
 // DefaultLimitBytes is the size in bytes of the largest payload, unless a configuration says otherwise.
 const DefaultLimitBytes = 64 << 20
 
-// Each cache of an archive keeps cacheBytes: about 35 full batches. Each value counts cacheOverhead more.
-const cacheBytes, cacheOverhead = 4 << 20, 256
+// An archive keeps unpackedBytes of payloads: about 35 full batches. Each counts unpackedOverhead more.
+const unpackedBytes, unpackedOverhead = 4 << 20, 256
 
 func limitOr(limit int) int { return cmp.Or(limit, DefaultLimitBytes) }
 
@@ -47,19 +47,11 @@ type Archive struct {
 	limit int
 	dir   string // directory of a bucket on a file system that OpenArchive opened, else empty
 
-	unpacked  cache // of decode: payloads by their object's checksum
-	envelopes cache // of envelope: encoded envelopes by their header's hash
-}
-
-// cache keeps recent values. As a generic type, every package that uses an Archive would compile it again.
-type cache interface {
-	Get(sum [sha256.Size]byte) (value string, ok bool)
-	Add(sum [sha256.Size]byte, value string) (evicted bool)
-}
-
-func newCache() cache {
-	return lru.NewSizeConstrainedCacheWithKeySize[[sha256.Size]byte, string](cacheBytes,
-		func([sha256.Size]byte) uint64 { return cacheOverhead })
+	// unpacked is the cache of decode. As a generic type, every package that uses an Archive would compile it again.
+	unpacked interface {
+		Get(sum [sha256.Size]byte) (payload string, ok bool)
+		Add(sum [sha256.Size]byte, payload string) (evicted bool)
+	}
 }
 
 // OpenArchive opens the bucket at rawURL, for example file:///var/lib/holdfast/archive. A directory must exist, unless
@@ -92,7 +84,8 @@ func newArchive(options ArchiveOptions) *Archive {
 	return &Archive{
 		store: store{slots: make(chan struct{}, maxCalls), timeout: cmp.Or(options.Timeout, defaultArchiveTimeout)},
 		codec: options.Codec, limit: limitOr(options.LimitBytes),
-		unpacked: newCache(), envelopes: newCache(),
+		unpacked: lru.NewSizeConstrainedCacheWithKeySize[[sha256.Size]byte, string](unpackedBytes,
+			func([sha256.Size]byte) uint64 { return unpackedOverhead }),
 	}
 }
 
@@ -174,27 +167,6 @@ func (a *Archive) Ensure(ctx context.Context, header batch.Header, payload []byt
 	return a.Load(ctx, header.Hash())
 }
 
-// envelope returns the envelope of [Archive.Ensure]. A commit that waits asks for it at every poll, so recent ones come
-// from memory.
-func (a *Archive) envelope(ctx context.Context, header batch.Header, payload []byte) (Envelope, error) {
-	if encoded, ok := a.envelopes.Get(header.Hash()); ok {
-		return DecodeEnvelope([]byte(encoded))
-	}
-	object, err := a.Ensure(ctx, header, payload)
-	if err == nil {
-		a.remember(object)
-	}
-	return object.Envelope, err
-}
-
-// remember caches an object's envelope. It replaces none, because the cache counts the size of a key's first value.
-func (a *Archive) remember(o Object) {
-	hash := o.Header.Hash()
-	if _, known := a.envelopes.Get(hash); !known && len(o.Envelope.Data) <= MaxBlobs*BlobCapacity {
-		a.envelopes.Add(hash, string(o.Envelope.Append(nil)))
-	}
-}
-
 // Store is Publish for a batch that was loaded from another archive. It does not pack the payload again.
 func (a *Archive) Store(ctx context.Context, o Object) error {
 	_, err := a.publish(ctx, o.Header, appendObject(nil, o.Header, o.Envelope))
@@ -211,7 +183,6 @@ func (a *Archive) publish(ctx context.Context, header batch.Header, object []byt
 		}
 		stored, err := a.loadCopy(ctx, hash, k)
 		if err == nil {
-			a.remember(stored)
 			return cursor.Ref{
 				Provider:   uint8(ProviderArchive),
 				Codec:      uint8(stored.Envelope.Codec),
@@ -313,7 +284,7 @@ func (a *Archive) decode(b []byte) (Object, error) {
 		o.Payload = []byte(payload)
 		return o, nil
 	}
-	if o, err = o.unpack(a.limit); err == nil && len(o.Payload) <= cacheBytes {
+	if o, err = o.unpack(a.limit); err == nil && len(o.Payload) <= unpackedBytes {
 		a.unpacked.Add(sum, string(o.Payload))
 	}
 	return o, err

@@ -3,7 +3,7 @@
 //
 //	set, err := da.Open(ctx, da.Config{Primary: da.ProviderArchive, Codec: da.CodecRange, ArchiveURL: "file://" + dir}, nil, nil)
 //	ref, err := set.Archive().Publish(ctx, header, payload) // before the commit is signed
-//	cargo, err := set.Load(ctx, []da.Parcel{{Header: header, Payload: payload, Refs: []cursor.Ref{ref}}})
+//	cargo, err := set.Load([]da.Parcel{{Header: header, Payload: payload, Refs: []cursor.Ref{ref}}})
 //	got, err := set.Reader.Fetch(ctx, header, cargo.Refs) // checked against the header
 //
 // The package's example runs this. README.md leads to the faults and their tests.
@@ -48,7 +48,7 @@
 // the server loses can be restored byte for byte, whatever a later compressor makes of the payload.
 //
 // Blobs and call data are part of the commit transaction, so sending it publishes them.
-// The archived envelopes of its batches lie one behind the other: over the data of 1 to 6 blobs ([Blob] has the layout over field
+// The envelopes of its batches lie one behind the other: over the data of 1 to 6 blobs ([Blob] has the layout over field
 // elements), or after the arguments of the contract's call, which the contract ignores. No envelope spans transactions. The
 // same envelopes in the same order give the same cargo, so any replica can rebuild the blobs of a transaction that another one
 // signed ([Set.Rebuild]).

@@ -33,7 +33,7 @@ func Example() {
 	}
 	ref, err := set.Archive().Publish(ctx, header, payload)
 	check(err)
-	cargo, err := set.Load(ctx, []da.Parcel{{Header: header, Payload: payload, Refs: []cursor.Ref{ref}}})
+	cargo, err := set.Load([]da.Parcel{{Header: header, Payload: payload, Refs: []cursor.Ref{ref}}})
 	check(err)
 	got, err := set.Reader.Fetch(ctx, header, cargo.Refs)
 	check(err)

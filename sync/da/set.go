@@ -1,7 +1,7 @@
 package da
 
 // Invariants of this file: a batch is in the archive before any other provider gets it. The cargo of a commit transaction is a
-// function of the archived envelopes and the configuration.
+// function of payloads and configuration.
 
 import (
 	"cmp"
@@ -205,7 +205,7 @@ type Parcel struct {
 // Load makes the cargo of a commit transaction for consecutive batches: for as many of the parcels, from the first, as fit. It
 // has a reference for each of them. A batch whose envelope is too large for any transaction is committed alone, by its archive
 // reference, so that it does not block later ones. Batches within PayloadLimit are never too large.
-func (s *Set) Load(ctx context.Context, parcels []Parcel) (Cargo, error) {
+func (s *Set) Load(parcels []Parcel) (Cargo, error) {
 	if !s.config.Primary.Carried() {
 		var c Cargo
 		for _, p := range parcels {
@@ -218,7 +218,7 @@ func (s *Set) Load(ctx context.Context, parcels []Parcel) (Cargo, error) {
 		c.Refs = c.Refs[:fitting(len(c.Refs), func(i int) int { return len(c.Refs[i].Extra) })]
 		return c, nil
 	}
-	envelopes, err := s.envelopes(ctx, parcels)
+	envelopes, err := s.pack(parcels)
 	if err != nil {
 		return Cargo{}, err
 	}
@@ -244,15 +244,14 @@ func (p Parcel) ref(of ProviderID) (cursor.Ref, error) {
 	return cursor.Ref{}, fmt.Errorf("%w: batch %d has no reference of %s", ErrNoProvider, p.Header.Number, of)
 }
 
-// envelopes returns the archived envelopes of parcels, until they exceed the limit of one transaction. Packing them
-// again might give other bytes, which a successor with another compressor could not rebuild.
-func (s *Set) envelopes(ctx context.Context, parcels []Parcel) ([]Envelope, error) {
+// pack packs parcels until their envelopes exceed the limit of one transaction.
+func (s *Set) pack(parcels []Parcel) ([]Envelope, error) {
 	var envelopes []Envelope
 	limit, total := s.config.cargoLimit(), 0
 	for _, p := range parcels {
-		e, err := s.archive.envelope(ctx, p.Header, p.Payload)
+		e, err := Pack(s.config.Codec, p.Payload)
 		if err != nil {
-			return nil, fmt.Errorf("da: read the envelope of batch %d: %w", p.Header.Number, err)
+			return nil, fmt.Errorf("da: pack batch %d: %w", p.Header.Number, err)
 		}
 		envelopes = append(envelopes, e)
 		if total += EnvelopeHeaderSize + len(e.Data); total > limit {

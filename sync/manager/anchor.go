@@ -306,7 +306,7 @@ func (a *Anchorer) commitNext(ctx context.Context) (bool, error) {
 	if len(headers) == 0 {
 		return false, nil
 	}
-	cargo, err := a.parts.DA.Load(ctx, parcels)
+	cargo, err := a.parts.DA.Load(parcels)
 	if err != nil {
 		return false, err
 	}

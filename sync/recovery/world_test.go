@@ -242,7 +242,7 @@ func (w *world) anchor(n uint64) {
 		headers = append(headers, b.Header.Append(nil))
 		parcels = append(parcels, da.Parcel{Header: b.Header, Payload: b.Content(), Refs: []cursor.Ref{w.refs[i]}})
 	}
-	cargo, err := w.set.Load(w.t.Context(), parcels)
+	cargo, err := w.set.Load(parcels)
 	w.check(err)
 	for _, ref := range cargo.Refs {
 		refs = append(refs, contract.DaRef{Provider: ref.Provider, Codec: ref.Codec, Commitment: ref.Commitment, Size: ref.Bytes, Extra: ref.Extra})
