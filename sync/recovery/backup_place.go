@@ -31,16 +31,20 @@ func checkDistinct(ctx context.Context, archive, store *da.Archive, m *Manifest)
 }
 
 // checkSameHistory refuses a store whose backup is of another history than m, because a recovery finds only a store's
-// last backup. A recovery changes the lineage, but keeps the contract. Without a contract, it keeps the batches.
+// last backup. A recovery changes the lineage, but keeps the contract. Without a contract, it keeps the batches. A damaged
+// backup serves no recovery, so any history may replace it.
 func checkSameHistory(ctx context.Context, archive, store *da.Archive, m *Manifest) error {
 	last, err := OpenBackup(ctx, store)
 	switch {
 	case errors.Is(err, ErrNoBackup), errors.Is(err, ErrDamaged), errors.Is(err, ErrManifest):
-		return nil // no recovery can use the store until a new backup is made
+		return nil
 	case err != nil || last.Manifest.Lineage == m.Lineage:
 		return err
 	}
 	theirs, err := inspect(ctx, store, last.Manifest)
+	if errors.Is(err, ErrDamaged) {
+		return nil
+	}
 	if err != nil {
 		return fmt.Errorf("read the last backup, to see whether it is of this history: %w", err)
 	}

@@ -2,6 +2,8 @@ package recovery_test
 
 import (
 	"errors"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -43,5 +45,11 @@ func TestABackupReplacesOnlyItsOwnHistory(t *testing.T) {
 		if kept := after.Manifest.Name() == before.Manifest.Name(); !errors.Is(err, c.want) || kept != (c.want != nil) {
 			t.Errorf("%s: the first backup is kept: %v; %v", name, kept, err)
 		}
+	}
+	dir := t.TempDir()
+	anchored.backUp(dir, false)
+	anchored.check(os.RemoveAll(filepath.Join(dir, "chunks")))
+	if b, _ := history(7, 1, 1).backUp(dir, false); b.Verify(t.Context(), fsm.Config{}) != nil {
+		t.Error("a damaged backup of an earlier lineage was not replaced")
 	}
 }
