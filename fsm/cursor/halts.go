@@ -121,7 +121,7 @@ func (c *Cursor) HaltsToPropose(e Halting) []Halting {
 	if e.Scope = c.Lacks(e); e.Scope == 0 {
 		return nil
 	}
-	return append(c.sharedCauses(e), e)
+	return append(c.SharedCauses(e), e)
 }
 
 // Lacks returns those of the halt's scopes in which it would change something.

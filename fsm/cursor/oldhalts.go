@@ -209,10 +209,10 @@ const alsoMark = "; also "
 // NamesOthers reports whether further halts share this record, so that ending it would end them too.
 func (h HaltRecord) NamesOthers() bool { return strings.Contains(h.Reason, alsoMark) }
 
-// sharedCauses returns the halts that exist only as parts of the records that e replaces.
-func (c *Cursor) sharedCauses(e Halting) (causes []Halting) {
+// SharedCauses returns the halts that exist only as parts of the records that e would replace.
+func (c *Cursor) SharedCauses(e Halting) (causes []Halting) {
 	for _, h := range c.halts {
-		if h.Kind != e.Kind || h.Scope&e.Scope == 0 {
+		if h.Kind != e.Kind || h.Scope&e.Scope == 0 || !c.outdates(e, h) {
 			continue
 		}
 		for _, reason := range strings.Split(h.Reason, alsoMark)[1:] {

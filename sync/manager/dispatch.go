@@ -128,6 +128,14 @@ func (x *dispatcher) executeBatch(ctx context.Context, record cursor.Batch, slow
 		x.log.ErrorContext(ctx, "the zkVM result of a replica differs from the sealed batch", slog.Uint64("batch", record.Number),
 			slog.String("replica", stated.Node), slog.String("detail", stated.Detail))
 	}
+	h := halting(command.ScopeAnchoring, cursor.HaltExecution,
+		fmt.Sprintf("batch %d: the zkVM on %q states another result again: %s", record.Number, stated.Node, stated.Detail))
+	h.Batch = record.Number
+	if differs && len(record.Mismatches) > 0 { // the cursor itself halts for this statement
+		if err = x.proposeHalts(ctx, x.parts.Machine.Cursor().SharedCauses(h)); err != nil {
+			return err
+		}
+	}
 	err = x.record(ctx, cursor.Executed{
 		Batch: stated.Batch, Sealed: stated.Sealed, Root: stated.Root, HeaderHash: stated.HeaderHash,
 		JournalHash: stated.JournalHash, Node: stated.Node, Detail: stated.Detail,
@@ -135,9 +143,5 @@ func (x *dispatcher) executeBatch(ctx context.Context, record cursor.Batch, slow
 	if err != nil || !differs || len(record.Mismatches) < 2 {
 		return err
 	}
-	// The cursor ignores a repeated statement while anchoring is halted for any cause.
-	h := halting(command.ScopeAnchoring, cursor.HaltExecution,
-		fmt.Sprintf("batch %d: the zkVM on %q states another result again: %s", record.Number, stated.Node, stated.Detail))
-	h.Batch = record.Number
-	return x.halt(ctx, h)
+	return x.halt(ctx, h) // the cursor ignores a repeated statement while anchoring is halted for any cause
 }

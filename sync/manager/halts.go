@@ -9,7 +9,11 @@ import (
 
 // halt proposes a halt, unless the cursor has it. A safeguard calls it at every step at which its condition holds.
 func (r *replica) halt(ctx context.Context, h cursor.Halting) error {
-	for _, e := range r.parts.Machine.Cursor().HaltsToPropose(h) {
+	return r.proposeHalts(ctx, r.parts.Machine.Cursor().HaltsToPropose(h))
+}
+
+func (r *replica) proposeHalts(ctx context.Context, halts []cursor.Halting) error {
+	for _, e := range halts {
 		e.Reason, e.TimeMs = clip(e.Reason, command.MaxReason), r.parts.Cluster.TimeMs()
 		if err := r.record(ctx, e); err != nil {
 			return err
