@@ -20,6 +20,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
@@ -55,8 +57,8 @@ func TestScripts(t *testing.T) {
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"answers": waitForAnswer, "exits": exits, "field": field, "flip": flip, "l1": startL1, "offers": offers,
-			"private": private, "shows": shows, "trade": trade,
+			"answers": waitForAnswer, "exits": exits, "field": field, "flip": flip, "l1": startL1, "marked": marked,
+			"offers": offers, "private": private, "shows": shows, "trade": trade,
 		},
 	})
 }
@@ -137,6 +139,28 @@ func offers(ts *testscript.TestScript, neg bool, args []string) {
 		}
 	}
 	ts.Fatalf("%q is not offered", args[0])
+}
+
+// marked is the script command `marked ENDPOINT`: it waits until the leader's high-water mark has reached its last
+// transition. A recovery of a cluster that has stopped earlier cannot know the last decisions, and begins halted.
+func marked(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: marked ENDPOINT")
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), scriptTimeout)
+	defer cancel()
+	c, err := client.New(client.Config{Endpoints: args})
+	ts.Check(err)
+	defer func() { ts.Check(c.Close()) }()
+	status, err := client.Ask(ctx, c, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
+	ts.Check(err)
+	for ; ; time.Sleep(50 * time.Millisecond) { // another process
+		s, failed := client.Ask(ctx, c, pb.NewRecoveryServiceClient, pb.RecoveryServiceClient.CheckpointStatus,
+			&pb.CheckpointStatusRequest{})
+		if ts.Check(failed); s.GetMarkSequence() >= status.GetHeads().GetApplied() {
+			return
+		}
+	}
 }
 
 // shows is the script command `shows PATTERN ARGS...`: it repeats a command that only reads until its output has the pattern.
