@@ -47,7 +47,7 @@ func forgedFreeze(s *simulation) {
 		l.record(other.Mine(all))
 		other.Ahead = pastDeadline
 		other.Impersonate(stranger, &l.address, holdfast2.PackFreeze(index))
-		l.finalOnFork = other.Head().Number + 1 - chain.FinalityDepth
+		l.finalAtLeast = other.Head().Number + 1 - chain.FinalityDepth
 		l.record(other.Mine(all))
 		l.switches(l.chain.Head(), l.chain.Head().Ancestor(1))
 		l.switches(other.Head(), l.chain.Head().Ancestor(1))

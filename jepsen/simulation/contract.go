@@ -203,7 +203,7 @@ func (l *l1) held(by common.Address) map[uint32]uint64 {
 // final returns the contract's state at the newest block that an endpoint may call final. mu is held.
 func (l *l1) final() *contractState {
 	head := l.chain.Head()
-	return cmp.Or(l.states[head.Ancestor(min(chain.FinalityDepth, head.Number-l.finalOnFork))], newContractState())
+	return cmp.Or(l.states[head.Ancestor(min(chain.FinalityDepth, head.Number-l.finalAtLeast))], newContractState())
 }
 
 func (l *l1) finalState() (c *contractState) {

@@ -73,23 +73,23 @@ type l1 struct {
 	hosts     []string                  // of the endpoints
 	dishonest atomic.Pointer[misbehaviour]
 
-	mu          sync.Mutex // guards the fields below, and every block
-	chain       *chain.Chain
-	states      map[*chain.Block]*contractState
-	deposits    map[common.Hash]transfer
-	irrevocable []*chain.Tx             // commits that were mined on any branch, and what a lost cluster left in the pool
-	orphan      *chain.Block            // the head before the newest reorganization
-	syncedTo    *chain.Block            // the head of all endpoints while they catch up with the chain; otherwise nil
-	shown       []*ledger.Contract      // at the heads that endpoints have served since the newest recovery began
-	deploying   bool                    // each transaction is mined at once
-	stopped     bool                    // only an incident makes blocks
-	steady      bool                    // only an incident makes reorgs
-	withholding bool                    // no block takes a transaction of the submitter
-	pricedOut   bool                    // the base fee stays high until the submitter has paid it
-	finalOnFork uint64                  // a block of this chain that a forged branch has declared final
-	unreachable bool                    // no replica reaches an endpoint, while blocks continue
-	dropping    bool                    // endpoints accept transactions and drop them
-	stalled     map[string]*chain.Block // the head of each endpoint that does not follow the chain
+	mu           sync.Mutex // guards the fields below, and every block
+	chain        *chain.Chain
+	states       map[*chain.Block]*contractState
+	deposits     map[common.Hash]transfer
+	irrevocable  []*chain.Tx             // commits that were mined on any branch, and what a lost cluster left in the pool
+	orphan       *chain.Block            // the head before the newest reorganization
+	syncedTo     *chain.Block            // the head of all endpoints while they catch up with the chain; otherwise nil
+	shown        []*ledger.Contract      // at the heads that endpoints have served since the newest recovery began
+	deploying    bool                    // each transaction is mined at once
+	stopped      bool                    // only an incident makes blocks
+	steady       bool                    // only an incident makes reorgs
+	withholding  bool                    // no block takes a transaction of the submitter
+	pricedOut    bool                    // the base fee stays high until the submitter has paid it
+	finalAtLeast uint64                  // a block that was final before a reorganization, or on a forged branch
+	unreachable  bool                    // no replica reaches an endpoint, while blocks continue
+	dropping     bool                    // endpoints accept transactions and drop them
+	stalled      map[string]*chain.Block // the head of each endpoint that does not follow the chain
 }
 
 func newL1(s *simulation) *l1 {
@@ -205,6 +205,8 @@ func (l *l1) mine(reorganize bool) {
 func (l *l1) reorganize(depth uint64, dropped ...*chain.Tx) {
 	l.sim.count(reorg)
 	l.orphan = l.chain.Head()
+	// The chain is shorter until the branch has grown. On the real clock, the ledger checks answers meanwhile.
+	l.finalAtLeast = max(l.finalAtLeast, l.orphan.Ancestor(chain.FinalityDepth).Number)
 	l.requeue(slices.DeleteFunc(l.chain.Unwind(depth), func(r *chain.Receipt) bool {
 		return slices.Contains(dropped, r.Tx)
 	}))
