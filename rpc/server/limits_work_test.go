@@ -21,7 +21,7 @@ const workHead = `
 ## Work that an order causes
 
 Every batch is executed again in the zkVM. To keep that execution within 512 MiB and 5 s of one CPU core
-([figures](figures.md#under-background-load)), the cluster limits a batch's *cost*, from minimum version 2 on.
+([figures](figures.md#under-background-load)), the cluster limits a batch's *cost*.
 
 Each order or other transition costs 1. Each record of the state that the batch touches, such as a balance, costs 4. As
 soon as one more order could exceed the limit, the cluster closes the batch, even in the middle of a request.
