@@ -58,7 +58,7 @@ func TestWhoCampaigns(t *testing.T) {
 					Self: id, Raft: f, Peers: set, Tasks: tasks, Logger: slog.New(slog.DiscardHandler),
 					Campaign: func() error { campaigned.Store(id, nil); return nil },
 					Refuses: func(ctx context.Context, _ string) bool {
-						time.Sleep(time.Millisecond)
+						task.Sleep(ctx, time.Millisecond)
 						return ctx.Err() == nil && strings.Contains(c.refused, id)
 					},
 				}
