@@ -34,7 +34,7 @@ func allowance(each, count, bytes int) uint64 { return uint64(gasBase + each*cou
 // gasLimit returns the limit for content whose gas is its allowance. If rehearse is set, all earlier anchors must be in
 // the chain. The call is then executed without sending it, so that a definite refusal costs neither an intent nor gas.
 func (m *TxManager) gasLimit(ctx context.Context, c content, rehearse bool) (uint64, error) {
-	limit, err := m.withinChainLimit(ctx, c.gas*max(m.stretch, 1000)/1000)
+	limit, err := m.client.withinChainLimit(ctx, c.gas*max(m.stretch, 1000)/1000)
 	if err != nil || !rehearse {
 		return limit, err
 	}
@@ -44,7 +44,7 @@ func (m *TxManager) gasLimit(ctx context.Context, c content, rehearse bool) (uin
 		// A verifier that runs out of gas looks like one that refuses the proof. Only the estimate tells them apart.
 		call.Gas = 0
 		if needed, failed := m.client.estimateCall(ctx, call); failed == nil && needed > limit {
-			if limit, failed = m.withinChainLimit(ctx, needed+needed/4); failed == nil && needed <= limit {
+			if limit, failed = m.client.withinChainLimit(ctx, needed+needed/4); failed == nil && needed <= limit {
 				m.stretch = cost.PerMille(limit, c.gas)
 				return limit, nil
 			}
@@ -56,11 +56,11 @@ func (m *TxManager) gasLimit(ctx context.Context, c content, rehearse bool) (uin
 	return limit, nil
 }
 
-func (m *TxManager) withinChainLimit(ctx context.Context, gas uint64) (uint64, error) {
+func (c *Client) withinChainLimit(ctx context.Context, gas uint64) (uint64, error) {
 	if gas <= gasMost {
 		return gas, nil
 	}
-	fork, err := m.client.Fork(ctx, Latest)
+	fork, err := c.Fork(ctx, Latest)
 	if fork == cost.Amsterdam {
 		return min(gas, gasMostAmsterdam), nil
 	}

@@ -2,10 +2,14 @@ package layer1
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 
 	"github.com/ethereum/go-ethereum/accounts/abi/bind/v2"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
@@ -14,23 +18,90 @@ import (
 // ErrNoHeader says that L1 does not have the header of a batch.
 var ErrNoHeader = errors.New("no header on L1")
 
-// HeaderOf reads the header of batch n from the call data of its commit, so it needs no replica.
+// HeaderOf reads the header of batch n from its commit, so it needs no replica.
 func (c *Contract) HeaderOf(ctx context.Context, n uint64) (batch.Header, error) {
+	raw, err := c.rawHeader(ctx, n)
+	if err != nil {
+		return batch.Header{}, err
+	}
+	header, err := batch.DecodeHeader(raw)
+	if err != nil {
+		return batch.Header{}, fmt.Errorf("%w: what was committed as batch %d is none: %w", ErrNoHeader, n, err)
+	}
+	return header, nil
+}
+
+// rawHeader returns the bytes that were committed as the header of batch n. A thief of the submitter's key chooses
+// them, and may send them through code of their own (EIP-7702). So they need not decode, and the transaction need not be
+// a call of the contract. The hash that the contract stores identifies them wherever they are.
+func (c *Contract) rawHeader(ctx context.Context, n uint64) ([]byte, error) {
 	seen, err := c.Inspect(ctx, n, Latest)
 	if err != nil {
-		return batch.Header{}, err
+		return nil, err
 	}
 	if !seen.Committed() {
-		return batch.Header{}, fmt.Errorf("%w: L1 holds no batch %d: its last is %d", ErrNoHeader, n, seen.State.LastCommitted)
+		return nil, fmt.Errorf("%w: L1 holds no batch %d: its last is %d", ErrNoHeader, n, seen.State.LastCommitted)
 	}
-	held, err := c.Committal(ctx, seen)
+	commit, err := c.CommitOf(ctx, seen)
 	if err != nil {
-		return batch.Header{}, err
+		return nil, err
 	}
-	if held.Header == nil {
-		return batch.Header{}, fmt.Errorf("%w: another contract sent the commit of batch %d", ErrNoHeader, n)
+	tx, err := c.client.transaction(ctx, commit)
+	if err != nil {
+		return nil, err
 	}
-	return *held.Header, nil
+	if raw := (callFrame{Input: tx.input}).header(commit); raw != nil {
+		return raw, nil
+	}
+	raw, err := c.client.tracedHeader(ctx, commit)
+	if err != nil {
+		return nil, fmt.Errorf("%w: code computed the header of batch %d in transaction %#x, so only an endpoint "+
+			"that can trace that transaction shows it: %w", ErrNoHeader, n, commit.TxHash, err)
+	}
+	return raw, nil
+}
+
+// tracedHeader finds a header in the calls that its commit's transaction has made. One endpoint's answer is enough,
+// because the hash proves it.
+func (c *Client) tracedHeader(ctx context.Context, commit CommitEvent) ([]byte, error) {
+	const method = "debug_traceTransaction"
+	return agreed(ctx, c.router, question[[]byte]{
+		method: method,
+		ask: func(ctx context.Context, e *endpoint) ([]byte, error) {
+			var trace callFrame
+			tracer := map[string]string{"tracer": "callTracer"}
+			if err := c.router.oneEndpoint(ctx, e)(&trace, method, common.Hash(commit.TxHash), tracer); err != nil {
+				return nil, err
+			}
+			if raw := trace.header(commit); raw != nil {
+				return raw, nil
+			}
+			return nil, fmt.Errorf("%s: %w", method, errMalformedAnswer)
+		},
+	})
+}
+
+// callFrame is a call, and the calls that it has made.
+type callFrame struct {
+	Input hexutil.Bytes `json:"input"`
+	Calls []callFrame   `json:"calls"`
+}
+
+// header returns the bytes in any call's input that have the commit's header hash, or nil.
+func (f callFrame) header(commit CommitEvent) []byte {
+	const numberAt = 17 // the contract checks the number, so only places that have it are hashed
+	for at := 0; at+batch.HeaderSize <= len(f.Input); at++ {
+		raw := f.Input[at : at+batch.HeaderSize]
+		if binary.BigEndian.Uint64(raw[numberAt:]) == commit.Number && sha256.Sum256(raw) == commit.HeaderHash {
+			return raw
+		}
+	}
+	for _, call := range f.Calls {
+		if raw := call.header(commit); raw != nil {
+			return raw
+		}
+	}
+	return nil
 }
 
 // HeadersOf reads the batch headers in a commit's call data, for batches that neither the archive nor a replica has.

@@ -12,7 +12,6 @@ import (
 
 	"github.com/ethereum/go-ethereum/common"
 
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 )
 
@@ -49,14 +48,10 @@ func (c *Contract) TakeOverOrder(lineage [16]byte, last uint64, hash [32]byte) O
 	return Order{Name: "take over", Data: c.binding.PackTakeOver(lineage, last, hash)}
 }
 
-// RevertOrder takes back the unverified batches from a number on. parent is the header of the batch before that number, or nil
-// for batch 1. For the guardian.
-func (c *Contract) RevertOrder(from uint64, parent *batch.Header) Order {
-	var packed []byte
-	if parent != nil {
-		packed = parent.Append(nil)
-	}
-	return Order{Name: "revert", Data: c.binding.PackRevertBatches(from, packed)}
+// RevertOrder removes the unverified batches from a number on, in one transaction. parent is the encoded header of the
+// batch before that number, or nil for batch 1. For the guardian. [Contract.PlanRevert] handles any number of batches.
+func (c *Contract) RevertOrder(from uint64, parent []byte) Order {
+	return Order{Name: "revert", Data: c.binding.PackRevertBatches(from, parent)}
 }
 
 // MaxScale is the highest scale that the contract takes.

@@ -181,7 +181,11 @@ func (s *single) begin(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s.call.gas = gas + gas/5
+		limit, err := s.client.withinChainLimit(ctx, gas+gas/5)
+		if err != nil {
+			return err
+		}
+		s.call.gas = max(gas, limit)
 	}
 	return s.attempt(ctx, ctx)
 }

@@ -309,6 +309,6 @@ func (c *chaos) revert() (func(), string) {
 	if err != nil {
 		return nil, "" // final, and released
 	}
-	c.order(guardianKey, c.bank.RevertOrder(from, &parent.Header))
+	c.order(guardianKey, c.bank.RevertOrder(from, parent.Header.Append(nil)))
 	return nil, fmt.Sprintf("from %d", from)
 }

@@ -126,7 +126,7 @@ func TestBatchThatOnlyTheBlockAtDepthHas(t *testing.T) {
 			r.awaitHalt(command.ScopeAnchoring)
 			c, guardian := r.l1Contract(), r.signer(guardianKey)
 			r.mineAlone(guardianKey, func() error {
-				_, err := c.Send(t.Context(), guardian, c.RevertOrder(parent.Number+1, &parent))
+				_, err := c.Send(t.Context(), guardian, c.RevertOrder(parent.Number+1, parent.Append(nil)))
 				return err
 			})
 			if replaced {

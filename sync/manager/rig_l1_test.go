@@ -97,7 +97,11 @@ func (r *rig) commit(batches ...*fsm.SealedBatch) {
 func (r *rig) guardianReverts(from uint64, parent *batch.Header) {
 	r.t.Helper()
 	c := r.l1Contract()
-	_, err := c.Send(r.t.Context(), r.signer(guardianKey), c.RevertOrder(from, parent))
+	var encoded []byte
+	if parent != nil {
+		encoded = parent.Append(nil)
+	}
+	_, err := c.Send(r.t.Context(), r.signer(guardianKey), c.RevertOrder(from, encoded))
 	r.check(err)
 }
 

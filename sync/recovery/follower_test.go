@@ -111,7 +111,7 @@ func (w *world) revert(n uint64) {
 	w.t.Helper()
 	parent, err := w.m.SealedHeader(n)
 	w.check(err)
-	_, err = w.contract.Send(w.t.Context(), w.signer(guardian), w.contract.RevertOrder(n+1, &parent.Header))
+	_, err = w.contract.Send(w.t.Context(), w.signer(guardian), w.contract.RevertOrder(n+1, parent.Header.Append(nil)))
 	w.check(err)
 }
 

@@ -245,7 +245,7 @@ func TestTheTakeOverIsTakenBack(t *testing.T) {
 			reorg(block)
 			first, serr := w.m.SealedHeader(1)
 			w.check(serr)
-			_, serr = w.contract.Send(t.Context(), w.signer(guardian), w.contract.RevertOrder(2, &first.Header))
+			_, serr = w.contract.Send(t.Context(), w.signer(guardian), w.contract.RevertOrder(2, first.Header.Append(nil)))
 			w.check(serr)
 		},
 	} {

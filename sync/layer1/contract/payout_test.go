@@ -197,7 +197,11 @@ func (x *exchange) verify() {
 
 func (x *exchange) revert() {
 	keep := x.rand.IntN(len(x.batches))
-	if x.call("revert", x.w.guardian, calls.RevertOrder(uint64(keep)+1, x.batches[keep].header).Data) {
+	var parent []byte
+	if keep > 0 {
+		parent = x.batches[keep].header.Append(nil)
+	}
+	if x.call("revert", x.w.guardian, calls.RevertOrder(uint64(keep)+1, parent).Data) {
 		x.batches = x.batches[:keep+1]
 	}
 }

@@ -65,17 +65,23 @@ func (f *OrderFlags) Send(
 		if err != nil {
 			return err
 		}
-		return printSent(out, o, r)
+		doc := DescribeSent(o, r)
+		return out.Print(doc, doc.Write)
 	}
 	estimate, prices, err := to.Estimate(ctx, signer.Address(), o)
-	if _, refused := errors.AsType[*layer1.RevertError](err); refused { // a multisig may prepare it for later
-		out.Progress("L1 would refuse this call now; it goes to %s, with the call data 0x%x",
-			output.AddressText(to.Address()), o.Data)
-	}
 	if err != nil {
+		ShowRefused(out, to, o, err)
 		return err
 	}
 	return PrintDryRun(out, o, output.AddressText(to.Address()), signer.Address(), estimate, prices)
+}
+
+// ShowRefused prints the call of a dry run if err is the contract's refusal. A multisig may prepare it for later.
+func ShowRefused(out *output.Printer, to *layer1.Contract, o layer1.Order, err error) {
+	if _, refused := errors.AsType[*layer1.RevertError](err); refused {
+		out.Progress("L1 would refuse this call now; it goes to %s, with the call data 0x%x",
+			output.AddressText(to.Address()), o.Data)
+	}
 }
 
 // SendOrder estimates an order, reports its cost, sends it, and waits until it is in a block.
@@ -95,45 +101,62 @@ func sendTo(
 	return to.Send(ctx, signer, o)
 }
 
-func printSent(out *output.Printer, o layer1.Order, r layer1.Receipt) error {
-	doc := struct {
-		Order string `json:"order"`
-		Tx    string `json:"transaction"`
-		Block uint64 `json:"block"`
-		Gas   uint64 `json:"gas_used"`
-	}{o.Name, "0x" + hex.EncodeToString(r.TxHash[:]), r.Block, r.GasUsed}
-	return out.Print(doc, func(w io.Writer) {
-		output.Row(w, "call", doc.Order)
-		output.Row(w, "transaction", doc.Tx)
-		output.Row(w, "block",
-			fmt.Sprintf("%d (not final yet: `holdfast contract inspect --level finalized` shows when)", doc.Block))
-		output.Row(w, "gas used", doc.Gas)
-	})
+// SentOrder is the document of an order that is in a block.
+type SentOrder struct {
+	Order string `json:"order"`
+	Tx    string `json:"transaction"`
+	Block uint64 `json:"block"`
+	Gas   uint64 `json:"gas_used"`
 }
 
-// orderDocument is an order of a dry run, which was not sent.
-type orderDocument struct {
+// DescribeSent returns the document of a mined order.
+func DescribeSent(o layer1.Order, r layer1.Receipt) SentOrder {
+	return SentOrder{o.Name, "0x" + hex.EncodeToString(r.TxHash[:]), r.Block, r.GasUsed}
+}
+
+// Write prints the document as text.
+func (doc SentOrder) Write(w io.Writer) {
+	output.Row(w, "call", doc.Order)
+	output.Row(w, "transaction", doc.Tx)
+	output.Row(w, "block",
+		fmt.Sprintf("%d (not final yet: `holdfast contract inspect --level finalized` shows when)", doc.Block))
+	output.Row(w, "gas used", doc.Gas)
+}
+
+// DryOrder is the document of an order that a dry run has not sent.
+type DryOrder struct {
 	Order    string `json:"order"`
 	To       string `json:"to"` // empty for a creation
 	From     string `json:"from"`
 	CallData string `json:"call_data"`
 	Gas      uint64 `json:"gas"`
 	Wei      string `json:"wei"`
+
+	ether string
+}
+
+// DescribeDry returns the document of an order that was only estimated.
+func DescribeDry(o layer1.Order, to string, from [20]byte, e cost.Estimate, prices cost.Prices) DryOrder {
+	wei := e.Wei(prices)
+	return DryOrder{
+		o.Name, to, output.AddressText(from), "0x" + hex.EncodeToString(o.Data), e.Gas, wei.String(), cost.Ether(wei),
+	}
+}
+
+// Write prints the document as text.
+func (doc DryOrder) Write(w io.Writer) {
+	output.Row(w, "call", doc.Order+" (dry run, nothing was sent)")
+	output.Row(w, "from", doc.From)
+	output.Row(w, "to", doc.To)
+	output.Row(w, "gas", doc.Gas)
+	output.Row(w, "cost", doc.ether+" ether at the next block's prices")
+	output.Row(w, "call data", doc.CallData)
 }
 
 // PrintDryRun prints the call data and the cost of a transaction that was not sent.
 func PrintDryRun(
 	out *output.Printer, o layer1.Order, to string, from [20]byte, e cost.Estimate, prices cost.Prices,
 ) error {
-	doc := orderDocument{
-		o.Name, to, output.AddressText(from), "0x" + hex.EncodeToString(o.Data), e.Gas, e.Wei(prices).String(),
-	}
-	return out.Print(doc, func(w io.Writer) {
-		output.Row(w, "call", doc.Order+" (dry run, nothing was sent)")
-		output.Row(w, "from", doc.From)
-		output.Row(w, "to", doc.To)
-		output.Row(w, "gas", doc.Gas)
-		output.Row(w, "cost", cost.Ether(e.Wei(prices))+" ether at the next block's prices")
-		output.Row(w, "call data", doc.CallData)
-	})
+	doc := DescribeDry(o, to, from, e, prices)
+	return out.Print(doc, doc.Write)
 }

@@ -8,14 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
-	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
 // The command line deploys the contract, changes roles, pauses, reverts and takes over. A dry run sends nothing, and an order
@@ -77,40 +73,6 @@ func TestContractByCommand(t *testing.T) {
 		"--contract", output.AddressText(embedded.DevAddress(5)))
 	mustRefuse(t, exitcode.Usage, "--chain-id", "contract", "inspect", "--l1", chain.URL(),
 		"--chain-id", "7", "--contract", deployed["contract"].(string))
-}
-
-// The guardian can revert batches with L1 alone. A lost cluster needs that, because it has no replica to ask.
-func TestRevertWithoutReplicas(t *testing.T) {
-	t.Parallel()
-	chain := startChain(t, embedded.Config{Interval: 50 * time.Millisecond})
-	guardian := writeKey(t, embedded.DevKey(0))
-	at := []string{"--key-file", guardian, "--l1", chain.URL()}
-	deployed := mustRun(t, append([]string{
-		"contract", "deploy", "--submitter", output.AddressText(embedded.DevAddress(1)),
-		"--prover", output.AddressText(embedded.DevAddress(2)),
-	}, at...)...)
-	address, err := config.ParseAddress(deployed["contract"].(string))
-	if err != nil {
-		t.Fatal(err)
-	}
-	client := dialChain(t, chain)
-	c := layer1.NewContract(client, address)
-	var root, parent [32]byte
-	for n := uint64(1); n <= 3; n++ {
-		h := batch.Header{
-			Lineage: [16]byte{1}, Number: n, ParentHash: parent, PreRoot: root, PostRoot: [32]byte{byte(n)}, PayloadKind: batch.PayloadTransitions,
-			Transitions: 1, FirstSequence: n, LastSequence: n, ProgramVersion: zkvm.ProgramVersion,
-		}
-		parent, root = h.Hash(), h.PostRoot
-		data := contract.NewHoldfast().PackCommitBatches(1, [][]byte{h.Append(nil)}, []contract.DaRef{{Provider: 1}})
-		if _, err = c.Send(t.Context(), signerOf(t, 1), layer1.Order{Name: "commit", Data: data}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	mustRun(t, append([]string{"contract", "revert", "--from", "3", "--contract", deployed["contract"].(string)}, at...)...)
-	if seen, err := c.Inspect(t.Context(), 2, layer1.Latest); err != nil || seen.State.LastCommitted != 2 || seen.State.LastHash != seen.HeaderHash {
-		t.Errorf("%+v, %v", seen, err)
-	}
 }
 
 // Program versions are scheduled and retired by the owner.

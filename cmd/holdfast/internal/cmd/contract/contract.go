@@ -158,32 +158,3 @@ archive of --config, and refuses while that cluster runs, unless you give --forc
 	c.Flags().BoolVar(&force, "force", false, "hand the contract over although the old cluster may still run")
 	return c
 }
-
-func newContractRevert(a *app.App) *cobra.Command {
-	var f onchain.OrderFlags
-	var from uint64
-	c := &cobra.Command{
-		Use: "revert", Short: "Revert unverified batches (the guardian)", Args: cli.NoArgs,
-		Long: `Revert removes every committed batch from --from on. None of them may be verified.
-The guardian signs. The cluster then finds its batches reverted, and stops anchoring
-until an operator says how to continue. The command needs L1 alone: no replica has to run.`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if from == 0 {
-				return exitcode.Usagef("--from must name the first batch to revert")
-			}
-			return f.Run(cmd.Context(), a, func(ctx context.Context, x *onchain.Wallet) (layer1.Order, error) {
-				if from == 1 {
-					return x.Contract.RevertOrder(1, nil), nil
-				}
-				parent, err := x.Contract.HeaderOf(ctx, from-1)
-				if err != nil {
-					return layer1.Order{}, err
-				}
-				return x.Contract.RevertOrder(from, &parent), nil
-			})
-		},
-	}
-	f.Add(c.Flags())
-	c.Flags().Uint64Var(&from, "from", 0, "first batch to revert")
-	return c
-}
