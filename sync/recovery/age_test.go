@@ -336,7 +336,7 @@ func (a *aged) restore(delay time.Duration) cost {
 	defer func() { a.check(store.Close()) }()
 	list, err := recovery.NewCheckpoints(config.Set.Archive()).List(ctx)
 	a.check(err)
-	backup, _, err := recovery.MakeBackup(ctx, config.Set.Archive(), store, list[0].Manifest, fastConfig(), false)
+	backup, _, err := recovery.MakeBackup(ctx, config.Set.Archive(), store, list[0].Manifest, fastConfig(), nil, false)
 	a.check(err)
 	return a.measure(delay, func() string {
 		plan, err := recovery.PlanRestore(ctx, config, backup)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 const (
@@ -88,14 +89,15 @@ func OpenBackup(ctx context.Context, store *da.Archive) (*Backup, error) {
 // MakeBackup copies a checkpoint and the payloads of an archive into a store. It copies only what the store lacks, so
 // it resumes after an interruption, and the store's earlier backup stays valid until the new one is complete. It reads
 // everything back that it wrote, and builds the checkpoint's state from the copy. With repair it also reads the
-// payloads that the store holds already, and copies the damaged ones again.
+// payloads that the store holds already, and copies the damaged ones again. The contract is nil if there is no L1, or
+// if it does not answer.
 func MakeBackup(
-	ctx context.Context, archive, store *da.Archive, m *Manifest, config fsm.Config, repair bool,
+	ctx context.Context, archive, store *da.Archive, m *Manifest, config fsm.Config, contract *layer1.Contract, repair bool,
 ) (*Backup, Copied, error) {
 	if err := checkDistinct(ctx, archive, store, m); err != nil {
 		return nil, Copied{}, err
 	}
-	if err := checkSameHistory(ctx, archive, store, m); err != nil {
+	if err := checkSameHistory(ctx, archive, store, m, contract); err != nil {
 		return nil, Copied{}, err
 	}
 	if err := copyCheckpoints(ctx, archive, store, m); err != nil {

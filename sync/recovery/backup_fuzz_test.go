@@ -42,7 +42,7 @@ func FuzzBackup(f *testing.F) {
 	snapshot.Release()
 	made, _, err := recovery.NewCheckpoints(archive).Create(ctx, recovery.Source{Snapshot: &content, Term: 1, NowMs: 1})
 	check(err)
-	_, _, err = recovery.MakeBackup(ctx, archive, open(whole), made, fastConfig(), false)
+	_, _, err = recovery.MakeBackup(ctx, archive, open(whole), made, fastConfig(), nil, false)
 	check(err)
 	names := slices.Sorted(maps.Keys(whole))
 	for i, name := range names {

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
@@ -28,22 +29,34 @@ func TestABackupReplacesOnlyItsOwnHistory(t *testing.T) {
 		return w
 	}
 	anchored, unanchored := history(1, 1, 1), history(2, 0, 1)
+	successor, l1 := history(3, 1, 1), anchored.contract
+	_, err := l1.Send(t.Context(), anchored.signer(guardian), l1.TakeOverOrder([16]byte{3}, 0, [32]byte{}))
+	anchored.check(err)
 	for name, c := range map[string]struct {
 		first, second *world
+		l1            *layer1.Contract
 		want          error
 	}{
-		"another lineage":        {anchored, history(3, 1, 1), nil},
-		"another contract":       {anchored, history(4, 2, 1), recovery.ErrOtherHistory},
-		"another chain":          {anchored, history(5, 1, 2), recovery.ErrOtherHistory},
-		"another one without L1": {unanchored, history(6, 0, 1), recovery.ErrOtherHistory},
+		"its successor":            {anchored, successor, l1, nil},
+		"its successor without L1": {anchored, successor, nil, recovery.ErrOtherHistory},
+		"the same one without L1":  {successor, successor, nil, nil},
+		"the replaced one":         {successor, anchored, l1, recovery.ErrOtherHistory},
+		"the test of a restore":    {successor, history(8, 1, 1), l1, recovery.ErrOtherHistory},
+		"another contract":         {anchored, history(4, 2, 1), l1, recovery.ErrOtherHistory},
+		"another chain":            {anchored, history(5, 1, 2), l1, recovery.ErrOtherHistory},
+		"another one without L1":   {unanchored, history(6, 0, 1), nil, recovery.ErrOtherHistory},
 	} {
 		dir, w := t.TempDir(), c.second
 		before, _ := c.first.backUp(dir, false)
-		_, _, err := recovery.MakeBackup(t.Context(), w.set.Archive(), w.store(dir), w.checkpoint(), fsm.Config{}, false)
+		made := w.checkpoint()
+		_, _, err = recovery.MakeBackup(t.Context(), w.set.Archive(), w.store(dir), made, fsm.Config{}, c.l1, false)
 		after, failed := recovery.OpenBackup(t.Context(), w.store(dir))
 		w.check(failed)
-		if kept := after.Manifest.Name() == before.Manifest.Name(); !errors.Is(err, c.want) || kept != (c.want != nil) {
-			t.Errorf("%s: the first backup is kept: %v; %v", name, kept, err)
+		if c.want != nil {
+			made = before.Manifest
+		}
+		if !errors.Is(err, c.want) || after.Manifest.Name() != made.Name() {
+			t.Errorf("%s: the backup is of %s, want %s; %v", name, after.Manifest.Name(), made.Name(), err)
 		}
 	}
 	dir := t.TempDir()

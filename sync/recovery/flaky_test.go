@@ -198,7 +198,7 @@ func TestAFailedReadLosesNoCheckpoint(t *testing.T) {
 	newest, ctx := w.checkpoint(), t.Context()
 	w.failEachRead(func(set *da.Set) (string, error) { // a backup has the book
 		to := w.store(t.TempDir())
-		if _, _, err := recovery.MakeBackup(ctx, set.Archive(), to, newest, fsm.Config{}, false); err != nil {
+		if _, _, err := recovery.MakeBackup(ctx, set.Archive(), to, newest, fsm.Config{}, nil, false); err != nil {
 			return "", err
 		}
 		list, err := recovery.NewCheckpoints(to).List(ctx)

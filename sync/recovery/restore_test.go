@@ -26,7 +26,7 @@ func (w *world) store(dir string) *da.Archive {
 func (w *world) backUp(dir string, repair bool) (*recovery.Backup, recovery.Copied) {
 	w.t.Helper()
 	m := w.checkpoint()
-	_, copied, err := recovery.MakeBackup(w.t.Context(), w.set.Archive(), w.store(dir), m, fsm.Config{}, repair)
+	_, copied, err := recovery.MakeBackup(w.t.Context(), w.set.Archive(), w.store(dir), m, fsm.Config{}, w.contract, repair)
 	w.check(err)
 	b, err := recovery.OpenBackup(w.t.Context(), w.store(dir))
 	w.check(err)
@@ -220,7 +220,7 @@ func TestBackup(t *testing.T) {
 		w.check(os.WriteFile(path, intact, 0o600))
 	}
 	m := w.checkpoint()
-	_, _, err := recovery.MakeBackup(t.Context(), w.set.Archive(), w.store(w.archive), m, fsm.Config{}, false)
+	_, _, err := recovery.MakeBackup(t.Context(), w.set.Archive(), w.store(w.archive), m, fsm.Config{}, nil, false)
 	if !errors.Is(err, recovery.ErrOwnArchive) {
 		t.Errorf("a backup into the archive: %v", err)
 	}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/backupstore"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
@@ -23,6 +22,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
@@ -74,6 +74,15 @@ func runBackup(ctx context.Context, a *app.App, file, to string, repair bool) (e
 		return err
 	}
 	defer func() { err = errors.Join(err, set.Close()) }()
+	var contract *layer1.Contract // a backup is also made while L1 is down
+	if cfg.Anchoring() {
+		l1, c, failed := onchain.Open(ctx, cfg)
+		if contract = c; failed == nil {
+			defer l1.Close()
+		} else {
+			a.Progress("it is unknown which withdrawals are paid: %v", failed)
+		}
+	}
 	var made *recovery.Backup
 	var copied recovery.Copied
 	var claims recovery.BackupClaims
@@ -83,9 +92,9 @@ func runBackup(ctx context.Context, a *app.App, file, to string, repair bool) (e
 			return failed
 		}
 		a.Progress("checkpoint %s is made; copying it and the payloads", m.Name())
-		made, copied, failed = recovery.MakeBackup(ctx, set.Archive(), store, m, offline.MachineConfig(), repair)
+		made, copied, failed = recovery.MakeBackup(ctx, set.Archive(), store, m, offline.MachineConfig(), contract, repair)
 		if failed == nil {
-			claims, failed = checkClaims(ctx, a, cfg, made)
+			claims, failed = checkClaims(ctx, a, contract, made)
 		}
 		return failed
 	})
@@ -107,18 +116,13 @@ func runBackup(ctx context.Context, a *app.App, file, to string, repair bool) (e
 		"see deploy/manual/runbooks/HoldfastDataMissing.md", len(copied.Damaged))
 }
 
-// checkClaims looks for the batches of a new backup's withdrawals. A backup is also made while L1 is down, and it
-// then looks for those of the paid ones too.
+// checkClaims looks for the batches of a new backup's withdrawals. Without L1, it looks for those of the paid ones
+// too.
 func checkClaims(
-	ctx context.Context, a *app.App, cfg *config.Config, b *recovery.Backup,
+	ctx context.Context, a *app.App, contract *layer1.Contract, b *recovery.Backup,
 ) (recovery.BackupClaims, error) {
-	if cfg.Anchoring() {
-		var claims recovery.BackupClaims
-		l1, contract, err := onchain.Open(ctx, cfg)
-		if err == nil {
-			defer l1.Close()
-			claims, err = b.CheckClaims(ctx, offline.MachineConfig(), contract)
-		}
+	if contract != nil {
+		claims, err := b.CheckClaims(ctx, offline.MachineConfig(), contract)
 		if err == nil {
 			return claims, nil
 		}
