@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -263,6 +264,8 @@ func (b bucket) ListPaged(ctx context.Context, o *driver.ListOptions) (*driver.L
 			}
 		}
 		slices.SortFunc(page.Objects, func(x, y *driver.ListObject) int { return cmp.Compare(x.Key, y.Key) })
+		// Not every store lists in the order of the names. The sort only makes the shuffle the same in each run of a seed.
+		newRandom(uint64(time.Now().UnixNano())).r.Shuffle(len(page.Objects), reflect.Swapper(page.Objects))
 		return nil
 	})
 }
