@@ -116,7 +116,12 @@ linters:
           deny:
             - {pkg: github.com/holdfast-rollup/holdfast/cluster/internal, desc: imports go downward}
         cluster-leaves:
-          files: ["**/cluster/internal/task/*.go", "**/cluster/storage/*.go", "**/cluster/mtls/*.go", "**/cluster/durable/*.go"]
+          files:
+            - "**/cluster/internal/task/*.go"
+            - "**/cluster/storage/*.go"
+            - "**/cluster/mtls/*.go"
+            - "**/cluster/durable/*.go"
+            - "**/cluster/ownership/*.go"
           deny:
             - {pkg: github.com/holdfast-rollup/holdfast/cluster/internal, desc: imports go downward}
         sync:

@@ -11,6 +11,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/holdfast-rollup/holdfast/cluster/ownership"
 )
 
 // Suffix ends the names of files that are not whole yet.
@@ -34,6 +36,7 @@ func WriteJSON(path string, value any) error {
 }
 
 // Write gives the file at path the content that write produces, and a mode. If write fails, the old file stays.
+// A file that root replaces stays readable for its owner and its group.
 func Write(path string, mode fs.FileMode, write func(io.Writer) error) (err error) {
 	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*"+Suffix)
 	if err != nil {
@@ -47,7 +50,8 @@ func Write(path string, mode fs.FileMode, write func(io.Writer) error) (err erro
 		}
 	}()
 	if err = write(f); err == nil {
-		err = errors.Join(f.Chmod(mode), f.Sync())
+		kept, failed := ownership.Keep(f, path)
+		err = errors.Join(failed, f.Chmod(mode|kept), f.Sync())
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err

@@ -19,6 +19,7 @@ import (
 	"gocloud.dev/gcerrors"
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
+	"github.com/holdfast-rollup/holdfast/cluster/ownership"
 )
 
 // shardDigits is how many digits of a header hash name the batch's subdirectory. At a batch a second, each of the 4,096
@@ -84,7 +85,7 @@ func (a *Archive) writeFile(
 		return err
 	}
 	if _, err = w.Write(content); err == nil {
-		err = file.Sync()
+		err = errors.Join(ownership.Of(a.dir).Give(file.Name()), file.Sync())
 	}
 	if err != nil {
 		cancel() // makes Close discard the file

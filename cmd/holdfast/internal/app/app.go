@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-rollup/holdfast/cluster/ownership"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/contextfile"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
@@ -32,6 +33,9 @@ type App struct {
 	args []string // of the command line
 
 	forced bool // see guard.go
+
+	written  []ownership.Tree // see ownership.go
+	archives []string
 
 	ContextFlag  string
 	Context      *contextfile.Context // nil if the command uses none
@@ -59,6 +63,9 @@ func (a *App) LoadConfig(file string, set []string) (*config.Config, error) {
 func (a *App) ReadConfig(file string, set []string) (cfg *config.Config, warnings []string, err error) {
 	warn := func(w config.Fault) { warnings = append(warnings, w.String()) }
 	cfg, err = config.Load(config.Sources{File: file, Env: a.Env, Set: set, Arguments: a.args, Warn: warn})
+	if err == nil {
+		a.mayWriteAs(cfg)
+	}
 	return cfg, warnings, err
 }
 

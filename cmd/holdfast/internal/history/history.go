@@ -156,6 +156,7 @@ func (h *Flags) RebuildNeeds(ctx context.Context, a *app.App, chain *onchain.Fla
 
 // WatcherOptions returns the options of a watcher, without its listeners.
 func (h *Flags) WatcherOptions(ctx context.Context, a *app.App, chain *onchain.Flags) (node.WatcherOptions, error) {
+	a.WillWrite(h.dir)
 	cfg, err := h.config(ctx, a, chain)
 	o := node.WatcherOptions{Config: cfg, Dir: h.dir, Version: a.Version}
 	if err != nil || h.book == "" {

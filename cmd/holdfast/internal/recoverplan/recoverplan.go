@@ -100,6 +100,7 @@ func (f *Flags) Open(ctx context.Context, a *app.App, l1 bool) (*Sources, error)
 	if err != nil {
 		return nil, err
 	}
+	a.WillWrite(f.dir)
 	s := &Sources{node: cfg}
 	if l1 {
 		if s.daReader, err = offline.OpenDAReader(ctx, a, f.File); err != nil {

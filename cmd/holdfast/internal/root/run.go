@@ -2,6 +2,7 @@ package root
 
 import (
 	"context"
+	"errors"
 	"io"
 	"os"
 	"os/signal"
@@ -29,6 +30,9 @@ func Execute(ctx context.Context, version string, args, env []string, stdout, st
 	cmd.SetOut(stdout)
 	cmd.SetErr(stderr)
 	last, err := cmd.ExecuteContextC(layer1.WithJournal(ctx, usercache.Dir(a.Getenv), a.Progress))
+	if failed := a.GiveFiles(); failed != nil {
+		err = errors.Join(err, failed)
+	}
 	return reportError(a, withSuggestions(last, args, err))
 }
 

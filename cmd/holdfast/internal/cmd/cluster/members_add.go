@@ -79,6 +79,7 @@ func addMember(
 	if _, err = os.Lstat(f.write); err == nil { // before the membership changes
 		return done, fmt.Errorf("--write %s: %w", f.write, os.ErrExist)
 	}
+	a.WillWrite(f.write)
 	if err = os.MkdirAll(filepath.Dir(f.write), 0o750); err != nil {
 		return done, fmt.Errorf("--write: %w", err)
 	}

@@ -85,7 +85,12 @@ func newTLSIssue(a *app.App) *cobra.Command {
 		Use: "issue", Short: "Sign a new certificate for a replica or a client", Args: cli.NoArgs,
 		Long: "Issue makes a key and signs its certificate with a development authority. The directory then holds tls.crt,\n" +
 			"tls.key and ca.crt. Name it in tls.directory of a replica, or in --credentials of a command.",
-		RunE: func(*cobra.Command, []string) error { return runTLSIssue(a.Printer, f) },
+		RunE: func(*cobra.Command, []string) error {
+			if f.node != "" {
+				a.WillWrite(f.out)
+			}
+			return runTLSIssue(a.Printer, f)
+		},
 	}
 	flags := c.Flags()
 	flags.StringVar(&f.authority, "authority", "", "directory of the authority")
