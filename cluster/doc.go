@@ -45,9 +45,10 @@
 //	logclock     the log's time
 //	stall        whether a leader has stopped committing, or confirming its leadership
 //	diskwatch    full and slow disks
+//	preference   when leadership may return to a preferred replica
 //
 // This package keeps the write path (writegate.go, intake.go, submit.go, propose.go) and leadership (leader.go,
-// begin.go, transfer.go, lease.go).
+// begin.go, transfer.go, preferred.go, lease.go).
 //
 // # A submission, and where a replica may die
 //

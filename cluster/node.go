@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/membership"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/preference"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/readindex"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/roots"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/stall"
@@ -79,6 +80,7 @@ type Node struct {
 	failover   *failover.Detector
 	stall      *stall.Detector
 	diskWatch  *diskwatch.Watch
+	preference preference.Book
 	health     *membership.Health
 	members    *membership.Manager
 	roots      *roots.Exchange

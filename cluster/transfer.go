@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/internal/stall"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
-	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	peerv1 "github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
@@ -65,12 +65,13 @@ type handover struct {
 	durable         func() storage.LogPoint // the end of the log on the disk
 	ownStatus       func() *peerv1.NodeStatus
 	receiveStatus   func(*peerv1.NodeStatus)
+	favoured        func(id string) bool
 	tasks           *task.Group
 	steppedDown     atomic.Pointer[attempt] // the last time; nil if it never has
 }
 
-// TransferLeadership hands leadership to a voter, to the most up to date one if to is empty. It returns nil once this
-// node no longer leads, and a [TransferError] if it remains the leader.
+// TransferLeadership hands leadership to a voter, to a preferred or else the most up to date one if to is empty. It
+// returns nil once this node no longer leads, and a [TransferError] if it remains the leader.
 func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 	return n.handover.transfer(ctx, to)
 }
@@ -120,8 +121,8 @@ func (ho *handover) transfer(ctx context.Context, to string) error {
 	return &TransferError{Why: strings.Join(why, "; ")}
 }
 
-// successors asks all other voters for their status. It returns those that could lead now, the longest log first.
-// unable says of each voter why it could not lead; the text is empty if it could.
+// successors asks all other voters for their status. It returns those that could lead now: the preferred ones first,
+// then by the length of their logs. unable says of each voter why it could not lead; the text is empty if it could.
 func (ho *handover) successors(ctx context.Context) (able []string, unable map[string]string) {
 	unable = map[string]string{}
 	last := map[string]uint64{}
@@ -154,7 +155,8 @@ func (ho *handover) successors(ctx context.Context) (able []string, unable map[s
 	}
 	asked.Wait()
 	slices.SortFunc(able, func(a, b string) int { return cmp.Or(cmp.Compare(last[b], last[a]), cmp.Compare(a, b)) })
-	return able, unable
+	favoured := slices.DeleteFunc(slices.Clone(able), func(id string) bool { return !ho.favoured(id) })
+	return append(favoured, slices.DeleteFunc(able, func(id string) bool { return slices.Contains(favoured, id) })...), unable
 }
 
 // transferTo has one follower elected, and returns nil once this node does not lead any more.

@@ -36,7 +36,7 @@ func (n *Node) wire() {
 	n.handover = &handover{
 		self: n.self(), electionTimeout: cfg.ElectionTimeout, raft: n.raft, writes: n.writes, peers: n.peers,
 		health: n.health, replication: n.replication, ownStatus: n.ownStatus, receiveStatus: n.receiveStatus,
-		durable: n.stores.End, stall: n.stall, tasks: n.tasks,
+		favoured: n.favoured, durable: n.stores.End, stall: n.stall, tasks: n.tasks,
 	}
 	n.diskWatch = diskwatch.New(diskwatch.Config{
 		Self: cfg.NodeID, SlowLimit: cfg.DiskSlowLimit, Disk: n.disk,
@@ -101,6 +101,7 @@ func (n *Node) start() {
 	n.tasks.Go(n.lineage.Persist)
 	n.tasks.Go(func() { n.stores.Writes.Run(ctx, n.cfg.DiskHangLimit, n.diskHung) })
 	n.tasks.Go(n.diskWatch.Run)
+	n.tasks.Go(func() { n.keepLeaderPreferred(ctx) })
 	n.tasks.Go(func() { n.clock.WatchSkew(ctx, n.logger) })
 	n.tasks.Go(func() { n.peers.ReportMismatch(ctx, n.logger, n.raft.LeaderID) })
 	n.tasks.Go(func() {

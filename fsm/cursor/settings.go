@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
@@ -32,6 +33,7 @@ const (
 	// SettingReviewedBlock is the L1 block up to which changes of the contract's roles and programs raise no alert. No
 	// file has this key.
 	SettingReviewedBlock
+	SettingPreferredLeaders // a text: the names of replicas, with commas between them; no file has this key
 )
 
 // MaxRecords is the highest value of SettingRecords. The rest of a tree's slots are for its older versions.
@@ -61,19 +63,20 @@ var settingRules = [...]struct {
 	since       uint32 // the minimum version from which an operator may change it
 	least, most uint64
 }{
-	SettingSessionInFlight: {"sessions.max_in_flight", 2, 1, 1 << 20},
-	SettingSessions:        {"sessions.max_sessions", 2, 1, 1 << 24},
-	SettingSessionExpiry:   {"sessions.expiry", 2, 1, math.MaxInt64 / 1_000_000},
-	SettingMaxFee:          {"l1.max_fee_gwei", 2, 1, math.MaxUint64},
-	SettingMaxTip:          {"l1.max_tip_gwei", 2, 1, math.MaxUint64},
-	SettingMaxBlobFee:      {"l1.max_blob_fee_gwei", 2, 1, math.MaxUint64},
-	SettingDailyBudget:     {"l1.daily_budget_gwei", 2, 0, math.MaxUint64},
-	SettingLogLevel:        {"log.level", 2, 0, 3},
-	SettingRecords:         {"state.max_records", 2, 1, MaxRecords},
-	SettingCoreRequired:    {"core.required", 3, 0, 1},
-	SettingCoreName:        {"core.name", 3, 1, MaxCoreName},
-	SettingDepositDepth:    {"risk.deposit_depth", 3, 0, math.MaxUint32},
-	SettingReviewedBlock:   {"l1.reviewed_block", 3, 0, math.MaxUint64},
+	SettingSessionInFlight:  {"sessions.max_in_flight", 2, 1, 1 << 20},
+	SettingSessions:         {"sessions.max_sessions", 2, 1, 1 << 24},
+	SettingSessionExpiry:    {"sessions.expiry", 2, 1, math.MaxInt64 / 1_000_000},
+	SettingMaxFee:           {"l1.max_fee_gwei", 2, 1, math.MaxUint64},
+	SettingMaxTip:           {"l1.max_tip_gwei", 2, 1, math.MaxUint64},
+	SettingMaxBlobFee:       {"l1.max_blob_fee_gwei", 2, 1, math.MaxUint64},
+	SettingDailyBudget:      {"l1.daily_budget_gwei", 2, 0, math.MaxUint64},
+	SettingLogLevel:         {"log.level", 2, 0, 3},
+	SettingRecords:          {"state.max_records", 2, 1, MaxRecords},
+	SettingCoreRequired:     {"core.required", 3, 0, 1},
+	SettingCoreName:         {"core.name", 3, 1, MaxCoreName},
+	SettingDepositDepth:     {"risk.deposit_depth", 3, 0, math.MaxUint32},
+	SettingReviewedBlock:    {"l1.reviewed_block", 3, 0, math.MaxUint64},
+	SettingPreferredLeaders: {"raft.preferred_leaders", 6, 1, MaxText},
 }
 
 const lastSetting = Setting(len(settingRules) - 1)
@@ -96,7 +99,7 @@ func LogLevels() []string { return []string{"debug", "info", "warn", "error"} }
 func (s Setting) Key() string { return settingRules[s].key }
 
 // isText reports whether the setting's value is a text, not a number.
-func (s Setting) isText() bool { return s == SettingCoreName }
+func (s Setting) isText() bool { return s == SettingCoreName || s == SettingPreferredLeaders }
 
 // IsFeeCap reports whether the setting is a price in gwei, which may have a fraction.
 func (s Setting) IsFeeCap() bool {
@@ -210,6 +213,14 @@ func (c *Cursor) TextSetting(s Setting, otherwise string) (value string, given b
 		return c.settings[i].Text, true
 	}
 	return otherwise, false
+}
+
+// PreferredLeaders returns the replicas that should lead, the first choice first.
+func (c *Cursor) PreferredLeaders() []string {
+	if names, given := c.TextSetting(SettingPreferredLeaders, ""); given {
+		return strings.Split(names, ",")
+	}
+	return nil
 }
 
 func (c *codec) settings(p *[]Configured) {

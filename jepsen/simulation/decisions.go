@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -85,7 +86,8 @@ func decisionsOf(m *fsm.Machine) decided {
 	}
 	for _, setting := range cursor.Settings() {
 		if value, given := cur.Setting(setting, 0); given {
-			d[setting.Key()] = fmt.Sprint(value)
+			d[setting.Key()], _ = cur.TextSetting(setting, "")
+			d[setting.Key()] = cmp.Or(d[setting.Key()], fmt.Sprint(value))
 		}
 	}
 	for _, o := range cur.Outflows(at.ClockMs) {

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/jepsen/simtime"
 )
@@ -44,6 +45,7 @@ type deployment struct {
 	earlyCredit bool // deposits are credited after one block, not at finality
 	frugal      bool // replicas release the payload of a batch as soon as it is committed
 	watched     bool // a watcher rebuilds the state from L1
+	preferred   int  // so many replicas are the preferred leaders
 }
 
 // verificationInterval is how often a replica compares the layers.
@@ -61,7 +63,7 @@ func deploymentOf(seed uint64) deployment {
 		proved: true, ranged: true, leased: true, limited: true, endpoints: 3, quorum: 2, watched: true,
 	}
 	if seed%3 == 2 {
-		d.engines = r.chance(40)
+		d.engines, d.preferred = r.chance(40), pick(r, 0, 1, 2)
 		return d
 	}
 	d.minVersion = fsm.BaseVersion + uint32(r.below(int(fsm.Version-fsm.BaseVersion+1)))
@@ -79,6 +81,9 @@ func deploymentOf(seed uint64) deployment {
 	}
 	d.engines, d.trusting = d.leased && r.chance(40), r.chance(70)
 	d.upgraded = d.leased && r.chance(60)
+	if d.minVersion >= cursor.Since(cursor.Configured{Setting: cursor.SettingPreferredLeaders}) {
+		d.preferred = pick(r, 0, 0, 1, 2)
+	}
 	return d
 }
 

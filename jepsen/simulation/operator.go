@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"errors"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -93,6 +94,15 @@ func (s *simulation) limitWithdrawals() {
 	done := s.ledger.Limit(1, amount)
 	s.insist("config set risk.daily_withdrawals.1 %d", amount)
 	done()
+}
+
+// preferLeaders names replicas that do not lead now, so that leadership moves in the middle of the run's faults.
+func (s *simulation) preferLeaders() {
+	var names []string
+	for _, r := range s.leaderFirst()[1 : 1+s.preferred] {
+		names = append(names, r.id)
+	}
+	s.insist("config set raft.preferred_leaders %s", strings.Join(names, ","))
 }
 
 func changeSetting(s *simulation) {

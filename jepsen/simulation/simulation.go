@@ -213,6 +213,9 @@ func (s *simulation) play(ctx context.Context, cancel context.CancelFunc) error 
 	if s.limited {
 		s.limitWithdrawals()
 	}
+	if s.preferred > 0 {
+		s.preferLeaders()
+	}
 	if s.watched {
 		s.watcherAddr = s.freeAddress()
 		background.Go(func() { s.must(s.runWatcher(ctx, faulty)) })

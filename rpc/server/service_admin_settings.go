@@ -50,16 +50,38 @@ func (a *adminService) ChangeSetting(ctx context.Context, req *pb.ChangeSettingR
 	if !a.cfg.Cluster.IsLeader() {
 		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.ChangeSetting, req)
 	}
-	if change.Setting == cursor.SettingReviewedBlock {
-		if err = a.checkReviewed(change.Value); err != nil {
-			return nil, err
-		}
+	switch {
+	case change.Setting == cursor.SettingReviewedBlock:
+		err = a.checkReviewed(change.Value)
+	case change.Setting == cursor.SettingPreferredLeaders && !change.Unset:
+		change.Text, err = a.memberNames(change.Text)
+	}
+	if err != nil {
+		return nil, err
 	}
 	before := a.setting(change.Setting)
 	if _, err = record(ctx, a.cfg.Cluster, a.cfg.Machine, change); err != nil {
 		return nil, err
 	}
 	return &pb.ChangeSettingResponse{Before: before, After: a.setting(change.Setting)}, nil
+}
+
+// memberNames checks a list of members, and returns it without spaces and repetitions.
+func (a *adminService) memberNames(list string) (string, error) {
+	var members, names []string
+	for _, m := range a.cfg.Cluster.Membership().Members {
+		members = append(members, m.ID)
+	}
+	for name := range strings.SplitSeq(list, ",") {
+		if name = strings.TrimSpace(name); !slices.Contains(members, name) {
+			return "", &wire.FieldError{Field: "value", Problem: fmt.Sprintf(
+				"names %q; must name members, with commas between them: %s", name, strings.Join(members, ", "))}
+		}
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return strings.Join(names, ","), nil
 }
 
 // setting returns the value in force at this replica, and its source.
@@ -72,7 +94,7 @@ func (a *adminService) setting(s cursor.Setting) *pb.Setting {
 		value, source = c.DefaultRecords(), "default"
 	case s == cursor.SettingDepositDepth:
 		value = uint64(genesis.DepositDepth)
-	case s == cursor.SettingReviewedBlock:
+	case s == cursor.SettingReviewedBlock, s == cursor.SettingPreferredLeaders:
 		source = "default"
 	case s == cursor.SettingCoreRequired && genesis.CoreRequired:
 		value = 1
@@ -90,8 +112,11 @@ func (a *adminService) setting(s cursor.Setting) *pb.Setting {
 	if !given {
 		text = cmp.Or(a.cfg.Fractions[s.Key()], text)
 	}
-	if s == cursor.SettingCoreName {
+	switch s { //nolint:exhaustive // the others are numbers
+	case cursor.SettingCoreName:
 		text, _ = c.TextSetting(s, cmp.Or(genesis.CoreName, cursor.NoCore))
+	case cursor.SettingPreferredLeaders:
+		text, _ = c.TextSetting(s, "")
 	}
 	return &pb.Setting{Name: s.Key(), Value: text, Source: source}
 }
@@ -168,6 +193,9 @@ func parseSettingChange(req *pb.ChangeSettingRequest) (cursor.Configured, error)
 	}
 	if s == cursor.SettingCoreName {
 		return cursor.Configured{Setting: s, Text: req.GetValue()}, checkCoreName("value", req.GetValue())
+	}
+	if s == cursor.SettingPreferredLeaders {
+		return cursor.Configured{Setting: s, Text: req.GetValue()}, checkLength("value", req.GetValue(), 1, cursor.MaxText)
 	}
 	whole, wei := req.GetValue(), uint64(0)
 	if s.IsFeeCap() {

@@ -89,7 +89,7 @@ func PlainValue(key, text string) (string, error) {
 	if n, err := parseNumber(key, text); inNoFile && err == nil {
 		return n.String(), nil
 	}
-	if inNoFile || strings.HasPrefix(key, server.WithdrawalLimitKey) {
+	if inNoFile || key == cursor.SettingPreferredLeaders.Key() || strings.HasPrefix(key, server.WithdrawalLimitKey) {
 		return text, nil
 	}
 	c := Default()

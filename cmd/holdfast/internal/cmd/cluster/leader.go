@@ -88,7 +88,7 @@ func newLeaderTransfer(a *app.App) *cobra.Command {
 			})
 		},
 	}
-	c.Flags().StringVar(&to, "member", "", "id of the next leader (default: the replica with the newest log)")
+	c.Flags().StringVar(&to, "member", "", "id of the next leader (default: a preferred replica, or the one with the newest log)")
 	c.Flags().BoolVar(&ifLeader, "if-leader", false, "do nothing unless the replica of --endpoints leads")
 	return c
 }

@@ -59,6 +59,7 @@ func newConfigSet(a *app.App) *cobra.Command {
 		Args: cli.ExactArgs("KEY", "VALUE"),
 		Long: "Set gives a key of `config list` a replicated value. It applies at once on every replica, overrides their\n" +
 			"files, and survives restarts until `config unset`. A lower limit ends no session, but a shorter expiry does.\n\n" +
+			"The key raft.preferred_leaders names the replicas that should lead, such as node1,node2.\n\n" +
 			"The key " + server.WithdrawalLimitKey + "ASSET limits the withdrawals of an asset within 24 hours." +
 			arg.AmountHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
