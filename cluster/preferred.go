@@ -39,7 +39,7 @@ func (n *Node) returnLeadership(ctx context.Context, preferred []string, l1Block
 			continue
 		}
 		err := n.probePeer(ctx, id, l1Block)
-		if err == nil {
+		if err == nil && n.IsLeader() && n.favoured(id) { // the probe may have taken seconds
 			n.logger.InfoContext(ctx, "returning leadership to a preferred replica", slog.String("to", id))
 			// This counts as a tenure, even if it is too short to be seen or never begins: writes wait meanwhile.
 			n.preference.SawLeader(id, n.processOf(id), preferred, time.Now())

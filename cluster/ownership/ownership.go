@@ -27,10 +27,12 @@ const clockSlack = 2 * time.Second
 
 // Tree is a file or a directory that need not exist yet. The zero Tree changes nothing.
 type Tree struct {
-	base  string // the nearest directory that existed, whose owner gets the files
-	top   string // the tree's first name below base, or "."
-	heir  owner
-	since time.Time
+	base     string      // the nearest directory that existed, whose owner gets the files
+	baseInfo fs.FileInfo // identifies it, because its name may lead elsewhere later
+	top      string      // the tree's first name below base, or "."
+	since    time.Time
+	skipped  []string
+	roots    []fs.FileInfo // root's directories that existed
 }
 
 // owner says whose a file is, and how many names it has.
@@ -39,8 +41,28 @@ type owner struct {
 	links       uint64
 }
 
-// Of notes who owns a directory, or else the nearest one above it.
-func Of(name string) Tree {
+// Of notes who owns a directory, or else the nearest one above it, and which directories in it are root's. It leaves
+// the excepted directories out, unless root makes them.
+func Of(name string, except ...string) Tree {
+	t := treeOf(name)
+	for _, dir := range except {
+		if name, err := t.relative(dir); err == nil {
+			t.skipped = append(t.skipped, name)
+		}
+	}
+	err := t.eachOfRoot(func(_ *os.Root, _ string, info fs.FileInfo) (bool, error) {
+		if info.IsDir() {
+			t.roots = append(t.roots, info)
+		}
+		return false, nil
+	})
+	if err != nil {
+		return Tree{}
+	}
+	return t
+}
+
+func treeOf(name string) Tree {
 	base, err := filepath.Abs(name)
 	if err != nil || name == "" || os.Geteuid() != 0 {
 		return Tree{}
@@ -55,12 +77,13 @@ func Of(name string) Tree {
 		if shared := top == "." && heir.group != 0 && info.Mode()&0o020 != 0; heir.user == 0 && !shared {
 			return Tree{}
 		}
-		return Tree{base: base, top: top, heir: heir, since: time.Now().Add(-clockSlack)}
+		return Tree{base: base, baseInfo: info, top: top, since: time.Now().Add(-clockSlack)}
 	}
 }
 
-// Give hands over one file of the tree, and the directories above it.
-func (t Tree) Give(file string) error {
+// Give hands one new file to the owner of a directory above it, with the directories between the two.
+func Give(dir, file string) error {
+	t := treeOf(dir)
 	return t.within(func(root *os.Root) error {
 		name, err := t.relative(file)
 		for ; err == nil && name != "."; name = path.Dir(name) {
@@ -70,30 +93,34 @@ func (t Tree) Give(file string) error {
 	})
 }
 
-// GiveNew hands over what has been written since [Of], and everything in root's directories among that. Root's other
-// files may be meant for root alone. It leaves out the excepted directories, unless root has made them.
-func (t Tree) GiveNew(except ...string) error {
-	return t.within(func(root *os.Root) error {
-		var skipped []string
-		for _, dir := range except {
-			if name, err := t.relative(dir); err == nil {
-				skipped = append(skipped, name)
-			}
+// GiveNew hands over what root has written since [Of]. Root's older files, and its older directories with all that is
+// in them, may be meant for root alone.
+func (t Tree) GiveNew() error {
+	return t.eachOfRoot(func(root *os.Root, name string, info fs.FileInfo) (bool, error) {
+		existed := slices.ContainsFunc(t.roots, func(old fs.FileInfo) bool { return os.SameFile(old, info) })
+		if existed || info.ModTime().Before(t.since) {
+			return false, nil
 		}
-		given := map[string]bool{}
-		return fs.WalkDir(root.FS(), t.top, func(name string, _ fs.DirEntry, err error) error {
+		return true, t.give(root, name)
+	})
+}
+
+// eachOfRoot calls fn for root's files and directories in the tree. It enters such a directory if fn says so.
+func (t Tree) eachOfRoot(fn func(root *os.Root, name string, info fs.FileInfo) (enter bool, _ error)) error {
+	return t.within(func(root *os.Root) error {
+		return fs.WalkDir(root.FS(), t.top, func(name string, entry fs.DirEntry, err error) error {
 			var info fs.FileInfo
 			if err == nil {
 				info, err = root.Lstat(name)
 			}
-			switch {
-			case err != nil:
+			if err != nil {
 				return ignorable(err)
-			case name == ".", ownerOf(info).user != 0:
-			case given[path.Dir(name)], info.ModTime().After(t.since):
-				given[name], err = info.IsDir(), t.give(root, name)
 			}
-			if err == nil && info.IsDir() && !given[name] && slices.Contains(skipped, name) {
+			enter := !slices.Contains(t.skipped, name)
+			if name != "." && t.isRoots(info) {
+				enter, err = fn(root, name, info)
+			}
+			if err == nil && entry.IsDir() && !enter {
 				return fs.SkipDir
 			}
 			return err
@@ -101,7 +128,14 @@ func (t Tree) GiveNew(except ...string) error {
 	})
 }
 
+// isRoots reports whether a file belongs to root, and not yet to the tree's group if the tree is root's too.
+func (t Tree) isRoots(info fs.FileInfo) bool {
+	file, heir := ownerOf(info), ownerOf(t.baseInfo)
+	return file.user == 0 && (heir.user != 0 || file.group != heir.group || info.Mode()&0o020 == 0)
+}
+
 // Keep gives a new file the owner and the group of the one that it will replace, and returns the group's right to read.
+// It ignores a file that belongs neither to root nor to the directory's owner: in /tmp, anybody could have put it there.
 func Keep(f *os.File, replaced string) (fs.FileMode, error) {
 	if os.Geteuid() != 0 {
 		return 0, nil
@@ -110,13 +144,18 @@ func Keep(f *os.File, replaced string) (fs.FileMode, error) {
 	if err != nil || !info.Mode().IsRegular() {
 		return 0, ignorable(err)
 	}
+	dir, err := os.Stat(filepath.Dir(replaced))
 	was := ownerOf(info)
+	if err != nil || was.user != 0 && was.user != ownerOf(dir).user {
+		return 0, err
+	}
 	if err = f.Chown(was.user, was.group); err != nil || was.group == 0 {
 		return 0, ignorable(err)
 	}
 	return info.Mode() & 0o040, nil
 }
 
+// within opens the base, if its name still leads to the same directory.
 func (t Tree) within(fn func(*os.Root) error) error {
 	if t.base == "" {
 		return nil
@@ -125,7 +164,11 @@ func (t Tree) within(fn func(*os.Root) error) error {
 	if err != nil {
 		return ignorable(err)
 	}
-	return errors.Join(fn(root), root.Close())
+	info, err := root.Stat(".")
+	if err == nil && os.SameFile(info, t.baseInfo) {
+		err = fn(root)
+	}
+	return errors.Join(err, root.Close())
 }
 
 func (t Tree) relative(file string) (name string, err error) {
@@ -151,10 +194,11 @@ func (t Tree) give(root *os.Root, name string) error {
 	if err != nil {
 		return err
 	}
-	if was := ownerOf(info); !os.SameFile(named, info) || was.user != 0 || was.links > 1 && !info.IsDir() {
+	if !os.SameFile(named, info) || !t.isRoots(info) || ownerOf(info).links > 1 && !info.IsDir() {
 		return nil
 	}
-	if err = f.Chown(t.heir.user, t.heir.group); err == nil && t.heir.user == 0 {
+	heir := ownerOf(t.baseInfo)
+	if err = f.Chown(heir.user, heir.group); err == nil && heir.user == 0 {
 		err = f.Chmod(info.Mode() | info.Mode()&0o700>>3)
 	}
 	return ignorable(err)

@@ -50,17 +50,19 @@ func TestGiveNew(t *testing.T) {
 	in := func(name string) string { return filepath.Join(dir, name) }
 	write(t, in("guardian.key"), time.Hour)
 	must(t, os.Mkdir(in("archive"), 0o750), os.Chown(in("archive"), service, service))
-	tree := Of(dir)
+	write(t, in("ca/ca.key"), 0)
+	tree := Of(dir, in("archive"), in("new archive"))
+	write(t, in("ca/lock"), 0)
 	write(t, in("lock"), 0)
 	write(t, in("new archive/batch"), 0)
-	write(t, in("work/of an interrupted run"), time.Hour)
+	write(t, in("work/state"), 0)
 	write(t, in("archive/batch"), 0)
 	secret := write(t, filepath.Join(elsewhere, "secret"), 0)
-	must(t, os.Link(secret, in("second name")), os.Symlink(elsewhere, in("link")), tree.GiveNew(in("archive"), in("new archive")))
+	must(t, os.Link(secret, in("second name")), os.Symlink(elsewhere, in("link")), tree.GiveNew())
 	for name, want := range map[string]int{
-		in("lock"): service, in("work"): service, in("work/of an interrupted run"): service,
+		in("lock"): service, in("work"): service, in("work/state"): service,
 		in("new archive/batch"): service,
-		in("guardian.key"):      0, in("archive/batch"): 0, secret: 0, elsewhere: 0,
+		in("guardian.key"):      0, in("archive/batch"): 0, in("ca"): 0, in("ca/ca.key"): 0, secret: 0, elsewhere: 0,
 	} {
 		if got := userOf(t, name); got != want {
 			t.Errorf("%s belongs to %d, want %d", name, got, want)
@@ -81,7 +83,7 @@ func TestADirectoryThatDidNotExist(t *testing.T) {
 func TestADirectoryOfRootThatItsGroupWritesTo(t *testing.T) {
 	dir := serviceDir(t, 0)
 	file := write(t, filepath.Join(dir, "marks", "1"), 0)
-	must(t, Of(dir).Give(file))
+	must(t, Give(dir, file))
 	for name, want := range map[string]os.FileMode{file: 0o660, filepath.Dir(file): 0o770} {
 		info, err := os.Stat(name)
 		if must(t, err); info.Mode().Perm() != want || ownerOf(info).group != service {
@@ -92,12 +94,33 @@ func TestADirectoryOfRootThatItsGroupWritesTo(t *testing.T) {
 
 func TestRootKeepsItsOwn(t *testing.T) {
 	dir := serviceDir(t, 0)
-	if tree := Of(filepath.Join(dir, "new")); tree != (Tree{}) {
+	if tree := Of(filepath.Join(dir, "new")); tree.base != "" {
 		t.Errorf("the group of a directory above would get the files: %+v", tree)
 	}
 	must(t, os.Chmod(dir, 0o750))
-	if tree := Of(dir); tree != (Tree{}) {
+	if tree := Of(dir); tree.base != "" {
 		t.Errorf("a group that only reads would get the files: %+v", tree)
+	}
+}
+
+func TestTheOwnerSwapsTheDirectoryForALink(t *testing.T) {
+	data, elsewhere := filepath.Join(serviceDir(t, service), "data"), t.TempDir()
+	must(t, os.Mkdir(data, 0o750), os.Chown(data, service, service))
+	tree := Of(data)
+	secret := write(t, filepath.Join(elsewhere, "secret"), 0)
+	if must(t, os.Remove(data), os.Symlink(elsewhere, data), tree.GiveNew()); userOf(t, secret) != 0 {
+		t.Error("the service has got a file of another directory")
+	}
+}
+
+func TestKeepIgnoresAStrangersFile(t *testing.T) {
+	dir := serviceDir(t, 0)
+	planted := write(t, filepath.Join(dir, "backup.tar"), 0)
+	f, err := os.Create(filepath.Join(dir, "next"))
+	must(t, err, os.Chown(planted, service, service))
+	_, err = Keep(f, planted)
+	if must(t, err, f.Close()); userOf(t, f.Name()) != 0 {
+		t.Error("the stranger has got the new file")
 	}
 }
 

@@ -85,7 +85,7 @@ func (a *Archive) writeFile(
 		return err
 	}
 	if _, err = w.Write(content); err == nil {
-		err = errors.Join(ownership.Of(a.dir).Give(file.Name()), file.Sync())
+		err = errors.Join(ownership.Give(a.dir, file.Name()), file.Sync())
 	}
 	if err != nil {
 		cancel() // makes Close discard the file

@@ -110,6 +110,10 @@ func MakeBackup(
 	if err != nil {
 		return nil, copied, err
 	}
+	// The copy may have taken hours, in which a successor has made its first backup.
+	if err = checkSameHistory(ctx, archive, store, m, contract); err != nil {
+		return nil, copied, err
+	}
 	raw, err := json.Marshal(backupDescription{Format: backupFormat, Checkpoint: m.Name(), Payloads: held})
 	if err == nil {
 		err = store.Put(ctx, backupName, append(raw, '\n'))

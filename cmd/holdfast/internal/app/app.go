@@ -34,8 +34,7 @@ type App struct {
 
 	forced bool // see guard.go
 
-	written  []ownership.Tree // see ownership.go
-	archives []string
+	written []ownership.Tree // see ownership.go
 
 	ContextFlag  string
 	Context      *contextfile.Context // nil if the command uses none

@@ -2,12 +2,14 @@ package root
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -164,6 +166,34 @@ func TestRevertWhileTheThiefCommits(t *testing.T) {
 	if x.wantLast(1); x.endpoint.Asked("eth_sendRawTransaction") < before+2 {
 		t.Error("the first transaction did not fail")
 	}
+}
+
+// The command is interrupted, its transaction is mined, and the thief commits the same batches again.
+func TestRevertOfBatchesThatReturnAfterAnInterruption(t *testing.T) {
+	t.Parallel()
+	x := newStolenSubmitter(t)
+	x.commit(3)
+	var said strings.Builder
+	revert := func(ctx context.Context, env string) int {
+		return Execute(ctx, "", x.command("revert", "--from", "3"), []string{env}, &said, &said)
+	}
+	cache := "XDG_CACHE_HOME=" + t.TempDir()
+	ctx, interrupt := context.WithCancel(t.Context())
+	mend := x.endpoint.With(quirk.Edited("eth_sendRawTransaction", func(_ quirk.Request, hash []byte) []byte {
+		interrupt()
+		return hash
+	}))
+	if code := revert(ctx, cache); code != exitcode.Unknown {
+		t.Fatalf("status %d: %s", code, said.String())
+	}
+	for mend(); x.state().LastCommitted != 2; {
+		time.Sleep(10 * time.Millisecond)
+	}
+	x.commit(1)
+	if revert(t.Context(), cache) != 0 || !strings.Contains(said.String(), "an earlier run's transaction") {
+		t.Fatal(said.String())
+	}
+	x.wantLast(2)
 }
 
 // The thief commits through code that inverts its input, so the transaction does not show the headers.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -82,6 +83,9 @@ func runBackup(ctx context.Context, a *app.App, file, to string, repair bool) (e
 		} else {
 			a.Progress("it is unknown which withdrawals are paid: %v", failed)
 		}
+	}
+	if _, failed := os.Stat(to); failed != nil { // a new tar file
+		a.WillWrite(to)
 	}
 	var made *recovery.Backup
 	var copied recovery.Copied

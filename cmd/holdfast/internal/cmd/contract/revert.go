@@ -37,12 +37,12 @@ the document itself, and the others are its "earlier_steps".`,
 			if from == 0 {
 				return exitcode.Usagef("--from must name the first batch to revert")
 			}
-			return f.Start(cmd.Context(), a, func(ctx context.Context, x *onchain.Wallet) error {
+			return f.Start(cmd.Context(), a, func(_ context.Context, x *onchain.Wallet) error { //nolint:contextcheck // see wait
 				r := revert{out: a.Printer, wallet: x, from: from, wait: f.Chain.Timeout}
 				if f.Dry {
-					return r.show(ctx)
+					return r.show(cmd.Context())
 				}
-				return r.run(cmd.Context()) //nolint:contextcheck // ctx ends after one --wait, and each step gets its own
+				return r.run(cmd.Context())
 			})
 		},
 	}
@@ -56,7 +56,8 @@ type revert struct {
 	out    *output.Printer
 	wallet *onchain.Wallet
 	from   uint64
-	wait   time.Duration
+	// wait bounds each transaction. The whole run, which may have any size, is bounded only by its requests' timeouts.
+	wait time.Duration
 
 	sent []onchain.SentOrder
 }
@@ -71,6 +72,7 @@ func (r *revert) show(ctx context.Context) error {
 		}
 		return err
 	}
+	r.announce(steps)
 	var calls []onchain.DryOrder
 	for i, s := range steps {
 		to := output.AddressText(x.Contract.Address())
@@ -108,9 +110,7 @@ func (r *revert) run(ctx context.Context) error {
 		if _, unknown := errors.AsType[*layer1.SentError](err); unknown {
 			return fmt.Errorf("%w; run the command again to continue", err)
 		}
-		now, unread := within(ctx, r.wait, func(ctx context.Context) (layer1.Inspection, error) {
-			return x.Contract.Inspect(ctx, 0, layer1.Latest)
-		})
+		now, unread := x.Contract.Inspect(ctx, 0, layer1.Latest)
 		switch {
 		case unread != nil || now.State.LastCommitted == expected:
 			return err
@@ -125,21 +125,36 @@ func (r *revert) run(ctx context.Context) error {
 // sendPlan plans the revert and sends it. With an error it returns the last batch that it expected L1 to hold.
 func (r *revert) sendPlan(ctx context.Context) (expected uint64, _ error) {
 	x := r.wallet
-	steps, err := within(ctx, r.wait, r.plan)
+	steps, err := r.plan(ctx)
 	if err != nil {
 		return x.Now.State.LastCommitted, err
 	}
+	r.announce(steps)
 	for i, s := range steps {
 		o := named(steps, i)
-		receipt, err := within(ctx, r.wait, func(ctx context.Context) (layer1.Receipt, error) {
-			return onchain.SendOrder(ctx, r.out, x, o)
-		})
+		receipt, err := r.send(ctx, o)
+		if err == nil && receipt.Block <= x.Now.Block.Number { // an interrupted run's, and the batches have returned since
+			receipt, err = r.send(ctx, o)
+		}
 		if err != nil {
 			return s.Last, err
 		}
 		r.sent = append(r.sent, onchain.DescribeSent(o, receipt))
 	}
 	return 0, nil
+}
+
+func (r *revert) send(ctx context.Context, o layer1.Order) (layer1.Receipt, error) {
+	ctx, cancel := context.WithTimeout(ctx, r.wait)
+	defer cancel()
+	return onchain.SendOrder(ctx, r.out, r.wallet, o)
+}
+
+// announce tells of a revert in steps, between which the cluster offers the remedies for a finished one.
+func (r *revert) announce(steps []layer1.RevertStep) {
+	if len(steps) > 1 {
+		r.out.Progress("this takes %d transactions; reconcile the cluster only after the last one", len(steps))
+	}
 }
 
 // plan returns the steps that remain. There are none if the last transaction of an interrupted run has been mined.
@@ -164,11 +179,4 @@ func (r *revert) print() error {
 			sent.Write(w)
 		}
 	})
-}
-
-// within calls fn with a timeout.
-func within[T any](ctx context.Context, wait time.Duration, fn func(context.Context) (T, error)) (T, error) {
-	ctx, cancel := context.WithTimeout(ctx, wait)
-	defer cancel()
-	return fn(ctx)
 }
