@@ -3,6 +3,7 @@
 package da_test
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -25,7 +26,11 @@ func TestRootWritesForTheArchivesOwner(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer archive.Close()
-	if err = archive.Put(t.Context(), "marks/lineage/1", []byte("mark")); err != nil {
+	release, err := archive.Hold(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err = errors.Join(archive.Put(t.Context(), "marks/lineage/1", []byte("mark")), release()); err != nil {
 		t.Fatal(err)
 	}
 	owned := 0
@@ -35,7 +40,7 @@ func TestRootWritesForTheArchivesOwner(t *testing.T) {
 		}
 		return err
 	})
-	if err != nil || owned != 4 {
-		t.Errorf("the service owns %d of the object and its 3 directories: %v", owned, err)
+	if err != nil || owned != 5 {
+		t.Errorf("the service owns %d of the lock, the object and its 3 directories: %v", owned, err)
 	}
 }

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/gofrs/flock"
+
+	"github.com/holdfast-rollup/holdfast/cluster/ownership"
 )
 
 // ErrInUse says that another holder of the archive rules the operation out. Nothing was done.
@@ -70,6 +72,7 @@ func (a *Archive) tryLock(ctx context.Context, try func(*flock.Flock) (bool, err
 	held, err := abandonable(ctx, a.store.slots, timeout, func(context.Context, allowFunc) (bool, error) {
 		got, failed := try(lock)
 		if got {
+			_ = ownership.Give(a.dir, lock.Path()) // the lock is held in any case, and a write would report the fault
 			go func() {
 				if !<-wanted {
 					_ = lock.Unlock() // the caller has given up
