@@ -6,8 +6,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/daemon"
 )
 
-// EndsOnHangup makes SIGHUP interrupt a command and those below it. It is for commands that have replicas to stop,
-// temporary directories to remove, or root's files to hand over.
+// EndsOnHangup makes SIGHUP interrupt a command and those below it. It is for commands that have replicas to stop or
+// temporary directories to remove.
 func EndsOnHangup(c *cobra.Command) *cobra.Command {
 	for _, sub := range c.Commands() {
 		EndsOnHangup(sub)

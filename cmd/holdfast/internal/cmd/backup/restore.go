@@ -38,5 +38,5 @@ Stop the replicas first. Their sessions end.
 	}
 	f.Add(c.Flags(), true)
 	c.Flags().StringVar(&f.Evidence, "evidence", "", "data directory of an old replica, to report exactly what is lost")
-	return cli.EndsOnHangup(c)
+	return c
 }

@@ -18,7 +18,8 @@ import (
 // New returns `holdfast recover`.
 func New(a *app.App) *cobra.Command {
 	c := cli.Group("recover", "Recover a lost cluster, or remove a divergence from L1",
-		newRecoverL1(a), newRecoverCheckpoint(a), newRecoverDA(a), newRecoverQuorum(a))
+		newRecoverL1(a), newRecoverCheckpoint(a), newRecoverDA(a), newRecoverQuorum(a), newRecoverRange(a),
+		newReconcile(a), newReverted(a))
 	c.Long = `Recover brings a lost cluster back, and loses as little as it can. It asks the replicas,
 and reads L1, the archive, the configuration's data directory, and any --survivor and
 --backup. It shows what each holds, what comes back and what is lost, or says that no
@@ -37,7 +38,6 @@ the archive. If the command is interrupted, run it again.` + recoverplan.TakeOve
 		}
 		return newest.Run(cmd.Context(), a)
 	}
-	cli.EndsOnHangup(c).AddCommand(newRecoverRange(a), newReconcile(a), newReverted(a))
 	return c
 }
 
