@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -161,17 +160,12 @@ func readFiles(dir string) (f files, err error) {
 		into *[]byte
 	}{{CertificateFile, &f.cert}, {KeyFile, &f.key}, {AuthorityFile, &f.authority}} {
 		path := filepath.Join(dir, file.name)
-		info, err := os.Stat(path)
-		if err == nil && file.name == KeyFile && info.Mode().Perm()&0o007 != 0 {
-			err = fmt.Errorf("%w: %s is open to everybody on this host: take the others' permissions away with chmod o=",
-				ErrMaterial, path)
-		}
-		if err == nil {
-			*file.into, err = textfile.Read(path, maxFile)
-		}
-		if err != nil {
+		if *file.into, err = textfile.Read(path, maxFile); err != nil {
 			return f, fmt.Errorf("read credentials: %w", err)
 		}
+	}
+	if err := textfile.CheckSecret(filepath.Join(dir, KeyFile)); err != nil {
+		return f, fmt.Errorf("read credentials: %w: %w", ErrMaterial, err)
 	}
 	return f, nil
 }

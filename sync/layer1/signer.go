@@ -53,7 +53,8 @@ func newKeySigner(k *ecdsa.PrivateKey) *KeySigner {
 	return &KeySigner{key: k, address: crypto.PubkeyToAddress(k.PublicKey)}
 }
 
-// LoadRawKey reads a development key from a file in the form of ParseRawKey. Only the file's owner may have access to it.
+// LoadRawKey reads a development key from a file in the form of ParseRawKey. The file must pass
+// [textfile.CheckSecret].
 func LoadRawKey(path string) (*KeySigner, error) {
 	raw, err := readSecret(path)
 	if err != nil {
@@ -148,11 +149,11 @@ func WriteRawKey(path string, key [32]byte) (err error) {
 
 func readSecret(path string) ([]byte, error) {
 	info, err := os.Stat(path)
+	if err == nil {
+		err = textfile.CheckSecret(path)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrKeyFile, err)
-	}
-	if mode := info.Mode(); mode.Perm()&0o077 != 0 {
-		return nil, fmt.Errorf("%w %s: others may read it (mode %o): chmod 600", ErrKeyFile, path, mode.Perm())
 	}
 	if info.Size() > 64<<10 {
 		return nil, fmt.Errorf("%w %s: too large", ErrKeyFile, path)

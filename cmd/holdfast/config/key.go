@@ -16,7 +16,7 @@ import (
 
 // Key names the signer for an L1 account, in one of five ways. It never holds the key itself.
 type Key struct {
-	// File is the path of a development key: 64 hexadecimal digits, readable by its owner alone.
+	// File is the path of a development key: 64 hexadecimal digits. Only its owner and group may have access.
 	File string `yaml:"file,omitempty"`
 	// Env is the name of an environment variable that holds a development key.
 	Env string `yaml:"env,omitempty"`
