@@ -5,4 +5,4 @@ type: application
 version: 0.1.0
 appVersion: latest
 home: https://github.com/holdfast-rollup/holdfast
-kubeVersion: ">=1.27.0-0"
+kubeVersion: ">=1.30.0-0"

@@ -3,11 +3,13 @@
 # How many replicas run: 1, 3 or 5.
 replicas: 3
 # How many of them begin the cluster. The others wait for `holdfast cluster members add`; raise this only after they have joined.
+# Lower it together with replicas, after `holdfast cluster members remove`.
 initialReplicas: 3
 
 image:
   repository: holdfast
-  tag: ""          # the chart's appVersion
+  # By default the chart's appVersion. A digest follows the tag, and then selects the image: v1.2.3@sha256:…
+  tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
@@ -18,14 +20,15 @@ archive:
   claim: ""
 
 # Anchoring. Without endpoints the cluster runs and anchors nothing. Every chain but 1337 and 31337 is a real one.
-# There the replicas take production's values, and need TLS, proofs and external signers: see examples/real-chain.yaml.
+# There the replicas take production's values, and need TLS, proofs, and keystores or external signers: see
+# examples/real-chain.yaml.
 l1:
   # A majority of them must agree, so list three of different providers, or one.
   endpoints: []
   chainId: 1
   contract: ""
   # For development chains: a secret with the keys "submitter" and "prover", 64 hexadecimal digits each.
-  # External signers go into `config` instead.
+  # Keystores and external signers go into `config` instead.
   keysSecret: ""
 
 # Mutual TLS. Replica N reads the secret FULLNAME-N-tls, with tls.crt, tls.key and ca.crt; its certificate names the
@@ -50,6 +53,7 @@ sidecars: []
 serviceAccountName: ""
 
 storage:
+  # Kubernetes refuses a change of these. deploy/manual/operate/deploy.md says how to grow the volumes.
   size: 100Gi
   className: ""
 
@@ -63,7 +67,14 @@ nodeSelector: {}
 tolerations: []
 # "required" never puts two replicas on one machine, "preferred" does where there is no other.
 antiAffinity: required
+# "preferred" spreads the replicas evenly over the zones where it can. With "required" a replica waits for a machine in
+# the right zone, and never runs on one without the label topology.kubernetes.io/zone.
+zoneSpread: preferred
 priorityClassName: ""
+
+# Admission policies keep the quorum through rollouts and a smaller `replicas`. They belong to no namespace. If you
+# may not create them, set this, and have an administrator apply them: see deploy/manual/operate/deploy.md.
+externalAdmissionPolicies: false
 
 networkPolicy:
   enabled: true

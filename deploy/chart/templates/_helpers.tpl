@@ -9,9 +9,14 @@ app.kubernetes.io/name: holdfast
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
+{{- define "holdfast.tag" -}}
+{{ .Values.image.tag | default .Chart.AppVersion }}
+{{- end }}
+
+{{- /* A label takes 63 characters and no digest, so the version is the longest start of the tag that is a label. */}}
 {{- define "holdfast.labels" -}}
 {{ include "holdfast.selector" . }}
-app.kubernetes.io/version: {{ .Values.image.tag | default .Chart.AppVersion | quote }}
+app.kubernetes.io/version: {{ include "holdfast.tag" . | regexFind `[[:alnum:]]([\w.-]{0,61}[[:alnum:]])?` | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
@@ -24,6 +29,12 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- define "holdfast.check" -}}
 {{- if not (has (int .Values.replicas) (list 1 3 5)) }}{{ fail "replicas must be 1, 3 or 5" }}{{ end }}
 {{- if not (has (int .Values.initialReplicas) (list 1 3 5)) }}{{ fail "initialReplicas must be 1, 3 or 5" }}{{ end }}
+{{- if regexFind `^@?sha256:` (include "holdfast.tag" .) }}
+{{- fail "image.tag takes a digest after a tag: v1.2.3@sha256:…" }}
+{{- end }}
+{{- if not (has (.Values.zoneSpread | default "preferred") (list "preferred" "required")) }}
+{{- fail "zoneSpread must be preferred or required" }}
+{{- end }}
 {{- if eq (empty .Values.archive.url) (empty .Values.archive.claim) }}{{ fail "give either archive.url, a bucket, or archive.claim, a volume that all replicas share" }}{{ end }}
 {{- if and .Values.l1.endpoints (not .Values.l1.contract) }}{{ fail "l1.contract must be given with l1.endpoints: holdfast contract deploy makes one" }}{{ end }}
 {{- if and .Values.serviceMonitor.enabled .Values.tls.enabled (eq .Values.serviceMonitor.credentialsSecret "holdfast-operator-tls") }}{{/* an earlier default, which --reuse-values keeps */}}
@@ -62,7 +73,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- if not .root.Release.IsUpgrade }}
 {{- range list .l1.submitter_key .l1.prover_key }}
 {{- if or .env .file }}
-{{- fail "a real chain needs external signers instead of plain keys: see examples/real-chain.yaml" }}
+{{- fail "a real chain needs keystores or external signers instead of plain keys: see examples/real-chain.yaml" }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -5,13 +5,18 @@ kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{- include "holdfast.labels" . | nindent 4 }}
+  annotations:
+    holdfast/initial-replicas: {{ quote .Values.initialReplicas }} # for admission.yaml
 spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.replicas }}
-  # All start at once, since none is ready without a majority. Updates still go one by one, each when the one before is ready.
+  # All start at once, since none is ready without a majority. An update then waits only for the pods with higher
+  # numbers, and admission.yaml makes it wait for the others.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
+    # Without this, a deleted pod with a low number returns with the old template, and no update could repair it.
+    rollingUpdate: {partition: 0}
   selector:
     matchLabels: {{- include "holdfast.selector" . | nindent 6 }}
   template:
@@ -62,9 +67,20 @@ spec:
                 labelSelector:
                   matchLabels: {{- include "holdfast.selector" . | nindent 20 }}
         {{- end }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          {{- if eq (.Values.zoneSpread | default "preferred") "required" }}
+          whenUnsatisfiable: DoNotSchedule
+          {{- else }}
+          whenUnsatisfiable: ScheduleAnyway
+          {{- end }}
+          nodeTaintsPolicy: Honor # a zone counts only if a replica may run there
+          labelSelector:
+            matchLabels: {{- include "holdfast.selector" . | nindent 14 }}
       containers:
         - name: holdfast
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: "{{ .Values.image.repository }}:{{ include "holdfast.tag" . }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: [node, --config, /etc/holdfast/config/$(POD_NAME).yaml]
           env:

@@ -4,6 +4,7 @@ package root
 // name.
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -39,10 +40,12 @@ type podVolume struct {
 	Name      string
 	ConfigMap *struct{ Name string } `yaml:"configMap"`
 	Secret    *struct {
-		Name string `yaml:"secretName"`
+		Name        string      `yaml:"secretName"`
+		DefaultMode os.FileMode `yaml:"defaultMode"`
 	}
 	Projected struct {
-		Sources []struct {
+		DefaultMode os.FileMode `yaml:"defaultMode"`
+		Sources     []struct {
 			Secret struct {
 				Name  string
 				Items []struct{ Key, Path string }
@@ -52,6 +55,23 @@ type podVolume struct {
 	CSI *struct {
 		Attributes map[string]string `yaml:"volumeAttributes"`
 	}
+}
+
+// mode returns the permissions of the volume's files. The pod has an fsGroup, so the kubelet lets that group read them.
+func (v *podVolume) mode() os.FileMode {
+	const unlessGiven, fsGroup = 0o644, 0o440
+	switch {
+	case v.CSI != nil:
+		return fsGroup
+	case v.Secret != nil:
+		return cmp.Or(v.Secret.DefaultMode, unlessGiven) | fsGroup
+	}
+	return cmp.Or(v.Projected.DefaultMode, unlessGiven) | fsGroup
+}
+
+type mountedFile struct {
+	text string
+	mode os.FileMode
 }
 
 // namespace holds what deploy/manual/operate/deploy.md has an operator create, and runs the pods of a release.
@@ -142,8 +162,8 @@ func (n *namespace) install(r release) (spec *podSpec, replicas int) {
 }
 
 // mounted returns the files that the replica of a pod sees, by path.
-func (n *namespace) mounted(spec *podSpec, pod string) map[string]string {
-	files := map[string]string{}
+func (n *namespace) mounted(spec *podSpec, pod string) map[string]mountedFile {
+	files := map[string]mountedFile{}
 	for _, m := range spec.Containers[0].VolumeMounts {
 		sub := strings.ReplaceAll(m.SubPathExpr, "$(POD_NAME)", pod)
 		for i := range spec.Volumes {
@@ -152,7 +172,7 @@ func (n *namespace) mounted(spec *podSpec, pod string) map[string]string {
 			}
 			for name, text := range n.content(&spec.Volumes[i], pod) {
 				if rest, ok := strings.CutPrefix(name, sub); ok {
-					files[path.Join(m.MountPath, rest)] = text
+					files[path.Join(m.MountPath, rest)] = mountedFile{text, spec.Volumes[i].mode()}
 				}
 			}
 		}
@@ -170,10 +190,12 @@ func (n *namespace) start(spec *podSpec, i int) {
 	pod := fmt.Sprint("book-", i)
 	home := filepath.Join(n.dir, pod)
 	files, config := n.mounted(spec, pod), strings.ReplaceAll(spec.Containers[0].Args[2], "$(POD_NAME)", pod)
-	files[config] = n.onLoopback(files[config], i)
-	for name, text := range files {
+	for name, f := range files {
+		if name == config {
+			f.text = n.onLoopback(f.text, i)
+		}
 		if err := errors.Join(os.MkdirAll(filepath.Dir(home+name), 0o700),
-			os.WriteFile(home+name, []byte(text), 0o600)); err != nil {
+			os.WriteFile(home+name, []byte(f.text), 0o600), os.Chmod(home+name, f.mode)); err != nil {
 			n.t.Fatal(err)
 		}
 	}
@@ -182,10 +204,37 @@ func (n *namespace) start(spec *podSpec, i int) {
 			n.t.Setenv(e.Name, n.object(ref.Name)[ref.Key])
 		}
 	}
-	n.stops = append(n.stops, runNode(n.t, home+config, filepath.Join(home, "data"), append([]string{
+	n.stops = append(n.stops, runNode(n.t, home+config, filepath.Join(home, "data"), n.overrides()...))
+}
+
+// overrides returns the keys that every replica gets on top of its file, as for --set.
+func (n *namespace) overrides() []string {
+	return append([]string{
 		"da.archive=file://" + filepath.Join(n.dir, "archive") + "?create_dir=true", "disk.slow_limit=1m",
 		"raft.heartbeat_timeout=2s", "raft.election_timeout=2s", // no elections because a machine is busy
-	}, n.settings...)...))
+	}, n.settings...)
+}
+
+// mustPassDoctor runs `doctor --production` as in the pod book-0, with the settings that runNode gave its replica.
+func (n *namespace) mustPassDoctor() {
+	n.t.Helper()
+	home := filepath.Join(n.dir, "book-0")
+	args := []string{"doctor", "--production", "--config", home + "/etc/holdfast/config/book-0.yaml"}
+	fromRunNode := []string{"l1.poll_interval=100ms", "disk.hang_limit=1m", "node.data_dir=" + home + "/data"}
+	for _, setting := range append(fromRunNode, n.overrides()...) {
+		args = append(args, "--set", setting)
+	}
+	if report, status, text := runJSON(n.t, args...); status != exitcode.OK {
+		n.t.Errorf("doctor: %s%v", text, report)
+	}
+}
+
+// awaitReady waits until the readiness probe of pod i, which has no TLS, gives this result.
+func (n *namespace) awaitReady(i int, want bool) {
+	n.t.Helper()
+	eventuallyHolds(n.t, fmt.Sprintf("book-%d's readiness is %t", i, want), func() bool {
+		return (pageText(n.t, n.address(i, 7201), "/readyz") == "ok\n") == want
+	})
 }
 
 // onLoopback moves the addresses and files of pod i's configuration to this machine.

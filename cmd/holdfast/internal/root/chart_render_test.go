@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -168,7 +169,9 @@ func helmFunctions(tpl *template.Template) template.FuncMap {
 		"nindent": func(n int, text string) string {
 			return "\n" + strings.Repeat(" ", n) + strings.ReplaceAll(text, "\n", "\n"+strings.Repeat(" ", n))
 		},
-		"empty": empty, "int": number, "int64": number, "mustMergeOverwrite": merge,
+		"lookup":    func(...string) map[string]any { return nil }, // as in `helm template`, which asks no cluster
+		"regexFind": func(pattern, text string) string { return regexp.MustCompile(pattern).FindString(text) },
+		"empty":     empty, "int": number, "int64": number, "mustMergeOverwrite": merge,
 		"list":      func(items ...any) []any { return items },
 		"has":       func(item any, items []any) bool { return slices.Contains(items, item) },
 		"quote":     func(v any) string { return fmt.Sprintf("%q", fmt.Sprint(v)) },

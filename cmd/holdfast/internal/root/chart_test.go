@@ -11,6 +11,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"github.com/holdfast-rollup/holdfast/sync/layer1/contract/testdata"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
@@ -18,7 +19,8 @@ const (
 	onAVolume = "archive: {claim: archive}"
 	// releasedValues removes the values that release 0.2.0 lacked, as `helm upgrade --reuse-values` does.
 	releasedValues = `{tls: {volume: null}, serviceMonitor: {job: null}, extraVolumes: null,
-  extraVolumeMounts: null, sidecars: null, serviceAccountName: null, podLabels: null}`
+  extraVolumeMounts: null, sidecars: null, serviceAccountName: null, podLabels: null, zoneSpread: null,
+  externalAdmissionPolicies: null}`
 )
 
 func chartExample(t *testing.T, name string) string {
@@ -82,8 +84,8 @@ func TestChartElectsALeader(t *testing.T) {
 	}
 }
 
-// With the example for a real chain, the replicas accept SP1's key and commit a batch on a chain with that id. They
-// come back after the loss of all volumes.
+// With the example for a real chain, the replicas accept SP1's key and their keystores, commit a batch on a chain with
+// that id, and pass `doctor --production`. They come back after the loss of all volumes.
 func TestChartAnchorsOnARealChain(t *testing.T) {
 	key := sp1KeyFile(t, "v6.1.0")
 	chain := startChain(t, embedded.Config{
@@ -99,14 +101,14 @@ func TestChartAnchorsOnARealChain(t *testing.T) {
 	n := newNamespace(t)
 	n.objects["book-proof-keys"] = map[string]string{"groth16_vk.bin": n.read(key)}
 	n.issue("sequencer", "--client", "sequencer", "--role", "sequencer")
-	keystore := func(key int) string { // stands in for the example's signer
-		files := strings.NewReplacer("keystore=", "keystore: ", ",passphrase=", ", passphrase: ").Replace(keystoreOf(t, key))
-		return `{web3signer: "", account: "", ` + files + "}"
+	n.objects["book-l1-keys"] = map[string]string{
+		"submitter.json": string(testdata.Keystore(embedded.DevKey(0), "secret")),
+		"prover.json":    string(testdata.Keystore(embedded.DevKey(1), "secret")),
+		"passphrase":     "secret",
 	}
 	r := mustRender(t, chartExample(t, "real-chain"),
 		fmt.Sprintf("l1: {endpoints: [%q], contract: %q}", chain.URL(), contract),
-		fmt.Sprintf("archive: {url: %q}", filepath.Join(n.dir, "archive")),
-		fmt.Sprintf("config: {l1: {submitter_key: %s, prover_key: %s}}", keystore(0), keystore(1)))
+		fmt.Sprintf("archive: {url: %q}", filepath.Join(n.dir, "archive")))
 	n.settings = []string{"batches.max_age=12s", "l1.commit_wait=0s"} // the shortest waits that a real chain allows
 	flags := n.form(r, 3)
 	mustRun(t, slices.Concat([]string{
@@ -115,6 +117,7 @@ func TestChartAnchorsOnARealChain(t *testing.T) {
 	},
 		flags, []string{"--credentials", n.dir + "/sequencer"})...)
 	mustRun(t, append([]string{"batch", "synchronize", "--until", "committed"}, flags...)...)
+	n.mustPassDoctor()
 
 	// The operator's machine has the ConfigMap, and none of the pods' files.
 	for i, stop := range n.stops {
@@ -134,6 +137,33 @@ func TestChartAnchorsOnARealChain(t *testing.T) {
 	}
 }
 
+// The admission policy lets `replicas` fall only for pods that are not ready. So a removed replica must stop being
+// ready. The others then restart with the smaller release, as the manual has it.
+func TestChartShrinks(t *testing.T) {
+	t.Parallel()
+	const plaintext = "tls: {enabled: false}"
+	n := newNamespace(t)
+	flags := n.form(mustRender(t, onAVolume, plaintext, "{replicas: 5, initialReplicas: 5}"), 5)
+	command := func(args ...string) map[string]any { return mustRun(t, append(args, flags...)...) }
+	command("cluster", "leader", "transfer", "--member", "book-0")
+	for _, i := range []int{4, 3} {
+		n.awaitReady(i, true)
+		command("cluster", "members", "remove", fmt.Sprint("book-", i))
+		n.awaitReady(i, false)
+	}
+	n.stops[4]()
+	n.stops[3]()
+	spec, _ := n.install(mustRender(t, onAVolume, plaintext))
+	for i := 2; i >= 0; i-- {
+		n.stops[i]()
+		n.start(spec, i)
+		n.awaitReady(i, true)
+	}
+	if members := command("cluster", "members", "list", "--wait", "1m")["members"].([]any); len(members) != 3 {
+		t.Errorf("the members are %v", members)
+	}
+}
+
 // A replica sees one private key, and nothing names the operator's, also with the values that release 0.5.0 had.
 func TestChartGivesEachPodItsOwnKey(t *testing.T) {
 	n := newNamespace(t)
@@ -146,9 +176,9 @@ func TestChartGivesEachPodItsOwnKey(t *testing.T) {
 		for i := range replicas {
 			pod := fmt.Sprint("book-", i)
 			var keys []string
-			for _, text := range n.mounted(spec, pod) {
-				if strings.Contains(text, "PRIVATE KEY") {
-					keys = append(keys, text)
+			for _, f := range n.mounted(spec, pod) {
+				if strings.Contains(f.text, "PRIVATE KEY") {
+					keys = append(keys, f.text)
 				}
 			}
 			if !slices.Equal(keys, []string{n.objects[pod+"-tls"]["tls.key"]}) {
@@ -179,9 +209,18 @@ func TestChartPassesValuesOn(t *testing.T) {
 	const (
 		pod     = "$.spec.template"
 		metrics = "$.spec.ingress[2].from[0]"
+		version = "$.metadata.labels.'app.kubernetes.io/version'"
+		spread  = pod + ".spec.topologySpreadConstraints[0].whenUnsatisfiable"
 	)
+	pinned := "v1.2.3@sha256:" + strings.Repeat("a", 64)
 	for _, c := range []struct{ values, kind, path, want string }{
 		{"serviceAccountName: book", "StatefulSet", pod + ".spec.serviceAccountName", "book"},
+		{"image: {tag: " + pinned + "}", "StatefulSet", pod + ".spec.containers[0].image", "holdfast:" + pinned},
+		{"image: {tag: " + pinned + "}", "StatefulSet", version, "v1.2.3"},
+		{"image: {tag: " + strings.Repeat("a", 62) + "-b}", "StatefulSet", version, strings.Repeat("a", 62)},
+		{releasedValues, "StatefulSet", spread, "ScheduleAnyway"},
+		{"zoneSpread: required", "StatefulSet", spread, "DoNotSchedule"},
+		{releasedValues, "ValidatingAdmissionPolicyBinding", "$.spec.validationActions", "[Deny]"},
 		{"podLabels: {team: a}", "StatefulSet", pod + ".metadata.labels.team", "a"},
 		{"sidecars: [{name: da, image: da}]", "StatefulSet", pod + ".spec.containers[*].name", "[holdfast da]"},
 		{
@@ -221,7 +260,9 @@ func TestChartRefuses(t *testing.T) {
 		"chain 1 needs proofs":    {onAVolume, l1},
 		"need config.zkvm.keys":   {onAVolume, l1, "config: {zkvm: {proofs: sp1}}"},
 		"needs tls.enabled":       {onAVolume, l1, proofs, "tls: {enabled: false}"},
-		"needs external signers":  {onAVolume, l1, proofs},
+		"needs keystores or":      {onAVolume, l1, proofs},
+		"a digest after a tag":    {onAVolume, "image: {tag: 'sha256:11'}"},
+		"zoneSpread must be":      {onAVolume, "zoneSpread: always"},
 		"anchoring needs keys":    {onAVolume, l1, "l1: {chainId: 1337, keysSecret: ''}"},
 		"Prometheus the operator": {onAVolume, "serviceMonitor: {enabled: true, credentialsSecret: holdfast-operator-tls}"},
 	} {
