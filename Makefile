@@ -91,8 +91,8 @@ release: ## dist/: static binaries, SBOMs, Debian packages and checksums of VERS
 image: ## the container image holdfast:VERSION, with podman or docker
 	@deploy/image/build '$(VERSION)'
 
-test-deploy: ## release, package under systemd, compose and chart, tried for real; needs root, Node and micromamba
-	.ci/test-deploy
+test-deploy: ## deploy/ for real, or some of PARTS='release chart rollouts alerts'; needs root, Node and micromamba
+	.ci/test-deploy $(PARTS)
 
 test-alerts: ## of test-deploy: a fault for each alert rule, or those of INCIDENT=; needs root, Prometheus, Alertmanager and strace
 	unshare --mount $(GO) test -count 1 -v -timeout 1h -run '^TestAlerts$$/$(INCIDENT)' ./jepsen/process -alerts
