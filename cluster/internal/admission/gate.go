@@ -95,11 +95,12 @@ type Gate struct {
 	resync      atomic.Pointer[storage.RefillRecord] // the resync in progress, if any
 	wake        chan struct{}                        // another replica's status has changed
 
-	awaited  atomic.Pointer[string]         // the voters that a possible copy waits for
-	remedy   atomic.Pointer[string]         // what the operator can do while no leader can resync this replica
-	unproven sync.Map                       // peers.Heard by id: the last status of a replica that had not verified its state
-	conflict atomic.Pointer[CommittedError] // committed entries that a leader tried to delete
-	forks    sync.Map                       // *CommittedError by id of a replica with another history
+	awaited    atomic.Pointer[string]         // the voters that a possible copy waits for
+	remedy     atomic.Pointer[string]         // what the operator can do while no leader can resync this replica
+	unproven   sync.Map                       // peers.Heard by id: the last status of a replica that had not verified its state
+	conflict   atomic.Pointer[CommittedError] // committed entries that a leader tried to delete
+	conflictAt atomic.Uint64                  // the commit index at the latest attempt
+	forks      sync.Map                       // *CommittedError by id of a replica with another history
 
 	comparing sync.Mutex             // guards compared; nothing blocks under it
 	compared  map[string]*comparison // by id
@@ -293,7 +294,7 @@ func (g *Gate) Problem() string {
 	case awaited != nil:
 		return "takes no part: its directory may be an older copy, and it waits for " + *awaited +
 			"; start all voters, or see " + runbook
-	case conflict != nil:
+	case conflict != nil && g.raft.CommitIndex() <= g.conflictAt.Load(): // a later commit is another leader's
 		return fmt.Sprintf("keeps the committed entries %d to %d, which %s lacks",
 			conflict.First, conflict.Last, conflict.Leader)
 	case g.clones.calledRecently():

@@ -296,6 +296,22 @@ func TestAForkIsRefused(t *testing.T) {
 	})
 }
 
+// The leader with another history may be removed, and then never reports that it was emptied.
+func TestAConflictEndsWithTheNextCommit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newReplica(AwaitIfCopied)
+		r.start()
+		defer r.stop()
+		time.Sleep(time.Second)
+		if r.stores.Log.DeleteRange(entries, entries+5) == nil || r.Problem() == "" {
+			t.Fatal("there is no conflict")
+		}
+		if r.commitUpTo(entries + 1); r.Problem() != "" {
+			t.Errorf("it commits again, and %s", r.Problem())
+		}
+	})
+}
+
 // A peer's record of a replica matches the replica's own disk after any crashes. It matches no older copy of that disk,
 // however often the copy is started.
 func TestRunsTellACopyFromTheOriginal(t *testing.T) {

@@ -118,6 +118,7 @@ func (g *Gate) MayFollow(leader string, snapshot bool) error {
 
 // reportConflict logs an error about committed entries that a leader lacks, and returns it.
 func (g *Gate) reportConflict(lost *CommittedError) error {
+	g.conflictAt.Store(g.raft.CommitIndex())
 	if said := g.conflict.Swap(lost); said == nil || *said != *lost {
 		g.cfg.Logger.Error("a leader lacks entries that were committed: "+
 			"this replica keeps them and follows no leader that lacks them", slog.Any("error", lost))

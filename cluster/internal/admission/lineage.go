@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"log/slog"
-	"sync"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
@@ -12,14 +11,12 @@ import (
 
 // Lineage binds a data directory to one history. A replica whose lineage a majority refuses exits.
 type Lineage struct {
-	cfg Config
-
-	mu      sync.Mutex      // guards foreign; nothing blocks under it
-	foreign map[string]bool // peers that refused our lineage
+	cfg     Config
+	foreign peers.Refusals // peers that refuse our lineage
 }
 
 // NewLineage returns the lineage of the directory and the state machine in cfg.
-func NewLineage(cfg Config) *Lineage { return &Lineage{cfg: cfg, foreign: map[string]bool{}} }
+func NewLineage(cfg Config) *Lineage { return &Lineage{cfg: cfg} }
 
 // Current returns the lineage that this replica states in a handshake. It is zero while it is unknown.
 func (l *Lineage) Current() [16]byte {
@@ -43,14 +40,11 @@ func (l *Lineage) Persist() {
 	}
 }
 
-// RefusedBy records that a peer refused this replica's lineage. Once a majority has, the process exits.
+// RefusedBy records that a peer refused this replica's lineage. While a majority does, the process exits, unless this
+// replica has a leader: then a majority of the voters shares its lineage, whatever the other peers say.
 func (l *Lineage) RefusedBy(peer string, err *storage.ForeignError) {
-	l.mu.Lock()
-	l.foreign[peer] = true
-	count := len(l.foreign)
-	l.mu.Unlock()
 	l.cfg.Logger.Error("peer has another lineage", slog.String("peer", peer), slog.Any("error", err))
-	if count >= peers.Quorum(len(l.cfg.Peers.Peers())) {
+	if l.foreign.Add(peer) >= peers.Quorum(len(l.cfg.Peers.Peers())) && l.cfg.Peers.Leaderless() {
 		l.cfg.Fatal(err)
 	}
 }

@@ -136,7 +136,7 @@ func (g *Gate) tryRejoin(answers map[string]*peerv1.ExchangeResponse) (bool, err
 		heard[id], invited = resp.GetStatus(), max(invited, resp.GetRemembered().GetInvited())
 	}
 	d := findDeadlock(g.cfg.Peers.NewestVoters(), g.cfg.Peers.PossibleVoters(own.GetPossibleVoters()), heard)
-	if d == nil || g.forked() {
+	if d == nil || g.forked(heard) {
 		g.remedy.Store(nil)
 		return false, nil
 	}
@@ -163,10 +163,14 @@ func (g *Gate) tryRejoin(answers map[string]*peerv1.ExchangeResponse) (bool, err
 	return true, nil
 }
 
-// forked reports whether another replica lacks entries that this one has committed.
-func (g *Gate) forked() (forked bool) {
-	g.forks.Range(func(_, _ any) bool { forked = true; return false })
-	return forked
+// forked reports whether one of the replicas of a round lacks entries that this one has committed.
+func (g *Gate) forked(heard map[string]*peerv1.NodeStatus) bool {
+	for id := range heard {
+		if _, forked := g.forks.Load(id); forked {
+			return true
+		}
+	}
+	return false
 }
 
 // MayTake returns an error if a message of this term is below the floor of an invited or rejoined replica. candidate

@@ -53,6 +53,27 @@ func TestARestoredMajorityRejoinsOnlyOnCommand(t *testing.T) {
 	}
 }
 
+func TestOnlyAForkThatStillRunsPreventsARejoin(t *testing.T) {
+	for forked, excluded := range map[string]bool{"b": true, "stopped": false} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newReplica(AwaitNever)
+			r.leader = ""
+			r.start()
+			defer r.stop()
+			time.Sleep(time.Second)
+			r.Observe(&peerv1.NodeStatus{Node: forked, History: []*peerv1.Span{{Term: term + 1, First: 2, Last: 30}}})
+			answer := restoredPeer(func(*peerv1.NodeStatus) {})
+			r.set(func() { r.answer = answer })
+			if r.VerifyAnswer(answer); r.MayFollow(forked, false) == nil || !r.Excluded() {
+				t.Fatal("there is no fork, or no lost promise")
+			}
+			if time.Sleep(time.Minute); r.Excluded() != excluded {
+				t.Errorf("after a fork on %s, excluded: %t", forked, r.Excluded())
+			}
+		})
+	}
+}
+
 func TestASilentVoterPreventsARejoin(t *testing.T) {
 	waiting := restoredPeer(func(*peerv1.NodeStatus) {}).GetStatus()
 	for _, c := range []*peerv1.NodeStatus{nil, {Unproven: true, LogEnd: waiting.GetLogEnd()}} {

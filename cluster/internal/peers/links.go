@@ -40,19 +40,16 @@ type Links struct {
 	usual   raft.ReloadableConfig // has the timeouts of a member
 
 	removedAt atomic.Pointer[time.Time] // when this replica learned of its removal; nil if it is a member
+	refusals  Refusals                  // members that refuse this replica as a non-member
 
-	mu       sync.Mutex       // guards the maps; nothing blocks under it
-	byID     map[string]*link // nil if the links must be rebuilt
-	refusals map[string]bool  // members that refuse this replica as a non-member
+	mu   sync.Mutex       // guards byID; nothing blocks under it
+	byID map[string]*link // nil if the links must be rebuilt
 }
 
 // NewLinks returns a Links without any link. connect starts the goroutines of a new link, which run until its context
 // is cancelled. It must not block, nor call back into Links.
 func NewLinks(set *Set, r Raft, tasks *task.Group, logger *slog.Logger, connect func(context.Context, Peer)) *Links {
-	return &Links{
-		set: set, raft: r, tasks: tasks, logger: logger, connect: connect,
-		usual: r.ReloadableConfig(), refusals: map[string]bool{},
-	}
+	return &Links{set: set, raft: r, tasks: tasks, logger: logger, connect: connect, usual: r.ReloadableConfig()}
 }
 
 // Refresh updates the book from Raft's latest configuration, and stops and starts links until they match it.
@@ -93,6 +90,7 @@ func (ls *Links) keepOnly(wanted map[string]Peer) {
 			l.cancel()
 			ls.set.Forget(id)
 			delete(ls.byID, id)
+			ls.refusals.remove(id)
 		}
 	}
 }
@@ -117,15 +115,9 @@ func (ls *Links) Leave(by string) {
 // ObserveDial records whether a member refused the latest connection because it does not know this replica. If a
 // majority refuses at the same time, this replica was removed, and no leader can tell it so.
 func (ls *Links) ObserveDial(id string, refused bool) {
-	ls.mu.Lock()
-	if refused {
-		ls.refusals[id] = true
-	} else {
-		delete(ls.refusals, id)
-	}
-	count := len(ls.refusals)
-	ls.mu.Unlock()
-	if refused && count >= Quorum(len(ls.set.Peers())) {
+	if !refused {
+		ls.refusals.remove(id)
+	} else if ls.refusals.Add(id) >= Quorum(len(ls.set.Peers())) {
 		ls.Leave("a majority of the members")
 	}
 }
@@ -139,7 +131,7 @@ func (ls *Links) Rejoin() {
 	ls.logger.Info("this replica is a member again")
 	ls.setTimeouts(ls.usual.HeartbeatTimeout, ls.usual.ElectionTimeout)
 	ls.mu.Lock()
-	ls.byID, ls.refusals = nil, map[string]bool{}
+	ls.byID = nil
 	ls.mu.Unlock()
 	ls.removedAt.Store(nil)
 }

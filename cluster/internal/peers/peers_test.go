@@ -130,6 +130,7 @@ func TestLinksFollowTheMembership(t *testing.T) {
 	}
 	expect("b:1 c:1", time.Second)
 	r.servers = servers("a=a:1 b=b:2 d=d:1")
+	expect("b:2 d:1", time.Second)
 	links.ObserveDial("b", true)
 	expect("b:2 d:1", time.Second)
 	links.ObserveDial("d", true)
@@ -137,6 +138,22 @@ func TestLinksFollowTheMembership(t *testing.T) {
 	expect("", removedTimeout)
 	r.contact = time.Now().Add(time.Second)
 	expect("b:2 d:1", time.Second)
+}
+
+// A member that is removed while it refuses this replica never takes its refusal back.
+func TestRefusalsOfFormerMembersDoNotAddUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &fakeRaft{}
+		links := NewLinks(newSet(), r, task.NewGroup(t.Context()), discard, func(context.Context, Peer) {})
+		for _, id := range []string{"c", "d", "e"} {
+			r.servers = servers("a=a:1 b=b:1 " + id + "=" + id + ":1")
+			links.Refresh()
+			if links.ObserveDial(id, true); links.Removed() {
+				t.Fatalf("only %s refuses this replica, and it counts as removed", id)
+			}
+			time.Sleep(time.Minute)
+		}
+	})
 }
 
 // New addresses override Raft's across restarts, until a committed configuration has all of them.
