@@ -165,6 +165,23 @@ func TestADamagedReplicaIsFilledByItsPeers(t *testing.T) {
 	}
 }
 
+// The test's state machine has no audit trail, so only the replica itself knows that it had a vote.
+func TestAReplicaThatIsDamagedDuringItsResyncGetsItsVoteBack(t *testing.T) {
+	t.Parallel()
+	g := newTCP(t, 3, steady)
+	leader := g.healthyLeader(t)
+	victim := g.followers(leader)[0]
+	g.crash(victim)
+	damageTerm(t, victim)
+	g.open(victim)
+	eventually(t, "the demotion", func() bool { return len(leader.node.raft.Voters()) == 2 })
+	g.crash(victim)
+	damageTerm(t, victim)
+	g.open(victim)
+	glob(t, filepath.Join(victim.cfg.DataDir, damagedDir, "refill-2", stableFile))
+	g.awaitRefilled(t, victim)
+}
+
 // dialRepeatedly asks for Raft connections to a replica without a pause, in another's name, and returns how many were let in.
 func dialRepeatedly(t *testing.T, from, to *replica) func() int {
 	t.Helper()

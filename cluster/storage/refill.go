@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -38,7 +39,7 @@ type RefillRecord struct {
 	// Held is where the quarantined log ended, if the replica has kept its term and its vote (keepvote.go). The file
 	// then has Forgot as well, so that an earlier release waits for an invitation.
 	Held *LogPoint `json:"held,omitempty"`
-	// Lost is the former Held of a replica that then turned out to have forgotten a promise. It ends at the invitation.
+	// Lost is the former Held of a replica that has lost a promise since. It ends at the invitation.
 	Lost *LogPoint `json:"lost,omitempty"`
 }
 
@@ -60,7 +61,7 @@ func (d *Directory) Refill() (*RefillRecord, error) {
 		err = json.Unmarshal(raw, r)
 	}
 	if err != nil {
-		return d.SetAside(fmt.Errorf("%s cannot be read: %w", refillFile, err))
+		return d.SetAside(fmt.Errorf("%s cannot be read: %w", refillFile, err), nil)
 	}
 	if r.Forgot = r.Forgot && r.Held == nil; !r.Moved {
 		return r, d.moveStores(r)
@@ -87,8 +88,9 @@ func (d *Directory) EndRefill() error {
 }
 
 // SetAside moves the stores to the damaged ones and keeps them there. After a crash on the way, the next start completes
-// the move.
-func (d *Directory) SetAside(reason error) (*RefillRecord, error) {
+// the move. running is the record of a refill that the damage interrupts, or nil. The new record keeps its claim to a
+// vote, and the end of the log that was lost before.
+func (d *Directory) SetAside(reason error, running *RefillRecord) (*RefillRecord, error) {
 	kept := filepath.Join(d.Path, damagedDir)
 	entries, err := os.ReadDir(kept)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -104,6 +106,9 @@ func (d *Directory) SetAside(reason error) (*RefillRecord, error) {
 		n++
 	}
 	r := &RefillRecord{Reason: reason.Error(), Aside: filepath.Join(damagedDir, fmt.Sprint(refillPrefix, n))}
+	if running != nil {
+		r.Voter, r.Lost = running.Voter, cmp.Or(running.Held, running.Lost)
+	}
 	if err = d.WriteRefill(r); err != nil {
 		return nil, err
 	}

@@ -16,15 +16,17 @@ var errBelowHeld = errors.New("cluster: the candidate lacks entries that this re
 // DiscardStores moves damaged stores out of the way, so that the replica restarts empty and is resynced. The stores
 // must be closed. end is the last entry that they held, or nil if that is unknown. It returns their new path.
 func (g *Gate) DiscardStores(damage error, end *storage.LogPoint) (path string, err error) {
-	r, err := g.cfg.Dir.SetAside(damage)
+	running := g.resync.Load()
+	r, err := g.cfg.Dir.SetAside(damage, running)
 	if err != nil {
 		return "", err
 	}
-	if end != nil && g.resync.Load() == nil { // after a crash before the last write, it is resynced like an empty one
+	keptVote := running == nil || running.Held != nil && running.Since == 0
+	if end != nil && keptVote { // after a crash before the last write, it is resynced like an empty one
 		if err = g.cfg.Dir.RestoreVote(r); err != nil {
 			return "", err
 		}
-		r.Held = end
+		r.Held, r.Lost = new(later(*end, g.held())), nil
 		if err = g.cfg.Dir.WriteRefill(r); err != nil {
 			return "", err
 		}

@@ -39,8 +39,9 @@
 // itself included (damaged.go). Raft relies on an ack in one way alone: the replica will not elect a log that lacks the
 // entry. That still holds, because the replica refuses every candidate that its whole log would have refused. The rule
 // ends when its own log is as up to date again: it then has the lost end, or an entry of a later leader, who has every
-// committed one. So damage on two of three replicas stops nothing, provided that the third has their entries. If term,
-// vote or last entry is damaged, the replica counts as empty.
+// committed one. So damage on two of three replicas stops nothing, provided that the third has their entries. After
+// further damage during that resync, the newer of the two lost logs counts. If term, vote or last entry is damaged, the
+// replica counts as empty.
 //
 // # Older copies
 //

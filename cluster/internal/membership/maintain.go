@@ -28,6 +28,7 @@ func (m *Manager) Maintain(ctx context.Context) {
 	began := time.Now()
 	var loops sync.WaitGroup
 	loops.Go(func() { m.resyncMembers(ctx, began) })
+	loops.Go(func() { m.renewClaims(ctx) })
 	loops.Go(func() { m.removeDeadVoters(ctx, began) })
 	loops.Go(func() { m.commitAddresses(ctx) })
 	loops.Go(func() { m.commitStalledChanges(ctx) })
@@ -60,7 +61,7 @@ func (m *Manager) resyncStep(ctx context.Context, id string, suffrage raft.Serve
 		if err := m.checkWithout(id, false); err != nil {
 			return err
 		}
-		if err := m.Leader.RecordAction(ctx, demotedMethod, id+demotedSuffix); err != nil {
+		if err := m.recordClaim(ctx, id); err != nil {
 			return err
 		}
 		if _, err := m.demote(ctx, id, 0); err != nil {

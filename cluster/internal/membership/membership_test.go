@@ -97,6 +97,7 @@ func (l *leader) RecordAction(_ context.Context, method, subject string) error {
 	defer l.mu.Unlock()
 	l.steps = append(l.steps, method)
 	l.audit = append(l.audit, cursor.AuditEntry{Kind: cursor.AuditOperator, Detail: method + " " + subject})
+	l.audit = l.audit[max(0, len(l.audit)-cursor.MaxAudit):]
 	return nil
 }
 
@@ -255,6 +256,30 @@ func TestTheLeaderRemembersAnOwedVote(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The audit trail keeps only its newest entries, and the member may be down for long.
+func TestAnOwedVoteOutlastsTheAuditTrail(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeader()
+		go l.Maintain(t.Context())
+		report := func(lost bool) {
+			for range 5 {
+				time.Sleep(time.Second)
+				l.Peers.Record(&peerv1.NodeStatus{Node: "c", Refill: lost, Waiting: lost, AppliedIndex: applied}, applied)
+			}
+		}
+		if report(true); len(l.Voters()) != 2 {
+			t.Fatalf("c is not demoted: %s", l.history())
+		}
+		for range 3 * cursor.MaxAudit {
+			time.Sleep(time.Second)
+			_ = l.RecordAction(t.Context(), "another call", "")
+		}
+		if report(false); len(l.Voters()) != 3 {
+			t.Errorf("the voters are %v", l.Voters())
+		}
+	})
 }
 
 func TestAClaimToAVoteEndsUnderAnEarlierRelease(t *testing.T) {
