@@ -54,7 +54,8 @@ func (batchProver) RevokeProofLeases(uint64) ([]string, error) {
 const (
 	maxRunning    = 365 * 24 * time.Hour // a longer time that a worker reports is cut to this
 	maxFetches    = 4                    // inputs that are sent at the same time
-	fetchLimit    = 10 * time.Minute
+	fetchLimit    = 10 * time.Minute     // to wait for a turn, and again to send an input
+	slowestFetch  = 32 << 10             // bytes per second; the time to send the input at this rate is added
 	inputChunk    = 256 << 10
 	maxShownQueue = 1024
 	busyDelay     = 200 * time.Millisecond
@@ -252,18 +253,20 @@ func (p *proverService) FetchInput(req *pb.FetchInputRequest, stream grpc.Server
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(stream.Context(), fetchLimit)
-	defer cancel()
 	select {
 	case p.fetches <- struct{}{}:
 		defer func() { <-p.fetches }()
-	case <-ctx.Done():
-		return ctx.Err()
+	case <-stream.Context().Done():
+		return stream.Context().Err()
+	case <-time.After(fetchLimit):
+		return context.DeadlineExceeded
 	}
 	input, digest, err := provers.ProofInput(key)
 	if err != nil {
 		return proverError(err)
 	}
+	ctx, cancel := context.WithTimeout(stream.Context(), fetchLimit+time.Duration(len(input)/slowestFetch)*time.Second)
+	defer cancel()
 	first := &pb.FetchInputResponse{Size: uint64(len(input)), Sha256: digest[:]}
 	step := min(inputChunk, p.cfg.MaxMessageBytes/2)
 	for more := true; more; more = len(input) > 0 {

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
+	"github.com/holdfast-rollup/holdfast/sync/internal/deadline"
 )
 
 // DefaultLimitBytes is the size in bytes of the largest payload, unless a configuration says otherwise.
@@ -34,7 +35,7 @@ func limitOr(limit int) int { return cmp.Or(limit, DefaultLimitBytes) }
 type ArchiveOptions struct {
 	Codec      Codec
 	LimitBytes int // largest payload in bytes that is written or read; 0 = DefaultLimitBytes
-	// Timeout of one call to the store; 0 means 30 s. Each 128 KiB of an object add a second.
+	// Timeout is how long a call to the store may make no progress; 0 means 30 s.
 	Timeout time.Duration
 	// Lazy makes OpenArchive return without contacting the store. The first call that reaches the store opens it.
 	Lazy bool
@@ -303,9 +304,9 @@ func (a *Archive) read(ctx context.Context, name string) ([]byte, error) {
 // write writes an object, and may still read content after it has failed. With onlyNew it leaves an existing object
 // alone, and written is false. On a file system the object is synced when write returns.
 func (a *Archive) write(ctx context.Context, name string, content []byte, onlyNew bool) (written bool, err error) {
-	written, err = call(ctx, &a.store, func(ctx context.Context, b *blob.Bucket, allow allowFunc) (bool, error) {
+	written, err = call(ctx, &a.store, func(ctx context.Context, b *blob.Bucket, due *deadline.Deadline) (bool, error) {
 		var failed error
-		allow(int64(len(content)))
+		due.Restart(int64(len(content)))
 		options := &blob.WriterOptions{ContentType: "application/octet-stream", IfNotExist: onlyNew}
 		if a.dir != "" {
 			failed = a.writeFile(ctx, b, name, content, options)

@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
@@ -98,31 +99,69 @@ func NewBeacon(config BeaconConfig, hash BlobHasher) (*Beacon, error) {
 	return b, nil
 }
 
-// Blobs returns the blobs of the L1 block at that have these versioned hashes, in this order. If no endpoint has all of them, the
-// error is a *FetchError.
+// beaconGrace is how long an endpoint may take before the next one is asked too.
+const beaconGrace = 10 * time.Second
+
+// Blobs returns the blobs of the L1 block at that have these versioned hashes, in this order. It asks a further
+// endpoint for each that fails or is late, and still waits for the late one, which may be the only one that has the
+// blobs. If no endpoint has all of them, the error is a *FetchError.
 func (b *Beacon) Blobs(ctx context.Context, at cursor.BlockRef, hashes [][32]byte) ([]Blob, error) {
-	var failed FetchError
-	for _, e := range b.ranked() {
-		blobs, err := b.ask(ctx, e, at, hashes)
-		if err == nil {
-			return blobs, nil
+	type answer struct {
+		rank  int
+		blobs []Blob
+		err   error
+	}
+	ranked := b.ranked()
+	answers, attempts := make(chan answer, len(ranked)), []Attempt(nil)
+	var asking sync.WaitGroup
+	defer asking.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	for pending := 0; ; {
+		var late <-chan time.Time
+		if rank := len(attempts); rank < len(ranked) && (rank == 0 || ctx.Err() == nil) {
+			asking.Go(func() {
+				blobs, err := b.ask(ctx, ranked[rank], at, hashes)
+				answers <- answer{rank, blobs, err}
+			})
+			attempts = append(attempts, Attempt{Provider: ranked[rank].web.host()})
+			pending, late = pending+1, time.After(beaconGrace)
+		} else if pending == 0 {
+			return nil, &FetchError{Attempts: attempts}
 		}
-		failed.Attempts = append(failed.Attempts, Attempt{Provider: e.web.host(), Err: err})
-		e.mu.Lock()
-		e.clock = slotClock{} // the endpoint may have served another chain: ask it again
-		e.mu.Unlock()
-		status, answered := errors.AsType[*StatusError](err)
-		if (!answered || status.overloaded()) && !errors.Is(err, ErrAbsent) && !errors.Is(err, context.Canceled) {
-			e.failed.Store(b.failures.Add(1))
-		}
-		if ctx.Err() != nil {
-			break
+		select {
+		case <-late:
+		case a := <-answers:
+			if a.err == nil {
+				for rank, e := range ranked[:a.rank] {
+					if attempts[rank].Err == nil { // a later endpoint has overtaken it
+						b.demote(e)
+					}
+				}
+				return a.blobs, nil
+			}
+			pending, attempts[a.rank].Err = pending-1, a.err
+			b.noteFailure(ranked[a.rank], a.err)
 		}
 	}
-	return nil, &failed
 }
 
-// ranked returns the endpoints in order of preference. One that was silent or overloaded has moved behind all others.
+// noteFailure drops an endpoint's clock, because it may have served another chain. It demotes an endpoint that was
+// silent or overloaded.
+func (b *Beacon) noteFailure(e *beaconEndpoint, err error) {
+	e.mu.Lock()
+	e.clock = slotClock{}
+	e.mu.Unlock()
+	status, answered := errors.AsType[*StatusError](err)
+	if (!answered || status.overloaded()) && !errors.Is(err, ErrAbsent) && !errors.Is(err, context.Canceled) {
+		b.demote(e)
+	}
+}
+
+// demote moves an endpoint behind all others.
+func (b *Beacon) demote(e *beaconEndpoint) { e.failed.Store(b.failures.Add(1)) }
+
+// ranked returns the endpoints in order of preference.
 func (b *Beacon) ranked() []*beaconEndpoint {
 	return slices.SortedStableFunc(slices.Values(b.endpoints), func(x, y *beaconEndpoint) int {
 		return cmp.Compare(x.failed.Load(), y.failed.Load())

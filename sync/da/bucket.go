@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"gocloud.dev/blob"
+
+	"github.com/holdfast-rollup/holdfast/sync/internal/deadline"
 )
 
 // batchSuffix ends the names of batches, and of no other objects.
@@ -67,7 +69,9 @@ func (a *Archive) list(ctx context.Context, prefix string, fn func(Entry) error)
 		next    []byte
 	}
 	for token := blob.FirstPageToken; len(token) > 0; {
-		listed, err := call(ctx, &a.store, func(ctx context.Context, b *blob.Bucket, _ allowFunc) (page, error) {
+		listed, err := call(ctx, &a.store, func(
+			ctx context.Context, b *blob.Bucket, _ *deadline.Deadline,
+		) (page, error) {
 			objects, next, failed := b.ListPage(ctx, token, pageSize, &blob.ListOptions{Prefix: prefix})
 			return page{objects, next}, failed
 		})
@@ -96,11 +100,13 @@ func (a *Archive) Head(ctx context.Context, name string, n int64) ([]byte, error
 
 // readPart reads the first n bytes of an object of at most limit bytes; all of them if n is negative.
 func (a *Archive) readPart(ctx context.Context, name string, n, limit int64) ([]byte, error) {
-	content, err := call(ctx, &a.store, func(ctx context.Context, b *blob.Bucket, allow allowFunc) ([]byte, error) {
+	content, err := call(ctx, &a.store, func(
+		ctx context.Context, b *blob.Bucket, due *deadline.Deadline,
+	) ([]byte, error) {
 		for _, key := range places(name) {
 			r, failed := b.NewRangeReader(ctx, key, 0, n, nil)
 			if failed == nil {
-				return readAndClose(r, n, limit, allow)
+				return readAndClose(r, n, limit, due)
 			}
 			if !missing(failed) {
 				return nil, failed
@@ -117,7 +123,7 @@ func (a *Archive) readPart(ctx context.Context, name string, n, limit int64) ([]
 	return content, nil
 }
 
-func readAndClose(r *blob.Reader, n, limit int64, allow allowFunc) (_ []byte, err error) {
+func readAndClose(r *blob.Reader, n, limit int64, due *deadline.Deadline) (_ []byte, err error) {
 	defer func() { err = errors.Join(err, r.Close()) }()
 	if r.Size() > limit {
 		return nil, fmt.Errorf("%w: %d bytes, at most %d are read", ErrTooLarge, r.Size(), limit)
@@ -125,8 +131,7 @@ func readAndClose(r *blob.Reader, n, limit int64, allow allowFunc) (_ []byte, er
 	if n < 0 {
 		n = r.Size()
 	}
-	allow(min(n, r.Size()))
-	return io.ReadAll(io.LimitReader(r, n))
+	return io.ReadAll(due.Reader(io.LimitReader(r, n)))
 }
 
 // SealTime returns when the batch of a number and header hash was sealed, in milliseconds since the Unix epoch. It reads only
@@ -166,7 +171,7 @@ func (a *Archive) RemoveBatches(ctx context.Context, names ...string) error {
 	var removed []string
 	for _, name := range names {
 		for _, key := range places(name) {
-			_, err := call(ctx, &a.store, func(ctx context.Context, b *blob.Bucket, _ allowFunc) (any, error) {
+			_, err := call(ctx, &a.store, func(ctx context.Context, b *blob.Bucket, _ *deadline.Deadline) (any, error) {
 				if failed := b.Delete(ctx, key); !missing(failed) {
 					return nil, failed
 				}

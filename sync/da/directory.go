@@ -20,6 +20,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/cluster/ownership"
+	"github.com/holdfast-rollup/holdfast/sync/internal/deadline"
 )
 
 // shardDigits is how many digits of a header hash name the batch's subdirectory. At a batch a second, each of the 4,096
@@ -114,15 +115,17 @@ func discard(w *blob.Writer) error {
 // walk is Entries for one directory of the archive and those below it. It reads each directory once, where the driver
 // would read it again for each page. Files that other processes remove before their page is read are left out.
 func (a *Archive) walk(ctx context.Context, dir, prefix string, fn func(Entry) error) error {
-	names, err := call(ctx, &a.store, func(ctx context.Context, _ *blob.Bucket, allow allowFunc) ([]string, error) {
-		return a.readDirectory(ctx, dir, allow)
+	names, err := call(ctx, &a.store, func(
+		ctx context.Context, _ *blob.Bucket, due *deadline.Deadline,
+	) ([]string, error) {
+		return a.readDirectory(ctx, dir, due)
 	})
 	if err != nil {
 		return fmt.Errorf("da: list %s: %w", prefix, err)
 	}
 	for page := range slices.Chunk(names, pageSize) {
-		stat := func(_ context.Context, _ *blob.Bucket, allow allowFunc) ([]fs.FileInfo, error) {
-			return a.statAll(dir, page, allow)
+		stat := func(_ context.Context, _ *blob.Bucket, due *deadline.Deadline) ([]fs.FileInfo, error) {
+			return a.statAll(dir, page, due)
 		}
 		infos, failed := call(ctx, &a.store, stat)
 		if failed != nil {
@@ -145,7 +148,7 @@ func (a *Archive) walk(ctx context.Context, dir, prefix string, fn func(Entry) e
 }
 
 // readDirectory returns the sorted names in a directory of the archive.
-func (a *Archive) readDirectory(ctx context.Context, dir string, allow allowFunc) (names []string, _ error) {
+func (a *Archive) readDirectory(ctx context.Context, dir string, due *deadline.Deadline) (names []string, _ error) {
 	f, err := os.Open(a.pathOf(dir))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -156,7 +159,7 @@ func (a *Archive) readDirectory(ctx context.Context, dir string, allow allowFunc
 		return nil, err
 	}
 	defer f.Close() //nolint:errcheck // only read from
-	for ; ctx.Err() == nil; allow(0) {
+	for ; ctx.Err() == nil; due.Restart(0) {
 		page, failed := f.Readdirnames(pageSize)
 		if errors.Is(failed, io.EOF) || errors.Is(failed, fs.ErrNotExist) {
 			slices.Sort(names)
@@ -170,9 +173,9 @@ func (a *Archive) readDirectory(ctx context.Context, dir string, allow allowFunc
 	return nil, ctx.Err()
 }
 
-func (a *Archive) statAll(dir string, names []string, allow allowFunc) (infos []fs.FileInfo, _ error) {
+func (a *Archive) statAll(dir string, names []string, due *deadline.Deadline) (infos []fs.FileInfo, _ error) {
 	for _, name := range names {
-		allow(0)
+		due.Restart(0)
 		if info, err := os.Lstat(a.pathOf(path.Join(dir, name))); err == nil {
 			infos = append(infos, info)
 		} else if !errors.Is(err, fs.ErrNotExist) {
@@ -189,7 +192,7 @@ func (a *Archive) syncParents(ctx context.Context, keys []string) error {
 		dirs[filepath.Dir(a.pathOf(key))] = true
 	}
 	for dir := range dirs {
-		_, err := call(ctx, &a.store, func(context.Context, *blob.Bucket, allowFunc) (any, error) {
+		_, err := call(ctx, &a.store, func(context.Context, *blob.Bucket, *deadline.Deadline) (any, error) {
 			return nil, durable.SyncDirectory(dir)
 		})
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {

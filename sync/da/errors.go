@@ -13,6 +13,8 @@ var (
 	ErrAbsent = errors.New("da: payload is absent")
 	// ErrUnreachable: the archive's store did not answer in time, or the network or the store as a whole failed.
 	ErrUnreachable = errors.New("the store is unavailable")
+	// ErrLate: a consensus client has answered, but had not served the blobs yet when a probe's caller gave up.
+	ErrLate = errors.New("da: the blobs are late")
 	// ErrConflict: the provider already holds another object under this name, and it was left untouched.
 	ErrConflict = errors.New("da: another object stands under this name")
 	// ErrMalformed: the bytes are not in the expected format, for example no envelope or no archive object.

@@ -14,17 +14,20 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/holdfast-rollup/holdfast/sync/internal/deadline"
 )
 
 // Defaults of WebOptions.
 const (
-	defaultTimeout = 10 * time.Second
+	// defaultTimeout is long, because a consensus client may have to rebuild blobs from their columns before it answers.
+	defaultTimeout = time.Minute
 	defaultPause   = 250 * time.Millisecond
 )
 
 // WebOptions set the timeouts and retries for an HTTP server.
 type WebOptions struct {
-	// Timeout of one request with its answer; 0 means 10 s. A request that stores data may take six times as long.
+	// Timeout is how long a request may make no progress; 0 means a minute. One that stores data gets six times as long.
 	Timeout time.Duration
 	// Retries after the first request if the server does not answer or is overloaded (429, or 5xx except 501).
 	Retries int
@@ -145,8 +148,6 @@ func (w *web) once(ctx context.Context, r request, consume func(string, io.Reade
 	if r.body != nil {
 		timeout *= 6
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
 	u := w.base.JoinPath(r.path)
 	if len(r.query) > 0 {
 		q := u.Query()
@@ -165,7 +166,7 @@ func (w *web) once(ctx context.Context, r request, consume func(string, io.Reade
 	if r.body != nil {
 		req.Header.Set("Content-Type", "application/octet-stream")
 	}
-	resp, err := w.options.Client.Do(req)
+	resp, err := deadline.Do(req, timeout, w.options.Client.Do)
 	if err != nil {
 		return fmt.Errorf("da: %s: %w", w.host(), withoutURL(err))
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/gofrs/flock"
 
 	"github.com/holdfast-rollup/holdfast/cluster/ownership"
+	"github.com/holdfast-rollup/holdfast/sync/internal/deadline"
 )
 
 // ErrInUse says that another holder of the archive rules the operation out. Nothing was done.
@@ -69,7 +70,7 @@ func (a *Archive) tryLock(ctx context.Context, try func(*flock.Flock) (bool, err
 	lock := flock.New(filepath.Join(a.dir, holdFile), flock.SetPermissions(0o640))
 	wanted := make(chan bool, 1)
 	timeout := max(a.store.timeout, defaultArchiveTimeout)
-	held, err := abandonable(ctx, a.store.slots, timeout, func(context.Context, allowFunc) (bool, error) {
+	held, err := abandonable(ctx, a.store.slots, timeout, func(context.Context, *deadline.Deadline) (bool, error) {
 		got, failed := try(lock)
 		if got {
 			_ = ownership.Give(a.dir, lock.Path()) // the lock is held in any case, and a write would report the fault

@@ -30,6 +30,11 @@ func (b *Beacon) ProbeBlobs(ctx context.Context, at cursor.BlockRef, hashes [][3
 	for i, e := range b.endpoints {
 		all.Go(func() {
 			_, err := b.ask(ctx, e, at, hashes)
+			e.mu.Lock()
+			defer e.mu.Unlock()
+			if errors.Is(err, context.DeadlineExceeded) && ctx.Err() != nil && e.clock.slotMs != 0 {
+				err = fmt.Errorf("%w: %w", ErrLate, err)
+			}
 			out[i] = Attempt{Provider: e.web.host(), Err: err}
 		})
 	}

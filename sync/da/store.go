@@ -12,12 +12,12 @@ import (
 	"time"
 
 	"gocloud.dev/blob"
+
+	"github.com/holdfast-rollup/holdfast/sync/internal/deadline"
 )
 
 const (
 	defaultArchiveTimeout = 30 * time.Second
-	// slowestTransfer is the rate in bytes per second that a deadline allows for an object's content.
-	slowestTransfer = 128 << 10
 	// maxCalls bounds the threads and the memory that a hung store can take.
 	maxCalls = 128
 	// releaseTimeout is how long a caller waits for a lock or a bucket to be released. It is short, because the caller
@@ -25,21 +25,17 @@ const (
 	releaseTimeout = time.Second
 )
 
-// allowFunc restarts the deadline of a call that makes progress, and adds the time to transfer so many bytes.
-type allowFunc func(bytes int64)
-
-// abandonable runs work in a goroutine that holds one of the slots. It returns when work does, when ctx ends, or after
-// the timeout. So work must not share memory with its caller.
+// abandonable runs work in a goroutine that holds one of the slots. It returns when work does, when ctx ends, or at
+// the deadline, which work moves as it advances. So work must not share memory with its caller.
 func abandonable[T any](
-	ctx context.Context, slots chan struct{}, timeout time.Duration, work func(context.Context, allowFunc) (T, error),
+	ctx context.Context, slots chan struct{}, timeout time.Duration,
+	work func(context.Context, *deadline.Deadline) (T, error),
 ) (zero T, _ error) {
 	if ctx.Err() != nil {
 		return zero, context.Cause(ctx)
 	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	deadline := time.AfterFunc(timeout, func() { cancel(errTimeout) })
-	defer deadline.Stop()
+	ctx, due := deadline.Start(ctx, timeout, errTimeout)
+	defer due.Stop()
 	select {
 	case slots <- struct{}{}:
 	case <-ctx.Done():
@@ -50,9 +46,7 @@ func abandonable[T any](
 	go func() {
 		defer func() { <-slots }()
 		var err error
-		value, err = work(ctx, func(bytes int64) {
-			deadline.Reset(timeout + time.Duration(bytes/slowestTransfer)*time.Second)
-		})
+		value, err = work(ctx, due)
 		done <- err
 	}()
 	select {
@@ -71,7 +65,7 @@ var directorySlots = make(chan struct{}, maxCalls)
 // InDirectory runs a system call on an archive's directory, such as os.Stat, with the archive's default deadline. The
 // directory may be on a network file system that hangs.
 func InDirectory[T any](ctx context.Context, dir string, syscall func(dir string) (T, error)) (T, error) {
-	return abandonable(ctx, directorySlots, defaultArchiveTimeout, func(context.Context, allowFunc) (T, error) {
+	return abandonable(ctx, directorySlots, defaultArchiveTimeout, func(context.Context, *deadline.Deadline) (T, error) {
 		return syscall(dir)
 	})
 }
@@ -108,7 +102,7 @@ func (s *store) connect(ctx context.Context) (*connection, error) {
 		return c, nil
 	}
 	timeout := max(s.timeout, defaultArchiveTimeout)
-	return abandonable(ctx, s.slots, timeout, func(ctx context.Context, _ allowFunc) (*connection, error) {
+	return abandonable(ctx, s.slots, timeout, func(ctx context.Context, _ *deadline.Deadline) (*connection, error) {
 		c, err := s.open(ctx)
 		if err != nil {
 			return nil, storeError(err)
@@ -122,14 +116,14 @@ func (s *store) connect(ctx context.Context) (*connection, error) {
 
 // call runs one operation on the store.
 func call[T any](
-	ctx context.Context, s *store, operation func(context.Context, *blob.Bucket, allowFunc) (T, error),
+	ctx context.Context, s *store, operation func(context.Context, *blob.Bucket, *deadline.Deadline) (T, error),
 ) (zero T, _ error) {
 	c, err := s.connect(ctx)
 	if err != nil {
 		return zero, err
 	}
-	return abandonable(ctx, s.slots, s.timeout, func(ctx context.Context, allow allowFunc) (T, error) {
-		value, failed := operation(ctx, c.bucket, allow)
+	return abandonable(ctx, s.slots, s.timeout, func(ctx context.Context, due *deadline.Deadline) (T, error) {
+		value, failed := operation(ctx, c.bucket, due)
 		return value, storeError(failed)
 	})
 }

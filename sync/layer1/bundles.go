@@ -149,7 +149,7 @@ func (b *bundles) learn(call bundle.Call, answer bundle.Answer) {
 // askBundle returns an answer to each query, also with an error. Votes are counted for each call, so a token that
 // answers differently on each node does not take the other answers with it.
 func (c *Client) askBundle(ctx context.Context, at Block, queries []bundle.Query) ([]bundle.Answer, error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*c.router.timeout) // reads of the contract wait meanwhile
+	ctx, cancel := context.WithTimeout(ctx, 2*c.router.stall) // reads of the contract wait meanwhile
 	defer cancel()
 	var votes sync.Map
 	var voted atomic.Int64

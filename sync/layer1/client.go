@@ -22,6 +22,10 @@ import (
 
 const defaultRequestTimeout = 5 * time.Second
 
+// defaultStall is for callers that have no setting for the timeout, such as a user's commands. It is as long as geth
+// itself works on a request.
+const defaultStall = 30 * time.Second
+
 // ClientConfig says which chain to talk to and where.
 type ClientConfig struct {
 	// Endpoints are JSON-RPC URLs (http or https), in order of preference.
@@ -31,7 +35,8 @@ type ClientConfig struct {
 	// Quorum is how many endpoints must state the same before a block, a log or a state
 	// counts; 0 means a [Majority]. With 1 the answer of any one endpoint is enough.
 	Quorum int
-	// Timeout of one request to one endpoint; 0 means 5 s.
+	// Timeout is how long a request to one endpoint may make no progress. 0 means 5 s, and 30 s for an answer that no
+	// other endpoint can replace.
 	Timeout time.Duration
 	// Transport carries the requests to all endpoints; nil means a connection pool for each.
 	Transport http.RoundTripper
@@ -112,7 +117,7 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	}
 	r := &router{
 		chainID: cfg.ChainID, quorum: cfg.quorum(), timeout: cmp.Or(cfg.Timeout, defaultRequestTimeout),
-		log: orDiscard(cfg.Logger),
+		stall: cmp.Or(cfg.Timeout, defaultStall), log: orDiscard(cfg.Logger),
 	}
 	for _, raw := range cfg.Endpoints {
 		u, _ := webURL(raw) // Validate has accepted it
@@ -123,7 +128,7 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 				Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: maxLanes, IdleConnTimeout: time.Minute,
 			}
 		}
-		client := hardened(&http.Client{Transport: retryAfterTransport{transport, e}})
+		client := hardened(&http.Client{Transport: retryAfterTransport{stallTransport{transport, r}, e}})
 		var err error
 		e.rpc, err = rpc.DialOptions(context.Background(), raw, rpc.WithHTTPClient(client))
 		if err != nil {
@@ -164,7 +169,7 @@ func (c *Client) CheckChain(ctx context.Context) error {
 
 func (c *Client) checkChainOnce(ctx context.Context) error {
 	b := newBallot(c.router, func(ctx context.Context, e *endpoint) (struct{}, error) {
-		ctx, cancel := context.WithTimeout(ctx, c.router.timeout)
+		ctx, cancel := context.WithTimeout(ctx, c.router.longest())
 		defer cancel()
 		return struct{}{}, c.router.identify(ctx, e)
 	})

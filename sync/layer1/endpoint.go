@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/ethereum/go-ethereum/rpc"
+
+	"github.com/holdfast-rollup/holdfast/sync/internal/deadline"
 )
 
 // maxRetryAfter bounds how long the client leaves an endpoint alone, because its operator may raise the limits earlier.
@@ -119,6 +121,16 @@ func (b sizeLimitTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		resp.Body = http.MaxBytesReader(nil, resp.Body, maxAnswerBytes)
 	}
 	return resp, err
+}
+
+// stallTransport ends a request that makes no progress. A large transaction or answer gets the time that it needs.
+type stallTransport struct {
+	next http.RoundTripper
+	of   *router
+}
+
+func (s stallTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	return deadline.Do(r, s.of.stall, s.next.RoundTrip)
 }
 
 // retryAfterTransport notes an endpoint's Retry-After, so that the client sends it nothing before that.

@@ -19,7 +19,9 @@ func BlobTransactionForTest(chainID, nonce uint64, hashes []common.Hash, data []
 }
 
 // SetTimeoutForTest changes the timeout of requests. No request may be under way.
-func (c *Client) SetTimeoutForTest(timeout time.Duration) { c.router.timeout = timeout }
+func (c *Client) SetTimeoutForTest(timeout time.Duration) {
+	c.router.timeout, c.router.stall = timeout, timeout
+}
 
 // ParseSignature is parseSignature.
 var ParseSignature = parseSignature

@@ -142,7 +142,7 @@ func (r *router) queryTooLarge(ctx context.Context, e *endpoint, err error) bool
 	if unsent(err) {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, r.timeout)
+	ctx, cancel := context.WithTimeout(ctx, r.longest())
 	defer cancel()
 	err = r.identify(ctx, e)
 	return err == nil || pauseAfter(err, firstPause) > 0

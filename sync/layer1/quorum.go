@@ -122,16 +122,23 @@ func (b *ballot[T]) open(ctx context.Context, need int) bool {
 func (b *ballot[T]) askAll(ctx context.Context, enough func() bool) {
 	r := b.router
 	b.send(ctx, len(b.unasked))
-	for b.open(ctx, r.quorum) && (enough == nil || !enough()) {
-		b.receive(ctx, nil)
+	for overdue := time.After(r.timeout); b.open(ctx, r.quorum) && (enough == nil || !enough()); {
+		if !b.receive(ctx, overdue) && ctx.Err() == nil {
+			b.noteLate(r.timeout) // their requests may last much longer, and only a missing quorum is worth that wait
+		}
 	}
 	for grace := time.After(r.grace()); b.awaits(r.grace()); {
 		if !b.receive(ctx, grace) {
 			break
 		}
 	}
+	b.noteLate(r.grace())
+}
+
+// noteLate records that the pending endpoints take at least so long.
+func (b *ballot[T]) noteLate(least time.Duration) {
 	for _, e := range b.pending {
-		e.latency.Store(max(e.latency.Load(), int64(r.grace())))
+		e.latency.Store(max(e.latency.Load(), int64(least)))
 	}
 }
 

@@ -31,8 +31,9 @@ const maxTurns = 120
 // be used concurrently.
 type router struct {
 	chainID   uint64
-	quorum    int // at least 1
-	timeout   time.Duration
+	quorum    int           // at least 1
+	timeout   time.Duration // an endpoint that takes longer counts as silent if the others suffice
+	stall     time.Duration // a request fails after so long without progress; at least timeout
 	log       *slog.Logger
 	endpoints []*endpoint
 	open      context.Context //nolint:containedctx // requests outlive their callers, but not the client
@@ -44,6 +45,9 @@ type router struct {
 
 // grace is how long an endpoint may take before the others are used without it.
 func (r *router) grace() time.Duration { return r.timeout / 10 }
+
+// longest bounds a request that keeps advancing, so that a dishonest endpoint cannot drag one out.
+func (r *router) longest() time.Duration { return 12 * r.timeout }
 
 // call returns the first answer of any endpoint, for requests that no decision rests on. An endpoint that reports
 // trouble of its own counts as silent while another one may answer.
@@ -115,7 +119,7 @@ func (r *router) ask(ctx context.Context, e *endpoint, result any, method string
 		return &notSentError{wanted.Err()}
 	}
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(ctx, r.timeout)
+	ctx, cancel := context.WithTimeout(ctx, r.longest())
 	defer cancel()
 	defer func() {
 		if !errors.Is(ctx.Err(), context.Canceled) && method != "eth_getLogs" { // a wide query is slow anywhere

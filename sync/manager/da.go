@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -23,9 +22,6 @@ import (
 
 // maxRefs is how many references of a batch are noted as published; the cursor has room for more.
 const maxRefs = 8
-
-// archiveTimeout bounds how long one look at a committed batch in the archive keeps a duty from its other work.
-const archiveTimeout = 30 * time.Second
 
 // altDAReads is how many batches of a commit are read back from an alt-DA server at a time, because a read may take
 // seconds.
@@ -172,8 +168,6 @@ func (p *publisher) restore(ctx context.Context, n uint64, ref cursor.Ref) error
 func (r *replica) ensureArchived(
 	ctx context.Context, commit layer1.CommitEvent,
 ) (header batch.Header, filled bool, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, archiveTimeout)
-	defer cancel()
 	if object, err := r.parts.DA.Archive().Load(ctx, commit.HeaderHash); !errors.Is(err, da.ErrAbsent) {
 		return object.Header, false, err
 	}
@@ -198,8 +192,6 @@ func (r *replica) ensureArchived(
 // pruned returns the batch up to which `holdfast batch da prune` may have removed payloads of the history that L1
 // holds; 0 for none.
 func (r *replica) pruned(ctx context.Context) (uint64, error) {
-	ctx, cancel := context.WithTimeout(ctx, archiveTimeout)
-	defer cancel()
 	marks, err := recovery.PruneMarks(ctx, r.parts.DA.Archive())
 	if err != nil {
 		return 0, err

@@ -13,10 +13,8 @@ import (
 // readBackWait is for how long a poll waits for a read that it has started. It spares the usual commit a second poll.
 const readBackWait = 500 * time.Millisecond
 
-// readBackLimit ends a read that the providers' own limits have not ended, so that its error shows.
-const readBackLimit = 5 * time.Minute
-
-// readBack runs one read at a time. It belongs to the follow duty.
+// readBack runs one read at a time. It belongs to the follow duty. Each request of a read has a deadline, and the whole
+// read has none: a large commit at a slow provider would miss it at every attempt.
 type readBack struct {
 	read func(context.Context, cursor.Anchor) error
 
@@ -33,7 +31,7 @@ func (r *readBack) outcome(ctx context.Context, a cursor.Anchor) (read bool, _ e
 		r.stop()
 	}
 	if r.cancel == nil {
-		reading, cancel := context.WithTimeout(context.WithoutCancel(ctx), readBackLimit)
+		reading, cancel := context.WithCancel(context.WithoutCancel(ctx))
 		r.of, r.cancel, r.done = a, cancel, make(chan struct{})
 		go func() {
 			defer close(r.done)

@@ -41,3 +41,19 @@ func TestAReadThatHangsDoesNotHoldUpThePoll(t *testing.T) {
 		expect(2, true, nil)
 	})
 }
+
+// A commit of many batches may take long at a slow provider, and each new read would begin with its first batch again.
+func TestASlowReadBackEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &readBack{read: func(ctx context.Context, _ cursor.Anchor) error {
+			time.Sleep(time.Hour)
+			return ctx.Err()
+		}}
+		defer r.stop()
+		_, _ = r.outcome(t.Context(), cursor.Anchor{})
+		time.Sleep(time.Hour)
+		if read, err := r.outcome(t.Context(), cursor.Anchor{}); !read {
+			t.Error(err)
+		}
+	})
+}

@@ -49,8 +49,6 @@ func (r *refiller) step(ctx context.Context) (filled bool, _ error) {
 
 // fill archives the batch that L1 holds under a number.
 func (r *refiller) fill(ctx context.Context, n uint64) (header batch.Header, filled bool, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, archiveTimeout)
-	defer cancel()
 	commit, err := r.l1.contract.CommitOfBatch(ctx, n)
 	if err != nil {
 		return header, false, fmt.Errorf("read its commit: %w", err)

@@ -51,13 +51,13 @@ type Follower struct {
 	seen         layer1.Inspection // the newest reading of the contract
 	terms        layer1.Terms
 	l1           cursor.Mirrored
-	loaded       bool             // the mirror has a state of this contract's history
-	finalityRead uint64           // the head at which the finality tags were read
-	scanned      uint64           // block up to which pending was read
-	pending      []*pendingBatch  // the batches that L1 holds after the mirror's newest
-	queue        []cursor.Deposit // the entries of the L1 queue that no verified batch has consumed
-	unusable     map[string]bool  // checkpoints of the source that were tried
-	saved        [32]byte         // header hash of the newest checkpoint's batch
+	loaded       bool                 // the mirror has a state of this contract's history
+	finalityRead uint64               // the head at which the finality tags were read
+	scanned      uint64               // block up to which pending was read
+	pending      []*pendingBatch      // the batches that L1 holds after the mirror's newest
+	queue        []cursor.Deposit     // the entries of the L1 queue that no verified batch has consumed
+	unusable     map[string]time.Time // when each checkpoint of the source was last tried
+	saved        [32]byte             // header hash of the newest checkpoint's batch
 	nextSave     time.Time
 }
 
@@ -66,7 +66,7 @@ func OpenFollower(ctx context.Context, c FollowerConfig) (*Follower, error) {
 	f := &Follower{
 		config: c, log: cmp.Or(c.Logger, slog.New(slog.DiscardHandler)),
 		mirror:   fsm.NewMirror(c.Machine, func() int64 { return time.Now().UnixMilli() }),
-		unusable: map[string]bool{}, nextSave: time.Now().Add(saveEvery),
+		unusable: map[string]time.Time{}, nextSave: time.Now().Add(saveEvery),
 	}
 	var err error
 	if f.set, err = da.Open(ctx, c.DA, c.Contract, c.Hash); err != nil {

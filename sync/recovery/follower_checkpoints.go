@@ -184,13 +184,16 @@ func (f *Follower) borrowCheckpoint(ctx context.Context, s decide.Start) error {
 		return abort(err)
 	}
 	for _, l := range slices.Backward(list) {
-		if m := l.Manifest; m == nil || m.Batch < s.First || m.Batch > s.Last || f.unusable[l.Name] {
+		if m := l.Manifest; m == nil || m.Batch < s.First || m.Batch > s.Last {
+			continue
+		}
+		if time.Since(f.unusable[l.Name]) < rereadAfter { // the source may be a mirror that is being filled
 			continue
 		}
 		if err = f.borrow(ctx, theirs, l); !errors.Is(err, errNoStart) {
 			return abort(err)
 		}
-		f.unusable[l.Name] = true
+		f.unusable[l.Name] = time.Now()
 	}
 	return cmp.Or(Unread(list, s.First, s.Last), errNoStart)
 }

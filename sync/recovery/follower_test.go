@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -331,4 +332,29 @@ func TestFollowerBeginsWithABook(t *testing.T) {
 			t.Errorf("root %x, want %x", f.Machine().Position().Root, root)
 		}
 	}
+}
+
+// The source is a mirror that has got a checkpoint's manifest before its parts.
+func TestFollowerTriesACheckpointAgain(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
+	w.batches(2)
+	m := w.checkpoint()
+	w.anchor(2)
+	w.verify(1, 2)
+	w.check(os.Remove(batchFile(w.archive, [32]byte(m.HeaderHash))))
+	parts, err := filepath.Glob(filepath.Join(w.archive, "chunks", "*"))
+	if w.check(err); len(parts) == 0 {
+		t.Fatal("the checkpoint has no parts")
+	}
+	away := filepath.Join(t.TempDir(), "part")
+	w.check(os.Rename(parts[0], away))
+	f := w.follow(t.TempDir(), w.archive)
+	f.until(func(h cursor.Heads) bool { return h.Sealed == 1 })
+	f.finds(cursor.L1DA, cursor.Missing, 2, "")
+	w.check(os.Rename(away, parts[0]))
+	f.until(func(h cursor.Heads) bool {
+		f.AgeRefusalsForTest()
+		return h.Sealed == 2
+	})
 }

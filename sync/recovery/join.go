@@ -22,7 +22,8 @@ import (
 
 const (
 	// A replica starts while the archive or L1 is down. So it waits for the list of offers only for listLimit, or
-	// for joinLimit if it has no history. With a history, it waits for L1's word on an offer for joinLimit.
+	// for joinLimit if it has no history. With a history, it asks L1 about an offer again until joinLimit has
+	// passed. An offer that is listed, and each answer of L1, get the usual deadlines of their sources.
 	listLimit = time.Second
 	joinLimit = 3 * time.Second
 	joinPause = 250 * time.Millisecond
@@ -96,24 +97,24 @@ func (j Joiner) offers(ctx context.Context, own storage.Examination) (offers []*
 	if own.Lineage == [16]byte{} {
 		limit = joinLimit
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	listing, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for {
-		if offers, err = j.listOffers(ctx, own); err == nil || pause(ctx, joinPause) != nil {
+		var names []string
+		err = j.Archive.Entries(listing, offerPrefix, func(e da.Entry) error {
+			names = append(names, e.Name)
+			return nil
+		})
+		if err == nil {
+			offers, err = j.readOffers(ctx, own, names)
+		}
+		if err == nil || pause(listing, joinPause) != nil {
 			return offers, err
 		}
 	}
 }
 
-func (j Joiner) listOffers(ctx context.Context, own storage.Examination) (offers []*offer, _ error) {
-	var names []string
-	err := j.Archive.Entries(ctx, offerPrefix, func(e da.Entry) error {
-		names = append(names, e.Name)
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
+func (j Joiner) readOffers(ctx context.Context, own storage.Examination, names []string) (offers []*offer, _ error) {
 	by := Authority{ChainID: j.Contract.Client().ChainID(), Contract: j.Contract.Address()}
 	isSelf := func(v voter) bool { return v.ID == j.Storage.NodeID && v.Address == j.Address }
 	for _, name := range names {
@@ -136,8 +137,6 @@ func (j Joiner) listOffers(ctx context.Context, own storage.Examination) (offers
 
 // confirmed returns the offer whose lineage has the contract. Otherwise wait says why one may still get it.
 func (j Joiner) confirmed(ctx context.Context, offers []*offer) (found *offer, seen layer1.Inspection, wait error) {
-	ctx, cancel := context.WithTimeout(ctx, joinLimit)
-	defer cancel()
 	if seen, wait = j.Contract.Inspect(ctx, 0, layer1.Latest); wait != nil {
 		return nil, seen, wait
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -252,6 +253,30 @@ func (w *world) join(id, address, dir string) string {
 		return "empty"
 	}
 	return fmt.Sprintf("%x", x.Lineage)
+}
+
+// Each answer of L1 is in time, but together they take longer than a replica waits for an L1 that is down.
+func TestAVoterTakesAnOfferOverASlowL1(t *testing.T) {
+	t.Parallel()
+	w := newDecidingWorld(t, fsm.Version)
+	w.batches(1)
+	lineage := w.offer(w.signer(guardian))
+	client, err := layer1.NewClient(layer1.ClientConfig{
+		Endpoints: []string{w.chain.URL()}, ChainID: w.chain.ChainID(), Timeout: time.Minute, Transport: farL1{},
+	})
+	w.check(err)
+	defer client.Close()
+	w.contract = layer1.NewContract(client, w.contract.Address())
+	if got := w.join("a", "127.0.0.1:1", t.TempDir()); got != lineage {
+		t.Errorf("the voter %s", got)
+	}
+}
+
+type farL1 struct{}
+
+func (farL1) RoundTrip(r *http.Request) (*http.Response, error) {
+	time.Sleep(1100 * time.Millisecond)
+	return http.DefaultTransport.RoundTrip(r)
 }
 
 func TestVotersTakeAnOfferOnce(t *testing.T) {

@@ -301,7 +301,7 @@ type L1 struct {
 	// DailyBudgetGwei is the amount that the submitter and the prover together may spend within 24 hours. Beyond it the
 	// leader begins no new anchor. 0 for no limit.
 	DailyBudgetGwei uint64 `yaml:"daily_budget_gwei"`
-	// RequestTimeout bounds the wait for one answer of an endpoint.
+	// RequestTimeout is how long a request to an endpoint may make no progress.
 	RequestTimeout time.Duration `yaml:"request_timeout"`
 	// MaxBlobFeeGwei caps the fee per blob gas.
 	MaxBlobFeeGwei uint64 `yaml:"max_blob_fee_gwei"`

@@ -109,6 +109,9 @@ func Beacon(ctx context.Context, l1 *layer1.Client, cfg da.BeaconConfig) []Findi
 			out = append(out, note(key, "%s answers; whether it serves blobs is not examined: %v", a.Provider, none))
 		case a.Err == nil:
 			out = append(out, good(key, "%s has the blobs of L1 block %d", a.Provider, at.Number))
+		case errors.Is(a.Err, da.ErrLate): // a replica waits much longer
+			out = append(out, note(key, "%s answers; whether it serves blobs is not examined: "+
+				"it needs more time than --timeout", a.Provider))
 		case errors.Is(a.Err, da.ErrAbsent), status != nil && status.Status == http.StatusServiceUnavailable: // Lodestar's
 			out = append(out, wrong(key, "once it has synced, have the consensus client keep whole blobs: "+
 				"`--semi-supernode` in Lighthouse and Prysm, `--semiSupernode` in Lodestar, `--light-supernode` in Nimbus, "+

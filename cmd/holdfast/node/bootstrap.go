@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
@@ -23,10 +22,6 @@ import (
 
 // Invariant 12: if all replicas are empty and the contract holds a history, they are the remains of an old cluster, not a
 // new one. A voter that does not answer may hold transitions that L1 lacks, so the leader waits for it.
-
-// beginLimit bounds the wait for an answer of L1. Without an answer, a new history begins only on a development
-// chain, if every other voter has said that it is empty and the archive is empty too.
-const beginLimit = 5 * time.Second
 
 // join takes the state that a recovery has left for this replica in the archive, if there is one.
 func (l *layers) join(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
@@ -58,7 +53,8 @@ type bootstrapper struct {
 	log    *slog.Logger
 }
 
-// begin implements cluster.Config.Begin.
+// begin implements cluster.Config.Begin. Without an answer of L1, a new history begins only on a development chain, if
+// every other voter has said that it is empty and the archive is empty too.
 func (b *bootstrapper) begin(ctx context.Context, of cluster.Beginning) (func(io.Writer) error, error) {
 	if len(of.Holding) > 0 { // without asking L1, which may not know that history yet
 		return nil, fmt.Errorf("%w that hold a history and must lead: %s", cluster.ErrWaitForVoters, strings.Join(of.Holding, ", "))
@@ -67,9 +63,7 @@ func (b *bootstrapper) begin(ctx context.Context, of cluster.Beginning) (func(io
 		return nil, nil
 	}
 	contract := layer1.NewContract(b.layers.l1.Client, b.layers.l1.Contract)
-	limited, cancel := context.WithTimeout(ctx, beginLimit)
-	defer cancel()
-	seen, err := contract.Inspect(limited, 0, layer1.Latest)
+	seen, err := contract.Inspect(ctx, 0, layer1.Latest)
 	if err != nil {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
@@ -83,7 +77,7 @@ func (b *bootstrapper) begin(ctx context.Context, of cluster.Beginning) (func(io
 		return nil, err
 	}
 	if seen.State.LastCommitted == 0 && seen.State.LastRoot == ([32]byte{}) { // neither a batch nor an opening book
-		if of.Genesis.ProgramVersion, err = FirstProgram(limited, contract, b.cfg); err != nil {
+		if of.Genesis.ProgramVersion, err = FirstProgram(ctx, contract, b.cfg); err != nil {
 			return nil, err
 		}
 		return nil, b.checkDeployment(ctx)

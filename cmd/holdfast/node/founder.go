@@ -50,8 +50,6 @@ func (f *founder) recall(ctx context.Context, c *cluster.Config) error {
 	if x.Lineage != [16]byte{} {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, beginLimit)
-	defer cancel()
 	var others []cluster.Peer
 	raw, err := f.archive.Get(ctx, f.object, maxMembersBytes)
 	if err == nil {

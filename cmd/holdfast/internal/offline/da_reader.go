@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
@@ -148,6 +147,3 @@ func OpenArchive(ctx context.Context, cfg *config.Config) (*da.Set, error) {
 	providers.Primary, providers.Beacon, providers.AltDA = da.ProviderArchive, da.BeaconConfig{}, da.AltDAConfig{}
 	return da.Open(ctx, providers, nil, nil)
 }
-
-// DATimeout bounds commands that ask L1 and DA providers. Their first use of KZG takes seconds.
-const DATimeout = time.Minute

@@ -18,6 +18,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
+// DefaultWait is the default of --wait.
+const DefaultWait = 2 * time.Minute
+
 // Flags name the L1 and the contract, directly or by a replica's configuration.
 type Flags struct {
 	Config   string
@@ -31,7 +34,7 @@ type Flags struct {
 // Add adds the flags of AddNames, and --wait.
 func (f *Flags) Add(flags *pflag.FlagSet, contract bool) {
 	f.AddNames(flags, contract)
-	flags.DurationVar(&f.Timeout, "wait", 2*time.Minute, "how long to wait for L1 in all, blocks included")
+	flags.DurationVar(&f.Timeout, "wait", DefaultWait, "how long to wait for L1 in all, blocks included")
 }
 
 // AddNames adds the flags that name the L1 and the contract.

@@ -237,7 +237,7 @@ func verifyCheckpoint(ctx context.Context, a *app.App, cs *recovery.Checkpoints,
 	}
 	anchored := "not asked"
 	if askL1 {
-		chain := onchain.Flags{Config: file, Timeout: offline.DATimeout}
+		chain := onchain.Flags{Config: file, Timeout: onchain.DefaultWait}
 		err = chain.WithChain(ctx, a, true, func(ctx context.Context, _ *layer1.Client, c *layer1.Contract) error {
 			seen, ierr := c.Inspect(ctx, m.Batch, layer1.Latest)
 			switch {

@@ -92,8 +92,6 @@ func (e *batchEvidence) askProviders(
 func askEvidence(
 	ctx context.Context, a *app.App, file string, n uint64, shown *pb.GetBatchResponse,
 ) (*batchEvidence, error) {
-	ctx, cancel := context.WithTimeout(ctx, max(a.Timeout, offline.DATimeout))
-	defer cancel()
 	h, err := offline.OpenDAReader(ctx, a, file)
 	if err != nil {
 		return nil, err
@@ -241,9 +239,7 @@ columns, whose SHA-256 is the header's payload hash.`,
 					return exitcode.Usagef("--provider: %v", err)
 				}
 			}
-			ctx, cancel := context.WithTimeout(cmd.Context(), max(a.Timeout, offline.DATimeout))
-			defer cancel()
-			return runDAFetch(ctx, a, file, n, provider, out)
+			return runDAFetch(cmd.Context(), a, file, n, provider, out)
 		},
 	}
 	c.Flags().StringVar(&file, "config", "", "a replica's configuration, whose sections l1 and da are used")
