@@ -11,7 +11,7 @@ func partialMutants() []quarry {
 		named("snapshot-sender-lost", stuck, drawn("lostSnapshotSender", "shortLog:true"),
 			"a receiver waits out the idle limit", transport+"idletimeout.go", "c.isAbandoned() ||", ""),
 		named("vote-never-returns", "has no vote", plays(secondLoss), "only the member knows of its vote",
-			"cluster/internal/membership/owed.go", "return e.Detail == demoted", "return false"),
+			"cluster/internal/membership/owed.go", "return age, e.Detail == demoted", "return age, false"),
 		named("unwritten-configuration", "has configuration|has no vote", drawn("fullDiskAtAChange", "logStore:boltdb"),
 			"a replica outlives the failed write of a configuration", "cluster/storage/failstop.go",
 			" && !changesMembers(entries)", ""),
