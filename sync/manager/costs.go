@@ -62,7 +62,7 @@ type Cost struct {
 	Receipts             uint64
 	EstimatedGas, Gas    uint64 // sums
 	BlobGas              uint64
-	LastPerMille         uint64 // the newest estimate in thousandths of its receipt; 0 before the first
+	LastPerMille         uint64 // the newest estimate in thousandths of its receipt; 0 unless a leader has one
 	WaitingForBlobs      bool   // commits only, while this replica leads
 	WaitsForCheaperBlobs uint64 // looks at the market that ended with a wait
 }
@@ -163,6 +163,8 @@ func (a *Anchorer) Costs() []Cost {
 	defer c.mu.Unlock()
 	out := c.sums
 	out[0].Kind, out[1].Kind = cursor.Commit, cursor.Verify
-	out[0].WaitingForBlobs = out[0].WaitingForBlobs && a.leading.Load() != nil // a replica that does not lead waits for nothing
+	if a.leading.Load() == nil { // only a leader waits and measures, so these values would never change again
+		out[0].WaitingForBlobs, out[0].LastPerMille, out[1].LastPerMille = false, 0, 0
+	}
 	return out[:]
 }

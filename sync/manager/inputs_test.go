@@ -16,6 +16,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/inputs"
@@ -121,10 +123,19 @@ func TestAnInputThatCouldNotBeKeptIsTriedAgain(t *testing.T) {
 	})
 }
 
-// Only a leader reports that a commit waits for cheaper blobs.
-func TestOnlyALeaderWaitsForBlobs(t *testing.T) {
+// Only a leader reports that a commit waits for cheaper blobs, and how good its newest estimate was.
+func TestOnlyALeaderReportsItsCosts(t *testing.T) {
 	a := &Anchorer{replica: &replica{}}
 	a.costs.waits(true)
+	for _, kind := range []cursor.Kind{cursor.Commit, cursor.Verify} {
+		work := cost.CommitWork(nil, 1, 0)
+		a.costs.add(cursor.Anchor{Kind: kind}, work, cost.Amsterdam, layer1.Receipt{GasUsed: 100_000})
+	}
+	for _, c := range a.Costs() {
+		if c.LastPerMille != 0 || c.Receipts != 1 {
+			t.Errorf("a former leader reports %+v", c)
+		}
+	}
 	if a.Costs()[0].WaitingForBlobs {
 		t.Error("a follower waits")
 	}
@@ -132,5 +143,10 @@ func TestOnlyALeaderWaitsForBlobs(t *testing.T) {
 	a.leading.Store(&ctx)
 	if !a.Costs()[0].WaitingForBlobs {
 		t.Error("the leader does not wait")
+	}
+	for _, c := range a.Costs() {
+		if c.LastPerMille == 0 {
+			t.Errorf("the leader reports %+v", c)
+		}
 	}
 }

@@ -470,7 +470,8 @@ func (w writer) duties(m *manager.Manager) {
 		w.counter("l1_gas_used_total", "Gas that those anchors used.", c.Gas, "kind", kind)
 		w.counter("l1_blob_gas_total", "Blob gas that those anchors used.", c.BlobGas, "kind", kind)
 		if c.LastPerMille > 0 {
-			w.gauge("l1_estimate_ratio", "The newest estimate over the gas of its receipt.", float64(c.LastPerMille)/1000, "kind", kind)
+			w.gauge("l1_estimate_ratio", "The leader's newest estimate over the gas of its receipt.",
+				float64(c.LastPerMille)/1000, "kind", kind)
 		}
 		if c.Kind == cursor.Commit {
 			w.flag("l1_waiting_for_blobs", "Whether a commit waits for cheaper blobs.", c.WaitingForBlobs)
