@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -17,12 +16,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 )
 
-const (
-	// calldataPart is the size of a part in call data, in bytes. Nodes refuse transactions above 128 KiB.
-	calldataPart = 100_000
-	// gasPerPart is about what the bulletin takes for a part, and gasPerDataByte the floor of EIP-7623.
-	gasPerPart, gasPerDataByte = 80_000, 40
-)
+// calldataPart is the size of a part in call data, in bytes. Nodes refuse transactions above 128 KiB.
+const calldataPart = 100_000
 
 // Posting is a checkpoint that is to be published.
 type Posting struct {
@@ -51,26 +46,63 @@ func (p *Posting) Parts() [][]byte {
 	return slices.Collect(slices.Chunk(p.Data, calldataPart))
 }
 
-// Estimate returns roughly what all transactions use.
-func (p *Posting) Estimate() cost.Estimate {
-	if p.Blobs {
-		blobs := (len(p.Data) + da.BlobCapacity - 1) / da.BlobCapacity
-		return cost.Estimate{Gas: uint64(len(p.Parts()) * gasPerPart), BlobGas: uint64(blobs) * params.BlobTxBlobGasPerBlob}
+func (p *Posting) title(rollup common.Address) contract.BulletinTitle {
+	return contract.BulletinTitle{
+		Rollup: rollup, Batch: p.Batch, Size: uint32(len(p.Data)), Parts: uint16(len(p.Parts())), Blobs: p.Blobs,
+		Digest: p.digest(),
 	}
-	return cost.Estimate{Gas: uint64(len(p.Parts())*gasPerPart + len(p.Data)*gasPerDataByte)}
+}
+
+// Estimate returns what the parts use at Amsterdam's prices. [Contract.EstimatePost] asks the chain.
+func (p *Posting) Estimate() cost.Estimate { return p.estimate(cost.Model{}, common.Address{}) }
+
+// estimate sums the parts. A node cannot estimate them, because the bulletin takes each only after the one before it.
+func (p *Posting) estimate(model cost.Model, rollup common.Address) (total cost.Estimate) {
+	title, parts := p.title(rollup), p.Parts()
+	for i, part := range parts {
+		call, blobs := bulletinBinding().PackPost(title, uint16(i)), 0
+		if p.Blobs {
+			blobs = (len(part) + da.BlobCapacity - 1) / da.BlobCapacity
+		} else {
+			call = append(call, part...)
+		}
+		e := model.Estimate(cost.PostWork(call, blobs, i, len(parts)))
+		total.Gas, total.BlobGas = total.Gas+e.Gas, total.BlobGas+e.BlobGas
+	}
+	return total
+}
+
+// EstimatePost returns what [Contract.Post] uses for all parts under the chain's fork, and for the creation of the
+// bulletin if the chain lacks it.
+func (c *Contract) EstimatePost(ctx context.Context, from [20]byte, p *Posting) (cost.Estimate, error) {
+	fork, err := c.client.Fork(ctx, Latest)
+	if err != nil {
+		return cost.Estimate{}, err
+	}
+	total := p.estimate(cost.Model{}.Under(fork), c.address)
+	creation, err := c.client.bulletinCreation(ctx)
+	if err == nil && creation != nil {
+		var gas uint64
+		gas, err = c.client.estimateGas(ctx, from, new(params.DeterministicFactoryAddress), nil, creation)
+		total.Gas += gas
+	}
+	if err != nil {
+		return cost.Estimate{}, fmt.Errorf("estimate the creation of the bulletin: %w", err)
+	}
+	return total, nil
 }
 
 // Post publishes a checkpoint of this contract's history, and creates the bulletin first if the chain lacks it. It sends
 // only the parts that the signer has not posted yet, and calls sent after each.
 func (c *Contract) Post(ctx context.Context, signer Signer, p *Posting, sent func(part int, r Receipt)) error {
-	if err := c.client.createBulletin(ctx, signer); err != nil {
-		return err
+	creation, err := c.client.bulletinCreation(ctx)
+	if err == nil && creation != nil {
+		_, err = Transact(ctx, c.client, signer, new([20]byte(params.DeterministicFactoryAddress)), nil, creation)
 	}
-	parts := p.Parts()
-	title := contract.BulletinTitle{
-		Rollup: c.address, Batch: p.Batch, Size: uint32(len(p.Data)), Parts: uint16(len(parts)), Blobs: p.Blobs,
-		Digest: p.digest(),
+	if err != nil {
+		return fmt.Errorf("create the bulletin: %w", err)
 	}
+	title, parts := p.title(c.address), p.Parts()
 	posted, err := c.posted(ctx, signer.Address(), title, Latest)
 	if err != nil {
 		return err
@@ -90,23 +122,20 @@ func (c *Contract) Post(ctx context.Context, signer Signer, p *Posting, sent fun
 	return nil
 }
 
-func (c *Client) createBulletin(ctx context.Context, signer Signer) error {
+// bulletinCreation returns the call data with which the CREATE2 factory creates the bulletin, or nil if that exists.
+func (c *Client) bulletinCreation(ctx context.Context) ([]byte, error) {
 	if there, err := c.HasCode(ctx, bulletinAddress(), Latest); there || err != nil {
-		return err
+		return nil, err
 	}
-	factory := [20]byte(params.DeterministicFactoryAddress)
-	there, err := c.HasCode(ctx, factory, Latest)
-	if err == nil && !there {
-		err = errors.New("the chain lacks the CREATE2 factory of EIP-7997, " + params.DeterministicFactoryAddress.String())
-	}
-	if err == nil {
-		var salt [32]byte
-		_, err = Transact(ctx, c, signer, &factory, nil, append(salt[:], common.FromHex(contract.BulletinMetaData.Bin)...))
-	}
+	there, err := c.HasCode(ctx, params.DeterministicFactoryAddress, Latest)
 	if err != nil {
-		return fmt.Errorf("create the bulletin: %w", err)
+		return nil, err
 	}
-	return nil
+	if !there {
+		return nil, fmt.Errorf("the chain lacks the CREATE2 factory of EIP-7997, %s", params.DeterministicFactoryAddress)
+	}
+	var salt [32]byte
+	return append(salt[:], common.FromHex(contract.BulletinMetaData.Bin)...), nil
 }
 
 // transactBlobs is [Transact] for a call with blobs.

@@ -13,12 +13,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
 
-const (
-	// stockedAtOnce is for how many assets the transactions are in flight together.
-	stockedAtOnce = 16
-	// stockGas limits each of them. They cannot be estimated, because each needs the one before it.
-	stockGas = 800_000
-)
+// stockedAtOnce is how many transactions are in flight together.
+const stockedAtOnce = 64
 
 // DevelopmentAsset is an asset that needs a token on a development chain.
 type DevelopmentAsset struct {
@@ -37,35 +33,53 @@ func (c *Contract) StockDevelopmentAssets(
 	if !IsDevelopmentChain(c.client.ChainID()) {
 		return nil, errors.New("development tokens are only for development chains")
 	}
-	tokens, holdfast := map[uint32][20]byte{}, common.Address(c.address)
-	for some := range slices.Chunk(assets, stockedAtOnce) {
-		nonce, err := c.client.freeNonce(ctx, owner.Address())
-		if err != nil {
-			return nil, err
+	nonce, err := c.client.freeNonce(ctx, owner.Address())
+	if err != nil {
+		return nil, err
+	}
+	tokens, holdfast, binding := map[uint32][20]byte{}, common.Address(c.address), contract.NewDevelopmentToken()
+	code := common.FromHex(contract.DevelopmentTokenMetaData.Bin)
+	var create, list, fund []content
+	for i, a := range assets {
+		token, supply := crypto.CreateAddress(owner.Address(), nonce+uint64(i)), new(big.Int).SetUint64(a.Supply)
+		tokens[a.Asset] = token
+		arguments := binding.PackConstructor(a.Decimals, supply, holdfast)
+		create = append(create, callOf(nil, nil, slices.Concat(code, arguments)))
+		list = append(list, callOf(&holdfast, nil, c.binding.PackListToken(a.Asset, token, 0)))
+		if a.Supply > 0 {
+			fund = append(fund, callOf(&holdfast, nil, c.binding.PackFundToken(token, supply, 0)))
 		}
-		var calls []*single
-		add := func(to *common.Address, data []byte) {
-			call := callOf(to, nil, data)
-			call.gas = stockGas
-			calls = append(calls, &single{client: c.client, signer: owner, call: call, nonce: nonce})
-			nonce++
+		for _, holder := range a.Holders {
+			fund = append(fund, callOf(&token, nil, binding.PackMint(holder, new(big.Int).SetUint64(a.Held))))
 		}
-		for _, a := range some {
-			token, supply := crypto.CreateAddress(owner.Address(), nonce), new(big.Int).SetUint64(a.Supply)
-			tokens[a.Asset] = token
-			add(nil, append(common.FromHex(contract.DevelopmentTokenMetaData.Bin),
-				contract.NewDevelopmentToken().PackConstructor(a.Decimals, supply, holdfast)...))
-			add(&holdfast, c.binding.PackListToken(a.Asset, token, 0))
-			if a.Supply > 0 {
-				add(&holdfast, c.binding.PackFundToken(token, supply, 0))
+	}
+	// A node can estimate a step only when the one before it is in the chain.
+	for _, step := range []struct {
+		name  string
+		calls []content
+	}{{"create", create}, {"list", list}, {"fund", fund}} {
+		for calls := range slices.Chunk(step.calls, stockedAtOnce) {
+			if err = c.client.transactTogether(ctx, owner, nonce, calls); err != nil {
+				return nil, fmt.Errorf("%s development tokens: %w", step.name, err)
 			}
-			for _, holder := range a.Holders {
-				add(&token, contract.NewDevelopmentToken().PackMint(holder, new(big.Int).SetUint64(a.Held)))
-			}
-		}
-		if err = transactAll(ctx, calls); err != nil {
-			return nil, fmt.Errorf("list and fund development tokens: %w", err)
+			nonce += uint64(len(calls))
 		}
 	}
 	return tokens, nil
+}
+
+// transactTogether sends calls that do not need each other, from a nonce on. Each is estimated without the others,
+// which can make it cost more: every eighth listing fills a new storage slot. Unused gas is free, so each gets twice
+// its estimate.
+func (c *Client) transactTogether(ctx context.Context, signer Signer, nonce uint64, calls []content) error {
+	all := make([]*single, len(calls))
+	for i, call := range calls {
+		gas, err := c.estimateCall(ctx, call.args(signer.Address()))
+		if err != nil {
+			return err
+		}
+		call.gas = 2 * gas
+		all[i] = &single{client: c, signer: signer, call: call, nonce: nonce + uint64(i)}
+	}
+	return transactAll(ctx, all)
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 )
 
-// EstimateAnchor estimates an [AnchorWork] on contract version 1, at Osaka's prices. cost.PerMille compares the estimate
-// with a receipt.
+// EstimateAnchor estimates an [AnchorWork] on contract version 1, at Amsterdam's prices. cost.PerMille compares the
+// estimate with a receipt.
 func EstimateAnchor(kind cursor.Kind, first uint64, batches int, raw []byte) (cost.Estimate, error) {
 	work, err := AnchorWork(kind, first, batches, raw, ContractVersion1)
 	if err != nil {

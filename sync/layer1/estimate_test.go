@@ -11,28 +11,18 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
-	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
 // The estimate of each DA mode is within 10 % of the receipt. If the contract's costs have changed, put the figures that this
 // test logs into package cost.
 func TestEstimatesAreWithinTenPercent(t *testing.T) {
 	t.Parallel()
-	for name, fork := range map[string]cost.Fork{"Osaka": cost.Osaka, "Amsterdam": cost.Amsterdam} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			compareEstimates(t, fork)
-		})
-	}
+	eachFork(t, compareEstimates)
 }
 
 func compareEstimates(t *testing.T, fork cost.Fork) {
 	t.Helper()
-	cfg := embedded.Config{SafeDepth: safeDepth, FinalizedDepth: finalizedDepth}
-	if fork == cost.Amsterdam {
-		cfg.AmsterdamBlock = 1
-	}
-	w := newRawSenderOn(t, cfg)
+	w := newRawSenderOn(t, configFor(t, fork))
 	if got, err := w.client.Fork(t.Context(), layer1.Latest); got != fork || err != nil {
 		t.Fatalf("fork %d, %v", got, err)
 	}

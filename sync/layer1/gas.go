@@ -19,8 +19,8 @@ const (
 	gasFirst    = 400_000 // the first commit fills four more storage slots
 	gasPerBatch = 150_000
 	gasPerProof = 500_000
-	gasPerByte  = 64 // the floor price of call data under Amsterdam (EIP-7976)
-	gasCancel   = 21_000
+	gasPerByte  = 64     // the floor price of call data under Amsterdam (EIP-7976)
+	gasCancel   = 21_000 // a transaction to oneself runs no code, and Amsterdam made it cheaper
 
 	// The most for one transaction. Under Amsterdam, new storage does not count towards EIP-7825's limit. The second
 	// figure is enough for the longest commit, and below the limits of a block and of a node's eth_call.

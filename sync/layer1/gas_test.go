@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
@@ -110,7 +111,7 @@ func TestAnchoringCrossesAmsterdam(t *testing.T) {
 // Under Amsterdam a long commit needs more gas than a transaction may have under Osaka.
 func TestLongCommitsUnderAmsterdam(t *testing.T) {
 	t.Parallel()
-	r := newRigOn(t, embedded.Config{SafeDepth: safeDepth, FinalizedDepth: finalizedDepth, AmsterdamBlock: 1})
+	r := newRigOn(t, configFor(t, cost.Amsterdam))
 	r.rep.seal(t, 151)
 	r.mustCommit(1, 1)
 	r.mustCommit(2, 151) // behind another, so without a rehearsal

@@ -21,7 +21,8 @@ import (
 )
 
 const (
-	// tokenGas limits one call of a token. It is thirty times what an ordinary transfer takes.
+	// tokenGas limits one call of a token. An estimate would let a token choose its own limit. Under Amsterdam this is
+	// more than ten times what a transfer to a new holder takes.
 	tokenGas = 2_000_000
 	// tokenLanes is how many tokens are read concurrently.
 	tokenLanes = 8

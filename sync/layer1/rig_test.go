@@ -24,6 +24,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
@@ -214,10 +215,10 @@ func startChain(t *testing.T, cfg embedded.Config) counterpart.Chain {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if cfg.AmsterdamBlock > 0 && kind != counterpart.Embedded {
-		t.Skipf("%s is not driven through the Amsterdam fork", kind)
-	}
 	chain, err := counterpart.Start(context.Background(), kind, cfg)
+	if errors.Is(err, counterpart.ErrCannot) {
+		t.Skip(err)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -226,12 +227,31 @@ func startChain(t *testing.T, cfg embedded.Config) counterpart.Chain {
 			t.Error(err)
 		}
 	})
-	if cfg.AmsterdamBlock == 1 { // a deployment is estimated on the block before its own
-		if _, failed := chain.Mine(1); failed != nil {
-			t.Fatal(failed)
-		}
-	}
 	return skippingChain{chain, t}
+}
+
+// configFor returns the configuration of a chain with this fork from its genesis on. It skips the test if the L1 that
+// the environment names lacks the fork.
+func configFor(t *testing.T, fork cost.Fork) embedded.Config {
+	t.Helper()
+	cfg := embedded.Config{SafeDepth: safeDepth, FinalizedDepth: finalizedDepth}
+	if fork == cost.Osaka {
+		cfg.AmsterdamBlock = embedded.Never
+	} else if kind, err := counterpart.Chosen(); err == nil && !kind.HasAmsterdam() {
+		t.Skipf("%s lacks the Amsterdam fork", kind)
+	}
+	return cfg
+}
+
+// eachFork runs a test under the gas prices of each fork.
+func eachFork(t *testing.T, test func(t *testing.T, fork cost.Fork)) {
+	t.Helper()
+	for name, fork := range map[string]cost.Fork{"Osaka": cost.Osaka, "Amsterdam": cost.Amsterdam} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, fork)
+		})
+	}
 }
 
 // skippingChain skips a test that calls an operation that its L1 does not support.

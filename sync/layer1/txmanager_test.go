@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
@@ -277,7 +278,7 @@ func TestVerifierRefuses(t *testing.T) {
 // of these, because it would block its nonce for good.
 func TestNothingThatNoNodeTakes(t *testing.T) {
 	t.Parallel()
-	r := newRig(t)
+	r := newRigOn(t, configFor(t, cost.Osaka)) // whose cap on gas is the lower one
 	const n = 40
 	r.rep.seal(t, n)
 	tail := da.Cargo{Refs: []cursor.Ref{daRef(1)}, Tail: make([]byte, 128<<10)}

@@ -76,7 +76,7 @@ var guestCache string
 
 // pace is the factor by which blocks and polls are rarer on a kind of L1: a request to a program costs several times as much.
 func pace(kind counterpart.Kind) int {
-	if kind == counterpart.Embedded {
+	if kind == counterpart.Embedded || kind == counterpart.Osaka {
 		return 1
 	}
 	return 4

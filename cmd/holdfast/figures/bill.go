@@ -32,8 +32,8 @@ const (
 	groth16Bytes  = 356 // of SP1's proof on L1
 )
 
-// Bill is a day's cost of a rollup with the production settings, at Osaka's gas prices. A cost is 0 if a price for it
-// was not given.
+// Bill is a day's cost of a rollup with the production settings, at Amsterdam's gas prices. A cost is 0 if a price
+// for it was not given.
 type Bill struct {
 	BatchTransitions    int     `json:"batch_transitions"`
 	CommitBatches       int     `json:"commit_batches"`
@@ -119,7 +119,7 @@ func commitOf(header []byte, envelope da.Envelope, n int) (cost.Estimate, da.Car
 		})
 	}
 	call := contract.NewHoldfast().PackCommitBatches(1, headers, refs)
-	return cost.Commit(call, len(refs), len(cargo.Blobs), false), cargo, nil
+	return cost.Model{}.Estimate(cost.CommitWork(call, len(refs), len(cargo.Blobs))), cargo, nil
 }
 
 // proveRange runs the newest program over a range of two batches with so many accepted transitions each. It returns the

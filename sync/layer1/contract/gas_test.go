@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
 
-// Each call stays within its gas goal. "make gas" prints the table, and README.md has a copy.
+// Each call stays within its gas goal under Amsterdam. "make gas" prints the table, and README.md has a copy.
 func TestGas(t *testing.T) { eachVersion(t, testGas) }
 
 func testGas(t *testing.T, on int) {
@@ -39,13 +39,13 @@ func testGas(t *testing.T, on int) {
 		g.row(name, r, goal)
 		return r.GasUsed
 	}
-	first := commitBlobs("commit, 1 batch in 1 blob", 1, 90_000, one, blobRef(0, 1, hashes))
-	commitBlobs("commit, 1 batch in 6 blobs", 1, 90_000, blobs, blobRef(0, 6, hashes))
+	first := commitBlobs("commit, 1 batch in 1 blob", 1, 190_000, one, blobRef(0, 1, hashes))
+	commitBlobs("commit, 1 batch in 6 blobs", 1, 190_000, blobs, blobRef(0, 6, hashes))
 	shared := blobRef(0, 1, hashes)
 	ten := commitBlobs("commit, 10 batches in 1 blob", 10, 0, one, shared, shared, shared, shared, shared, shared, shared, shared, shared, shared)
-	g.figure("commit, each further batch", (ten-first)/9, 40_000)
+	g.figure("commit, each further batch", (ten-first)/9, 130_000)
 	hs := w.tip.run(1, 3)
-	g.row("commit, 1 batch in the archive", w.commit(hs...), 90_000)
+	g.row("commit, 1 batch in the archive", w.commit(hs...), 190_000)
 
 	hs = w.tip.run(1, 3)
 	g.row("the same under a new epoch", w.do(w.submitter, w.binding.PackCommitBatches(epoch+1, packed(hs...), archived(hs...))), 0)
@@ -61,13 +61,13 @@ func testGas(t *testing.T, on int) {
 	}
 	ws[1].Asset, ws[2].Asset = assetToken, assetToken
 	if on == 2 {
-		g.row("verify, a range of 9 batches", w.do(w.prover, w.packVerifyRange(w.headers[13], nil)), 60_000)
+		g.row("verify, a range of 9 batches", w.do(w.prover, w.packVerifyRange(w.headers[13], nil)), 70_000)
 	}
 	w.verify(w.headers[w.inspect(0).State.LastVerified:]...)
 	h := w.withdraw(ws)
-	g.row("claim of 1000, ether, first of its word", w.claim(w.stranger, h, ws, 0), 90_000)
+	g.row("claim of 1000, ether, first of its word", w.claim(w.stranger, h, ws, 0), 190_000)
 	g.row("claim of 1000, ether", w.claim(w.stranger, h, ws, 3), 90_000)
-	g.row("claim of 1000, token", w.claim(w.stranger, h, ws, 1), 90_000)
+	g.row("claim of 1000, token", w.claim(w.stranger, h, ws, 1), 110_000)
 	if on == 2 {
 		g.exits()
 	}
@@ -90,7 +90,7 @@ func (g *gasTable) exits() {
 	for _, asset := range []uint32{assetETH, assetToken} {
 		e := w.proveExit(l, account, asset)
 		name := map[uint32]string{assetETH: "ether", assetToken: "token"}[asset]
-		g.row("exit among 4 million accounts, "+name, w.do(w.stranger, calls.ExitOrder(e, e.Holder).Data), 150_000)
+		g.row("exit among 4 million accounts, "+name, w.do(w.stranger, calls.ExitOrder(e, e.Holder).Data), 420_000)
 	}
 	g.row("refund, ether", w.do(w.stranger, w.added.PackRefund(0, common.Address{}, common.Address{0xd1}, 5, common.Address{0xd1})), 0)
 }

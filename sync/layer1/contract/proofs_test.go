@@ -326,7 +326,7 @@ func createAndCall(t *testing.T, chain int64, code, call []byte, unpack func([]b
 		return nil, err
 	}
 	tx, err := types.SignNewTx(newKey("owner"), types.LatestSignerForChainID(big.NewInt(chain)), &types.DynamicFeeTx{
-		ChainID: big.NewInt(chain), Nonce: nonce, GasTipCap: big.NewInt(1e9), GasFeeCap: big.NewInt(1e11), Gas: 8_000_000, Data: code,
+		ChainID: big.NewInt(chain), Nonce: nonce, GasTipCap: big.NewInt(1e9), GasFeeCap: big.NewInt(2e10), Gas: 45_000_000, Data: code,
 	})
 	if err != nil {
 		return nil, err

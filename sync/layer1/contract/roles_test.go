@@ -2,10 +2,13 @@ package contract_test
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/ethereum/go-ethereum/params"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
@@ -97,6 +100,10 @@ func testEvents(t *testing.T, on int) {
 			with.value = ether(1)
 		}
 		receipt := w.do(key, s.call(), with)
+		// Under Amsterdam the chain itself logs each transfer of ether (EIP-7708).
+		receipt.Logs = slices.DeleteFunc(receipt.Logs, func(l *types.Log) bool {
+			return l.Address == params.SystemAddress
+		})
 		if len(receipt.Logs) == 0 {
 			t.Fatalf("%s says nothing", s.name)
 		}

@@ -151,7 +151,7 @@ func newBackend(id int64, alloc types.GenesisAlloc) *simulated.Backend {
 	return simulated.NewBackend(alloc, func(_ *node.Config, ec *ethconfig.Config) {
 		chain := *params.AllDevChainProtocolChanges
 		chain.ChainID = big.NewInt(id)
-		chain.AmsterdamTime, chain.BogotaTime = nil, nil
+		chain.AmsterdamTime, chain.BogotaTime = new(uint64), nil
 		ec.Genesis.Config = &chain
 		ec.Genesis.GasLimit = 60_000_000
 	})
@@ -201,14 +201,14 @@ func (w *world) transact(key *ecdsa.PrivateKey, to *common.Address, data []byte,
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	const gas = 8_000_000
+	const gas = 45_000_000
 	var inner types.TxData = &types.DynamicFeeTx{
-		ChainID: big.NewInt(chainID), Nonce: nonce, GasTipCap: big.NewInt(params.GWei), GasFeeCap: big.NewInt(100 * params.GWei),
+		ChainID: big.NewInt(chainID), Nonce: nonce, GasTipCap: big.NewInt(params.GWei), GasFeeCap: big.NewInt(20 * params.GWei),
 		Gas: gas, To: to, Data: data, Value: with.value,
 	}
 	if with.sidecar != nil {
 		inner = &types.BlobTx{
-			ChainID: uint256.NewInt(chainID), Nonce: nonce, GasTipCap: uint256.NewInt(params.GWei), GasFeeCap: uint256.NewInt(100 * params.GWei),
+			ChainID: uint256.NewInt(chainID), Nonce: nonce, GasTipCap: uint256.NewInt(params.GWei), GasFeeCap: uint256.NewInt(20 * params.GWei),
 			Gas: gas, To: *to, Data: data, BlobFeeCap: uint256.NewInt(params.GWei),
 			BlobHashes: with.sidecar.BlobHashes(), Sidecar: with.sidecar,
 		}

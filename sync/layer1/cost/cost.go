@@ -1,7 +1,8 @@
 package cost
 
 // The work of a transaction depends only on its own bytes and on its batches, so every replica finds the same in a
-// recorded intent. The figures of the contract's code are measured at Osaka's prices.
+// recorded intent. The figures of the contract's code are measured at Osaka's prices, and a fork's schedule
+// adds what it charges more.
 
 import (
 	"bytes"
@@ -20,6 +21,9 @@ const (
 	gasVerify      = 13_400
 	gasVerifyBatch = 7_170
 	gasVerifyRoot  = 6_000   // contract version 2 stores the verified root
+	gasPost        = 5_000   // a part of a checkpoint, without its storage
+	noticeSlots    = 4       // that the bulletin fills for a complete checkpoint
+	gasChangeSlot  = 5_000   // a write to a storage slot that is in use
 	gasFillSlot    = 17_100  // what a new storage slot costs more than a changed one
 	gasProof       = 250_000 // a Groth16 proof: four pairings, and the work of its adapter
 	gasTailPerWord = 12      // envelopes in the call data: copy, hash and memory
@@ -105,13 +109,29 @@ func VerifyWork(data []byte, proofs [][]byte, contractVersion uint32) Work {
 	return w
 }
 
-// Commit estimates a [CommitWork] at Osaka's prices. first says that it is the contract's very first commit.
-func Commit(data []byte, batches, blobs int, first bool) Estimate {
-	w := CommitWork(data, batches, blobs)
-	if first {
-		w = w.FirstCommit(false)
+// PostWork is the work of a transaction that posts a part of a checkpoint to the bulletin, with this call data and so
+// many blobs. The part's index counts from 0.
+func PostWork(data []byte, blobs, index, parts int) Work {
+	w := workOf(data, blobs, gasPost)
+	write := func(fills bool) {
+		if fills {
+			w.execution, w.newSlots = w.execution+gasChangeSlot+gasFillSlot, w.newSlots+1
+		} else {
+			w.execution, w.changedSlots = w.execution+gasChangeSlot, w.changedSlots+1
+		}
 	}
-	return Model{}.Estimate(w)
+	write(index == 0)   // the number of parts so far
+	write(index%4 == 0) // the part's block; four share a slot
+	if index == 0 {
+		write(true) // the time
+	}
+	if index == parts-1 {
+		write(false) // the number of the rollup's notices
+		for range noticeSlots {
+			write(true)
+		}
+	}
+	return w
 }
 
 // PerMille returns an estimate in thousandths of the amount that a receipt states: 1000 is exact.

@@ -1,7 +1,7 @@
 // Package cost estimates the cost of a transaction before it is sent, and decides whether to wait for cheaper blobs. It is pure:
 // prices and lag come in as arguments, and the same arguments give the same answer.
 //
-//	estimate := cost.Commit(make([]byte, 640), 1, 1, false) // call data, batches, blobs, not the first commit
+//	estimate := cost.Model{}.Estimate(cost.CommitWork(make([]byte, 640), 1, 1)) // call data, batches, blobs
 //	fmt.Println(cost.Ether(estimate.Wei(next)), "ether")
 //	cost.Decide(estimate, next, recent, lag, limits).Send // false while a wait may pay
 //

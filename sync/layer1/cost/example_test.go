@@ -9,7 +9,7 @@ import (
 
 // Blobs cost more than in recent blocks, so a commit waits until committing lags too far behind.
 func Example() {
-	estimate := cost.Commit(make([]byte, 640), 1, 1, false) // call data, batches, blobs, not the first commit
+	estimate := cost.Model{}.Estimate(cost.CommitWork(make([]byte, 640), 1, 1)) // call data, batches, blobs
 	next := cost.Prices{BaseFee: big.NewInt(1e9), Tip: big.NewInt(1e9), BlobFee: big.NewInt(9e9)}
 	fmt.Println(cost.Ether(estimate.Wei(next)), "ether")
 
@@ -19,7 +19,7 @@ func Example() {
 		fmt.Println("lag", lag.Batches, "send", cost.Decide(estimate, next, recent, lag, limits).Send)
 	}
 	// Output:
-	// 0.001334968 ether
+	// 0.001527208 ether
 	// lag 1 send false
 	// lag 10 send true
 }

@@ -7,8 +7,8 @@ type Fork uint8
 
 // The schedules that this package knows. Receipts correct the estimates for any other.
 const (
-	Osaka Fork = iota // and the forks since Prague
-	Amsterdam
+	Amsterdam Fork = iota
+	Osaka          // and the forks since Prague
 )
 
 // schedule has the prices that differ between forks, in gas.
@@ -26,7 +26,7 @@ func (f Fork) schedule() schedule {
 }
 
 // Model prices the work of one kind of transaction: by its fork's schedule, corrected by the receipts that it has
-// seen. The zero value has Osaka's prices.
+// seen. The zero value has Amsterdam's prices.
 type Model struct {
 	fork Fork
 	// A transaction pays for its execution or the floor price of its call data, whichever is more. The two change

@@ -24,7 +24,7 @@ func TestModelLearnsUnknownPrices(t *testing.T) {
 	if got := m.Learned(commit(1, 0), usual*108/100).Estimate(commit(1, 0)).Gas; got > usual*105/100 || got < usual*103/100 {
 		t.Errorf("one receipt of 8 %% more moves the estimate from %d to %d", usual, got)
 	}
-	if m.Under(cost.Osaka) != m || m.Under(cost.Amsterdam) != known.Under(cost.Amsterdam) {
+	if m.Under(cost.Amsterdam) != m || m.Under(cost.Osaka) != known.Under(cost.Osaka) {
 		t.Error("corrections must last exactly as long as their fork")
 	}
 }

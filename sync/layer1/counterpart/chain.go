@@ -41,6 +41,7 @@ type Kind string
 // Kinds of L1.
 const (
 	Embedded Kind = "embedded" // go-ethereum in this process
+	Osaka    Kind = "osaka"    // the same without the Amsterdam fork
 	Geth     Kind = "geth"
 	Anvil    Kind = "anvil"
 	Ethrex   Kind = "ethrex" // the program in the directory ethrex
@@ -60,10 +61,10 @@ func Chosen() (Kind, error) {
 	switch k := Kind(os.Getenv(KindEnv)); k {
 	case "":
 		return Embedded, nil
-	case Embedded, Geth, Anvil, Ethrex:
+	case Embedded, Osaka, Geth, Anvil, Ethrex:
 		return k, nil
 	default:
-		return "", fmt.Errorf("%s=%q: want %s, %s, %s or %s", KindEnv, k, Embedded, Geth, Anvil, Ethrex)
+		return "", fmt.Errorf("%s=%q: want %s, %s, %s, %s or %s", KindEnv, k, Embedded, Osaka, Geth, Anvil, Ethrex)
 	}
 }
 
@@ -71,13 +72,23 @@ func Chosen() (Kind, error) {
 // slots.
 func (k Kind) SlotIsBlock() bool { return k == Anvil }
 
-// Start starts a chain. The context bounds the start only; Close ends it.
+// HasAmsterdam reports whether this kind runs the Amsterdam fork. The others stay at Osaka.
+func (k Kind) HasAmsterdam() bool { return k == Embedded || k == Geth }
+
+// Start starts a chain. The context bounds the start only; Close ends it. A kind without the Amsterdam fork returns
+// [ErrCannot] if the configuration schedules that fork for a later block.
 func Start(ctx context.Context, kind Kind, cfg embedded.Config) (Chain, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("counterpart configuration: %w", err)
 	}
 	cfg.ChainID = cmp.Or(cfg.ChainID, embedded.DefaultChainID)
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
+	if !kind.HasAmsterdam() {
+		if cfg.AmsterdamBlock != 0 && cfg.AmsterdamBlock != embedded.Never {
+			return nil, fmt.Errorf("counterpart: %s lacks the Amsterdam fork: %w", kind, ErrCannot)
+		}
+		cfg.AmsterdamBlock = embedded.Never
+	}
 	switch kind {
 	case Geth:
 		return startGeth(ctx, cfg)

@@ -32,6 +32,8 @@
 // small one over them. Ethrex forgets the transactions of an abandoned branch. This
 // package sends them again, as it does for anvil.
 //
+// Only geth and the embedded chain run the Amsterdam fork ([Kind.HasAmsterdam]).
+//
 // Anvil has no side branches and enforces no finality. For a reorganization it rolls
 // blocks back and mines others. A branch that is not adopted is [ErrCannot]. Anvil
 // forgets the transactions that it rolls back, but a network would still have them, so

@@ -274,7 +274,7 @@ func (c *consensus) build(fill bool) (embedded.Block, error) {
 		"withdrawals": stamp(), "parentBeaconBlockRoot": common.Hash{},
 	}
 	newPayload := "engine_newPayloadV4"
-	if number := c.head.Number + 1; c.cfg.AmsterdamBlock > 0 && number >= c.cfg.AmsterdamBlock {
+	if number := c.head.Number + 1; number >= c.cfg.AmsterdamBlock {
 		attributes["timestamp"] = hexutil.Uint64(max(uint64(seconds), *embedded.Genesis(c.cfg).Config.AmsterdamTime))
 		attributes["slotNumber"], newPayload = hexutil.Uint64(number), "engine_newPayloadV5"
 	}

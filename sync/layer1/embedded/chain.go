@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"math/big"
 	"math/rand/v2"
 	"net"
@@ -41,6 +42,9 @@ const DefaultChainID = 1337
 // DevKeys is how many development accounts the genesis funds.
 const DevKeys = 8
 
+// Never is the number of a block that no chain reaches.
+const Never = math.MaxUint64
+
 // genesisTime is the timestamp of the genesis block, in seconds.
 const genesisTime = 1_700_000_000
 
@@ -68,8 +72,8 @@ type Config struct {
 	// AllStates has the chain keep the state of every block. Otherwise it keeps those of the newest 128 blocks, as an L1 node
 	// that is no archive. With short intervals these may be gone before a reader has finished with a block.
 	AllStates bool
-	// AmsterdamBlock is the number of the first block with the Amsterdam fork; 0 means none. Forks begin at a time, so
-	// the chain's clock jumps to the year 2096 there.
+	// AmsterdamBlock is the number of the first block with the Amsterdam fork: by default the genesis block. [Never]
+	// keeps the chain at Osaka. Forks begin at a time, so at any other block the chain's clock jumps to the year 2096.
 	AmsterdamBlock uint64
 	// DataDir keeps the chain on disk; empty keeps it in memory.
 	DataDir string
@@ -193,7 +197,17 @@ func (c *Chain) startNode() error {
 	return nil
 }
 
-const amsterdamTime = 4_000_000_000
+// amsterdamTime returns the earliest timestamp of a block with the Amsterdam fork, or nil if there is no such block.
+func (c *Config) amsterdamTime() *uint64 {
+	switch c.AmsterdamBlock {
+	case 0:
+		return new(uint64(0))
+	case Never:
+		return nil
+	default:
+		return new(uint64(4_000_000_000))
+	}
+}
 
 // systemContracts are those of the forks up to Amsterdam. go-ethereum's own list grows with later forks, and a data
 // directory opens only with the genesis block that it began with.
@@ -203,16 +217,13 @@ var systemContracts = []common.Address{
 }
 
 // Genesis returns the first block of a chain of this configuration, also for nodes of
-// other makes. It activates every fork up to Osaka, and Amsterdam if the configuration
-// says so. BogotaTime is nil, because blocks of that fork need
+// other makes. It activates every fork up to Osaka, and Amsterdam when the configuration
+// says. BogotaTime is nil, because blocks of that fork need
 // attributes that no consensus client sends yet.
 func Genesis(cfg Config) *core.Genesis {
 	chain := *params.AllDevChainProtocolChanges
 	chain.ChainID = new(big.Int).SetUint64(cfg.ChainID)
-	chain.AmsterdamTime, chain.BogotaTime = nil, nil
-	if cfg.AmsterdamBlock > 0 {
-		chain.AmsterdamTime = new(uint64(amsterdamTime))
-	}
+	chain.AmsterdamTime, chain.BogotaTime = cfg.amsterdamTime(), nil
 	alloc, system := types.GenesisAlloc{}, core.SystemContractAllocs()
 	for _, address := range systemContracts {
 		alloc[address] = system[address]
@@ -472,8 +483,8 @@ func (c *Chain) build(parent common.Hash, fill bool) (common.Hash, error) {
 		Withdrawals: types.Withdrawals{},
 		BeaconRoot:  &common.Hash{},
 	}
-	if number := ph.Number.Uint64() + 1; c.cfg.AmsterdamBlock > 0 && number >= c.cfg.AmsterdamBlock {
-		args.Timestamp, args.SlotNum = max(args.Timestamp, amsterdamTime), &number
+	if number := ph.Number.Uint64() + 1; number >= c.cfg.AmsterdamBlock {
+		args.Timestamp, args.SlotNum = max(args.Timestamp, *c.cfg.amsterdamTime()), &number
 	}
 	block, payload, err := c.backend.Miner().BuildTestingPayload(args, nil, !fill, nil)
 	if err != nil {

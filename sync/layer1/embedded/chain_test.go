@@ -269,10 +269,10 @@ func TestDataDir(t *testing.T) {
 	}
 }
 
-// A data directory of an earlier release opens only if the genesis block is the same.
+// A data directory of an earlier release opens only if the genesis block is the same. Those releases had Osaka.
 func TestGenesisIsAsReleased(t *testing.T) {
 	released := common.HexToHash("7bc40fe46604a02775a26b88d2eabbd2121f103e836a0b4ff0b0be717fc8352f")
-	if got := embedded.Genesis(embedded.Config{}).ToBlock().Hash(); got != released {
+	if got := embedded.Genesis(embedded.Config{AmsterdamBlock: embedded.Never}).ToBlock().Hash(); got != released {
 		t.Errorf("the genesis block is %s, and was %s", got, released)
 	}
 }

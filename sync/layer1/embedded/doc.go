@@ -16,6 +16,8 @@
 //
 // # How the chain behaves
 //
+// Every fork up to Amsterdam is active from the genesis block on, unless Config.AmsterdamBlock says otherwise.
+//
 // A block's timestamp is at least its parent's + 1 s, so with an interval below one second the chain's clock runs ahead of the
 // wall clock. The tags safe and finalized trail the head by fixed numbers of blocks. Until the chain is long enough, the
 // endpoint answers them with an error, as a real node does before the first finality.

@@ -1,5 +1,5 @@
-// Package chain is an Ethereum chain for simulated time: go-ethereum's EVM over an in-memory state, a transaction pool,
-// and the JSON-RPC methods that sync/layer1 calls.
+// Package chain is an Ethereum chain for simulated time: go-ethereum's EVM with the Amsterdam fork over an in-memory
+// state, a transaction pool, and the JSON-RPC methods that sync/layer1 calls.
 //
 //	c := chain.New(submitter)
 //	c.Impersonate(owner, nil, creationCode)
@@ -40,6 +40,8 @@ const (
 	SafeDepth = 2
 	// FinalityDepth is how many blocks follow the finalized block.
 	FinalityDepth = 6
+
+	gasLimit = 60_000_000 // of a block
 )
 
 // Chain is a chain with its transaction pool.
@@ -81,7 +83,7 @@ type Receipt struct {
 // New returns a chain with a genesis block, in which each of the accounts has 1000 ether.
 func New(accounts ...common.Address) *Chain {
 	config := *params.MergedTestChainConfig
-	config.ChainID = big.NewInt(ID)
+	config.ChainID, config.AmsterdamTime = big.NewInt(ID), new(uint64)
 	db, err := state.New(types.EmptyRootHash, state.NewDatabaseForTesting())
 	if err != nil {
 		panic(err) // an empty state reads nothing
@@ -220,7 +222,7 @@ func (c *Chain) call(b *Block, msg *core.Message) (*core.ExecutionResult, error)
 func freeMessage(from common.Address, to *common.Address, data []byte) *core.Message {
 	zero := new(uint256.Int)
 	msg := &core.Message{
-		From: from, To: to, Data: data, GasLimit: params.MaxTxGas,
+		From: from, To: to, Data: data, GasLimit: gasLimit,
 		Value: zero, GasPrice: zero, GasFeeCap: zero, GasTipCap: zero,
 	}
 	return msg.SkipNonceCheck()
@@ -228,8 +230,9 @@ func freeMessage(from common.Address, to *common.Address, data []byte) *core.Mes
 
 func (c *Chain) apply(b *Block, msg *core.Message) (*core.ExecutionResult, error) {
 	evm := vm.NewEVM(vm.BlockContext{
-		CanTransfer: core.CanTransfer, Transfer: core.Transfer, Random: &b.Hash, GasLimit: params.MaxTxGas,
+		CanTransfer: core.CanTransfer, Transfer: core.Transfer, Random: &b.Hash, GasLimit: gasLimit,
 		BlockNumber: new(big.Int).SetUint64(b.Number), Time: b.time, BaseFee: b.baseFee, BlobBaseFee: common.Big1,
+		SlotNum: b.Number, CostPerStateByte: params.CostPerStateByte,
 		GetHash: func(n uint64) common.Hash { return b.branch[n].Hash },
 	}, b.state, c.config, vm.Config{NoBaseFee: true}) // for free messages only: the others state a fee cap
 	defer evm.Release()

@@ -128,7 +128,11 @@ func (b *Block) header() any {
 		Parent  common.Hash    `json:"parentHash"`
 		Time    hexutil.Uint64 `json:"timestamp"`
 		BaseFee *hexutil.Big   `json:"baseFeePerGas"`
-	}{hexutil.Uint64(b.Number), b.Hash, b.Ancestor(1).Hash, hexutil.Uint64(b.time), (*hexutil.Big)(b.baseFee)}
+		Slot    hexutil.Uint64 `json:"slotNumber"`
+	}{
+		hexutil.Uint64(b.Number), b.Hash, b.Ancestor(1).Hash, hexutil.Uint64(b.time), (*hexutil.Big)(b.baseFee),
+		hexutil.Uint64(b.Number),
+	}
 }
 
 // receipt returns nil if no block of the node's branch has the transaction.

@@ -102,7 +102,11 @@ func (f *publishFlags) publish(
 		return err
 	}
 	p.Blobs = r.Set.Beacon() != nil && !f.calldata
-	wei := p.Estimate().Wei(fees.Next())
+	estimate, err := r.Contract.EstimatePost(ctx, signer.Address(), p)
+	if err != nil {
+		return err
+	}
+	wei := estimate.Wei(fees.Next())
 	*doc = publication{
 		Published: !f.Dry, Batch: p.Batch, Bytes: len(p.Data), Blobs: p.Blobs, Transactions: len(p.Parts()),
 		Wei: wei.String(), Unprovable: unprovable,

@@ -135,7 +135,7 @@ func printAnchor(out *output.Printer, x *pb.InFlightAnchor) error {
 		output.Row(w, "epoch", x.GetEpoch())
 		output.Row(w, "status", anchorStatus(x))
 		output.Row(w, "intent", output.TimeText(x.GetIntentTimeMs()))
-		output.Row(w, "estimated gas", fmt.Sprint(output.DashZero(gas), " at Osaka's prices"))
+		output.Row(w, "estimated gas", fmt.Sprint(output.DashZero(gas), " at Amsterdam's prices"))
 		if x.GetBlock() > 0 {
 			output.Row(w, "L1 block", fmt.Sprintf("%d %s", x.GetBlock(), hex.EncodeToString(x.GetBlockHash())))
 		}

@@ -45,7 +45,7 @@ also prints the cost of the day. It makes no proof. Larger batches are cheaper, 
 each run has a fixed part.
 
 It then prints the bill of a day at --rate with the production settings: proof requests,
-proving work, L1 gas at Osaka's gas schedule, and blobs, each at the prices that you give.
+proving work, L1 gas at Amsterdam's gas schedule, and blobs, each at the prices that you give.
 For that it runs program 2 over a range of two batches of the size that the rate gives.
 
 --out writes the program as sp1.elf, and each batch's input as N.input, where N is the
