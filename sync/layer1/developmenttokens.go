@@ -49,8 +49,8 @@ func (c *Contract) StockDevelopmentAssets(
 		if a.Supply > 0 {
 			fund = append(fund, callOf(&holdfast, nil, c.binding.PackFundToken(token, supply, 0)))
 		}
-		for _, holder := range a.Holders {
-			fund = append(fund, callOf(&token, nil, binding.PackMint(holder, new(big.Int).SetUint64(a.Held))))
+		for _, holder := range a.Holders { // before the funding, after which a mint to the owner would cost far more
+			list = append(list, callOf(&token, nil, binding.PackMint(holder, new(big.Int).SetUint64(a.Held))))
 		}
 	}
 	// A node can estimate a step only when the one before it is in the chain.

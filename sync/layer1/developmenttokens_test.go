@@ -12,13 +12,13 @@ import (
 )
 
 // The contract keeps eight listed assets in a storage slot. So the ninth listing costs more than its estimate, which is
-// made while the contract has one asset.
+// made while the contract has one asset. The owner is a holder too, and funding takes all its other tokens.
 func TestDevelopmentAssetsAreStocked(t *testing.T) {
 	t.Parallel()
 	eachFork(t, func(t *testing.T, fork cost.Fork) {
 		t.Helper()
 		r := newRigFor(t, configFor(t, fork), layer1.ContractVersion2)
-		c, holder := layer1.NewContract(r.client, r.contract), embedded.DevAddress(guardianKey)
+		c, holder := layer1.NewContract(r.client, r.contract), embedded.DevAddress(ownerKey)
 		var assets []layer1.DevelopmentAsset
 		for asset := range uint32(9) {
 			assets = append(assets, layer1.DevelopmentAsset{
