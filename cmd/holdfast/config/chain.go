@@ -15,10 +15,11 @@ func (c *Config) OnRealChain() bool { return c.Anchoring() && !layer1.IsDevelopm
 // ProductionDefault returns [Default] with the values for a real chain, whose blocks take 12 seconds.
 func ProductionDefault() Config {
 	c := Default()
-	c.Batches.MaxAge = time.Minute
+	// Each batch fills a storage slot on L1, which costs more than twice the rest of a commit. So fewer batches save
+	// more than fuller commits, and a batch gets two of the three minutes after which a transition is sent to L1.
+	c.Batches.MaxAge, c.L1.CommitWait = 2*time.Minute, time.Minute
 	c.L1.Confirmations, c.L1.PollInterval = 3, 2*time.Second
-	c.L1.CommitWait = 2 * time.Minute
-	c.L1.BlobWait = 4 * time.Minute // of the oldest batch too, so it includes the wait for more batches
+	c.L1.BlobWait = 3 * time.Minute // of the oldest batch too, so it includes the wait for more batches
 	c.ZKVM.RangeAge, c.ZKVM.OverdueAfter = 10*time.Minute, time.Hour
 	c.Consistency.VerificationInterval = 12 * time.Second
 	// The proven head waits for a range to close and for its proof. Two hours of blocks match HoldfastProofsWaiting,

@@ -75,9 +75,9 @@ func TestProve(t *testing.T) {
 	if want := large.CyclesPerTransition * 2 * 86_400 / 1e9 * 2; large.DayCost != want {
 		t.Errorf("a day costs %g, want %g", large.DayCost, want)
 	}
-	// A batch a minute, two in a commit with one blob, and ten in a range.
+	// A batch every two minutes, alone in a commit with one blob, and five in a range.
 	bill := r.Bill
-	if bill.BatchTransitions != 120 || bill.Gas < 0.11e9 || bill.Gas > 0.15e9 ||
+	if bill.BatchTransitions != 240 || bill.Gas < 0.16e9 || bill.Gas > 0.19e9 ||
 		bill.CyclesPerTransition < large.CyclesPerTransition/2 {
 		t.Errorf("%+v", bill)
 	}

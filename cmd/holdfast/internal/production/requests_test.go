@@ -89,7 +89,7 @@ func TestRequestsADay(t *testing.T) {
 		meters[i].reset()
 	}
 	time.Sleep(counted)
-	if after := x.progress().Heads().Finalized; before == 0 || after < before+20 {
+	if after := x.progress().Heads().Finalized; before == 0 || after < before+10 {
 		t.Errorf("the finalized head went from %d to %d", before, after)
 	}
 	for i, bound := range []struct {

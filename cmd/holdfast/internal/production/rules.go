@@ -182,7 +182,7 @@ func configRules(c *config.Config) []rule {
 		required("l1.submitter_key", plain(c.L1.SubmitterKey), unencrypted, useSigner),
 		required("l1.prover_key", plain(c.L1.ProverKey), unencrypted, useSigner),
 		required("batches.max_age", c.Batches.MaxAge < blockTime,
-			"even a quiet exchange pays for several batches in each L1 block", "set it to 1m"),
+			"even a quiet exchange pays for several batches in each L1 block", "set it to 2m"),
 		required("l1.confirmations", c.L1.Confirmations < confirmations,
 			"an ordinary reorg moves the committed and proven heads back", "set it to 3 or more"),
 		required("consistency.tolerance_threshold",

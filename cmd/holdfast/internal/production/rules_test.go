@@ -61,7 +61,7 @@ func TestRules(t *testing.T) {
 		{"batches.max_age", false, func(d *Deployment) { d.Config.Batches.MaxAge = 11 * time.Second }},
 		{"l1.confirmations", false, func(d *Deployment) { d.Config.L1.Confirmations = 2 }},
 		{"consistency.tolerance_threshold", false, func(d *Deployment) { d.Config.Consistency.ToleranceThreshold.Blocks = 349 }},
-		{"consistency.tolerance_threshold", false, func(d *Deployment) { d.Config.Consistency.ToleranceThreshold.Batches = 69 }},
+		{"consistency.tolerance_threshold", false, func(d *Deployment) { d.Config.Consistency.ToleranceThreshold.Batches = 34 }},
 		{"recovery.confirm_decisions", true, func(d *Deployment) { d.Config.Recovery.ConfirmDecisions = false }},
 		{"raft.peers", true, func(d *Deployment) { d.Config.Raft.Peers[2].Address = "a:2" }},
 		{"l1.endpoints", true, func(d *Deployment) { d.Config.L1.Endpoints = d.Config.L1.Endpoints[:1] }},
