@@ -26,7 +26,8 @@ func TestASecondDamageContinuesTheResync(t *testing.T) {
 		cfg := storage.Config{NodeID: "a", DataDir: t.TempDir(), LogStore: storage.StoreBoltDB}
 		dir, err := storage.OpenDirectory(cfg)
 		must(err)
-		stores, err := storage.Open(cfg, dir, storage.NewDiskGuard(cfg), &storage.Keeper{}, &storage.TermFence{}, nil, nil)
+		stores, err := storage.Open(cfg, dir, storage.NewDiskGuard(cfg),
+			&storage.Keeper{}, &storage.TermFence{}, nil, nil)
 		must(err)
 		c.before.Moved = true
 		must(errors.Join(stores.Close(), dir.WriteRefill(&c.before)))

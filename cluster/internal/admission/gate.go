@@ -97,7 +97,7 @@ type Gate struct {
 
 	awaited    atomic.Pointer[string]         // the voters that a possible copy waits for
 	remedy     atomic.Pointer[string]         // what the operator can do while no leader can resync this replica
-	unproven   sync.Map                       // peers.Heard by id: the last status of a replica that had not verified its state
+	unproven   sync.Map                       // peers.Heard by id: the last status that was not verified yet
 	conflict   atomic.Pointer[CommittedError] // committed entries that a leader tried to delete
 	conflictAt atomic.Uint64                  // the commit index at the latest attempt
 	forks      sync.Map                       // *CommittedError by id of a replica with another history

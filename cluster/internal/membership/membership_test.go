@@ -266,7 +266,8 @@ func TestAnOwedVoteOutlastsTheAuditTrail(t *testing.T) {
 		report := func(lost bool) {
 			for range 5 {
 				time.Sleep(time.Second)
-				l.Peers.Record(&peerv1.NodeStatus{Node: "c", Refill: lost, Waiting: lost, AppliedIndex: applied}, applied)
+				s := &peerv1.NodeStatus{Node: "c", Refill: lost, Waiting: lost, AppliedIndex: applied}
+				l.Peers.Record(s, applied)
 			}
 		}
 		if report(true); len(l.Voters()) != 2 {

@@ -27,7 +27,7 @@ func TestOnlyATransferThatAdvancesMayLast(t *testing.T) {
 		"half of the slowest rate": {perSecond: slowestDownload / 2, parts: 1000, failsAfter: 2 * timeout},
 		"a fast answer that stops": {perSecond: 1 << 20, parts: 1, hangs: true, failsAfter: timeout},
 		"a slow upload":            {upload: 50 * slowestUpload, silent: 50 * time.Second},
-		"an upload that hangs":     {upload: 50 * slowestUpload, silent: time.Hour, failsAfter: timeout + 50*time.Second},
+		"an upload that hangs":     {upload: 50 * slowestUpload, silent: time.Hour, failsAfter: time.Minute},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -44,15 +44,16 @@ func TestOnlyATransferThatAdvancesMayLast(t *testing.T) {
 			}))
 			defer time.Sleep(2 * time.Hour) // the handler ends
 			client, began := server.Client(), time.Now()
-			req, _ := http.NewRequestWithContext(t.Context(), "POST", server.URL, bytes.NewReader(make([]byte, c.upload)))
+			upload := bytes.NewReader(make([]byte, c.upload))
+			req, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, server.URL, upload)
 			resp, err := Do(req, timeout, client.Do)
 			if err == nil {
 				_, err = io.Copy(io.Discard, resp.Body)
 				_ = resp.Body.Close()
 			}
 			took := time.Since(began)
-			if c.failsAfter == 0 && err != nil ||
-				c.failsAfter != 0 && (!errors.Is(err, context.DeadlineExceeded) || (took-c.failsAfter).Abs() > time.Second) {
+			timedOut := errors.Is(err, context.DeadlineExceeded) && (took-c.failsAfter).Abs() <= time.Second
+			if c.failsAfter == 0 && err != nil || c.failsAfter != 0 && !timedOut {
 				t.Errorf("%s: %v after %v", name, err, took)
 			}
 		})
