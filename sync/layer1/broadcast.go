@@ -59,8 +59,11 @@ func (r *router) sendToAll(ctx context.Context, raw []byte) []error {
 		wg.Go(func() {
 			errs[i] = r.ask(ctx, e, new(common.Hash), sendMethod, hexutil.Bytes(raw))
 			close(answered)
+			// A silent endpoint must not hold up the next transaction. It gets longer if it could still give a better answer.
 			if <-begun; errs[i] == nil {
-				time.AfterFunc(r.timeout/10, cancel) // a silent endpoint must not hold up the next transaction
+				time.AfterFunc(r.timeout/10, cancel)
+			} else if why := errs[i].Error(); knownOrNonceUsed(why) || replacementUnderpriced(why) {
+				time.AfterFunc(r.timeout, cancel)
 			}
 		})
 		if blobs && i < len(r.endpoints)-1 {

@@ -53,9 +53,6 @@ func (p *Posting) title(rollup common.Address) contract.BulletinTitle {
 	}
 }
 
-// Estimate returns what the parts use at Amsterdam's prices. [Contract.EstimatePost] asks the chain.
-func (p *Posting) Estimate() cost.Estimate { return p.estimate(cost.Model{}, common.Address{}) }
-
 // estimate sums the parts. A node cannot estimate them, because the bulletin takes each only after the one before it.
 func (p *Posting) estimate(model cost.Model, rollup common.Address) (total cost.Estimate) {
 	title, parts := p.title(rollup), p.Parts()

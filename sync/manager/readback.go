@@ -4,6 +4,7 @@ package manager
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -13,12 +14,18 @@ import (
 // readBackWait is for how long a poll waits for a read that it has started. It spares the usual commit a second poll.
 const readBackWait = 500 * time.Millisecond
 
+// readBackOverdue is when a read counts as failing, so that the duty's status shows it. The read continues.
+const readBackOverdue = 5 * time.Minute
+
+var errReadBackOverdue = errors.New("a provider has been sending the commit's data for more than five minutes")
+
 // readBack runs one read at a time. It belongs to the follow duty. Each request of a read has a deadline, and the whole
 // read has none: a large commit at a slow provider would miss it at every attempt.
 type readBack struct {
 	read func(context.Context, cursor.Anchor) error
 
 	of     cursor.Anchor
+	began  time.Time
 	cancel context.CancelFunc // nil if no read runs
 	done   chan struct{}
 	result error // of the running read, once done is closed
@@ -32,7 +39,7 @@ func (r *readBack) outcome(ctx context.Context, a cursor.Anchor) (read bool, _ e
 	}
 	if r.cancel == nil {
 		reading, cancel := context.WithCancel(context.WithoutCancel(ctx))
-		r.of, r.cancel, r.done = a, cancel, make(chan struct{})
+		r.of, r.began, r.cancel, r.done = a, time.Now(), cancel, make(chan struct{})
 		go func() {
 			defer close(r.done)
 			r.result = r.read(reading, a)
@@ -45,8 +52,11 @@ func (r *readBack) outcome(ctx context.Context, a cursor.Anchor) (read bool, _ e
 		r.failed = r.result
 		return r.result == nil, r.result
 	default:
-		return false, r.failed
 	}
+	if time.Since(r.began) > readBackOverdue {
+		return false, errReadBackOverdue
+	}
+	return false, r.failed
 }
 
 // stop ends the running read, and forgets all results.

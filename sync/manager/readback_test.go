@@ -51,7 +51,11 @@ func TestASlowReadBackEnds(t *testing.T) {
 		}}
 		defer r.stop()
 		_, _ = r.outcome(t.Context(), cursor.Anchor{})
-		time.Sleep(time.Hour)
+		time.Sleep(time.Hour / 2)
+		if _, err := r.outcome(t.Context(), cursor.Anchor{}); !errors.Is(err, errReadBackOverdue) {
+			t.Errorf("after half an hour: %v", err)
+		}
+		time.Sleep(time.Hour / 2)
 		if read, err := r.outcome(t.Context(), cursor.Anchor{}); !read {
 			t.Error(err)
 		}

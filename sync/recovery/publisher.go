@@ -184,8 +184,12 @@ func (p *Publisher) checkPrice(ctx context.Context, account [20]byte, posting *l
 	if err != nil {
 		return err
 	}
+	estimate, err := p.Contract.EstimatePost(ctx, account, posting)
+	if err != nil {
+		return err
+	}
 	now, caps := fees.Next(), p.Caps()
-	switch price := posting.Estimate().Wei(now); {
+	switch price := estimate.Wei(now); {
 	case now.BaseFee.Cmp(caps.BaseFee) > 0:
 		return errors.New("the base fee is above l1.max_fee_gwei")
 	case posting.Blobs && now.BlobFee.Cmp(caps.BlobFee) > 0:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -62,6 +63,8 @@ type Manager struct {
 	Logger   *slog.Logger
 
 	OtherNode func(error) bool // reports whether a call failed because another replica has the address
+
+	claims sync.Mutex // held from reading a claim to recording it, so that a renewal cannot follow its end
 }
 
 // caughtUpRounds is the number of exchanges within which a member must complete a round to have caught up (Ongaro's

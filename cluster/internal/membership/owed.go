@@ -52,13 +52,18 @@ func (m *Manager) renewClaims(ctx context.Context) {
 	for ctx.Err() == nil {
 		task.Sleep(ctx, m.Interval)
 		for id, s := range m.Raft.Servers() {
-			if s.Suffrage == raft.Voter {
-				continue
-			}
-			if age, owed := m.findClaim(id); owed && age >= cursor.MaxAudit/2 {
-				_ = m.recordClaim(ctx, id) // the next round tries again
+			if s.Suffrage != raft.Voter {
+				m.renewClaim(ctx, id)
 			}
 		}
+	}
+}
+
+func (m *Manager) renewClaim(ctx context.Context, id string) {
+	m.claims.Lock()
+	defer m.claims.Unlock()
+	if age, owed := m.findClaim(id); owed && age >= cursor.MaxAudit/2 {
+		_ = m.recordClaim(ctx, id) // the next round tries again
 	}
 }
 
@@ -73,5 +78,7 @@ func (m *Manager) settle(ctx context.Context, id string) error {
 	if !m.owesVote(id) {
 		return nil
 	}
+	m.claims.Lock()
+	defer m.claims.Unlock()
 	return m.Leader.RecordAction(ctx, settledMethod, id)
 }
