@@ -101,10 +101,13 @@ func Start(ctx context.Context, kind Kind, cfg embedded.Config) (Chain, error) {
 		if err != nil {
 			return nil, err
 		}
-		return inProcess{c}, nil
+		return inProcess{c, kind}, nil
 	}
 }
 
-type inProcess struct{ *embedded.Chain }
+type inProcess struct {
+	*embedded.Chain
+	kind Kind
+}
 
-func (inProcess) Kind() Kind { return Embedded }
+func (c inProcess) Kind() Kind { return c.kind }
