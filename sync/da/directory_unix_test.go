@@ -25,7 +25,7 @@ func TestRootWritesForTheArchivesOwner(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer archive.Close()
+	defer archive.Close() //nolint:errcheck // the test is over
 	release, err := archive.Hold(t.Context())
 	if err != nil {
 		t.Fatal(err)

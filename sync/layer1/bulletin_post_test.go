@@ -27,8 +27,12 @@ func TestPostingEstimates(t *testing.T) {
 			bytes int
 			blobs bool
 		}{
-			{1000, false}, {1000, false}, {30_000, false}, {450_000, false},
-			{1000, true}, {da.MaxBlobs*da.BlobCapacity + 1, true},
+			{1000, false},
+			{1000, false},
+			{30_000, false},
+			{450_000, false},
+			{1000, true},
+			{da.MaxBlobs*da.BlobCapacity + 1, true},
 		} {
 			p := &layer1.Posting{Batch: uint64(i + 1), Data: bytes.Repeat([]byte{1}, shape.bytes), Blobs: shape.blobs}
 			got, err := c.EstimatePost(t.Context(), embedded.DevAddress(ownerKey), p)

@@ -225,7 +225,7 @@ func TestRevertToAHeaderThatCodeHasComputed(t *testing.T) {
 			x.endpoint.ServeHTTP(w, r)
 			return
 		}
-		fmt.Fprintf(w, `{"jsonrpc":"2.0","id":1,"result":{"input":"%#x","calls":[{"input":"%#x"}]}}`, inverted, call)
+		_, _ = fmt.Fprintf(w, `{"jsonrpc":"2.0","id":1,"result":{"input":"%#x","calls":[{"input":"%#x"}]}}`, inverted, call)
 	}))
 	defer tracing.Close()
 	x.flags[slices.Index(x.flags, x.endpoint.URL)] = tracing.URL
