@@ -54,9 +54,9 @@ func TestLeadershipReturnsToAPreferredReplica(t *testing.T) {
 		g.leadsAfter(90*time.Second, far, 0, "while its L1 endpoints disagree")
 
 		near.node.SetAudit(nil)
-		c := &client{g: g, session: 1}
+		c, ctx := &client{g: g, session: 1}, oneMinute(t)
 		for began := time.Now(); time.Since(began) < 20*time.Second; time.Sleep(20 * time.Millisecond) {
-			if _, err := c.next(oneMinute(t)); err != nil {
+			if _, err := c.next(ctx); err != nil {
 				t.Fatal(err)
 			}
 		}
