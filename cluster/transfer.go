@@ -154,9 +154,16 @@ func (ho *handover) successors(ctx context.Context) (able []string, unable map[s
 		})
 	}
 	asked.Wait()
-	slices.SortFunc(able, func(a, b string) int { return cmp.Or(cmp.Compare(last[b], last[a]), cmp.Compare(a, b)) })
-	favoured := slices.DeleteFunc(slices.Clone(able), func(id string) bool { return !ho.favoured(id) })
-	return append(favoured, slices.DeleteFunc(able, func(id string) bool { return slices.Contains(favoured, id) })...), unable
+	favour := map[string]int{} // read once, because the answer may change during the sort
+	for _, id := range able {
+		if ho.favoured(id) {
+			favour[id] = 1
+		}
+	}
+	slices.SortFunc(able, func(a, b string) int {
+		return cmp.Or(cmp.Compare(favour[b], favour[a]), cmp.Compare(last[b], last[a]), cmp.Compare(a, b))
+	})
+	return able, unable
 }
 
 // transferTo has one follower elected, and returns nil once this node does not lead any more.
