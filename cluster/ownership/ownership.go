@@ -62,6 +62,14 @@ func Of(name string, except ...string) Tree {
 	return t
 }
 
+// OfSecrets is [Of] for private keys. They never go to a group, whose members may be more than the service.
+func OfSecrets(name string) Tree {
+	if t := Of(name); t.base != "" && ownerOf(t.baseInfo).user != 0 {
+		return t
+	}
+	return Tree{}
+}
+
 func treeOf(name string) Tree {
 	base, err := filepath.Abs(name)
 	if err != nil || name == "" || os.Geteuid() != 0 {

@@ -135,3 +135,14 @@ func TestKeep(t *testing.T) {
 		t.Errorf("the new file keeps %v, and has group %d", kept, ownerOf(info).group)
 	}
 }
+
+func TestSecretsGoToNoGroup(t *testing.T) {
+	dir := serviceDir(t, 0)
+	tree := OfSecrets(dir)
+	key := write(t, filepath.Join(dir, "ca", "ca.key"), 0)
+	must(t, tree.GiveNew())
+	info, err := os.Stat(key)
+	if must(t, err); info.Mode().Perm() != 0o600 {
+		t.Errorf("the key has mode %v", info.Mode())
+	}
+}

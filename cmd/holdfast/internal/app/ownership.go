@@ -13,6 +13,9 @@ import (
 // WillWrite names a file or a directory of a replica, before the command writes to it.
 func (a *App) WillWrite(name string) { a.written = append(a.written, ownership.Of(name)) }
 
+// WillWriteSecrets is WillWrite for a directory that gets private keys.
+func (a *App) WillWriteSecrets(dir string) { a.written = append(a.written, ownership.OfSecrets(dir)) }
+
 // mayWriteAs is WillWrite for a configuration's directories. Even a command that only reads them may leave a lock file
 // or a compiled program. An archive is too large to search, and hands its files over at each write.
 func (a *App) mayWriteAs(cfg *config.Config) {

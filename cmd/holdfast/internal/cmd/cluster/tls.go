@@ -87,7 +87,7 @@ func newTLSIssue(a *app.App) *cobra.Command {
 			"tls.key and ca.crt. Name it in tls.directory of a replica, or in --credentials of a command.",
 		RunE: func(*cobra.Command, []string) error {
 			if f.node != "" {
-				a.WillWrite(f.out)
+				a.WillWriteSecrets(f.out)
 			}
 			return runTLSIssue(a.Printer, f)
 		},

@@ -64,7 +64,7 @@ waits are 60 times shorter, and --exit-deadline may be short.`,
 			if f.Production {
 				takeProductionDefaults(&f, cmd)
 			}
-			a.WillWrite(f.Dir)
+			a.WillWriteSecrets(f.Dir)
 			return setup.Run(cmd.Context(), a, f)
 		},
 	}
