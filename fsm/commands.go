@@ -155,11 +155,12 @@ func (a *applier) executeEntry(result *Result) error {
 		result.Receipts = receipts
 	}
 	halted := r.cursor.Halted(cursor.ScopeIntake)
+	takesCancels := halted && r.minVersion >= ClosedCancels && r.cursor.OnlyClosed()
 	traded := 0
 	r.beginRecording()
 	for i := range a.entry.Submissions {
-		receipt := &receipts[i]
-		if err := a.applySubmission(&a.entry.Submissions[i], halted, receipt); err != nil {
+		s, receipt := &a.entry.Submissions[i], &receipts[i]
+		if err := a.applySubmission(s, halted && (!takesCancels || !protects(s.Transition.Kind)), receipt); err != nil {
 			return err
 		}
 		if tookEffect(receipt) {
@@ -172,6 +173,12 @@ func (a *applier) executeEntry(result *Result) error {
 	}
 	a.keepOrderChanges()
 	return r.store.Err()
+}
+
+// protects reports whether a closed cluster takes a kind of transition. A recovery loses the last cancels and the last
+// halt of a market, and these must be repeated before anybody trades against the orders that are back.
+func protects(k command.Kind) bool {
+	return k == command.Cancel || k == command.CancelAll || k == command.UpdateMarket
 }
 
 // applySubmission fills in the receipt of one submission: a stored one for a

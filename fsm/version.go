@@ -63,6 +63,10 @@ const StoppingSessions uint32 = 6
 // quota of them.
 const RecentIDs uint32 = 6
 
+// ClosedCancels is the minimum version from which a recovered cluster takes cancels and market updates while it is
+// closed.
+const ClosedCancels uint32 = 6
+
 // MaxReceipts is how many unacknowledged receipts, and fills and reductions in them, all sessions keep together. It
 // holds from SessionOwners on.
 const MaxReceipts = 1 << 20

@@ -20,7 +20,7 @@ const (
 	HaltThawed                                 // L1 no longer shows the freeze
 	HaltRecoveredWithoutL1                     // nothing confirms that L1 anchors the recovered state
 	HaltHeldBack                               // a recovery or a failed rollback has left doubtful batches, from Batch on
-	HaltUnknownDecisions                       // a recovery could not learn the halts, limits and settings
+	HaltRecovered                              // the cluster has been recovered, and no operator has opened it yet
 )
 
 // HaltCause decides who may end a halt. It follows from the [HaltKind].
@@ -56,7 +56,7 @@ var haltRows = [...]haltRow{
 	HaltThawed:             {name: "thawed", remedies: remedyFacts.thawed},
 	HaltRecoveredWithoutL1: {name: "recovered_without_l1", remedies: remedyFacts.recoveredWithoutL1},
 	HaltHeldBack:           {name: "held_back", disputes: true, remedies: remedyFacts.heldBack},
-	HaltUnknownDecisions:   {name: "unknown_decisions", remedies: remedyFacts.unknownDecisions},
+	HaltRecovered:          {name: "recovered", remedies: remedyFacts.recovered},
 }
 
 const lastHaltKind = HaltKind(len(haltRows) - 1)

@@ -52,6 +52,12 @@ func beginHalted(c *cursor.Cursor, at cursor.Context, exit string, halts ...curs
 	}
 }
 
+// unknownDecisions is HaltRecovered with the reason that it had below TypedHalts.
+func unknownDecisions() cursor.Halting {
+	const reason = "a recovery could not learn the decisions"
+	return cursor.Halting{Scope: everything, Kind: cursor.HaltRecovered, Reason: reason}
+}
+
 func withoutL1() cursor.Halting {
 	return cursor.Halting{Scope: everything, Kind: cursor.HaltRecoveredWithoutL1, Reason: "recovered without L1"}
 }
@@ -289,13 +295,13 @@ func TestRemediesAfterAStoppedPlan(t *testing.T) {
 func TestRecoveryLosesNoHalt(t *testing.T) {
 	underBothForms(t, func(t *testing.T, w *world) {
 		t.Helper()
-		beginHalted(w.c, w.at, "", cursor.HeldBack(3), cursor.UnknownDecisions(), maintenance())
+		beginHalted(w.c, w.at, "", cursor.HeldBack(3), unknownDecisions(), maintenance())
 		want := "recover reconcile --batch 2, cluster resume --scope all --cause held_back"
 		if w.at.MinVersion < cursor.TypedHalts { // the three halts share a record
-			want += ",unknown_decisions,operator"
+			want += ",recovered,operator"
 		}
 		w.wantRemedy(cursor.HaltHeldBack, want)
-		for _, reason := range []string{maintenance().Reason, cursor.UnknownDecisions().Reason} {
+		for _, reason := range []string{maintenance().Reason, unknownDecisions().Reason} {
 			if !strings.Contains(fmt.Sprint(w.c.Halts()), reason) {
 				t.Errorf("%q is lost", reason)
 			}
@@ -406,7 +412,7 @@ func TestOldHaltsKeepTheirMeaning(t *testing.T) {
 		"the contract is frozen at batch 7":                                     "frozen 0",
 		"L1 no longer shows the contract as frozen":                             "thawed 0",
 		"recovered without L1: nobody has confirmed that it anchors this state": "recovered_without_l1 0",
-		cursor.UnknownDecisions().Reason:                                        "unknown_decisions 0",
+		unknownDecisions().Reason:                                               "recovered 0",
 		"anything else":                                                         "other 0",
 	} {
 		c := cursor.New()
@@ -430,13 +436,13 @@ func TestANewHaltKeepsTheCausesOfASharedRecord(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, 5)
 			w.at = cursor.Context{Index: 10, TimeMs: 100, MinVersion: cursor.TypedHalts - 1}
-			beginHalted(w.c, w.at, "", cursor.HeldBack(4), cursor.UnknownDecisions(), withoutL1())
+			beginHalted(w.c, w.at, "", cursor.HeldBack(4), unknownDecisions(), withoutL1())
 			w.at.MinVersion = cursor.TypedHalts
 			if again := w.c.HaltsToPropose(cursor.HeldBack(4)); again != nil {
 				t.Errorf("the same halt needs %+v", again)
 			}
 			halt(w, cursor.NotRolledBack(3))
-			for _, kind := range []cursor.HaltKind{cursor.HaltHeldBack, cursor.HaltUnknownDecisions, cursor.HaltRecoveredWithoutL1} {
+			for _, kind := range []cursor.HaltKind{cursor.HaltHeldBack, cursor.HaltRecovered, cursor.HaltRecoveredWithoutL1} {
 				if got := w.c.HaltedFor(kind); got != everything {
 					t.Errorf("%s halts the scopes %d", kind, got)
 				}

@@ -44,7 +44,7 @@ var oldReasons = []struct {
 	{withoutL1Reason, "", HaltRecoveredWithoutL1, ""},
 	{heldBackReason, "", HaltHeldBack, "from batch "},
 	{notRolledBackReason, "", HaltHeldBack, "from batch "},
-	{unknownDecisionsReason, "", HaltUnknownDecisions, ""},
+	{unknownDecisionsReason, "", HaltRecovered, ""},
 	{"", "L1: reorganization ", HaltFinalityReorg, ""},
 	{"", "L1 contract holds ", HaltFinalityReorg, ""},
 }

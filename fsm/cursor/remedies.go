@@ -333,7 +333,7 @@ func (f remedyFacts) heldBack() []Remedy {
 	return append(remedies, remedy(text, f.resume))
 }
 
-func (f remedyFacts) unknownDecisions() []Remedy {
-	return []Remedy{remedy("set the lost cluster's limits and settings again, and check the unverified batches",
+func (f remedyFacts) recovered() []Remedy {
+	return []Remedy{remedy("check the limits and settings, and cancel again the orders whose cancels were lost",
 		f.resume)}
 }

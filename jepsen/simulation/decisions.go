@@ -140,7 +140,7 @@ func (s *simulation) mayForget(since time.Time, last *cursor.Cursor) []decided {
 func (s *simulation) compareDecisions(before lostCluster, way string) {
 	s.trace.reach("recovery", way)
 	s.recovers()
-	if s.day.settings != "" && s.newest().Cursor().HaltedFor(cursor.HaltUnknownDecisions) != 0 {
+	if s.day.settings != "" && s.newest().Cursor().HaltedFor(cursor.HaltRecovered) != 0 {
 		s.insist("config apply %s", s.day.settings) // as the halt's remedy says
 	}
 	s.must(before.keptBy(s.newest(), way, 0))

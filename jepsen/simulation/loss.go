@@ -41,7 +41,7 @@ func (s *simulation) loseAll() (lost lostCluster) {
 	s.random.faulty.Store(false)
 	time.Sleep(probeLimit) // the last answers arrive
 	s.net.with(func() { s.net.deaf = false })
-	s.permitHalts(cursor.HaltSuperseded, cursor.HaltL1Differs, cursor.HaltHeldBack, cursor.HaltUnknownDecisions)
+	s.permitHalts(cursor.HaltSuperseded, cursor.HaltL1Differs, cursor.HaltHeldBack, cursor.HaltRecovered)
 	lost.decisions = s.mayForget(since, lost.survivor.machine.Cursor())
 	s.l1.with(func() { s.l1.irrevocable = append(s.l1.irrevocable, s.l1.chain.Pending()...) })
 	s.day.removeCauses() // the new cluster has other machines

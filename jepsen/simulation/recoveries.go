@@ -141,7 +141,7 @@ func (s *simulation) loseDecisions(line string, destroy func()) {
 	before.decisions = s.decisions.onlyExported()
 	result := s.recoverBy(before, line+withConfig+s.takeOver())
 	allVerified := func(c *ledger.Contract) bool { return c.Verified >= result.Batch }
-	if s.expectHalt(cursor.HaltUnknownDecisions) && !slices.ContainsFunc(result.sources.L1, allVerified) {
+	if s.expectHalt(cursor.HaltRecovered) && !slices.ContainsFunc(result.sources.L1, allVerified) {
 		s.expectHalt(cursor.HaltHeldBack)
 	}
 }

@@ -13,22 +13,22 @@ func TestResumeEndsOnlyTheNamedCause(t *testing.T) {
 	const both = cursor.ScopeIntake | cursor.ScopeAnchoring
 	operator := cursor.OperatorHalt(both, "tea; also recovered without L1", 0)
 	withoutL1 := cursor.Halting{Scope: both, Kind: cursor.HaltRecoveredWithoutL1, Reason: "recovered without L1"}
-	recovered := []cursor.Halting{cursor.HeldBack(3), cursor.UnknownDecisions()}
+	recovered := []cursor.Halting{cursor.HeldBack(3), cursor.Closed()}
 	for _, c := range []struct {
 		halts   []cursor.Halting
 		cause   string
 		version uint32
 		want    string
 	}{
-		{recovered, "held_back,unknown_decisions", 4, "held_back true;unknown_decisions false;"},
-		{recovered, "unknown_decisions", 4, "unknown_decisions false;"},
+		{recovered, "held_back,recovered", 4, "held_back true;recovered false;"},
+		{recovered, "recovered", 4, "recovered false;"},
 		{recovered, "operator", 4, ""},
 		{recovered, "operator", 3, ""},
 		{recovered, "misspelt", 4, "refused"},
 		{recovered, "held_back,", 4, "refused"},
-		{recovered, "unknown_decisions", 3, "refused"},
+		{recovered, "recovered", 3, "refused"},
 		{recovered, "held_back", 3, "refused"},
-		{recovered, "held_back,unknown_decisions", 3, "held_back true;"},
+		{recovered, "held_back,recovered", 3, "held_back true;"},
 		{[]cursor.Halting{operator}, "operator", 3, "operator false;"},
 		{[]cursor.Halting{operator, cursor.HeldBack(3)}, "operator", 3, "refused"},
 		{[]cursor.Halting{operator, withoutL1}, "operator", 4, "operator false;"},

@@ -412,7 +412,6 @@ func (r *rig) recoverDirectories(to recovery.Target, evidence string, guardian l
 			Contract: r.l1Contract(), Client: r.client, Set: r.da, Machine: fsm.Config{NodeID: "recovery"}, Directory: seed,
 			Cluster: storage.SeedConfig{Cluster: "holdfast", LogStore: storage.StoreBoltDB, Peers: r.peers},
 			Genesis: genesis, TakeOver: guardian, Evidence: evidence, Poll: poll,
-			AcceptUnknownDecisions: true, // the rig's operator has no halts or limits to lose
 		}, to, "")
 		r.check(perr)
 		report, err = plan.Run(r.t.Context())

@@ -27,51 +27,12 @@ func (p *Plan) inheritAfterReplay(ctx context.Context, s start, state *fsm.Repla
 	if err := p.learn(ctx, loaded); err != nil {
 		return fmt.Errorf("recovery: read the decisions: %w", err)
 	}
-	last, err := p.lastHeader(ctx, state)
-	if err != nil { // the replay may still get it, at another attempt
-		return p.inherit(ctx, nil, decide.Unreadable)
-	}
-	return p.inherit(ctx, nil, p.doubt(last))
-}
-
-// doubt says why decisions about a history that ends with a batch may be missing.
-func (p *Plan) doubt(last batch.Header) decide.Doubt {
-	if p.earlier == nil {
-		return p.learned.coverage.Doubt(last)
-	}
-	own, earlier := p.learned.coverage.Doubt(batch.Header{}), p.earlier.coverage.Doubt(last)
-	if own.Unknown(false) {
-		return own
-	}
-	return cmp.Or(earlier, own)
-}
-
-// lastHeader returns the header of the batch that the replay of a state ends with; zero for batch 0.
-func (p *Plan) lastHeader(ctx context.Context, state *fsm.Replayer) (batch.Header, error) {
-	n := p.chain.last()
-	if n == 0 {
-		return batch.Header{}, nil
-	}
-	if b, err := state.Sealed(n); err == nil {
-		return b.Header, nil
-	}
-	return p.reader().Header(ctx, p.chain.after(n - 1)[0].commit())
-}
-
-// inheritWhole is inherit for a state that continues whole.
-func (p *Plan) inheritWhole(ctx context.Context) error {
-	whole := &p.whole.Remains
-	var last batch.Header
-	if n := len(whole.Batches); n > 0 {
-		last = whole.Batches[n-1]
-	}
-	return p.inherit(ctx, whole, p.doubt(last))
+	return p.inherit(ctx, nil)
 }
 
 // inherit plans what the new lineage inherits, after learn. whole is the state that continues, or nil for a replay.
-func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains, doubt decide.Doubt) (err error) {
+func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains) (err error) {
 	facts := p.recovered(whole)
-	facts.Unknown = doubt.Unknown(facts.Confirm)
 	if facts.Newest > facts.Committed {
 		after, failed := p.config.Contract.Aftermath(ctx, p.history)
 		if failed != nil {
@@ -83,7 +44,7 @@ func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains, doubt decide.Dou
 		}
 	}
 	begins := decide.Begin(facts)
-	in := fsm.Inheritance{Ended: begins.Ended, Halts: begins.Halts}
+	in := fsm.Inheritance{Ended: begins.Ended, Halts: begins.Halts()}
 	if !facts.Own {
 		in.Decisions = p.learned.newest.Decisions
 	}
@@ -100,7 +61,7 @@ func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains, doubt decide.Dou
 	}
 	p.inherits = in
 	p.Report.Decisions = outcome{
-		origin: p.learned.newest, in: in, begins: begins, doubt: doubt, unknown: facts.Unknown,
+		origin: p.learned.newest, in: in, begins: begins,
 		whole: whole != nil, sessions: whole != nil && p.whole.kind == decide.Directory,
 	}.report()
 	return nil
@@ -108,7 +69,7 @@ func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains, doubt decide.Dou
 
 // recovered returns the facts that need no further reads.
 func (p *Plan) recovered(whole *fsm.Remains) decide.Recovered {
-	r := decide.Recovered{Newest: p.chain.last(), Confirm: !p.config.AcceptUnknownDecisions}
+	r := decide.Recovered{Newest: p.chain.last()}
 	if d := p.learned.newest.Decisions; d != nil {
 		r.Decided = decidedBy(d, whole)
 		r.Own = r.Own && p.way != wayNewest // that plan has compared the state with L1, as the lost cluster's halts asked

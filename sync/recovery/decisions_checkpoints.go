@@ -22,12 +22,14 @@ func (p *Plan) listCheckpoints(ctx context.Context, known *learned) []Listed {
 		}
 		return all, failed
 	})
-	known.coverage.UnreadCopy = err != nil
+	if err != nil {
+		p.noteUnreadCheckpoint("the checkpoints, as a source of decisions", err)
+	}
 	return list
 }
 
-// noteUnreadManifests notes each checkpoint without a readable manifest that, by its name, is newer than all states.
-func (p *Plan) noteUnreadManifests(list []Listed, states []origin, lineages [][16]byte, known *learned) {
+// noteUnreadManifests reports each checkpoint without a readable manifest that, by its name, is newer than all states.
+func (p *Plan) noteUnreadManifests(list []Listed, states []origin, lineages [][16]byte) {
 	if newest := newestOrigin(states, lineages).Decisions; newest != nil {
 		lineages = lineages[:slices.Index(lineages, newest.Genesis.Lineage)+1] // without its predecessors
 	}
@@ -35,13 +37,12 @@ func (p *Plan) noteUnreadManifests(list []Listed, states []origin, lineages [][1
 		n, ok := parseCheckpointName(l.Name)
 		if ok && l.Err != nil && slices.Contains(lineages, n.lineage) &&
 			!anyAsNew(states, decide.Source{Lineage: n.lineage, Index: n.index}) {
-			p.noteUnreadCheckpoint("checkpoint "+l.Name, l.Err, known)
+			p.noteUnreadCheckpoint("checkpoint "+l.Name, l.Err)
 		}
 	}
 }
 
-func (p *Plan) noteUnreadCheckpoint(name string, err error, known *learned) {
-	known.coverage.UnreadCopy = true
+func (p *Plan) noteUnreadCheckpoint(name string, err error) {
 	if !slices.ContainsFunc(p.Report.Refused, func(r Refusal) bool { return r.What == name }) {
 		p.Report.refuse(name, err)
 	}
@@ -82,7 +83,7 @@ func (p *Plan) withNewestCheckpoint(
 			machine.Close()
 			return append(states, origin{name, decide.Copy, list[i].Manifest.Term, remains})
 		}
-		p.noteUnreadCheckpoint(name, err, known)
+		p.noteUnreadCheckpoint(name, err)
 		sources[i] = decide.Source{}
 	}
 }

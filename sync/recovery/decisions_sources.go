@@ -36,8 +36,9 @@ type learned struct {
 	newest   origin         // zero if no source has decisions
 	keys     origin         // zero if none is a whole state
 	alleged  *fsm.Decisions // of the last record, if another account than the submitter has signed it
-	coverage decide.Coverage
-	down     bool // the archive stayed unreachable, so reads are no longer repeated
+	silent   [][16]byte     // the later holders of the contract, which have left no source
+	markTerm uint64         // of the last mark of the lineage that has the newest decisions
+	down     bool           // the archive stayed unreachable, so reads are no longer repeated
 }
 
 // reread repeats a failed read of the archive, but only once if it keeps reaching its deadline.
@@ -112,7 +113,7 @@ func (p *Plan) readSources(ctx context.Context, lineages [][16]byte, loaded orig
 	l := &learned{}
 	list := p.listCheckpoints(ctx, l)
 	states = p.withNewestCheckpoint(ctx, list, states, lineages, l)
-	p.noteUnreadManifests(list, states, lineages, l)
+	p.noteUnreadManifests(list, states, lineages)
 	l.keys = newestOrigin(states, lineages)
 	for _, lineage := range lineages {
 		records, failed := p.readRecords(ctx, lineage, l)
@@ -122,38 +123,17 @@ func (p *Plan) readSources(ctx context.Context, lineages [][16]byte, loaded orig
 		origins := slices.DeleteFunc(slices.Concat(states, records), func(o origin) bool {
 			return o.Decisions.Genesis.Lineage != lineage
 		})
-		if p.cover(ctx, lineage, origins, l); len(origins) > 0 {
-			l.newest = newestOrigin(origins, lineages)
+		if len(origins) > 0 {
+			marks, _ := p.readMarks(ctx, lineage) // the count of the loss reports a failure
+			l.newest, l.markTerm = newestOrigin(origins, lineages), marks.Latest.Term
 			break
 		}
+		l.silent = append(l.silent, lineage)
 	}
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
 	return l, nil
-}
-
-// cover adds a lineage's sources and marks to the coverage. A lineage without a source counts as a successor.
-func (p *Plan) cover(ctx context.Context, lineage [16]byte, origins []origin, l *learned) {
-	marks, err := reread(ctx, p, l, func() (Marks, error) { return p.readMarks(ctx, lineage) })
-	c, m := &l.coverage, marks.Latest
-	if err != nil {
-		c.Unread = true
-		p.Report.refuse("the marks that confirm the decisions", err)
-	}
-	if len(origins) == 0 {
-		committed := lineage == p.history.State.Lineage && p.history.State.Epoch > 0
-		c.Successors = append(c.Successors, lineage)
-		c.SuccessorRan = c.SuccessorRan || committed || m.Sequence > 0 || len(marks.Refused) > 0
-		return
-	}
-	for _, o := range origins {
-		c.Sources = append(c.Sources, o.source())
-	}
-	c.Mark, c.MarkTerm = decide.Point{Sequence: m.Sequence, TimeMs: m.TimeMs}, m.Term
-	for name := range marks.Refused {
-		c.InvalidTerm = max(c.InvalidTerm, termOf(name))
-	}
 }
 
 // lineagesOf returns the lineages whose decisions count, the last one first. One that took the contract over may never
@@ -185,7 +165,7 @@ func (p *Plan) lineagesOf(ctx context.Context, loaded origin) (lineages [][16]by
 	return lineages, nil
 }
 
-// readRecords returns the usable records of a lineage, and notes in l if the last one is not among them. It fails only
+// readRecords returns the usable records of a lineage, and notes in l what an unusable last one alleges. It fails only
 // if the cluster ran a later release.
 func (p *Plan) readRecords(ctx context.Context, lineage [16]byte, l *learned) (records []origin, _ error) {
 	names, err := reread(ctx, p, l, func() ([]string, error) {
@@ -193,7 +173,7 @@ func (p *Plan) readRecords(ctx context.Context, lineage [16]byte, l *learned) (r
 	})
 	if err != nil {
 		p.Report.refuse("the records of decisions", err)
-		l.coverage.Unread, names = true, nil
+		names = nil
 	}
 	for i, name := range names {
 		switch d, err := p.readDecisions(ctx, name, l); {
@@ -204,7 +184,7 @@ func (p *Plan) readRecords(ctx context.Context, lineage [16]byte, l *learned) (r
 				origin{"the leader's record " + name, decide.Record, termOf(name), fsm.Remains{Decisions: d}})
 		default:
 			if p.Report.refuse(name, err); i == len(names)-1 {
-				l.coverage.Unread, l.alleged = true, cmp.Or(l.alleged, d)
+				l.alleged = cmp.Or(l.alleged, d)
 			}
 		}
 	}

@@ -52,9 +52,14 @@ func (w *world) record(account int) {
 // withdraw withdraws 10 units under an idempotency key.
 func (w *world) withdraw(key string) session.Receipt {
 	w.t.Helper()
-	subs := []command.Submission{{Key: session.NewKey("script", key), Transition: command.Transition{
+	return w.submitOnce(key, command.Transition{
 		Kind: command.Withdraw, Account: 1, Asset: 1, Amount: 10, Address: command.Address{9},
-	}}}
+	})
+}
+
+func (w *world) submitOnce(key string, t command.Transition) session.Receipt {
+	w.t.Helper()
+	subs := []command.Submission{{Key: session.NewKey("script", key), Transition: t}}
 	body := command.AppendClaims(command.AppendKeys(nil, subs), subs)
 	body = batch.EncodeEntry(body, &command.Entry{TimeMs: w.now(), Submissions: subs})
 	return w.must(command.TypeKeyedEntry, body).Receipts[0]
@@ -83,7 +88,7 @@ func (w *world) copies() (c copies) {
 func (w *world) recoverBy(way string, from copies) (*world, *recovery.Report) {
 	w.t.Helper()
 	ctx, c := w.t.Context(), w.config(filepath.Join(w.t.TempDir(), "data"))
-	c.TakeOver, c.AcceptUnknownDecisions, c.Genesis.MinVersion = nil, false, fsm.Version
+	c.TakeOver, c.Genesis.MinVersion = nil, fsm.Version
 	var plan interface {
 		Run(context.Context) (*recovery.Report, error)
 	}
@@ -134,15 +139,15 @@ func TestDecisionsSurviveEveryRecovery(t *testing.T) {
 			var text strings.Builder
 			w.check(report.Text(&text))
 			for what, kept := range map[string]bool{
-				"versions":  s.MinVersion == max(minVersion, fsm.BaseVersion) && s.ProgramVersion == 2,
-				"lease":     s.Lease.State == fsm.LeaseEnded && s.Lease.Epoch == 1,
-				"limit":     slices.Equal(c.Outflows(got.ms), []cursor.Outflow{{Asset: 1, Daily: 25, Withdrawn: 10}}),
-				"setting":   c.CoreRequired(),
-				"symbol":    c.Symbol(cursor.Listing{ID: 1}) == "ETH",
-				"rollback":  s.Batch == 1 && len(c.Rollbacks()) == 1 && c.Rollbacks()[0].Index <= s.Index,
-				"halt":      s.IntakeHalted && strings.Contains(c.Halts()[0].Reason, "theft"),
-				"anchoring": c.Halted(cursor.ScopeAnchoring) == (way == "da"),
-				"report":    strings.Contains(text.String(), "asset 1: 25 a day") && report.Decisions.Halted,
+				"versions": s.MinVersion == max(minVersion, fsm.BaseVersion) && s.ProgramVersion == 2,
+				"lease":    s.Lease.State == fsm.LeaseEnded && s.Lease.Epoch == 1,
+				"limit":    slices.Equal(c.Outflows(got.ms), []cursor.Outflow{{Asset: 1, Daily: 25, Withdrawn: 10}}),
+				"setting":  c.CoreRequired(),
+				"symbol":   c.Symbol(cursor.Listing{ID: 1}) == "ETH",
+				"rollback": s.Batch == 1 && len(c.Rollbacks()) == 1 && c.Rollbacks()[0].Index <= s.Index,
+				"halt":     s.IntakeHalted && strings.Contains(c.Halts()[0].Reason, "theft"),
+				"closed":   c.HaltedFor(cursor.HaltRecovered) == cursor.ScopeIntake|cursor.ScopeAnchoring,
+				"report":   strings.Contains(text.String(), "asset 1: 25 a day") && report.Decisions.Halted,
 			} {
 				if !kept {
 					t.Errorf("%s at minimum version %d: %s\n%s", way, minVersion, what, &text)
@@ -191,7 +196,7 @@ func TestNoRecoveryAnchorsWhatWasHeldBack(t *testing.T) {
 				got, report := w.recoverBy(way, old)
 				want, cur := slices.Contains(c.held, way), got.m.Cursor()
 				if cur.HaltedFor(cursor.HaltHeldBack)&cursor.ScopeAnchoring != 0 != want ||
-					cur.Halted(cursor.ScopeIntake) != want || report.Decisions.HeldBack == 2 != want {
+					cur.OnlyClosed() == want || report.Decisions.HeldBack == 2 != want {
 					t.Errorf("%s: halts %+v, report %+v", way, cur.Halts(), report.Decisions)
 				}
 			}
@@ -199,59 +204,40 @@ func TestNoRecoveryAnchorsWhatWasHeldBack(t *testing.T) {
 	}
 }
 
-// Invariant 17. L1 has committed a theft in batch 2, and no source has the halt that the operator answered with.
-func TestAMissingHaltIsNeverTakenForNone(t *testing.T) {
+// Invariant 17. No source can show that it has the last halt, so a complete archive opens no cluster either.
+func TestEveryRecoveredClusterBeginsClosed(t *testing.T) {
 	t.Parallel()
-	markAs := func(w *world, account int, lineage [16]byte) {
-		by := recovery.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
-		w.check(recovery.WriteMark(w.t.Context(), w.set.Archive(), w.signer(account), by, recovery.Mark{
-			Lineage: lineage, Term: 2, Index: w.index, Sequence: w.m.Status().Heads.Applied, TimeMs: w.now(),
-		}))
-	}
-	remove := func(w *world, directory string) { w.check(os.RemoveAll(filepath.Join(w.archive, directory))) }
-	all := []string{"l1", "restore", "quorum"}
-	for name, c := range map[string]struct {
-		hide    func(w *world)
-		unknown []string
-	}{
-		"there was none":          {func(*world) {}, nil},
-		"records and marks lost":  {func(w *world) { remove(w, "decisions"); remove(w, "marks") }, all},
-		"the records are lost":    {func(w *world) { remove(w, "decisions") }, all},
-		"L1 is ahead of a record": {func(w *world) { remove(w, "marks") }, all[:2]},
-		"a leader without record": {func(w *world) { markAs(w, submitter, w.m.Position().Lineage) }, all},
-		"one with a former key":   {func(w *world) { markAs(w, prover, w.m.Position().Lineage) }, all},
-		"a later cluster": {func(w *world) {
-			last, _ := w.m.Cursor().Batch(2)
-			_, err := w.contract.Send(w.t.Context(), w.signer(guardian),
-				w.contract.TakeOverOrder([16]byte{99}, 2, last.HeaderHash))
-			w.check(err)
-			markAs(w, submitter, [16]byte{99})
-		}, all},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			w := newDecidingWorld(t, fsm.Version)
-			w.verify(1, 1)
-			w.record(submitter)
-			before := w.copies()
-			w.batch(5)
-			w.anchor(2)
-			w.mark()
-			after := w.copies()
-			c.hide(w)
-			for i, way := range slices.Concat(all, []string{"restore"}) {
-				got, report := w.recoverBy(way, []copies{{}, before, after, after}[i])
-				want, cur := slices.Contains(c.unknown, way), got.m.Cursor()
-				held := slices.ContainsFunc(cur.Halts(), func(h cursor.HaltRecord) bool {
-					return h.Kind == cursor.HaltHeldBack && strings.Contains(h.Exit, "contract revert --from 2")
-				})
-				if cur.HaltedFor(cursor.HaltUnknownDecisions) != 0 != want || held != want ||
-					report.Decisions.Unknown != want || report.Decisions.HeldBack == 2 != want {
-					t.Errorf("%s: halts %+v, report %+v", way, cur.Halts(), report.Decisions)
-				}
+	w := newDecidingWorld(t, fsm.Version)
+	w.batch(5)
+	w.anchor(2)
+	w.mark()
+	w.record(submitter)
+	current := w.copies()
+	for _, way := range []string{"l1", "restore", "quorum"} {
+		got, report := w.recoverBy(way, current)
+		if c := got.m.Cursor(); !c.OnlyClosed() || !c.Halted(cursor.ScopeAnchoring) || report.Decisions.Halted {
+			t.Errorf("%s: halts %+v, report %+v", way, c.Halts(), report.Decisions)
+		}
+		for kind, want := range map[command.Kind]session.Status{
+			command.Cancel: session.Executed, command.CancelAll: session.Executed, command.UpdateMarket: session.Executed,
+			command.Place: session.Halted, command.Amend: session.Halted, command.Withdraw: session.Halted,
+		} {
+			if r := got.submitOnce(kind.String(), command.Transition{Kind: kind}); r.Status != want {
+				t.Errorf("%s: %s is %s, want %s", way, kind, r.Status, want)
 			}
-		})
+		}
+		got.halt(cursor.ScopeIntake)
+		if r := got.submitOnce("halted", command.Transition{Kind: command.Cancel}); r.Status != session.Halted {
+			t.Errorf("%s: a cancel during the operator's halt is %s", way, r.Status)
+		}
 	}
+}
+
+// resumed ends the recovery's halt of intake.
+func (w *world) resumed() *world {
+	w.t.Helper()
+	w.decide(cursor.Resuming{Scope: cursor.ScopeIntake, Kinds: []cursor.HaltKind{cursor.HaltRecovered}})
+	return w
 }
 
 // The archive keeps a batch that was rolled back, and only the record of a replaced key says so.
@@ -262,17 +248,9 @@ func TestAFormerKeysRollbackHoldsItsBatchBack(t *testing.T) {
 	w.batch(5)
 	w.rollBack(1)
 	w.record(prover)
-	for confirm, want := range map[bool]uint64{false: 2, true: 1} {
-		c := w.config(filepath.Join(t.TempDir(), "data"))
-		c.AcceptUnknownDecisions = !confirm
-		plan, err := recovery.PlanRestore(t.Context(), c, old.backup)
-		w.check(err)
-		w.check(plan.Check(t.Context()))
-		if d := plan.DryRun().Decisions; d.HeldBack != want || !d.Unknown ||
-			!slices.Contains(d.Warnings, "batch 2 is part of the state, although a rollback removed it") {
-			t.Errorf("confirm_decisions %t: %+v", confirm, d)
-		}
-		plan.Close()
+	if _, report := w.recoverBy("restore", old); report.Decisions.HeldBack != 2 ||
+		!slices.Contains(report.Decisions.Warnings, "batch 2 is part of the state, although a rollback removed it") {
+		t.Errorf("%+v", report.Decisions)
 	}
 }
 
@@ -284,8 +262,7 @@ func TestWhoseDecisionsCount(t *testing.T) {
 		t.Helper()
 		got, report := w.recoverBy("l1", copies{})
 		c, unknown := got.m.Cursor(), daily == 0
-		if append(c.Outflows(0), cursor.Outflow{})[0].Daily != daily || report.Decisions.Unknown != unknown ||
-			c.HaltedFor(cursor.HaltUnknownDecisions) != 0 != unknown {
+		if append(c.Outflows(0), cursor.Outflow{})[0].Daily != daily || report.Decisions.Unknown != unknown {
 			t.Errorf("%s: limits %v, report %+v", when, c.Outflows(0), report.Decisions)
 		}
 		return got
@@ -339,27 +316,14 @@ func TestKeysAndOutflowFollowTheRecoveredHistory(t *testing.T) {
 	old := w.copies() // ahead of L1, so the book cannot start there
 	got, _ = w.recoverBy("l1", old)
 	expect(got, "later", session.Duplicate)
-	expect(got, "lost", session.Executed)
+	expect(got.resumed(), "lost", session.Executed)
 	w.mark()
 	got, _ = w.recoverBy("restore", old)
 	expect(got, "lost", session.Duplicate)
 }
 
-func TestASurvivorDoesNotMakeUpForAnUnusableRecord(t *testing.T) {
-	t.Parallel()
-	w := newDecidingWorld(t, fsm.Version)
-	old := w.copies()
-	w.record(submitter)
-	for _, want := range []bool{false, true} {
-		if _, report := w.recoverBy("quorum", old); report.Decisions.Unknown != want {
-			t.Errorf("with such a record: %t, report %+v", want, report.Decisions)
-		}
-		w.record(prover)
-	}
-}
-
-// Without a record, only a checkpoint can contradict a backup. That holds without confirm_decisions too.
-func TestABackupDoesNotMakeUpForAnUnreadableCheckpoint(t *testing.T) {
+// Without a record, only a checkpoint can contradict a backup. So the report names one that may be newer.
+func TestAnUnreadableCheckpointIsReported(t *testing.T) {
 	t.Parallel()
 	w := newDecidingWorld(t, fsm.Version)
 	before := w.copies()
@@ -375,8 +339,9 @@ func TestABackupDoesNotMakeUpForAnUnreadableCheckpoint(t *testing.T) {
 			plan, err := recovery.PlanRestore(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), backup)
 			w.check(err)
 			w.check(plan.Check(t.Context()))
-			if d := plan.DryRun().Decisions; d.Unknown != want {
-				t.Errorf("with %s damaged: %+v", damaged, d)
+			ofCheckpoint := func(r recovery.Refusal) bool { return strings.HasPrefix(r.What, "checkpoint ") }
+			if refused := plan.DryRun().Refused; want && !slices.ContainsFunc(refused, ofCheckpoint) {
+				t.Errorf("with %s damaged: %+v", damaged, refused)
 			}
 			plan.Close()
 		}
@@ -398,6 +363,7 @@ func TestAFailedReadOfDecisionsIsRepeated(t *testing.T) {
 	w := newDecidingWorld(t, fsm.Version)
 	w.batch(3) // ahead of L1, so the book cannot start at the checkpoint
 	w.checkpoint()
+	ofRecords := func(r recovery.Refusal) bool { return r.What == "the records of decisions" }
 	for _, c := range []struct {
 		broken, source string
 		heals          bool
@@ -419,7 +385,7 @@ func TestAFailedReadOfDecisionsIsRepeated(t *testing.T) {
 		w.check(err)
 		report, err := plan.Run(t.Context())
 		w.check(err)
-		if d := report.Decisions; d.Unknown == c.heals || !strings.Contains(d.Source, c.source) {
+		if d := report.Decisions; slices.ContainsFunc(report.Refused, ofRecords) == c.heals || !strings.Contains(d.Source, c.source) {
 			t.Fatalf("%+v: %+v", c, d)
 		}
 		if c.heals {

@@ -297,9 +297,9 @@ func (p *Plan) addArchivedStates(ctx context.Context, planned decide.Planned) er
 }
 
 // addRecovered adds the state that a lineage began with if it is longer, or has halts or rollbacks of which that
-// lineage has left no record. Otherwise the predecessor's record is the better source, because it can be confirmed.
+// lineage has left no record. Otherwise the predecessor's record is the better source.
 func (p *Plan) addRecovered(ctx context.Context, m *Manifest, longer bool, lineage [16]byte) error {
-	if !longer && !slices.Contains(p.learned.coverage.Successors, lineage) {
+	if !longer && !slices.Contains(p.learned.silent, lineage) {
 		return nil
 	}
 	c := checkpointCandidate("the recovery of "+timeText(m.MadeMs), recoveredStates(p.config.Set.Archive()), m)

@@ -15,9 +15,9 @@ import (
 type DecisionsReport struct {
 	Source   string   `json:"source"` // of the decisions; empty if none has them
 	AsOfMs   int64    `json:"as_of_ms,omitempty"`
-	Unknown  bool     `json:"unknown"`             // some may be missing
-	HeldBack uint64   `json:"held_back,omitempty"` // the first batch that waits for an operator
-	Halted   bool     `json:"halted"`              // the cluster begins with a halt
+	Unknown  bool     `json:"unknown"`             // no source has them
+	HeldBack uint64   `json:"held_back,omitempty"` // the first batch that a known decision speaks against
+	Halted   bool     `json:"halted"`              // for a further cause than the recovery itself
 	Warnings []string `json:"warnings,omitempty"`
 	Parts    []Part   `json:"parts"`
 }
@@ -81,15 +81,13 @@ type outcome struct {
 	origin
 	in       fsm.Inheritance
 	begins   decide.Beginning
-	doubt    decide.Doubt
-	unknown  bool
 	whole    bool // a whole state continues
 	sessions bool // with its sessions
 }
 
 func (o outcome) report() *DecisionsReport {
 	r := &DecisionsReport{
-		Source: o.name, Unknown: o.unknown, HeldBack: o.begins.HeldBack, Halted: len(o.begins.Halts) > 0,
+		Source: o.name, Unknown: o.Decisions == nil, HeldBack: o.begins.HeldBack, Halted: o.begins.HeldBack != 0,
 	}
 	if d := o.Decisions; d != nil {
 		r.AsOfMs = d.ClockMs
@@ -112,19 +110,9 @@ func (o outcome) report() *DecisionsReport {
 		r.Warnings = append(r.Warnings, "no source has the decisions: the cluster has no limits and a free lease, the "+
 			"configuration's settings, and this release's minimum version; "+
 			"`holdfast config apply FILE` sets saved values")
-	} else if o.doubt != "" {
-		r.Warnings = append(r.Warnings, "later halts, rollbacks and settings may be missing, because "+string(o.doubt)+
-			": check `holdfast config list`, and the batches that L1 has not verified")
 	}
-	if n := o.begins.Doubtful; n > 0 {
+	if n := r.HeldBack; n > 0 {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("batch %d is part of the state, although %s", n, o.begins.Hold))
-	}
-	if r.HeldBack != o.begins.Doubtful {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("batch %d and all later ones are held back: L1 has not verified "+
-			"them, and a missing decision may be about any of them", r.HeldBack))
-	}
-	if r.Halted {
-		r.Warnings = append(r.Warnings, "the cluster begins halted; `holdfast status` then prints the remedies")
 	}
 	return r
 }
@@ -134,13 +122,14 @@ func (r *DecisionsReport) text(line func(format string, args ...any), brief bool
 	if r.Source == "" {
 		line("  decisions     unknown")
 	} else {
-		line("  decisions     as of %s, from %s", timeText(r.AsOfMs), r.Source)
+		line("  decisions     as of %s, from %s; any later ones are lost", timeText(r.AsOfMs), r.Source)
 	}
 	for _, p := range r.Parts {
 		if !brief || p.Fate == fateLost || p.Fate == fateKept && p.Value != "none" {
 			line("    %-11s %s: %s", p.Fate, p.Name, p.Value)
 		}
 	}
+	line("  closed        the cluster trades and anchors only after the resume that `holdfast status` prints")
 	for _, w := range r.Warnings {
 		line("  WARNING       %s", w)
 	}

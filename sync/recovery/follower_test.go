@@ -214,7 +214,7 @@ func TestFollowerFollowsATakeOver(t *testing.T) {
 	w.check(err)
 	w.m, w.sequence = w.recovered(dir), 0
 	w.ms, w.index = w.m.Status().ClockMs, w.m.AppliedIndex()
-	w.openSession()
+	w.resumed().openSession()
 	w.batches(1)
 	w.anchor(3)
 	f.reaches(3, 0)

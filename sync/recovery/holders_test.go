@@ -29,7 +29,7 @@ func (w *world) replaceCluster(guardian layer1.Signer) {
 	w.check(err)
 	w.m = w.recovered(dir)
 	w.index, w.ms, w.sequence = w.m.AppliedIndex(), w.m.Status().ClockMs, 0
-	w.openSession()
+	w.resumed().openSession()
 }
 
 func TestLossIsOfTheLastClusterThatRan(t *testing.T) {

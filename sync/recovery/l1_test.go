@@ -40,7 +40,7 @@ func (w *world) checkAnchoringGoesOn(m *fsm.Machine) {
 	}
 	w.session = w.must(command.TypeSessionOpen, command.SessionOpen{Nonce: [16]byte{2}, Owner: "s", TimeMs: w.now()}.Append(nil)).Session
 	w.sequence = 0
-	b := w.batch(20)
+	b := w.resumed().batch(20)
 	if b.Header.Lineage != lineage || b.Header.Lineage == firstLineage {
 		w.t.Fatalf("lineage %x", b.Header.Lineage)
 	}

@@ -133,7 +133,7 @@ func (r *Report) settleLoss(sequence uint64) {
 // warnOfReplacedEnd warns if sequence numbers cannot count the loss, because two leaders may have used them.
 func (p *Plan) warnOfReplacedEnd() {
 	if c := p.whole; c != nil && (c.source().OlderCopy ||
-		c.term < p.learned.coverage.MarkTerm && c.held.Index > c.held.Known) {
+		c.term < p.learned.markTerm && c.held.Index > c.held.Known) {
 		p.Report.Warnings = append(p.Report.Warnings, "more may be lost than is counted: "+c.name+
 			" has missed a later leader, who may have put other transitions in the place of its last ones")
 	}

@@ -84,7 +84,7 @@ func (p *Plan) planNewest(ctx context.Context) error {
 		p.continueWhole(p.candidates[planned.State])
 		ranUntilMs = p.whole.status.ClockMs
 		p.estimateLoss(ctx)
-		err = p.inheritWhole(ctx)
+		err = p.inherit(ctx, &p.whole.Remains)
 	} else {
 		err = p.planReplay(ctx)
 	}

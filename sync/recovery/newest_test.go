@@ -39,7 +39,7 @@ func (w *world) newest(from recovery.Sources, guardian layer1.Signer) (*fsm.Mach
 	w.check(err)
 	m := w.recovered(c.Directory)
 	if s := m.Status(); s.Heads.Applied != dry.Sequence || fmt.Sprintf("%x", s.Root) != dry.Root ||
-		report.Lost != dry.Lost || dry.Decisions.Halted != (len(m.Cursor().Halts()) > 0) {
+		report.Lost != dry.Lost || dry.Decisions.Halted != (len(m.Cursor().Halts()) > 2) {
 		w.t.Fatalf("planned %+v\nreported %+v\nrecovered %+v", dry, report, s)
 	}
 	return m, report
@@ -48,7 +48,7 @@ func (w *world) newest(from recovery.Sources, guardian layer1.Signer) (*fsm.Mach
 // continueOn makes a recovered machine the world's.
 func (w *world) continueOn(m *fsm.Machine) {
 	w.m, w.index, w.ms, w.sequence = m, m.AppliedIndex(), m.Status().ClockMs, 0
-	w.openSession()
+	w.resumed().openSession()
 }
 
 func (c copies) sources(mask int) (s recovery.Sources) {

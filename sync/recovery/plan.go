@@ -59,9 +59,6 @@ type Config struct {
 	Unfinal bool
 	// Evidence is an old node's data directory, which shows exactly what is lost; empty for none.
 	Evidence string
-	// AcceptUnknownDecisions lets the cluster trade and anchor at once although the lost one's halts, limits and
-	// settings may be incomplete. Without it such a cluster begins halted.
-	AcceptUnknownDecisions bool
 	// SaveEvery is how often the replay saves its state in case it is interrupted; 0 means 30 s.
 	SaveEvery time.Duration
 	// Poll is how often the recovery asks L1 while it waits for the take-over's finality; 0 means 2 s.

@@ -37,7 +37,7 @@ func PlanQuorum(ctx context.Context, c Config, survivor string) (*QuorumPlan, er
 		err = p.learn(ctx, origin{})
 	}
 	if err == nil {
-		err = p.inheritWhole(ctx)
+		err = p.inherit(ctx, &p.whole.Remains)
 	}
 	if err != nil {
 		p.Close()

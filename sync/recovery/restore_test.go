@@ -146,7 +146,7 @@ func TestRestoreEndsAtTheNewestState(t *testing.T) {
 			w.check(err)
 			got := w.recovered(config.Directory).Status()
 			if got.Batch != want.Batch || got.Root != want.Root || got.Heads.Applied != want.Heads.Applied ||
-				got.Lineage == want.Lineage || got.IntakeHalted || got.Sessions != 0 {
+				got.Lineage == want.Lineage || !got.IntakeHalted || got.Sessions != 0 {
 				t.Errorf("restored %+v\nwant the state of %+v", got, want)
 			}
 			if !c.noL1 && got.Heads.Committed != w.anchored {

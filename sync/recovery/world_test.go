@@ -304,7 +304,6 @@ func (w *world) config(dir string) recovery.Config {
 			{ID: "a", Addr: "127.0.0.1:1"}, {ID: "b", Addr: "127.0.0.1:2"}, {ID: "c", Addr: "127.0.0.1:3"},
 		}},
 		Genesis: w.genesis(), TakeOver: w.signer(guardian), Poll: 20 * time.Millisecond,
-		AcceptUnknownDecisions: true, // most worlds record none; recoverBy uses the default
 	}
 }
 

@@ -167,10 +167,6 @@ type Recovery struct {
 	// AcceptDataLoss does not wait for silent voters if a majority is empty. Transitions that only the silent voters have
 	// are lost.
 	AcceptDataLoss bool `yaml:"accept_data_loss"`
-	// ConfirmDecisions makes a recovered cluster begin halted if its halts, limits and settings may be incomplete. It
-	// applies to the commands that recover and restore too. With false it trades and anchors at once, so L1 may pay
-	// a withdrawal that a lost halt had stopped.
-	ConfirmDecisions bool `yaml:"confirm_decisions"`
 }
 
 // HTTP serves the console, /metrics, /healthz and /readyz, and the API for programs without gRPC (rpc/web).
@@ -491,7 +487,6 @@ func Default() Config {
 			Primary: "archive", Codec: "range", MaxBlobs: da.MaxBlobs, MaxCalldataBytes: 100_000, CensusInterval: 10 * time.Second,
 		},
 		Checkpoints: Checkpoints{Interval: time.Hour, Keep: 3},
-		Recovery:    Recovery{ConfirmDecisions: true},
 		Log:         Log{Level: "info", Format: "text"},
 		Traces:      Traces{PerSecond: 10},
 	}

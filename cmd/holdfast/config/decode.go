@@ -28,6 +28,8 @@ type decoder struct {
 	source string            // the file or the override that is being read
 	inFile bool              // the source is a file
 	given  map[string]string // the sources of the given keys, by path
+
+	hasRetiredKey bool
 }
 
 func newDecoder(c *Config, dir string, warn func(Fault)) *decoder {
@@ -110,6 +112,8 @@ func (d *decoder) object(n ast.Node, v reflect.Value, path string) {
 		at := join(path, key)
 		field, ok := fieldByKey(v, key)
 		switch {
+		case at == retiredKey:
+			d.hasRetiredKey = true
 		case !ok:
 			d.fault(it.Key(), at, "unknown key; "+suggestKey(v, path, key))
 		case seen[key] > 0:

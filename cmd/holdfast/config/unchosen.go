@@ -13,6 +13,9 @@ import (
 const firstInitKeys = `node.shutdown_timeout raft.clean_up_voters rpc.keepalive_timeout rpc.fill_history
 	tls.reload_interval intake.slow_rate l1.blob_patience da.max_calldata_bytes zkvm.executor`
 
+// retiredKey stands in stored files of releases 0.4.0 and 0.5.0, which must still open. It has no effect.
+const retiredKey = "recovery.confirm_decisions"
+
 // names reports whether a source has given the key.
 func (d *decoder) names(key string) bool {
 	_, ok := d.given[key]
@@ -23,7 +26,7 @@ func (d *decoder) names(key string) bool {
 // which are always choices.
 func (d *decoder) dropUnchosen() {
 	missing := func(key string) bool { return !d.names(key) }
-	if d.names("recovery.confirm_decisions") || slices.ContainsFunc(strings.Fields(firstInitKeys), missing) {
+	if d.hasRetiredKey || slices.ContainsFunc(strings.Fields(firstInitKeys), missing) {
 		return // a later release printed the file, or somebody wrote it
 	}
 	if d.config.L1.Quorum == 1 {

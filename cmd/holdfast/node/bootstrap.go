@@ -91,7 +91,7 @@ func (b *bootstrapper) begin(ctx context.Context, of cluster.Beginning) (func(io
 		Directory: b.cfg.Node.DataDir, Work: filepath.Join(b.cfg.Node.DataDir, "recovery"), // the one directory that a replica can surely write to
 		Machine: fsm.Config{Hasher: fast.Hash, Parallel: fast.Parallel, Memory: new(fast.Memory).Take},
 		Cluster: SeedConfig(b.cfg), Genesis: Genesis(b.cfg),
-		AcceptUnknownDecisions: !b.cfg.Recovery.ConfirmDecisions, Logger: b.log,
+		Logger: b.log,
 	}, recovery.Sources{OnlySealed: true})
 	if err != nil {
 		return nil, err

@@ -188,8 +188,6 @@ func configRules(c *config.Config) []rule {
 		required("consistency.tolerance_threshold",
 			time.Duration(tolerance.Blocks)*blockTime < wait || tolerance.Batches < uint64(wait/max(c.Batches.MaxAge, 1)),
 			"the usual wait for a proof counts as lag", "allow the batches and the blocks of zkvm.range_age and an hour"),
-		advised("recovery.confirm_decisions", !c.Recovery.ConfirmDecisions,
-			"a recovery that cannot learn the halts and limits starts trading without them", "remove the key"),
 		advised("raft.peers", CountHosts(c.Raft.Peers) < 3,
 			"the loss of one machine stops the cluster", "give each of three or five replicas its own host"),
 		advised("l1.endpoints", endpoints == 1,

@@ -62,7 +62,6 @@ func TestRules(t *testing.T) {
 		{"l1.confirmations", false, func(d *Deployment) { d.Config.L1.Confirmations = 2 }},
 		{"consistency.tolerance_threshold", false, func(d *Deployment) { d.Config.Consistency.ToleranceThreshold.Blocks = 349 }},
 		{"consistency.tolerance_threshold", false, func(d *Deployment) { d.Config.Consistency.ToleranceThreshold.Batches = 34 }},
-		{"recovery.confirm_decisions", true, func(d *Deployment) { d.Config.Recovery.ConfirmDecisions = false }},
 		{"raft.peers", true, func(d *Deployment) { d.Config.Raft.Peers[2].Address = "a:2" }},
 		{"l1.endpoints", true, func(d *Deployment) { d.Config.L1.Endpoints = d.Config.L1.Endpoints[:1] }},
 		{"l1.endpoints", true, func(d *Deployment) { d.Config.L1.Endpoints = d.Config.L1.Endpoints[:2] }},

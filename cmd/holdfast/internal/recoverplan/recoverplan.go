@@ -114,7 +114,6 @@ func (f *Flags) Open(ctx context.Context, a *app.App, l1 bool) (*Sources, error)
 	c := &s.Config
 	c.Set, c.Machine, c.Directory, c.Evidence, c.Unfinal = s.set, offline.MachineConfig(), f.dir, f.Evidence, f.unfinal
 	c.Genesis, c.Cluster = node.Genesis(cfg), node.SeedConfig(cfg)
-	c.AcceptUnknownDecisions = !cfg.Recovery.ConfirmDecisions
 	c.Progress = recoveryProgress(a.Printer)
 	c.Logger = slog.New(slog.NewTextHandler(textfile.Escape(a.Stderr), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	if f.sign.Key.Given() {

@@ -1,7 +1,6 @@
 package decide
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
@@ -41,9 +40,6 @@ type Recovered struct {
 	// Earlier is what the cluster that made the batches had decided, if its successor's recovery is corrected. That
 	// recovery may have lacked a source, or have ended the halts about the batches that it left out.
 	Earlier *Decided
-
-	Unknown bool // decisions may be missing; see [Coverage.Doubt]
-	Confirm bool // the configuration asks for a halt in that case
 }
 
 // Decided is what one source says against batches.
@@ -69,10 +65,16 @@ const (
 // Beginning is how a recovered cluster begins.
 type Beginning struct {
 	Ended    []cursor.HaltKind // the inherited halts that no longer apply
-	Halts    []cursor.Halting  // the recovery's own
-	HeldBack uint64            // the first batch that waits for an operator; 0 for none
-	Doubtful uint64            // the first batch that a known decision speaks against; 0 for none
+	HeldBack uint64            // the first batch that a known decision speaks against; 0 for none
 	Hold     Hold              // that decision
+}
+
+// Halts returns the recovery's own halts. The cluster begins closed whatever the sources say.
+func (b Beginning) Halts() []cursor.Halting {
+	if b.HeldBack == 0 {
+		return []cursor.Halting{cursor.Closed()}
+	}
+	return []cursor.Halting{cursor.HeldBack(b.HeldBack), cursor.Closed()}
 }
 
 // haltFate says what a recovery does with a kind of halt. A kind without a row stays, and holds batches back.
@@ -95,6 +97,7 @@ var haltFates = map[cursor.HaltKind]haltFate{
 	cursor.HaltSuperseded:         {ends: true, harmless: true},
 	cursor.HaltOlderCopy:          {ends: true, harmless: true},
 	cursor.HaltRecoveredWithoutL1: {ends: true, harmless: true},
+	cursor.HaltRecovered:          {ends: true, harmless: true},
 }
 
 // Begin decides which halts a recovered cluster begins with.
@@ -116,22 +119,9 @@ func Begin(r Recovered) (b Beginning) {
 			}
 		}
 		if b.Hold != "" {
-			b.Doubtful, b.HeldBack, b.Halts = x.Number, x.Number, []cursor.Halting{cursor.HeldBack(x.Number)}
+			b.HeldBack = x.Number
 			break
 		}
-	}
-	// A missing halt or rollback may be about any batch. So may an alleged halt, which is not inherited.
-	confirm := r.Unknown && r.Confirm
-	if len(r.Unverified) > 0 && (confirm || r.Alleged != nil && r.Alleged.halted() != "") {
-		all := cursor.HeldBack(r.Unverified[0].Number)
-		all.Reason += ", or may have been: the lost cluster's last decisions are unknown"
-		if b.Doubtful != 0 {
-			all.Reason += fmt.Sprintf(" (batch %d: %s)", b.Doubtful, b.Hold)
-		}
-		b.HeldBack, b.Halts = all.Batch, []cursor.Halting{all}
-	}
-	if confirm {
-		b.Halts = append(b.Halts, cursor.UnknownDecisions())
 	}
 	return b
 }

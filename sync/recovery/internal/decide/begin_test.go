@@ -44,31 +44,19 @@ func TestBegin(t *testing.T) {
 	missed := func(r *Recovered) { r.Missed = []cursor.RollbackRecord{{To: 2}} }
 	intake := func(r *Recovered) { r.Halts[0].Scope = cursor.ScopeIntake }
 	merged := func(r *Recovered) { r.Halts[0].Reason = "one; also another" }
-	own, none := func(r *Recovered) { r.Own = true }, func(r *Recovered) { r.Unknown = true }
-	verified, confirm := func(r *Recovered) { r.Unverified = nil }, func(r *Recovered) { r.Confirm = true }
+	own := func(r *Recovered) { r.Own = true }
 	undone := func(r *Recovered) { r.Committed, r.Revert = 3, 2 }
 	alleged := func(r *Recovered) { r.Alleged, r.Decided = new(r.Decided), Decided{} }
 	held := func(n uint64, why Hold, ended ...cursor.HaltKind) Beginning {
-		return Beginning{HeldBack: n, Doubtful: n, Hold: why, Halts: []cursor.Halting{cursor.HeldBack(n)}, Ended: ended}
+		return Beginning{HeldBack: n, Hold: why, Ended: ended}
 	}
 	ends := func(kind cursor.HaltKind) Beginning { return Beginning{Ended: []cursor.HaltKind{kind}} }
 	suspect := held(2, HoldForeign, cursor.HaltL1Differs)
-	waits := Beginning{Halts: []cursor.Halting{cursor.UnknownDecisions()}}
-	holdsAll := func(doubtful uint64, why Hold) Beginning {
-		all := cursor.HeldBack(1)
-		all.Reason += ", or may have been: the lost cluster's last decisions are unknown"
-		if doubtful == 2 {
-			all.Reason += " (batch 2: a rollback removed it)"
-		}
-		return Beginning{HeldBack: 1, Doubtful: doubtful, Hold: why, Halts: append([]cursor.Halting{all}, waits.Halts...)}
-	}
-	unconfirmed := holdsAll(2, HoldRolledBack)
-	unconfirmed.Halts = unconfirmed.Halts[:1]
 	for name, c := range map[string]struct {
 		edits edits
 		want  Beginning
 	}{
-		"plain":                 {edits{confirm}, Beginning{}},
+		"plain":                 {nil, Beginning{}},
 		"reverted":              {edits{revert(named(2, 9, 2))}, held(2, HoldReverted)},
 		"another one reverted":  {edits{revert(named(2, 9, 9))}, Beginning{}},
 		"the open one reverted": {edits{revert(named(3, 9, 9))}, held(3, HoldReverted)},
@@ -93,13 +81,9 @@ func TestBegin(t *testing.T) {
 		"a survivor's own halt": {edits{halt(cursor.HaltOlderCopy, 0), own}, Beginning{}},
 		"a revert was undone":   {edits{undone, own}, held(2, HoldReverted)},
 		"an alleged rollback":   {edits{remove(2), alleged}, held(2, HoldRolledBack)},
-		"an alleged halt":       {edits{halt(cursor.HaltOperator, 0), remove(2), alleged}, unconfirmed},
+		"an alleged halt":       {edits{halt(cursor.HaltOperator, 0), alleged}, held(2, HoldHalted)},
 		"alleged replacement":   {edits{revert(named(3, 9, 9)), remove(9), alleged}, held(3, HoldReverted)},
-		"unknown":               {edits{none}, Beginning{}},
-		"unknown, to confirm":   {edits{none, confirm}, holdsAll(0, "")},
-		"unknown, all on L1":    {edits{none, anchored, confirm}, holdsAll(0, "")},
-		"unknown, one removed":  {edits{none, remove(2), confirm}, holdsAll(2, HoldRolledBack)},
-		"unknown, all verified": {edits{none, verified, confirm}, waits},
+		"still closed":          {edits{halt(cursor.HaltRecovered, 0)}, ends(cursor.HaltRecovered)},
 	} {
 		r := Recovered{Newest: 3, Committed: 1}
 		r.Unverified = []Batch{named(1, 1, 1), named(2, 2, 2), {Number: 3}}

@@ -4,7 +4,6 @@
 //	planned := decide.Plan(facts)              // the longest safe history, by Continued and Restore
 //	starts := decide.Starts(available)         // where its replay begins, also for a probe and a watcher
 //	source := decide.Newest(sources, lineages) // whose decisions count
-//	doubt := coverage.Doubt(last)              // whether later ones may be missing
 //	begins := decide.Begin(recovered)          // the halts that end, and those that begin
 //
 // Every condition has a row in a table test that fails without it.

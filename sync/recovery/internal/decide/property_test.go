@@ -18,9 +18,8 @@ func upTo(t *rapid.T, most uint64, what string) uint64 {
 
 func drawSource(t *rapid.T) Source {
 	return Source{
-		Kind: SourceKind(upTo(t, 2, "kind")), Lineage: [16]byte{byte(upTo(t, 2, "lineage"))},
-		ClockMs: int64(upTo(t, 3, "clock")), Term: upTo(t, 3, "term"), Index: upTo(t, 3, "index"),
-		Sequence: upTo(t, 3, "sequence"), OlderCopy: upTo(t, 4, "older copy") == 4,
+		Lineage: [16]byte{byte(upTo(t, 2, "lineage"))}, ClockMs: int64(upTo(t, 3, "clock")),
+		Index: upTo(t, 3, "index"), OlderCopy: upTo(t, 4, "older copy") == 4,
 	}
 }
 
@@ -40,30 +39,9 @@ func TestNoSourceIsNewerThanTheNewest(t *testing.T) {
 	})
 }
 
-func TestABackupRemovesNoDoubt(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		c := Coverage{
-			Sources:  rapid.SliceOfN(rapid.Custom(drawSource), 0, 5).Draw(t, "sources"),
-			Mark:     Point{Sequence: upTo(t, 3, "marked"), TimeMs: 3},
-			MarkTerm: upTo(t, 3, "mark's term"),
-		}
-		last := batch.Header{LastSequence: upTo(t, 3, "last")}
-		with := c.Doubt(last)
-		c.Sources = rapid.Permutation(c.Sources).Draw(t, "another order")
-		if got := c.Doubt(last); got != with {
-			t.Fatalf("%q, and in another order %q", with, got)
-		}
-		c.Sources = slices.DeleteFunc(c.Sources, func(s Source) bool { return s.Kind == Copy })
-		if without := c.Doubt(last); with == "" && without != "" {
-			t.Fatalf("copies hide that %s", without)
-		}
-	})
-}
-
 func TestTheFirstDoubtfulBatchIsHeldBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := Recovered{Newest: 6, Committed: upTo(t, 6, "committed"), Alleged: &Decided{}}
-		r.Unknown, r.Confirm = rapid.Bool().Draw(t, "unknown"), rapid.Bool().Draw(t, "confirm")
 		var want uint64
 		for n, verified := r.Newest, upTo(t, r.Committed, "verified"); n > verified; n-- {
 			x := Batch{Number: n, Hash: [32]byte{byte(n)}, Root: [32]byte{1, byte(n)}}
@@ -76,11 +54,10 @@ func TestTheFirstDoubtfulBatchIsHeldBack(t *testing.T) {
 				r.Alleged.Rollbacks, want = append(r.Alleged.Rollbacks, rollback), n
 			case fate == 6 && n > r.Committed:
 				r.Reverted, want = append(r.Reverted, x), n
-			case r.Unknown && r.Confirm:
-				want = n
 			}
 		}
-		if got := Begin(r); got.HeldBack != want || want != 0 && got.Halts[0].Batch != want {
+		if got := Begin(r); got.HeldBack != want || got.Halts()[0].Batch != want ||
+			!slices.Contains(got.Halts(), cursor.Closed()) {
 			t.Fatalf("%+v, want batch %d", got, want)
 		}
 	})
