@@ -15,7 +15,7 @@ func (r *replica) logAuditAfter(n uint64) {
 		case cursor.AuditHalt:
 			h := r.haltOf(e)
 			log.Error("halted", "intake", h.Scope == cursor.ScopeIntake, "anchoring", h.Scope == cursor.ScopeAnchoring,
-				"cause", h.Kind.String(), "reason", e.Detail, "exit", cursor.Advice(r.cursor.Remedies(h)))
+				"cause", h.Kind.String(), "reason", e.Detail, "exit", r.config.Remedy(r.cursor, h))
 		case cursor.AuditResume:
 			log.Warn("resumed", "scope", e.Subject, "reason", e.Detail)
 		case cursor.AuditVerdict:

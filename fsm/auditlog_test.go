@@ -10,11 +10,12 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 func TestEveryAuditEntryIsLoggedOnce(t *testing.T) {
 	var log strings.Builder
-	m := fsm.New(fsm.Config{Logger: slog.New(slog.NewTextHandler(&log, nil))})
+	m := fsm.New(fsm.Config{Remedy: remedy.Exit, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 	v := cursor.Verdict{Pair: cursor.LocalL1, Batch: 3, Finding: cursor.Reverted, Cause: cursor.CauseWithdrawn}
 	for i, frame := range [][]byte{
 		command.EncodeFrame(nil, command.TypeCursor, cursor.Append(nil, v)),

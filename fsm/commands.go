@@ -349,6 +349,9 @@ func (a *applier) applyCursor(ev cursor.Event, result *Result) error {
 	case cursor.Resuming:
 		r.clamp(ev.TimeMs)
 		result.Err = r.cursor.Apply(ev, r.at())
+	case cursor.Released:
+		r.clamp(ev.TimeMs)
+		result.Err = r.cursor.Apply(ev, r.at())
 	case cursor.Named:
 		result.Err = r.applyNamed(ev)
 	default:
@@ -451,6 +454,9 @@ func (r *replica) raiseMinVersion(to uint32) {
 	}
 	if r.minVersion < StoppingSessions && to >= StoppingSessions {
 		r.sessions.StopAllOnRollback()
+	}
+	if r.minVersion < cursor.Consents && to >= cursor.Consents {
+		r.cursor.StoreReverts()
 	}
 	recordsHolders := r.minVersion < cursor.Holders && to >= cursor.Holders
 	if r.minVersion = max(r.minVersion, to); recordsHolders {

@@ -31,6 +31,8 @@ type Config struct {
 	OnSeal   func(SealInfo) // on the FSM goroutine; must not block
 	OnFatal  func(error)    // once, when the machine poisons itself; must not block
 
+	// Remedy says how a halt ends, for the log; nil says nothing.
+	Remedy func(*cursor.Cursor, cursor.HaltRecord) string
 	// Aside runs the writing of a snapshot so that it makes way for Apply; nil runs it as it is.
 	Aside func(work func() error) error
 	// Awaited reports whether a caller may wait for the result of the entry that is being applied. If none does, as on a
@@ -41,6 +43,9 @@ type Config struct {
 func (c Config) withDefaults() Config {
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
+	}
+	if c.Remedy == nil {
+		c.Remedy = func(*cursor.Cursor, cursor.HaltRecord) string { return "" }
 	}
 	if c.NodeID != "" {
 		c.Logger = c.Logger.With("node", c.NodeID)

@@ -240,7 +240,7 @@ func (s *sealing) withdrawals(t *tree.Tree) ([]batch.Withdrawal, error) {
 		return nil, nil
 	}
 	err := state.AscendWithdrawals(t, s.before.counters.Withdrawals, func(w state.Withdrawal) bool {
-		out = append(out, batch.Withdrawal{Index: w.Index, Asset: w.Asset, Address: w.Address, Amount: w.Amount})
+		out = append(out, batch.Withdrawal(w))
 		return true
 	})
 	if err != nil {

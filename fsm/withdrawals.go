@@ -55,7 +55,7 @@ func WithdrawalsAmong(
 	}
 	var window []batch.Withdrawal // the last records, as many as the payload has
 	err = state.AscendWithdrawals(of, first, func(w state.Withdrawal) bool {
-		window = append(window, batch.Withdrawal{Index: w.Index, Asset: w.Asset, Address: w.Address, Amount: w.Amount})
+		window = append(window, batch.Withdrawal(w))
 		window = window[max(0, len(window)-len(all)):]
 		alike := slices.EqualFunc(window, all, func(a, b batch.Withdrawal) bool {
 			return a.Amount == b.Amount && a.Asset == b.Asset && a.Address == b.Address

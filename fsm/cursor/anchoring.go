@@ -72,9 +72,6 @@ func (e Intent) apply(c *Cursor, at Context) error {
 
 // anchorable checks that the content may go to L1 now (invariants 4, 5).
 func (c *Cursor) anchorable(e Intent) error {
-	if c.Halted(ScopeAnchoring) {
-		return ErrAnchoringHalted
-	}
 	if c.epoch.Counter == 0 || e.Epoch != c.epoch.Counter {
 		return fmt.Errorf("epoch %d, current %d: %w", e.Epoch, c.epoch.Counter, ErrStaleEpoch)
 	}
@@ -86,17 +83,10 @@ func (c *Cursor) anchorable(e Intent) error {
 			return fmt.Errorf("nonce %d carries %d to %d: %w", a.Nonce, a.First, a.Last, ErrCovered)
 		}
 	}
-	switch {
-	case e.Last > c.heads.Sealed:
-		return ErrUnknownBatch
-	case e.Last > c.heads.Executed:
-		return ErrNotExecuted
-	case c.CoreRequired() && e.Last > c.heads.Attested:
-		return ErrNotAttested
-	case e.Kind == Commit && e.Last > c.heads.Published:
-		return ErrNotPublished
-	case e.Kind == Verify && e.Last > c.heads.Committed:
-		return ErrNotCommitted
+	for _, x := range c.clearances(e.Kind) {
+		if e.Last > x.upTo {
+			return x.lacking
+		}
 	}
 	for n := e.First; n <= e.Last; n++ {
 		b := c.record(n)

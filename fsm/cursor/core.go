@@ -112,7 +112,7 @@ func (e Attested) apply(c *Cursor, at Context) error {
 	if c.Contests(&e) {
 		c.core.differs = max(c.core.differs, e.Batch)
 		_, disputed := c.Dispute()
-		if disputed && at.MinVersion >= TypedHalts && c.removedSince(c.asHalt(LocalCore)) {
+		if disputed && at.MinVersion >= TypedHalts && c.removedSince(c.AsHalt(LocalCore)) {
 			// The remedy of the old dispute is by now a plain resume, which would accept this batch unseen.
 			c.removeHalts(func(h HaltRecord) bool { return h.Kind == HaltCoreDispute })
 			disputed = false

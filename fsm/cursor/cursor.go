@@ -74,6 +74,7 @@ type Cursor struct {
 	settings       []Configured    // sorted by setting; replaced, never written
 	core           coreRecord
 	holders        holderRecord
+	reverts        revertRecord
 	outflows       []outflow // sorted by asset
 	contract       Contract
 	payloadLimit   PayloadLimit

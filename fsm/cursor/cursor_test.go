@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 func hash(n uint64) cursor.Hash {
@@ -305,7 +306,7 @@ func TestVerdictsThatStopAnchoring(t *testing.T) {
 			t.Errorf("%s: halted %t", finding, got)
 		}
 		for _, h := range w.c.Halts() {
-			if h.Exit == "" || h.Reason == "" {
+			if remedy.Exit(w.c, h) == "" || h.Reason == "" {
 				t.Errorf("%s: halt without exit: %+v", finding, h)
 			}
 		}

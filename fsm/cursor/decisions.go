@@ -9,6 +9,7 @@ func (c *Cursor) Decisions() *Cursor {
 		haltSet: c.haltSet, rollbacks: c.rollbacks, settings: c.settings, outflows: c.outflows, symbols: c.symbols,
 		core: coreRecord{required: c.core.required, name: c.core.name, holder: c.core.holder}, shared: true,
 		holders: holderRecord{tenures: c.holders.tenures},
+		reverts: revertRecord{stored: c.reverts.stored, open: c.reverts.open},
 	}
 	d.unshare()
 	if v, disputed := c.Dispute(); disputed {

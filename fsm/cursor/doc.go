@@ -55,6 +55,7 @@
 //   - the anchor [Epoch], the last [Verdict] for each pair of layers, halts, quarantines, and a bounded audit trail whose digest
 //     covers all entries ever made, and which keeps those that the archive lacks ([AuditHeld]);
 //   - the newest [Reconciliation]: its plan and its last step;
+//   - the guardian's [Revert] that awaits an operator, and those whose batches an operator has had sent again;
 //   - the newest statement of each trading core, and which core counts (core.go);
 //   - the terms of the [Contract] and whether it is frozen, the [PayloadLimit] and the [RecordLimit];
 //   - the values that operators gave to a [Setting], and the symbols of assets and markets ([Named]).
@@ -95,8 +96,8 @@
 //
 // # Adding a cause of a halt
 //
-//   - Append its [HaltKind], and give it a row in haltRows (haltkinds.go): who may end it, and its remedies.
-//     A kind that is added after a release needs a minimum version of its own.
+//   - Append its [HaltKind], and give it a row in haltRows (haltkinds.go): who may end it. Its remedies
+//     are a row in sync/remedy. A kind that is added after a release needs a minimum version of its own.
 //   - Its safeguard proposes a [Halting] whenever the condition holds and [Cursor.Lacks] the halt.
 //   - Describe it in deploy/manual/repair/halts.md.
 //

@@ -32,6 +32,8 @@ var (
 	ErrContradiction     = errors.New("contradicts what the same source stated before")
 	ErrFinalized         = errors.New("reaches below the finalized head")
 	ErrNothingHalted     = errors.New("nothing of this scope is halted")
+	ErrNoConsent         = errors.New("only a consent releases doubtful batches")
+	ErrOutdatedConsent   = errors.New("the batches or the doubts about them have changed since the consent")
 	ErrFrozen            = errors.New("the contract is frozen, and a freeze is permanent")
 	ErrInboxGap          = errors.New("not the next entry of the L1 queue")
 	ErrInboxHash         = errors.New("the rolling hash of the L1 queue differs")

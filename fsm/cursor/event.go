@@ -58,6 +58,8 @@ var eventTypes = []eventType{
 	row[Halting](haltingNumber, "halt", TypedHalts, nil),
 	row[Resuming](91, "resume", TypedHalts, nil),
 	row(92, "attested_by", Holders, func(e AttestedBy) (batch, nonce uint64) { return e.Batch, 0 }),
+	row(93, "revert_seen", Consents, func(e RevertSeen) (batch, nonce uint64) { return e.First, 0 }),
+	row(94, "released", Consents, func(e Released) (batch, nonce uint64) { return e.Batch, 0 }),
 }
 
 const haltingNumber = 90

@@ -185,6 +185,7 @@ func (c *codec) additions(x *Cursor) {
 		{func() bool { return len(x.symbols) == 0 }, func() { c.symbols(&x.symbols) }},
 		{func() bool { return !x.typed && x.waivedMark == 0 }, func() { c.typedHalts(&x.haltSet) }},
 		{x.noHolders, func() { c.holderRecord(x) }},
+		{func() bool { return !x.reverts.stored }, func() { c.revertRecord(&x.reverts) }},
 	}
 	if c.w != nil {
 		for len(sections) > 0 && sections[len(sections)-1].empty() {

@@ -36,27 +36,26 @@ type haltRow struct {
 	name     string
 	endedBy  HaltCause
 	disputes bool // the halt says that Batch may be wrong
-	remedies func(remedyFacts) []Remedy
 }
 
 // haltRows declares the kinds. The package comment says how to add one.
 var haltRows = [...]haltRow{
-	HaltOther:              {name: "other", remedies: remedyFacts.other},
-	HaltOperator:           {name: "operator", remedies: remedyFacts.operator},
-	HaltDisputedRoots:      {name: "disputed_roots", disputes: true, remedies: remedyFacts.disputedRoots},
-	HaltExecution:          {name: "execution", disputes: true, remedies: remedyFacts.execution},
-	HaltCoreDispute:        {name: "core_dispute", disputes: true, remedies: remedyFacts.coreDispute},
-	HaltL1Differs:          {name: "l1_differs", endedBy: L1Differs, remedies: remedyFacts.l1Differs},
-	HaltAnotherChain:       {name: "another_chain", endedBy: L1Differs, remedies: remedyFacts.anotherChain},
-	HaltSuperseded:         {name: "superseded", endedBy: L1Differs, remedies: remedyFacts.superseded},
-	HaltFinalityReorg:      {name: "finality_reorg", remedies: remedyFacts.finalityReorg},
-	HaltOrphanedDeposits:   {name: "orphaned_deposits", remedies: remedyFacts.orphanedDeposits},
-	HaltOlderCopy:          {name: "older_copy", remedies: remedyFacts.olderCopy},
-	HaltFrozen:             {name: "frozen", remedies: remedyFacts.frozen},
-	HaltThawed:             {name: "thawed", remedies: remedyFacts.thawed},
-	HaltRecoveredWithoutL1: {name: "recovered_without_l1", remedies: remedyFacts.recoveredWithoutL1},
-	HaltHeldBack:           {name: "held_back", disputes: true, remedies: remedyFacts.heldBack},
-	HaltRecovered:          {name: "recovered", remedies: remedyFacts.recovered},
+	HaltOther:              {name: "other"},
+	HaltOperator:           {name: "operator"},
+	HaltDisputedRoots:      {name: "disputed_roots", disputes: true},
+	HaltExecution:          {name: "execution", disputes: true},
+	HaltCoreDispute:        {name: "core_dispute", disputes: true},
+	HaltL1Differs:          {name: "l1_differs", endedBy: L1Differs},
+	HaltAnotherChain:       {name: "another_chain", endedBy: L1Differs},
+	HaltSuperseded:         {name: "superseded", endedBy: L1Differs},
+	HaltFinalityReorg:      {name: "finality_reorg"},
+	HaltOrphanedDeposits:   {name: "orphaned_deposits"},
+	HaltOlderCopy:          {name: "older_copy"},
+	HaltFrozen:             {name: "frozen"},
+	HaltThawed:             {name: "thawed"},
+	HaltRecoveredWithoutL1: {name: "recovered_without_l1"},
+	HaltHeldBack:           {name: "held_back", disputes: true},
+	HaltRecovered:          {name: "recovered"},
 }
 
 const lastHaltKind = HaltKind(len(haltRows) - 1)

@@ -3,6 +3,7 @@ package cursor
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
@@ -26,7 +27,7 @@ type HaltRecord struct {
 	Scope  command.Scope // one scope
 	Cause  HaltCause
 	Reason string
-	Exit   string // how to end it. In an old halt this is the stored text, so show [Cursor.Remedies] instead
+	Exit   string // how to end it, if its author has stored that; package sync/remedy knows the present ways
 	Index  uint64
 	TimeMs int64
 	Kind   HaltKind
@@ -42,14 +43,11 @@ type haltSet struct {
 
 // Halts returns the halts that have not ended, sorted by scope, then the oldest first.
 func (c *Cursor) Halts() []HaltRecord {
-	halts := slices.Clone(c.halts)
-	for i, h := range halts {
-		if h.Exit == "" {
-			halts[i].Exit = Advice(c.Remedies(h))
-		}
-	}
-	return halts
+	return slices.Clone(c.halts)
 }
+
+// HaltsEndSingly reports whether a resume can end one cause of a scope alone, which it cannot with old halts.
+func (c *Cursor) HaltsEndSingly() bool { return c.typed }
 
 // Halted reports whether one of the scopes is halted.
 func (c *Cursor) Halted(scope command.Scope) bool {
@@ -81,6 +79,13 @@ type Halting struct {
 	HaltDetails
 	Reason string
 	TimeMs int64
+}
+
+// OperatorHalt returns the halt that an operator asks for. Its reason begins with the words by which old halts are
+// recognized, and cannot pass for a record that other causes share.
+func OperatorHalt(scope command.Scope, reason string, timeMs int64) Halting {
+	reason = strings.ReplaceAll(reason, alsoMark, ", also ")
+	return Halting{Scope: scope, Kind: HaltOperator, Reason: "operator: " + reason, TimeMs: timeMs}
 }
 
 func (e *Halting) fields(c *codec) {
@@ -178,13 +183,26 @@ type Resuming struct {
 
 func (e *Resuming) fields(c *codec) {
 	enum(c, &e.Scope, bothScopes)
-	list(c, &e.Kinds, int(lastHaltKind), 1, func(c *codec, k *HaltKind) { enum(c, k, lastHaltKind) })
+	c.haltKinds(&e.Kinds)
 	c.text(&e.Reason)
 	c.ms(&e.TimeMs)
 }
 
-// apply ends the halts, and with the halt for a dispute with a required core, that dispute.
+func (c *codec) haltKinds(kinds *[]HaltKind) {
+	list(c, kinds, int(lastHaltKind), 1, func(c *codec, k *HaltKind) { enum(c, k, lastHaltKind) })
+}
+
 func (e Resuming) apply(c *Cursor, at Context) error {
+	if c.reverts.stored && e.Scope&ScopeAnchoring != 0 && slices.ContainsFunc(c.halts, func(h HaltRecord) bool {
+		return h.raisesDoubt() && slices.Contains(e.Kinds, h.Kind)
+	}) {
+		return ErrNoConsent
+	}
+	return e.end(c, at)
+}
+
+// end ends the halts, and with the halt for a dispute with a required core, that dispute.
+func (e Resuming) end(c *Cursor, at Context) error {
 	ends := func(h HaltRecord) bool { return h.Scope&e.Scope != 0 && slices.Contains(e.Kinds, h.Kind) }
 	if c.contract.Frozen {
 		return ErrFrozen

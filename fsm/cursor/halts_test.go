@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 const everything = cursor.ScopeIntake | cursor.ScopeAnchoring
@@ -70,9 +71,9 @@ func (w *world) wantRemedy(kind cursor.HaltKind, want string) {
 		w.t.Fatalf("the halts %+v do not survive a snapshot: %v", w.c.Halts(), err)
 	}
 	got := "not halted"
-	for _, h := range c.Causes() {
+	for _, h := range remedy.Causes(c) {
 		if h.Kind == kind {
-			got = strings.Join(c.Remedies(h)[0].Commands, ", ")
+			got = strings.Join(remedy.Of(c, h)[0].Commands, ", ")
 		}
 	}
 	short := strings.NewReplacer("holdfast ", "", " --reason WHY", "")
@@ -102,7 +103,7 @@ func TestNoHaltHidesAnother(t *testing.T) {
 	}
 	w.wantRemedy(cursor.HaltOperator, "cluster resume --scope anchoring --cause operator")
 	for i, kind := range kinds {
-		if n := len(w.c.Halts()); n != 2*(len(kinds)-i) || w.c.Halts()[0].Exit == "" {
+		if n := len(w.c.Halts()); n != 2*(len(kinds)-i) || remedy.Causes(w.c)[0].Exit == "" {
 			t.Fatalf("%d halts before the end of %s, or it has no remedy", n, kind)
 		}
 		w.must(cursor.Resuming{Scope: everything, Kinds: []cursor.HaltKind{kind}})
@@ -142,7 +143,7 @@ func TestRemedyOfADisputeFollowsTheState(t *testing.T) {
 		}
 		w.dispute()
 		w.wantRemedy(cursor.HaltCoreDispute, "recover reconcile --batch 2, "+resume)
-		if !w.c.Disputes(w.c.Causes()[0]) {
+		if !w.c.Disputes(remedy.Causes(w.c)[0]) {
 			t.Error("the replacement is not disputed")
 		}
 	})
@@ -170,7 +171,7 @@ func TestRemedyEndsNoLaterHalt(t *testing.T) {
 		w := newWorld(t, 5)
 		w.at.MinVersion = cursor.TypedHalts
 		w.halt(cursor.Halting{Scope: everything, Kind: kind, Batch: 3, Reason: "r"})
-		for _, r := range w.c.Remedies(w.c.Halts()[0]) {
+		for _, r := range remedy.Of(w.c, w.c.Halts()[0]) {
 			for i, line := range r.Commands {
 				if strings.Contains(line, " resume ") && !strings.Contains(line, " --cause "+kind.String()) {
 					t.Errorf("%s: %q ends every halt", kind, line)
@@ -210,7 +211,7 @@ func TestRemovalOfHeldBackBatchesNamesItsCondition(t *testing.T) {
 		w.ready(5)
 		w.halt(cursor.HeldBack(3))
 		const want = "check the batches from 3 on, and if one is wrong, remove batch 3 and everything after it: "
-		if exit := w.c.Halts()[0].Exit; !strings.HasPrefix(exit, want) {
+		if exit := remedy.Causes(w.c)[0].Exit; !strings.HasPrefix(exit, want) {
 			w.t.Errorf("the exit is %q, want it to begin with %q", exit, want)
 		}
 	})
@@ -280,7 +281,7 @@ func TestRemediesAfterAStoppedPlan(t *testing.T) {
 		}
 		w.must(verdict(cursor.LocalL1, 3, cursor.Foreign, ""))
 		stop(cursor.Plan{Action: cursor.ActionAdopt, Adopts: []cursor.Hash{hash(3)}})
-		if exit := w.c.Causes()[0].Exit; !strings.HasSuffix(exit, "`"+recoverL1+"`") {
+		if exit := remedy.Causes(w.c)[0].Exit; !strings.HasSuffix(exit, "`"+recoverL1+"`") {
 			t.Errorf("after an adoption: %s", exit)
 		}
 		w.dispute()
@@ -305,7 +306,7 @@ func TestRecoveryLosesNoHalt(t *testing.T) {
 			if !strings.Contains(fmt.Sprint(w.c.Halts()), reason) {
 				t.Errorf("%q is lost", reason)
 			}
-			for _, r := range w.c.Remedies(w.c.Halts()[0]) {
+			for _, r := range remedy.Of(w.c, w.c.Halts()[0]) {
 				if strings.Contains(r.Text, reason) != (w.at.MinVersion < cursor.TypedHalts) {
 					t.Errorf("%q in the remedy %q", reason, r.Text)
 				}

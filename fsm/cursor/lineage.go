@@ -28,7 +28,7 @@ func (c *Cursor) Genesis(lineage [16]byte, at Context) error {
 		return c.refuse("genesis", 0, ErrLineage)
 	}
 	c.unshare()
-	c.epoch.Lineage = lineage
+	c.epoch.Lineage, c.reverts.stored = lineage, at.MinVersion >= Consents
 	c.addAudit(at, AuditGenesis, 0, fmt.Sprintf("%x", lineage), "")
 	return nil
 }
@@ -89,6 +89,9 @@ func (c *Cursor) Renew(s Standing, at Context) error {
 			Applied: s.Applied, Executed: s.Committed, Published: s.Committed, Committed: s.Committed,
 			Proven: s.Proven, Finalized: s.Finalized, Attested: c.heads.Attested,
 		},
+	}
+	if at.MinVersion >= Consents { // the recovery holds reverted batches back itself
+		next.reverts = revertRecord{stored: true, recoveredIndex: at.Index, recoveredMs: at.TimeMs}
 	}
 	if last, _ := c.LastVerdict(LocalCore); last.Finding == Divergent {
 		next.verdicts = []VerdictRecord{last}

@@ -96,20 +96,6 @@ func readOldHalt(reason, exit string) Halting {
 	return e
 }
 
-// firstReverted returns the first batch of the guardian's revert that the halt is for; 0 if it is for none. Until the
-// revert is at depth, under another obstacle, and below TypedHalts, only the reason says so. The result is never stored.
-func (h HaltRecord) firstReverted() uint64 {
-	switch {
-	case h.Kind != HaltL1Differs:
-		return 0
-	case strings.HasPrefix(h.Reason, "local_l1 reverted: batch "):
-		return numberAfter(h.Reason, "L1 now holds ") + 1
-	case h.Obstacle == ObstacleReverted, strings.HasSuffix(h.Reason, " had landed on L1 and are taken back"):
-		return h.Batch
-	}
-	return numberAfter(h.Reason, "after the guardian's revert from batch ")
-}
-
 // numberAfter returns the decimal number that follows the first occurrence of some words; 0 if there is none.
 func numberAfter(text, words string) uint64 {
 	_, rest, _ := strings.Cut(text, words)
@@ -209,6 +195,18 @@ const alsoMark = "; also "
 // NamesOthers reports whether further halts share this record, so that ending it would end them too.
 func (h HaltRecord) NamesOthers() bool { return strings.Contains(h.Reason, alsoMark) }
 
+// Kinds returns the record's cause, and the causes that share the record.
+func (h HaltRecord) Kinds() []HaltKind {
+	kinds := []HaltKind{h.Kind}
+	for _, reason := range strings.Split(h.Reason, alsoMark)[1:] {
+		// No release joined HaltOther to an operator's record, so such words are the operator's own.
+		if k := readOldHalt(reason, "").Kind; k != HaltOther || h.Kind != HaltOperator {
+			kinds = append(kinds, k)
+		}
+	}
+	return kinds
+}
+
 // SharedCauses returns the halts that exist only as parts of the records that e would replace.
 func (c *Cursor) SharedCauses(e Halting) (causes []Halting) {
 	for _, h := range c.halts {
@@ -225,8 +223,8 @@ func (c *Cursor) SharedCauses(e Halting) (causes []Halting) {
 	return causes
 }
 
-// sharedReasons returns the reasons of the other halts in the records that the resume of h ends.
-func (c *Cursor) sharedReasons(h HaltRecord) (reasons []string) {
+// SharedReasons returns the reasons of the other halts in the records that the resume of h ends.
+func (c *Cursor) SharedReasons(h HaltRecord) (reasons []string) {
 	for _, o := range c.halts {
 		ends := o.Scope == h.Scope && !c.typed || o.Kind == h.Kind && (o.Scope == h.Scope || h.Kind != HaltOperator)
 		if !ends || !o.NamesOthers() {
@@ -263,13 +261,13 @@ func (c *Cursor) Resume(scope command.Scope, reason string, at Context) error {
 		e.Scope &^= ScopeAnchoring
 	}
 	c.unshare()
-	if err := e.apply(c, at); err != nil {
+	if err := e.end(c, at); err != nil {
 		return c.refuse("resume", 0, err)
 	}
 	return nil
 }
 
-// Exit returns the text that is stored with the verdict's halt below TypedHalts. Operators see [Cursor.Remedies].
+// Exit returns the text that is stored with the verdict's halt below TypedHalts. Operators are shown other remedies.
 func (v Verdict) Exit() string {
 	switch {
 	case v.Pair == LocalL1 && v.Finding == Reverted:

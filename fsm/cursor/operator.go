@@ -30,15 +30,20 @@ func (e *OperatorAction) fields(c *codec) {
 }
 
 func (e OperatorAction) apply(c *Cursor, at Context) error {
-	if e.Who == "" || e.Method == "" {
+	late := c.reverts.stored && (e.Method == revertSeenMethod || e.Method == revertAcceptedMethod)
+	if e.Who == "" || e.Method == "" || late { // it was proposed before the minimum version rose, and would do nothing
 		return ErrMalformed
 	}
+	e.audit(c, at)
+	return nil
+}
+
+func (e OperatorAction) audit(c *Cursor, at Context) {
 	detail := Clip(e.Method, MaxMethod)
 	if e.Subject != "" {
 		detail += " " + Clip(e.Subject, MaxSubject)
 	}
 	c.addAudit(at, AuditOperator, 0, Clip(e.Who, MaxWho), detail)
-	return nil
 }
 
 // Concluded states how the call of an OperatorAction ended. A call has one outcome. It has none if its own entry is no longer

@@ -405,6 +405,11 @@ func events() []cursor.Event {
 		cursor.Resuming{
 			Scope: cursor.ScopeAnchoring, Kinds: []cursor.HaltKind{cursor.HaltOperator}, Reason: "r", TimeMs: 5,
 		},
+		cursor.RevertSeen{First: 2, Last: 3, Block: 4},
+		cursor.Released{
+			Doubts: cursor.Hash{1}, Batch: 2, HeaderHash: cursor.Hash{3}, Kinds: []cursor.HaltKind{cursor.HaltRecovered},
+			Reverted: true, Reason: "r", TimeMs: 5,
+		},
 	}
 }
 

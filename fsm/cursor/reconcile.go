@@ -108,6 +108,10 @@ func (e TakenBack) apply(c *Cursor, at Context) error {
 		c.dropInclusions(n, gone)
 	}
 	c.dropRanges(e.To)
+	if c.reverts.stored {
+		decided := Revert{First: e.To + 1, Last: c.heads.Sealed, Block: e.Block.Number, Index: at.Index, TimeMs: at.TimeMs}
+		c.reverts.resend(decided, c.heads.Finalized)
+	}
 	before := c.heads
 	c.heads.Committed, c.heads.Proven = min(c.heads.Committed, e.To), min(c.heads.Proven, e.To)
 	c.addAudit(at, AuditTakenBack, e.To, "", fmt.Sprintf("as of L1 block %d %x: committed %d to %d, proven %d to %d",

@@ -16,7 +16,7 @@ const (
 
 // recoveredWithoutL1 reports whether h is that halt, or shares its record with it.
 func (h HaltRecord) recoveredWithoutL1() bool {
-	return h.Kind == HaltRecoveredWithoutL1 || strings.Contains(h.Reason, alsoMark+withoutL1Reason)
+	return slices.Contains(h.Kinds(), HaltRecoveredWithoutL1)
 }
 
 // confirmedByL1 returns a shared record without that halt, and any other as it is.

@@ -74,6 +74,10 @@ func (c *Cursor) RollbackTo(n, applied uint64, reason string, evidence []byte, a
 		}
 	}
 	c.rollbacks = append(c.rollbacks, rec)
+	// A reorg's rollback decides nothing: the same reorg may bring the reverted batches back to L1.
+	if plan, planned := c.Reconciling(); planned {
+		c.reverts.remove(max(n, plan.To))
+	}
 	for i, a := range c.anchors {
 		if a.Last > n {
 			c.makeStale(i, n)

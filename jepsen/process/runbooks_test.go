@@ -54,11 +54,6 @@ func beforeALoss(t *testing.T, mayLose bool) (_ *cluster, checkRecovered func())
 	x.mayLose = mayLose
 	lost := x.state().Lineage
 	return x.cluster, func() {
-		// The last batch of a cluster that is lost under load can be newer than its last mark.
-		if out := x.runBlock([]string{"holdfast status"}); strings.Contains(out, "--cause unknown_decisions") {
-			x.operate("cluster resume --scope all --cause unknown_decisions --reason checked")
-			x.operate("cluster resume --scope all --cause held_back --reason checked")
-		}
 		if x.conclude(); x.state().Lineage == lost {
 			t.Error("the contract still has the lineage that was lost")
 		}

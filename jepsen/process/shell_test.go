@@ -101,6 +101,8 @@ func (c *cluster) runBlock(commands []string) (output string) {
 var (
 	// startsNode matches a line that starts a replica: its variables, and its configuration.
 	startsNode = regexp.MustCompile(`^((?:\w+=\S+ )*)holdfast node --config (\S+)`)
+	// wantsConsent matches the flag with which a refused command is to be repeated.
+	wantsConsent = regexp.MustCompile(`repeat the command with( --consent \S+)`)
 	// defines matches a line that sets a variable or a function for the later lines.
 	defines = regexp.MustCompile(`^(?:export |\w+\(\)|\w+=(?:\$\(|"|\S+$))`)
 )
@@ -123,6 +125,9 @@ func (c *cluster) runLine(line string) (string, error) {
 	}
 	if !defines.MatchString(line) {
 		out, err := c.shell(line).CombinedOutput()
+		if wanted := wantsConsent.FindSubmatch(out); err != nil && wanted != nil { // as a person at a terminal would
+			out, err = c.shell(line + string(wanted[1])).CombinedOutput()
+		}
 		return string(out), err
 	}
 	saved := filepath.Join(c.t.TempDir(), "environment")

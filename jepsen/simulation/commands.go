@@ -31,8 +31,10 @@ var resumesOwnHalt = regexp.MustCompile(`resume --scope (all|intake) (--cause (\
 // exitStatus is the error of a command that fails.
 type exitStatus int
 
-// notFound is the status of a command that finds nothing to do.
-const notFound exitStatus = 6
+const (
+	wantsMore exitStatus = 2 // the command lacks a flag
+	notFound  exitStatus = 6 // it finds nothing to do
+)
 
 func (e exitStatus) Error() string { return fmt.Sprint("exits with ", int(e)) }
 
@@ -40,15 +42,6 @@ func (e exitStatus) Error() string { return fmt.Sprint("exits with ", int(e)) }
 func (s *simulation) command(format string, args ...any) ([]byte, error) {
 	line := strings.NewReplacer("keys/guardian", s.keyFile(guardian), "cluster/node1/holdfast.yaml", s.configFile()).
 		Replace(fmt.Sprintf(format, args...))
-	s.trace.note("operator", "holdfast %s", line)
-	if err := s.writeContext(); err != nil {
-		return nil, err
-	}
-	ctx, cancel := context.WithTimeout(s.outside.power, time.Minute)
-	defer cancel()
-	var stdout, stderr bytes.Buffer
-	env := []string{"HOLDFAST_CONTEXT=" + s.path("context.yaml")}
-	var exit int
 	if kept, rollsBack := keptBatch(line); rollsBack {
 		s.current().PermitRollback(kept)
 		s.permitHalts(cursor.HaltL1Differs) // a reconciliation halts the cluster while it runs
@@ -59,6 +52,23 @@ func (s *simulation) command(format string, args ...any) ([]byte, error) {
 	if resumesOwnHalt.MatchString(line) {
 		s.current().StopIntake(false)
 	}
+	if releases.MatchString(line) {
+		return s.runAndConsent(line)
+	}
+	return s.run(line)
+}
+
+// run types a line once, and permits nothing.
+func (s *simulation) run(line string) ([]byte, error) {
+	s.trace.note("operator", "holdfast %s", line)
+	if err := s.writeContext(); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(s.outside.power, time.Minute)
+	defer cancel()
+	var stdout, stderr bytes.Buffer
+	env := []string{"HOLDFAST_CONTEXT=" + s.path("context.yaml")}
+	var exit int
 	s.underFaults(cancel, func() { exit = commandline.Run(ctx, strings.Fields(line), env, &stdout, &stderr) })
 	s.log.Info("command", "line", line, "status", exit, "stdout", stdout.String(), "stderr", stderr.String())
 	if exit != 0 {

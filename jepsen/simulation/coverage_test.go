@@ -76,7 +76,7 @@ func due() map[string]int {
 	}
 	set(manySeeds, "duty", "upload")
 	set(soakSeeds, "path", "archive refilled", "abandoned change of members")
-	set(fewSeeds, "path", "fault on the bad day")
+	set(fewSeeds, "path", "fault on the bad day", "consent")
 	set(manySeeds, "path", "recovery interrupted", "foreign commit", "payloads pruned", "submitter replaced")
 	set(soakSeeds, "path", "accepted submitter", "checkpoint published", "removed batch lands", "revert undone", "revert between polls")
 	set(soakSeeds, "path", "progress during a fault", "snapshot sender lost", "minority broken for good")

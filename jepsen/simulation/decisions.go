@@ -98,7 +98,7 @@ func decisionsOf(m *fsm.Machine) decided {
 
 // holdsBatches reports whether a halt keeps batches from L1 until an operator acts.
 func holdsBatches(h cursor.HaltRecord) bool {
-	return h.Scope == cursor.ScopeAnchoring && h.Kind != cursor.HaltAnotherChain
+	return h.Scope == cursor.ScopeAnchoring && h.Kind != cursor.HaltAnotherChain && h.Kind != cursor.HaltRecovered
 }
 
 // unarchivedSince returns the time from which the archive may lack the cluster's decisions. Those of a cluster
@@ -140,8 +140,11 @@ func (s *simulation) mayForget(since time.Time, last *cursor.Cursor) []decided {
 func (s *simulation) compareDecisions(before lostCluster, way string) {
 	s.trace.reach("recovery", way)
 	s.recovers()
-	if s.day.settings != "" && s.newest().Cursor().HaltedFor(cursor.HaltRecovered) != 0 {
-		s.insist("config apply %s", s.day.settings) // as the halt's remedy says
+	if s.newest().Cursor().HaltedFor(cursor.HaltRecovered) != cursor.ScopeIntake|cursor.ScopeAnchoring {
+		s.checks.fail("a recovered cluster (%s) does not begin closed", way)
+	}
+	if s.day.settings != "" {
+		s.insist("config apply %s", s.day.settings) // as the report says
 	}
 	s.must(before.keptBy(s.newest(), way, 0))
 }

@@ -21,9 +21,6 @@ func decisionMutants() []quarry {
 		"a rollback that fails forgets the revert, and holds no batch back", "sync/manager/reconcile_plan.go",
 		"r.checkRestorable(plan.To)", "error(nil)")
 	stopped.edits["r.halt(ctx, cursor.NotRolledBack(plan.To+1))"] = "error(nil)"
-	stopped.also = []mutant{{file: "../fsm/cursor/disputes.go", edits: map[string]string{
-		"h.Batch != 0 && !c.recoveredSince(h) {": "false {", // its halt would wait for an operator
-	}}}
 	stopped = withoutOpenReverts(stopped)
 	return []quarry{
 		logs, stopped,

@@ -106,6 +106,7 @@ func (s *simulation) expectDispute(kind cursor.HaltKind, disputed func(*cursor.C
 		if cur.HaltedFor(kind)&cursor.ScopeAnchoring == 0 {
 			return fmt.Errorf("batch %d is disputed, and no halt says %s: %+v", number, kind, cur.Halts())
 		}
+		s.current().Disputed()
 		if next, _ := cur.NextAnchor(cursor.Commit); number >= next {
 			s.holdBack(b.HeaderHash, kind)
 		}

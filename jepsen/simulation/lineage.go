@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/ledger"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -58,6 +59,11 @@ func (p *process) record() error {
 		Applied: h.Heads.Applied, Sealed: h.Heads.Sealed,
 		Committed: h.Heads.Committed, Proven: h.Heads.Proven, Finalized: h.Heads.Finalized,
 	})
+	for _, a := range p.machine.Cursor().Anchors(cursor.Verify) {
+		if n := len(a.HeaderHashes); n > 0 && !a.Stale {
+			p.sim.ledger.Verifying(a.Attempts[0].TxHash, a.HeaderHashes[n-1])
+		}
+	}
 	for _, halt := range p.machine.Cursor().Halts() {
 		p.sim.ledger.Halted(halt.Kind.String(), halt.Reason)
 	}

@@ -52,6 +52,7 @@ type day struct {
 
 	settings  string      // the file to which they were exported
 	backup    string      // the newest
+	consent   string      // the last one that was given
 	backedUp  ledger.Disk // what it has for certain
 	archived  time.Time   // the archive must have the decisions from before
 	pruned    bool        // the archive may lack early payloads

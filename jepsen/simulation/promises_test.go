@@ -52,17 +52,18 @@ func theftMutants() []quarry {
 			"a revert's halt ends with the revert", "sync/reconcile/decide.go", "if !reverted {", "if true || !reverted {")),
 		named("revert-unseen", "rule 5|l1_differs", plays(revertBetweenPolls), "the events of reverts are ignored",
 			"sync/layer1/reverts.go", "if b.HeaderHash != r.HeaderHash ||", "if true ||"),
-		named("old-backup-passes-as-current", "unknown_decisions|changes a decision",
-			drawn("restoreWithoutDecisions", "minVersion:6"), "a backup vouches for the last decisions",
-			"sync/recovery/internal/decide/sources.go", "recorded && s.Kind != Copy", "recorded || true"),
-		named("new-key-forgets-rollback", "held_back", drawn("loseClusterAndKey", "minVersion:6"),
-			"unknown decisions hold no batch back", "sync/recovery/internal/decide/begin.go",
-			"len(r.Unverified) > 0 && (confirm", "false && (confirm"),
+		named("recovery-begins-open", "does not begin closed", recoversAny, "a recovered cluster has no halt of its own",
+			"sync/recovery/internal/decide/begin.go", "return []cursor.Halting{cursor.Closed()}", "return nil"),
+		named("consent-not-needed", "rule 7", recoversAny, "doubtful batches are released without a consent",
+			"sync/consent/consent.go", "p, q.Given ==", "p, true || q.Given =="),
+		named("payout-omits-withdrawals", "rule 7", recoversAny, "a payout begins after the committed batches",
+			"sync/consent/consent.go", "First: heads.Proven + 1", "First: heads.Committed + 1"),
 	}
 }
 
 // withoutOpenReverts also removes the record of a revert, which would bring its halt back.
 func withoutOpenReverts(q quarry) quarry {
-	q.also = append(q.also, mutant{file: "../fsm/cursor/reverts.go", edits: map[string]string{"if n <= min(last,": "if false && n <= min(last,"}})
+	q.also = append(q.also,
+		mutant{file: "../fsm/cursor/reverts.go", edits: map[string]string{"r.open = later": "_ = later"}})
 	return q
 }

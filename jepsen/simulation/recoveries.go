@@ -6,12 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/ledger"
 	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/volume"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
@@ -126,8 +124,7 @@ func loseClusterAndKey(s *simulation) {
 	}
 }
 
-// loseDecisions loses the cluster, and then the record of its decisions. The recovered cluster must wait for the
-// operator, who has exported the settings, and must hold back every batch that L1 has not verified.
+// loseDecisions loses the cluster, and then the record of its decisions. The operator has exported the settings.
 func (s *simulation) loseDecisions(line string, destroy func()) {
 	if s.minVersion < fsm.Version { // the recovery would change it, as documented
 		return
@@ -139,11 +136,7 @@ func (s *simulation) loseDecisions(line string, destroy func()) {
 	destroy()
 	s.ledger.PermitNewDay()
 	before.decisions = s.decisions.onlyExported()
-	result := s.recoverBy(before, line+withConfig+s.takeOver())
-	allVerified := func(c *ledger.Contract) bool { return c.Verified >= result.Batch }
-	if s.expectHalt(cursor.HaltRecovered) && !slices.ContainsFunc(result.sources.L1, allVerified) {
-		s.expectHalt(cursor.HaltHeldBack)
-	}
+	s.recoverBy(before, line+withConfig+s.takeOver())
 }
 
 // startEmpty has replicas without data recover by themselves.

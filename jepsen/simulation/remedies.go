@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -50,7 +49,7 @@ func (s *simulation) mend() {
 			s.trace.reach("halt", h.GetCause())
 		}
 		halt := pick(s.schedule, halts...)
-		s.resumeCarelessly(halts)
+		s.actCarelessly(halts)
 		if failed = s.follow(halt, s.chooseRemedy(halt, tries)); failed != nil { // remedies follow L1 only at depth
 			time.Sleep(anchorDepth * blockTime)
 		}
@@ -58,18 +57,6 @@ func (s *simulation) mend() {
 		time.Sleep(blockTime)
 	}
 	s.checks.fail("%d remedies do not end the halts: %w", remedyRounds, failed)
-}
-
-// resumeCarelessly types a resume without a cause while no operator has halted anything. It must end no halt.
-func (s *simulation) resumeCarelessly(halts []*pb.ActiveHalt) {
-	byOperator := func(h *pb.ActiveHalt) bool { return h.GetCause() == cursor.HaltOperator.String() }
-	if slices.ContainsFunc(halts, byOperator) {
-		return
-	}
-	out, _ := s.command("cluster resume --scope anchoring --reason careless") // it fails while other halts remain
-	if text := string(out); strings.Contains(text, "ended for") {
-		s.checks.fail("a resume without a cause ends a halt that is not the operator's: %s", text)
-	}
 }
 
 // awaitHalts returns the halts that the leader shows; none once L1 has all that is sealed now.
@@ -161,7 +148,8 @@ func (s *simulation) runRemedy(halt *pb.ActiveHalt, commands []string) (err erro
 // waited behind a halt, and those that this halt is about, unless the remedy removes them.
 func (s *simulation) release(halt *pb.ActiveHalt, removes bool) {
 	m, cause := s.newest(), halt.GetCause()
-	namesAll := cause == cursor.HaltHeldBack.String()
+	// Without the decisions, only the operator can know which of the recovered batches are wrong.
+	namesAll := cause == cursor.HaltHeldBack.String() || cause == cursor.HaltRecovered.String() && s.day.settings != ""
 	for key := range s.day.heldBack.Range {
 		if h := key.(held); h.why == cursor.HaltOperator || !removes && (namesAll || h.why.String() == cause) {
 			s.day.heldBack.Delete(key)

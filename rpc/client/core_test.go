@@ -366,8 +366,12 @@ func endDispute(t *testing.T, g *group, n uint64) {
 	if len(halts) != 1 || l.machine.Cursor().Anchorable() >= n-1 {
 		t.Fatalf("halts %+v, heads %+v", halts, l.machine.Cursor().Heads())
 	}
-	resume := cursor.Resuming{Scope: halts[0].Scope, Kinds: []cursor.HaltKind{halts[0].Kind}, Reason: "test"}
-	r, err := l.node.Propose(t.Context(), command.TypeCursor, cursor.Append(nil, resume))
+	cur := l.machine.Cursor()
+	newest, _ := cur.Batch(n)
+	resume := cur.Release(cursor.Released{
+		Doubts: cur.Doubts(), Batch: n, HeaderHash: newest.HeaderHash, Kinds: []cursor.HaltKind{halts[0].Kind},
+	})
+	r, err := l.node.Propose(t.Context(), command.TypeCursor, cursor.Append(nil, resume[0]))
 	if err != nil || r.Err != nil {
 		t.Fatalf("resume: %v %v", err, r)
 	}

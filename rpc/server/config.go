@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/consent"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
@@ -99,6 +100,7 @@ type Machine interface {
 	Status() fsm.Status
 	Subscribe(buffer int) *fsm.Subscription
 	Fatal() error
+	consent.History
 }
 
 // Anchored is the record that L1 has of a batch.

@@ -12,12 +12,13 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 // halts returns the halts as text and as values. Every view of halts shows one of the two.
 func (a *adminService) halts() (texts []string, values []*pb.ActiveHalt) {
 	cur := a.cfg.Machine.Cursor()
-	for _, h := range cur.Causes() {
+	for _, h := range remedy.Causes(cur) {
 		texts, values = append(texts, haltText(&h)), append(values, haltProto(cur, h))
 	}
 	return texts, values
@@ -26,11 +27,11 @@ func (a *adminService) halts() (texts []string, values []*pb.ActiveHalt) {
 func haltProto(cur *cursor.Cursor, h cursor.HaltRecord) *pb.ActiveHalt {
 	return &pb.ActiveHalt{
 		Scope: pb.HaltScope(h.Scope), Cause: h.Kind.String(), Reason: h.Reason, Batch: h.Batch,
-		Disputed: cur.Disputes(h), Remedies: remediesProto(cur.Remedies(h)), Exit: h.Exit,
+		Disputed: cur.Disputes(h), Remedies: remediesProto(remedy.Of(cur, h)), Exit: remedy.Exit(cur, h),
 	}
 }
 
-func remediesProto(remedies []cursor.Remedy) (out []*pb.Remedy) {
+func remediesProto(remedies []remedy.Remedy) (out []*pb.Remedy) {
 	for _, r := range remedies {
 		out = append(out, &pb.Remedy{Text: r.Text, Commands: r.Commands})
 	}
@@ -73,7 +74,7 @@ func (a *adminService) Resume(ctx context.Context, req *pb.ResumeRequest) (*pb.R
 	// The cause is filled in before the request is forwarded, because a leader of 0.5.0 ends every halt without one.
 	req.Cause = cmp.Or(req.GetCause(), cursor.HaltOperator.String())
 	causes, err := parseCauses(req.GetCause())
-	if err != nil {
+	if err = cmp.Or(err, checkLength("consent", req.GetConsent(), 0, maxConsent)); err != nil {
 		return nil, err
 	}
 	if !a.cfg.Cluster.IsLeader() {
@@ -84,45 +85,46 @@ func (a *adminService) Resume(ctx context.Context, req *pb.ResumeRequest) (*pb.R
 		return nil, err
 	}
 	cur := a.cfg.Machine.Cursor()
-	ending, err := cur.HaltsToEnd(scope, causes)
+	ending, err := remedy.HaltsToEnd(cur, scope, causes)
 	if err != nil {
 		return nil, refused(err)
 	}
-	if len(ending) == 0 {
-		texts, _ := a.halts()
-		return &pb.ResumeResponse{Position: positionProto(a.cfg.Machine.Position()), Halts: texts}, nil
+	resp := &pb.ResumeResponse{Position: positionProto(a.cfg.Machine.Position())}
+	if len(ending) > 0 {
+		if err = a.endHalts(ctx, cur, ending, req, resp); err != nil {
+			return nil, err
+		}
 	}
-	if err = a.acceptReverts(ctx, cur, ending); err != nil {
-		return nil, err
-	}
-	resume, resp := cursor.Resuming{Scope: scope, Reason: req.GetReason()}, &pb.ResumeResponse{}
-	for _, h := range ending {
-		resume.Kinds, resp.Ended = append(resume.Kinds, h.Kind), append(resp.Ended, haltProto(cur, h))
-	}
-	resume.TimeMs = a.cfg.Cluster.TimeMs()
-	r, err := a.cfg.Cluster.Propose(ctx, command.TypeCursor, cursor.Append(nil, resume))
-	switch {
-	case err != nil:
-		return nil, err
-	case errors.Is(r.Err, cursor.ErrNothingHalted):
-		resp.Ended = nil
-	case r.Err != nil:
-		return nil, refused(r.Err)
-	}
-	resp.Resumed, resp.Position = r.Err == nil, positionProto(r.Position)
 	resp.Halts, _ = a.halts()
 	return resp, nil
 }
 
-// acceptReverts closes the open reverts if an operator ends the halt that shows them.
-func (a *adminService) acceptReverts(ctx context.Context, cur *cursor.Cursor, ending []cursor.HaltRecord) error {
-	shown, ok := cur.GuardianRevert()
-	ends := func(h cursor.HaltRecord) bool { return h.Kind == shown.Kind && h.Scope == command.ScopeAnchoring }
-	if !ok || shown.Batch > cur.OpenRevert() || !slices.ContainsFunc(ending, ends) {
-		return nil
+// endHalts ends the halts, unless that needs a consent which the request lacks, and fills in the answer.
+func (a *adminService) endHalts(
+	ctx context.Context, cur *cursor.Cursor, ending []cursor.HaltRecord, req *pb.ResumeRequest, resp *pb.ResumeResponse,
+) error {
+	events, payout, err := a.resumeEvents(cur, ending, req)
+	if resp.Payout = payoutProto(payout); err != nil || len(events) == 0 {
+		return err
 	}
-	_, err := a.cfg.Cluster.Propose(ctx, command.TypeCursor, cursor.Append(nil, cur.AcceptReverts()))
-	return err
+	for _, event := range events {
+		r, err := a.cfg.Cluster.Propose(ctx, command.TypeCursor, cursor.Append(nil, event))
+		if err != nil {
+			return err
+		}
+		if resp.Position = positionProto(r.Position); errors.Is(r.Err, cursor.ErrNothingHalted) {
+			resp.Payout = nil
+			return nil
+		}
+		if r.Err != nil {
+			return refused(r.Err)
+		}
+	}
+	resp.Resumed = true
+	for _, h := range ending {
+		resp.Ended = append(resp.Ended, haltProto(cur, h))
+	}
+	return nil
 }
 
 // parseCauses reads the causes of a Resume call, which commas separate.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 func TestResumeEndsOnlyTheNamedCause(t *testing.T) {
@@ -14,6 +15,7 @@ func TestResumeEndsOnlyTheNamedCause(t *testing.T) {
 	operator := cursor.OperatorHalt(both, "tea; also recovered without L1", 0)
 	withoutL1 := cursor.Halting{Scope: both, Kind: cursor.HaltRecoveredWithoutL1, Reason: "recovered without L1"}
 	recovered := []cursor.Halting{cursor.HeldBack(3), cursor.Closed()}
+	recovered[1].Reason = "a recovery could not learn the decisions" // as it was stored below cursor.TypedHalts
 	for _, c := range []struct {
 		halts   []cursor.Halting
 		cause   string
@@ -46,7 +48,7 @@ func TestResumeEndsOnlyTheNamedCause(t *testing.T) {
 		var ending []cursor.HaltRecord
 		causes, err := parseCauses(c.cause)
 		if err == nil {
-			ending, err = cur.HaltsToEnd(cursor.ScopeAnchoring, causes)
+			ending, err = remedy.HaltsToEnd(cur, cursor.ScopeAnchoring, causes)
 		}
 		var got []byte
 		if err != nil {

@@ -109,7 +109,7 @@ func operationError(err error) error {
 	case errors.Is(err, manager.ErrNotLeading):
 		return fail(wire.ReasonNotLeader, "%v", err)
 	case blocked, errors.Is(err, manager.ErrNotAnchoring), errors.Is(err, manager.ErrReconcileStopped), errors.Is(err, cursor.ErrReconciling),
-		errors.Is(err, manager.ErrSuperseded), errors.Is(err, manager.ErrNoCore):
+		errors.Is(err, manager.ErrSuperseded), errors.Is(err, manager.ErrNoCore), errors.Is(err, cursor.ErrOutdatedConsent):
 		return fail(wire.ReasonRefused, "%v", err)
 	default:
 		return err
@@ -167,7 +167,7 @@ func parseReconcileOrder(ctx context.Context, req *pb.ReconcileRequest) (reconci
 	who := cmp.Or(callerOf(ctx).who, "operator")
 	order := reconcile.Order{
 		Who: who, Reason: req.GetReason(), AcceptForeign: req.GetAcceptForeign(), Reanchor: req.GetReanchor(), To: req.To,
-		KeepDisputed: req.GetKeepDisputed(),
+		KeepDisputed: req.GetKeepDisputed(), Consent: req.GetConsent(),
 	}
 	choices := 0
 	for _, chosen := range []bool{order.AcceptForeign, order.Reanchor, order.To != nil} {
@@ -181,7 +181,7 @@ func parseReconcileOrder(ctx context.Context, req *pb.ReconcileRequest) (reconci
 	if n := len(order.Reason); n > command.MaxReason {
 		return order, &wire.FieldError{Field: "reason", Problem: fmt.Sprintf("has %d bytes; must have at most %d", n, command.MaxReason)}
 	}
-	return order, nil
+	return order, checkLength("consent", order.Consent, 0, maxConsent)
 }
 
 func reconciledProto(r manager.Reconciled) *pb.ReconcileResult {
@@ -189,7 +189,7 @@ func reconciledProto(r manager.Reconciled) *pb.ReconcileResult {
 	m := &pb.ReconcileResult{
 		Verb: pb.ReconcileVerb(d.Verb) + 1, Finding: pb.VerdictKind(d.Finding), FirstBatch: d.First, Reason: d.Reason, Exit: d.Exit,
 		Steps: d.Steps, Done: r.Record.Outcome == cursor.Done, Number: r.Record.Number,
-		Remedies: remediesProto(d.Remedies),
+		Remedies: remediesProto(d.Remedies), Payout: payoutProto(r.Payout),
 	}
 	if d.Verb == reconcile.Act {
 		m.Action, m.ToBatch = d.Plan.Action.String(), d.Plan.To

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 // SubmitOnce submits one transition with a key instead of a session (fsm/session/keys.go), in the same log entry as
@@ -157,7 +158,7 @@ func keyOwner(ctx context.Context) string {
 // intakeHaltError returns the error for a transition that a halt of intake kept out, with the halt's reason and exit; nil if
 // intake is open.
 func (q *sequencerService) intakeHaltError() error {
-	for _, h := range q.cfg.Machine.Cursor().Causes() {
+	for _, h := range remedy.Causes(q.cfg.Machine.Cursor()) {
 		if h.Scope&command.ScopeIntake != 0 {
 			return fail(wire.ReasonRefused, "%s", haltText(&h))
 		}

@@ -26,6 +26,9 @@ var addedFields = map[string]string{
 	"OpenSessionRequest.continue_after_rollback":   "it lets a session continue unless stop_on_rollback is set",
 	"ResumeSessionRequest.continue_after_rollback": "it lets a session continue unless stop_on_rollback is set",
 
+	"ResumeRequest.consent":    "it asks for no consent, so no caller has one to send; the changelog says so",
+	"ReconcileRequest.consent": "it asks for no consent, so no caller has one to send; the changelog says so",
+
 	"UpdateMarket.maker_fee?": "it reads an absent fee as 0, and forwards a 0 as absent; the changelog warns of both",
 	"UpdateMarket.taker_fee?": "it reads an absent fee as 0, and forwards a 0 as absent; the changelog warns of both",
 }

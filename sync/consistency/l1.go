@@ -198,7 +198,7 @@ func (c *Checker) compareHeads(cur *cursor.Cursor, last, block uint64) cursor.Ve
 	case last < landed && !cur.Contract().Frozen:
 		return cursor.Verdict{
 			Pair: cursor.LocalL1, Batch: last + 1, Finding: cursor.Reverted, Cause: cursor.CauseWithdrawn,
-			Detail: fmt.Sprintf("batch %d had landed, L1 now holds %d", landed, last), // GuardianRevert reads this
+			Detail: fmt.Sprintf("batch %d had landed, L1 now holds %d", landed, last),
 		}
 	}
 	if cur.Contract().Frozen { // no head will move again

@@ -15,23 +15,14 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/history"
 )
 
-// undecided reports whether a revert is of a batch of this history, and no operator has decided about it. A
-// reconciliation that sends reverted batches again records [cursor.TakenBack], which only the audit trail remembers.
-// If that entry is no longer kept, the operator is asked again.
+// undecided reports whether a revert is of a batch of this history, and no operator has decided about it.
 func undecided(cur *cursor.Cursor, r history.Revert) bool {
 	b, _ := cur.Batch(r.Number)
 	if b.HeaderHash != r.HeaderHash || r.Number <= cur.Heads().Finalized ||
 		b.Commit != nil && b.Commit.Block.Number >= r.Block {
 		return false
 	}
-	return !slices.ContainsFunc(cur.AuditAfter(0), func(e cursor.AuditEntry) bool {
-		if e.Kind != cursor.AuditTakenBack || e.Batch >= r.Number {
-			return false
-		}
-		var asOf uint64
-		_, err := fmt.Sscanf(e.Detail, "as of L1 block %d", &asOf)
-		return err == nil && cmp.Or(r.Commit.Block, r.Block) <= asOf
-	})
+	return !cur.Resent(r.Number, cmp.Or(r.Commit.Block, r.Block))
 }
 
 // recordReverts opens a revert and records a verdict, if a block above the follow point has reverted a batch of
@@ -44,22 +35,23 @@ func (f *Follower) recordReverts(ctx context.Context, cur *cursor.Cursor, head B
 	if err != nil {
 		return err
 	}
-	first, last, newest := uint64(math.MaxUint64), uint64(0), f.noted
+	seen, newest := cursor.RevertSeen{First: math.MaxUint64}, f.noted
 	for _, r := range fold.Reverts {
 		if f.isNews(r, cur.Follow().Latest) && undecided(f.cursors(), r) {
-			first, last, newest = min(first, r.Number), max(last, r.Number), r.BlockHash
+			seen.First, seen.Last = min(seen.First, r.Number), max(seen.Last, r.Number)
+			seen.Block, newest = r.Block, r.BlockHash
 		}
 	}
 	if newest != f.noted {
-		if err = f.record(ctx, cursor.NoteRevert(first, last)); err != nil {
+		if err = f.record(ctx, f.cursors().NoteRevert(seen)); err != nil {
 			return err
 		}
 		f.noted = newest
 	}
-	if last != 0 {
+	if seen.Last != 0 {
 		err = f.record(ctx, cursor.Verdict{
-			Pair: cursor.LocalL1, Batch: first, Finding: cursor.Reverted, Cause: cursor.CauseWithdrawn,
-			Detail: fmt.Sprintf("batch %d had landed, L1 now holds %d", last, first-1), // GuardianRevert reads this
+			Pair: cursor.LocalL1, Batch: seen.First, Finding: cursor.Reverted, Cause: cursor.CauseWithdrawn,
+			Detail: fmt.Sprintf("batch %d had landed, L1 now holds %d", seen.Last, seen.First-1),
 		})
 	}
 	if err == nil {

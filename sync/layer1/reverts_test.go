@@ -62,7 +62,7 @@ func TestTheFollowerHaltsForARevertThatNoStateShows(t *testing.T) {
 				r.mine(1)
 			})
 			r.poll()
-			if h, ok := r.rep.cursors().GuardianRevert(); !ok || h.Batch != 1 || h.Scope != cursor.ScopeAnchoring {
+			if revert, _ := r.rep.cursors().OpenRevert(); revert.First != 1 || !r.rep.cursors().Halted(cursor.ScopeAnchoring) {
 				t.Errorf("halts: %+v", r.rep.cursors().Halts())
 			}
 		})

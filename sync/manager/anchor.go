@@ -210,7 +210,7 @@ func (a *Anchorer) anchorStep(ctx context.Context) (bool, error) {
 	if a.mailbox.run(ctx) {
 		return true, nil
 	}
-	if cur := a.parts.Machine.Cursor(); cur.Halted(command.ScopeAnchoring) || cur.OpenRevert() != 0 {
+	if a.parts.Machine.Cursor().AnchoringStopped() {
 		if time.Since(a.cancelled) < a.l1.config.PollInterval {
 			return false, nil
 		}
@@ -277,9 +277,8 @@ func (a *Anchorer) checkCanAnchor(ctx context.Context, kind cursor.Kind) error {
 // commitNext sends one commit of the next batches that may go out, if there are any.
 func (a *Anchorer) commitNext(ctx context.Context) (bool, error) {
 	cur := a.parts.Machine.Cursor()
-	heads := cur.Heads()
 	first, limit := cur.NextAnchor(cursor.Commit)
-	last := min(heads.Executed, heads.Published, cur.Anchorable(), limit, first+uint64(a.l1.config.BatchesPerAnchor)-1)
+	last := min(cur.Cleared(cursor.Commit), limit, first+uint64(a.l1.config.BatchesPerAnchor)-1)
 	if first > last || a.commits.Free() == 0 || time.Now().Before(a.waiting) || a.waitsForMore(cur, first, last) {
 		return false, nil
 	}

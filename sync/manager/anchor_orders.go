@@ -10,7 +10,6 @@ import (
 	"log/slog"
 	"slices"
 
-	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -111,7 +110,7 @@ func anchorOfOrder(cur *cursor.Cursor, o order) (cursor.Anchor, error) {
 			Reason: fmt.Sprintf("the content at nonce %d was rolled back or cancelled and never goes out again", o.nonce),
 			Exit:   "its batches are anchored again automatically, unless they were rolled back",
 		}
-	case !o.cancel && (cur.Halted(command.ScopeAnchoring) || cur.OpenRevert() != 0):
+	case !o.cancel && cur.AnchoringStopped():
 		return a, &OrderRefusedError{
 			Reason: "anchoring is halted",
 			Exit:   "`holdfast status` shows each halt with its remedies",

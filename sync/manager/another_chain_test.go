@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 // If the endpoints serve a chain without the contract, anchoring halts until the chain is back. The halt names that cause and
@@ -24,7 +25,7 @@ func TestAnotherChainHaltsUntilItIsBack(t *testing.T) {
 		return nil
 	}))
 	r.awaitHalt(command.ScopeAnchoring)
-	for _, h := range r.cursor().Halts() {
+	for _, h := range remedy.Causes(r.cursor()) {
 		if !strings.Contains(h.Reason, "another chain") || h.Exit != layer1.AnotherChainExit {
 			t.Errorf("%+v", h)
 		}

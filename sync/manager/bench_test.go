@@ -115,10 +115,14 @@ func BenchmarkDivergence(b *testing.B) {
 		bytes, accepted = bytes+len(sealed.Payload), accepted+int(sealed.Header.Transitions)
 	}
 	r.haltByForeignCommit(foreign...)
+	order := reconcile.Order{Who: "test", AcceptForeign: true}
+	if payout := r.order(order, true).Payout; payout != nil {
+		order.Consent = payout.Consent
+	}
 	executor.took.Store(0)
 	start := time.Now()
 	var told []string
-	got, err := r.leader().manager.Reconcile(b.Context(), reconcile.Order{Who: "test", AcceptForeign: true}, false, func(stage string, done, total uint64, text string) {
+	got, err := r.leader().manager.Reconcile(b.Context(), order, false, func(stage string, done, total uint64, text string) {
 		told = append(told, fmt.Sprintf("%8s %s %d/%d %s", time.Since(start).Round(time.Millisecond), stage, done, total, text))
 	})
 	r.check(err)

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 // countedHeaders counts how many batches a duty looks up.
@@ -174,7 +175,7 @@ func TestSupersededExit(t *testing.T) {
 		"ahead, verified": {layer1.State{LastCommitted: 2, LastVerified: 1}, false, false},
 	} {
 		h := cursor.HaltRecord{Kind: cursor.HaltSuperseded, HaltDetails: supersededDetails(cursor.New(), 0, c.l1)}
-		exit := cursor.Advice(cursor.New().Remedies(h))
+		exit := remedy.Exit(cursor.New(), h)
 		if strings.Contains(exit, "take-over") != c.takeOver || strings.Contains(exit, "contract revert") != c.back {
 			t.Errorf("%s: %s", name, exit)
 		}

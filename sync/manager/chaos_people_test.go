@@ -255,7 +255,7 @@ func (p *people) exit(x *replica, h cursor.HaltRecord) {
 			c.note("and goes back to batch %d", last)
 		}
 		p.startTask("reconcile", func(ctx context.Context) error {
-			_, err := x.manager.Reconcile(ctx, order, false, nil)
+			_, err := consentTo(ctx, x.manager, order)
 			return err
 		})
 	case strings.Contains(h.Exit, " resume"):

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 // restartAll stops all replicas, changes their directories, and starts them.
@@ -55,7 +56,7 @@ func TestOlderCopiesHaltUntilAnOperatorDecides(t *testing.T) {
 		r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
 		r.failover()
 	}
-	if h := r.cursor().Halts()[0]; !strings.Contains(h.Reason, "older copies") || !strings.Contains(h.Exit, "recover --config") {
+	if h := remedy.Causes(r.cursor())[0]; !strings.Contains(h.Reason, "older copies") || !strings.Contains(h.Exit, "recover --config") {
 		t.Errorf("the halt is %+v", h)
 	}
 	resume := command.Resume{Scope: command.ScopeIntake | command.ScopeAnchoring, Reason: "test"}
@@ -63,7 +64,7 @@ func TestOlderCopiesHaltUntilAnOperatorDecides(t *testing.T) {
 	r.awaitMark()
 	r.restartAll(func(*replica) {})
 	r.awaitMark()
-	if halts := r.cursor().Halts(); len(halts) > 0 || r.leader().manager.IntakeRefusal() != "" {
+	if halts := remedy.Causes(r.cursor()); len(halts) > 0 || r.leader().manager.IntakeRefusal() != "" {
 		t.Errorf("after the resume and a restart: %+v", halts)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/evidence"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
@@ -89,7 +90,7 @@ func TestZKVMMismatchHaltsAnchoringUntilItIsMended(t *testing.T) {
 			r.submit(300)
 			halted := func() bool { return r.cursor().Halted(command.ScopeAnchoring) }
 			r.eventually("anchoring halted", halted)
-			if halts := r.cursor().Halts(); halts[0].Exit == "" {
+			if halts := remedy.Causes(r.cursor()); halts[0].Exit == "" {
 				t.Errorf("the halt names no exit: %+v", halts)
 			}
 			r.eventually("who waits for the execution is told what stands in the way", func() bool {

@@ -360,7 +360,7 @@ func (w *walk) orderOnce(o reconcile.Order) {
 	node, leads := leader.manager, leader.node.IsLeader
 	go func() {
 		for w.t.Context().Err() == nil && leads() {
-			if _, err := node.Reconcile(w.t.Context(), o, false, nil); err == nil {
+			if _, err := consentTo(w.t.Context(), node, o); err == nil {
 				return
 			}
 			time.Sleep(poll)

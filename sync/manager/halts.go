@@ -2,6 +2,7 @@ package manager
 
 import (
 	"context"
+	"math"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -20,6 +21,17 @@ func (r *replica) proposeHalts(ctx context.Context, halts []cursor.Halting) erro
 		}
 	}
 	return nil
+}
+
+// noteRevert opens a revert from a batch on that a comparison with L1 has found, unless the cursor has it. It comes
+// before the halt, which a reconciliation would end if L1 agreed again. A plan in flight is dealing with its revert.
+func (r *replica) noteRevert(ctx context.Context, cur *cursor.Cursor, first uint64) error {
+	_, planned := cur.Reconciling()
+	if revert, open := cur.OpenRevert(); planned || open && revert.First <= first {
+		return nil
+	}
+	seen := cursor.RevertSeen{First: first, Last: max(first, cur.Landed(math.MaxUint64)), Block: cur.ReachedBlock()}
+	return r.record(ctx, cur.NoteRevert(seen))
 }
 
 // bothScopes are intake and anchoring.

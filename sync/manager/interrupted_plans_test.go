@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 // wantHaltAbove checks that anchoring comes to a halt, and that L1 gets no batch above last.
@@ -36,7 +37,7 @@ func (r *rig) orderAside(o reconcile.Order) (done <-chan error) {
 	before, _ := r.cursor().Reconciliation()
 	leader, told := r.leader(), make(chan error, 1)
 	go func() {
-		_, err := leader.manager.Reconcile(r.t.Context(), o, false, nil)
+		_, err := consentTo(r.t.Context(), leader.manager, o)
 		told <- err
 	}()
 	r.eventually("a plan", func() bool { plan, _ := r.cursor().Reconciliation(); return plan.Number > before.Number })
@@ -60,7 +61,7 @@ func revertsBeyondReach(t *testing.T) *rig {
 
 func (r *rig) failsToRollBack(to uint64) {
 	r.t.Helper()
-	_, err := r.leader().manager.Reconcile(r.t.Context(), reconcile.Order{Who: "test", To: &to}, false, nil)
+	_, err := consentTo(r.t.Context(), r.leader().manager, reconcile.Order{Who: "test", To: &to})
 	if !errors.Is(err, manager.ErrReconcileStopped) {
 		r.t.Fatal(err)
 	}
@@ -71,8 +72,8 @@ func TestARollbackThatStopsHoldsItsBatchesBack(t *testing.T) {
 	r := revertsBeyondReach(t)
 	r.failsToRollBack(1)
 	r.wantHaltAbove(1)
-	for _, h := range r.cursor().Causes() {
-		if first := r.cursor().Remedies(h)[0]; !strings.HasPrefix(first.Commands[0], "holdfast recover l1 ") {
+	for _, h := range remedy.Causes(r.cursor()) {
+		if first := remedy.Of(r.cursor(), h)[0]; !strings.HasPrefix(first.Commands[0], "holdfast recover l1 ") {
 			t.Errorf("the first remedy for %s: %+v", h.Kind, first)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 // ErrSuperseded says that the contract is of another cluster's history.
@@ -78,7 +79,7 @@ func (r *replica) refuseIfSuperseded(ctx context.Context, cur *cursor.Cursor, de
 			return err
 		}
 		halt := cursor.HaltRecord{Kind: cursor.HaltSuperseded, HaltDetails: details}
-		theirs, exit = newest.State.Lineage, cursor.Advice(cur.Remedies(halt))
+		theirs, exit = newest.State.Lineage, remedy.Exit(cur, halt)
 	}
 	if !foreign(theirs) {
 		return nil

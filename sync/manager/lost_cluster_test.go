@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 // Invariant 9: the whole cluster is lost under load, with every directory. L1 and DA bring it back at the anchored root. The
@@ -85,7 +86,7 @@ func TestWholeClusterLost(t *testing.T) {
 	_, err = contract.Send(t.Context(), r.signer(guardianKey), contract.TakeOverOrder([16]byte{0xee}, head, last.HeaderHash))
 	r.check(err)
 	r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
-	for _, h := range r.cursor().Halts() {
+	for _, h := range remedy.Causes(r.cursor()) {
 		if !strings.Contains(h.Reason, "superseded") || !strings.Contains(h.Exit, "stop this cluster") {
 			t.Errorf("%+v", h)
 		}
@@ -110,7 +111,7 @@ func TestARecoveredClusterWaitsForTheContract(t *testing.T) {
 	r.loseAllReplicas()
 	r.recoverFromL1(recovery.Target{Kind: recovery.ToBatch, Number: head - 1}, "", nil)
 	r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
-	exit := r.cursor().Halts()[0].Exit
+	exit := remedy.Causes(r.cursor())[0].Exit
 	if !strings.Contains(exit, fmt.Sprintf("revert --from %d`", head)) {
 		t.Errorf("L1 holds batch %d, exit %q", head, exit)
 	}
@@ -141,7 +142,7 @@ func TestAClusterReplacedBeforeItsFirstEpochIsToldToStop(t *testing.T) {
 			return errors.Is(err, manager.ErrSuperseded)
 		})
 		cur := r.cursor()
-		for _, advice := range []string{err.Error(), cursor.Advice(cur.Remedies(cur.Halts()[0]))} {
+		for _, advice := range []string{err.Error(), remedy.Exit(cur, cur.Halts()[0])} {
 			if !strings.Contains(advice, "stop this cluster") || strings.Contains(advice, "`") {
 				t.Errorf("%s, the advice is: %s", when, advice)
 			}
@@ -179,7 +180,7 @@ func TestARefusedRollbackNamesTheTakeOver(t *testing.T) {
 	r.loseAllReplicas()
 	r.recoverFromL1(recovery.Target{Kind: recovery.ToLatest}, "", nil)
 	r.awaitHalt(both)
-	remedy := r.cursor().Halts()[0].Exit
+	remedy := remedy.Causes(r.cursor())[0].Exit
 	r.propose(command.TypeHalt, command.Halt{Scope: both, Reason: "operator: test", TimeMs: now()}.Append(nil))
 	awaitRefusal := func(other string) (text string) {
 		r.eventually("a refusal", func() bool {
@@ -225,7 +226,7 @@ func TestATakeOverBelowTheRecoveredHead(t *testing.T) {
 	_, err := c.Send(t.Context(), r.signer(guardianKey), c.TakeOverOrder(r.cursor().Epoch().Lineage, keep, parent.Hash))
 	r.check(err)
 	r.eventually("only the rollback as a remedy, for both scopes", func() bool {
-		halts, rollBack := r.cursor().Causes(), fmt.Sprintf("`holdfast recover reconcile --batch %d --reason WHY`", keep)
+		halts, rollBack := remedy.Causes(r.cursor()), fmt.Sprintf("`holdfast recover reconcile --batch %d --reason WHY`", keep)
 		return len(halts) == 2 && halts[0].Exit == rollBack && halts[1].Exit == rollBack
 	})
 	r.mustReconcile(reconcile.Order{To: &keep})
@@ -256,7 +257,7 @@ func TestAReorgRemovesARecoveredBatchForGood(t *testing.T) {
 	r.chain.Stall(false)
 	r.openAll()
 	r.eventually("a halt that names the rollback", func() bool {
-		halts := r.cursor().Causes()
+		halts := remedy.Causes(r.cursor())
 		return len(halts) == 1 && halts[0].Exit == fmt.Sprintf("`holdfast recover reconcile --batch %d --reason WHY`", keep)
 	})
 	r.mustReconcile(reconcile.Order{To: &keep})
@@ -324,7 +325,7 @@ func TestReorgsAroundARecovery(t *testing.T) {
 		return now.Commit != nil && now.Commit.Block.Number > before.Commit.Block.Number
 	})
 
-	exit := r.cursor().Halts()[0].Exit
+	exit := remedy.Causes(r.cursor())[0].Exit
 	r.mineAlone(guardianKey, func() error { return r.takeOverAs(exit) })
 	takenOver := r.chain.Head().Number
 	_, err := r.chain.Mine(2)
@@ -332,7 +333,7 @@ func TestReorgsAroundARecovery(t *testing.T) {
 	r.eventually("an epoch", func() bool { return r.cursor().Epoch().Counter > 0 })
 	r.reorgAndStall(takenOver)
 	r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
-	if again := r.cursor().Halts()[0].Exit; again != exit {
+	if again := remedy.Causes(r.cursor())[0].Exit; again != exit {
 		t.Errorf("without the take-over the exit is %q, want %q", again, exit)
 	}
 	r.chain.Stall(false) // the guardian's transaction is back in the pool
@@ -390,11 +391,22 @@ func (r *rig) recoverFromL1(to recovery.Target, evidence string, guardian layer1
 	return report
 }
 
+// openAll starts the replicas of a recovered cluster, and ends the halt that it begins with.
 func (r *rig) openAll() {
 	r.t.Helper()
 	for _, x := range r.replicas {
 		r.open(x)
 	}
+	r.eventually("the recovered cluster is opened", func() bool {
+		cur := r.leader().machine.Cursor()
+		if cur.HaltedFor(cursor.HaltRecovered) == 0 || cur.Contract().Frozen {
+			return cur.Epoch().Lineage != [16]byte{}
+		}
+		for _, e := range resumeEvents(cur, cursor.HaltRecovered) {
+			_, _ = r.leader().node.Propose(r.t.Context(), command.TypeCursor, cursor.Append(nil, e)) // or at the next try
+		}
+		return false
+	})
 }
 
 // recoverDirectories is recoverFromL1, but starts no replica.

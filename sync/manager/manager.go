@@ -33,6 +33,7 @@ type Machine interface {
 	WaitSealing(ctx context.Context) error
 	Creditable() fsm.Creditable
 	Suits(h batch.Header) error
+	EachWithdrawal(first, last uint64, fn func(batch.Withdrawal)) error
 	Subscribe(buffer int) *fsm.Subscription
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 // ARCHITECTURE.md, "One batch": a batch is sealed, published, executed, committed, verified and finalized, and all layers state
@@ -163,7 +164,7 @@ func TestForeignBatchHaltsAnchoring(t *testing.T) {
 	r.awaitFinal()
 	r.foreignCommit()
 	r.eventually("anchoring halted", func() bool { return r.cursor().Halted(command.ScopeAnchoring) })
-	halts := r.cursor().Halts()
+	halts := remedy.Causes(r.cursor())
 	if len(halts) != 1 || halts[0].Exit == "" || halts[0].Reason == "" {
 		t.Errorf("halts %+v", halts)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
@@ -80,7 +81,7 @@ func (w *world) awaitHalt() {
 	w.t.Helper()
 	var found cursor.HaltRecord
 	w.eventually("anchoring halted", func() bool {
-		for _, h := range w.cursor().Halts() {
+		for _, h := range remedy.Causes(w.cursor()) {
 			if h.Scope&command.ScopeAnchoring != 0 {
 				found = h
 				return true
@@ -204,7 +205,7 @@ var rows = []row{
 		w.eventually("a wrong execution", w.executor.mended.Load)
 		w.failover()
 		w.awaitFinal()
-		if h := w.cursor().Halts(); len(h) != 0 {
+		if h := remedy.Causes(w.cursor()); len(h) != 0 {
 			w.t.Errorf("halts %+v", h)
 		}
 	}},

@@ -13,9 +13,11 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/consent"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 // watchInterval is how often an operation that waits looks at the cursor.
@@ -118,7 +120,7 @@ func (m *Manager) Synchronize(ctx context.Context, until Head, progress Progress
 			progress.tell(string(until), at, target, "%s", describeHeads(cur))
 		}
 		if blocked(cur, until, target) {
-			return heads, &BlockedError{Heads: heads, Halts: cur.Causes()}
+			return heads, &BlockedError{Heads: heads, Halts: remedy.Causes(cur)}
 		}
 		if duty.Pause(ctx, watchInterval, nil); ctx.Err() != nil {
 			return heads, context.Cause(ctx)
@@ -164,6 +166,7 @@ func blocked(cur *cursor.Cursor, until Head, target uint64) bool {
 type Reconciled struct {
 	Decision   reconcile.Decision
 	Difference *reconcile.Difference // the keys that differ after the first batch that differs; nil if unknown
+	Payout     *consent.Payout       // of the doubtful batches that the decision releases; nil if they pay nothing
 	Record     cursor.Reconciliation // of a plan that was carried out
 }
 
@@ -171,15 +174,15 @@ type Reconciled struct {
 var ErrReconcileStopped = errors.New("the reconciliation stopped")
 
 // Reconcile decides about a divergence from L1 as an operator commands, and has the plan carried out. It returns when the
-// plan is done or has stopped. With dryRun it only returns the decision, and works on any replica.
+// plan is done or has stopped. With dryRun it only returns the decision, and works on any replica. If the plan releases
+// batches that pay something out, and the order lacks the consent to that, the decision is to stop.
 func (m *Manager) Reconcile(ctx context.Context, order reconcile.Order, dryRun bool, progress Progress) (Reconciled, error) {
 	if m.l1 == nil {
 		return Reconciled{}, ErrNotAnchoring
 	}
 	if dryRun {
-		s := m.newSurvey(progress)
-		decision, err := s.decide(ctx, &order)
-		return Reconciled{Decision: decision, Difference: s.difference}, err
+		out, _, err := m.newSurvey(progress).review(ctx, order)
+		return out, err
 	}
 	out, err := m.reconciler.decideOn(ctx, order, progress)
 	for err == nil && out.Decision.Unsettled { // L1's next blocks settle it

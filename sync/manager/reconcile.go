@@ -4,6 +4,7 @@ package manager
 // agrees with the cursor.
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -50,10 +51,11 @@ func (r *reconciler) reconcileStep(ctx context.Context) (bool, error) {
 
 // haltForRevert returns the halt that shows an open revert to operators. It has no scope if none is needed.
 func haltForRevert(cur *cursor.Cursor) cursor.Halting {
-	first := cur.OpenRevert()
-	if shown, ok := cur.GuardianRevert(); first == 0 || ok && shown.Batch <= first {
+	revert, open := cur.OpenRevert()
+	if !open || cur.HaltedFor(cursor.HaltL1Differs)&command.ScopeAnchoring != 0 {
 		return cursor.Halting{}
 	}
+	first := cmp.Or(cur.FirstKept(revert), revert.First)
 	h := halting(command.ScopeAnchoring, cursor.HaltL1Differs,
 		fmt.Sprintf("batches %d to %d had landed on L1 and are taken back", first, max(first, cur.Landed(math.MaxUint64))))
 	h.Obstacle, h.Batch = cursor.ObstacleReverted, first
@@ -94,6 +96,11 @@ func (r *reconciler) enact(ctx context.Context, cur *cursor.Cursor, d reconcile.
 	case reconcile.Act:
 		return true, r.record(ctx, cursor.Planned{Plan: d.Plan})
 	case reconcile.Wait, reconcile.Stop:
+		if d.Details.Obstacle == cursor.ObstacleReverted {
+			if err := r.noteRevert(ctx, cur, d.First); err != nil {
+				return false, err
+			}
+		}
 		h := halting(d.Halts, cursor.HaltL1Differs, d.Reason)
 		if h.HaltDetails = d.Details; h.Obstacle != 0 {
 			return false, r.haltAtObstacle(ctx, cur, h)
@@ -151,34 +158,22 @@ func (r *reconciler) decideOn(ctx context.Context, order reconcile.Order, progre
 	return out, failed
 }
 
-func (r *reconciler) decideBy(ctx context.Context, order reconcile.Order, progress Progress) (out Reconciled, err error) {
-	cur := r.parts.Machine.Cursor()
-	if last, ok := cur.Reconciliation(); ok && last.Outcome == cursor.UnderWay {
-		return out, fmt.Errorf("reconciliation %d: %w", last.Number, cursor.ErrReconciling)
+func (r *reconciler) decideBy(ctx context.Context, order reconcile.Order, progress Progress) (Reconciled, error) {
+	if last, ok := r.parts.Machine.Cursor().Reconciliation(); ok && last.Outcome == cursor.UnderWay {
+		return Reconciled{}, fmt.Errorf("reconciliation %d: %w", last.Number, cursor.ErrReconciling)
 	}
 	s := r.newSurvey(progress)
 	r.survey = s
-	out.Decision, err = s.decide(ctx, &order)
-	out.Difference = s.difference
-	s.progress = nil
-	if err != nil {
+	out, answer, err := s.review(ctx, order)
+	s.progress, r.ordered = nil, reconcile.Decision{}
+	d := out.Decision
+	switch {
+	case err != nil, d.Verb != reconcile.Act && !d.L1Agrees: // the duty makes the halts of the strategy
 		return out, err
+	case !answer.Granted:
+		return out.withoutConsent(), nil
+	case !d.Release.ForAnotherHalt:
+		r.ordered = d
 	}
-	// During a dispute a rollback may be that halt's remedy, printed before the guardian acted.
-	forAnotherHalt := order.To != nil && (len(cur.Divergences()) > 0 || cur.HaltedFor(cursor.HaltHeldBack) != 0)
-	if r.ordered = (reconcile.Decision{}); (out.Decision.Verb == reconcile.Act || out.Decision.L1Agrees) && !forAnotherHalt {
-		open, d := cur.OpenRevert(), out.Decision
-		shown := haltForRevert(cur).Scope == 0 || d.Finding == cursor.Reverted && d.First <= open
-		if r.ordered = d; open != 0 && shown && (order.To == nil || *order.To >= open) {
-			err = r.record(ctx, cur.AcceptReverts())
-		}
-	}
-	switch { // otherwise the duty makes the halts of the strategy
-	case err != nil:
-	case out.Decision.Verb == reconcile.Act:
-		err = r.record(ctx, cursor.Planned{Plan: out.Decision.Plan})
-	case out.Decision.L1Agrees:
-		err = r.resume(ctx, cur, bothScopes, "an operator had it checked: L1 holds what this history holds")
-	}
-	return out, err
+	return out, r.carryOut(ctx, s.input.Cursor, d, answer.Released)
 }

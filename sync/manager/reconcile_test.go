@@ -61,7 +61,11 @@ func (r *rig) order(o reconcile.Order, dryRun bool) (got manager.Reconciled) {
 	o.Who = "test"
 	r.eventually("a leader that takes orders", func() bool {
 		var err error
-		got, err = r.leader().manager.Reconcile(r.t.Context(), o, dryRun, nil)
+		if dryRun {
+			got, err = r.leader().manager.Reconcile(r.t.Context(), o, true, nil)
+		} else {
+			got, err = consentTo(r.t.Context(), r.leader().manager, o)
+		}
 		if errors.Is(err, manager.ErrNotLeading) {
 			return false
 		}

@@ -13,13 +13,14 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 // awaitRevertRemedy waits for a halt that tells the operator to revert from a batch on. It must outlast the leader.
 func (r *rig) awaitRevertRemedy(from uint64) {
 	r.t.Helper()
 	named := func() bool {
-		return slices.ContainsFunc(r.cursor().Causes(), func(h cursor.HaltRecord) bool {
+		return slices.ContainsFunc(remedy.Causes(r.cursor()), func(h cursor.HaltRecord) bool {
 			return h.Scope == command.ScopeAnchoring && strings.Contains(h.Exit, fmt.Sprintf("revert --from %d`", from))
 		})
 	}

@@ -14,7 +14,21 @@ import (
 // Somebody else commits the cluster's next batch, and the guardian reverts it. Each revert needs a decision of its own.
 func TestARevertOfAnotherSendersCommitHalts(t *testing.T) {
 	t.Parallel()
-	r := startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: true})
+	atBothVersions(t, haltsForAnotherSendersCommit)
+}
+
+// atBothVersions runs a test on a cluster that stores reverts as sentences, and on one that stores them as values.
+func atBothVersions(t *testing.T, test func(*rig)) {
+	t.Helper()
+	for name, upgrading := range map[string]bool{"sentences": true, "values": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: true, upgrading: upgrading}))
+		})
+	}
+}
+
+func haltsForAnotherSendersCommit(r *rig) {
 	r.submitAndCommit(50)
 	n := r.sealUnanchored(20)
 	own, err := r.leader().machine.Sealed(n + 1)
@@ -39,7 +53,10 @@ func TestARevertOfAnotherSendersCommitHalts(t *testing.T) {
 // outlasts another halt, and a resume that was decided before it.
 func TestARevertHaltsAlthoughTheBatchIsCommittedAgain(t *testing.T) {
 	t.Parallel()
-	r := startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: true})
+	atBothVersions(t, haltsAlthoughCommittedAgain)
+}
+
+func haltsAlthoughCommittedAgain(r *rig) {
 	r.submitAndCommit(50)
 	r.submitAndCommit(20)
 	r.propose(command.TypeHalt, command.Halt{Scope: command.ScopeAnchoring, Reason: "operator: test", TimeMs: now()}.Append(nil))
@@ -47,7 +64,10 @@ func TestARevertHaltsAlthoughTheBatchIsCommittedAgain(t *testing.T) {
 	r.followSomeBlocks()
 	r.resume(command.ScopeAnchoring)
 	r.awaitRevertRemedy(n)
-	r.order(reconcile.Order{}, false)
+	if d := r.order(reconcile.Order{}, false).Decision; d.Verb != reconcile.Stop {
+		r.t.Fatalf("a bare order keeps the reverted batch: %+v", d)
+	}
+	r.order(reconcile.Order{Reanchor: true}, false)
 	r.failover()
 	r.submitAndCommit(20)
 }
@@ -72,7 +92,10 @@ func (r *rig) revertAndCommitAgain() uint64 {
 // The operator follows the remedy of another halt, and does not know that the guardian has reverted an earlier batch.
 func TestTheRemedyOfAnotherHaltAcceptsNoRevert(t *testing.T) {
 	t.Parallel()
-	r := startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: true})
+	atBothVersions(t, acceptsNoRevertByAnotherRemedy)
+}
+
+func acceptsNoRevertByAnotherRemedy(r *rig) {
 	for range 3 {
 		r.submitAndCommit(20)
 	}

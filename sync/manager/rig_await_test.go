@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 // eventually waits until ok holds. At the timeout it describes each replica, and fails the test.
@@ -159,7 +160,7 @@ func (r *rig) awaitHalt(scopes command.Scope) {
 		}
 		return true
 	})
-	for _, h := range r.cursor().Halts() {
+	for _, h := range remedy.Causes(r.cursor()) {
 		if h.Exit == "" || h.Reason == "" {
 			r.t.Errorf("a halt without an exit: %+v", h)
 		}

@@ -126,6 +126,8 @@ type rig struct {
 	archiveDir     string
 	prover         *kzg.Prover
 	alt            *flakyAltDA // the alt-DA server, if that is the primary
+	// upgrading begins at the base version, as a cluster does whose operator may still return to the last release.
+	upgrading bool
 	// submitter signs the commits of every replica.
 	submitter  *flakySigner
 	proofs     bool // finality wants development proofs
@@ -297,7 +299,10 @@ func (r *rig) startReplicas() {
 		o.Genesis.Limits.RecentVersions, o.Genesis.Limits.RetainedBytes = 2, 1
 	}
 	if r.exitDeadline > 0 {
-		o.Genesis.ProgramVersion, o.Genesis.MinVersion = 2, fsm.Version
+		o.Genesis.ProgramVersion = 2
+	}
+	if !r.upgrading {
+		o.Genesis.MinVersion = fsm.Version
 	}
 	if r.fatal == nil {
 		o.OnFatal = func(id string, err error) { r.t.Errorf("%s: %v", id, err) }

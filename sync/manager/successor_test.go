@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 // fencedRig is a cluster with batches on L1, which a test can cut off from L1 and from its notices.
@@ -156,7 +157,7 @@ func TestARecoveredClusterNotesItsTakeOver(t *testing.T) {
 	if all, err := r.board.Read(t.Context()); len(all) != 1 || err != nil {
 		t.Fatalf("before the take-over: %+v, %v", all, err)
 	}
-	r.check(r.takeOverAs(r.cursor().Halts()[0].Exit))
+	r.check(r.takeOverAs(remedy.Causes(r.cursor())[0].Exit))
 	r.awaitOwnNotice(0)
 	r.eventually("nothing halted", func() bool { return len(r.cursor().Halts()) == 0 })
 	r.cutL1()

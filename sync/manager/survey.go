@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 // Progress is told how far an operation has come. It must not block.
@@ -37,6 +38,8 @@ type fetchedBatch struct {
 	missing   error // nil: header and payload are whole
 	refused   error // why its execution failed; nil if it did not
 	tried     bool
+
+	withdrawals []batch.Withdrawal // once it has been executed
 }
 
 // survey holds the batches that were read from L1, and the results of their execution. One goroutine uses it.
@@ -45,6 +48,7 @@ type survey struct {
 	progress Progress
 	known    map[cursor.Hash]*fetchedBatch // by header hash
 
+	input      reconcile.Input       // of the last decision
 	difference *reconcile.Difference // at the first batch that differs, if both versions were at hand
 }
 
@@ -68,10 +72,10 @@ func (s *survey) decide(ctx context.Context, order *reconcile.Order) (reconcile.
 	var err error
 	in.L1, err = s.readL1(ctx, cur)
 	if errors.Is(err, errNotFollowed) && s.l1.contradictsFinality(ctx, cur) { // the follower has made the halts
-		remedies := cur.Remedies(cursor.HaltRecord{Kind: cursor.HaltFinalityReorg, Scope: cursor.ScopeAnchoring})
+		remedies := remedy.Of(cur, cursor.HaltRecord{Kind: cursor.HaltFinalityReorg, Scope: cursor.ScopeAnchoring})
 		return reconcile.Decision{
 			Verb: reconcile.Stop, Finding: cursor.Divergent, Reason: layer1.ErrFinalityReorg.Error(),
-			Exit: cursor.Advice(remedies), Remedies: remedies,
+			Exit: remedy.Advice(remedies), Remedies: remedies,
 		}, nil
 	}
 	if errors.Is(err, errNotFollowed) {
@@ -80,6 +84,7 @@ func (s *survey) decide(ctx context.Context, order *reconcile.Order) (reconcile.
 	if err != nil {
 		return reconcile.Decision{}, err
 	}
+	s.input = in
 	decision := reconcile.Decide(in)
 	if next, _ := cur.NextAnchor(cursor.Commit); in.L1.Missed == next && decision.Verb == reconcile.Act &&
 		(decision.Plan.Action == cursor.ActionReanchor || decision.Plan.To >= next) {
@@ -266,7 +271,10 @@ func (s *survey) trialRun(ctx context.Context, plan cursor.Plan) error {
 		}
 		c := s.known[hash]
 		s.progress.tell("execute", uint64(i), uint64(len(plan.Adopts)), "batch %d, %d transitions", c.header.Number, c.header.Transitions)
-		_, err = replayer.Add(c.header, c.payload)
+		var sealed *fsm.SealedBatch
+		if sealed, err = replayer.Add(c.header, c.payload); err == nil {
+			c.withdrawals, err = sealed.Withdrawals()
+		}
 		if err != nil && !errors.Is(err, fsm.ErrNotDerived) {
 			return err
 		}

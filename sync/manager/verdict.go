@@ -50,6 +50,11 @@ func (d *verdicts) verdictStep(ctx context.Context) (bool, error) {
 		all = append(all, v)
 	}
 	for _, v := range all {
+		if v.Finding == cursor.Reverted {
+			if err := d.noteRevert(ctx, cur, v.Batch); err != nil {
+				return false, err
+			}
+		}
 		if err := d.recordVerdict(ctx, cur, v); err != nil {
 			return false, err
 		}

@@ -18,7 +18,7 @@ import (
 func (a *Anchorer) verifyNext(ctx context.Context) (bool, error) {
 	cur := a.parts.Machine.Cursor()
 	first, limit := cur.NextAnchor(cursor.Verify)
-	last := min(cur.Heads().Committed, cur.Anchorable(), limit)
+	last := min(cur.Cleared(cursor.Verify), limit)
 	if first > last || a.verifies.Free() == 0 {
 		return false, nil
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 // Held is a batch that L1 holds and the local history does not.
@@ -55,6 +56,7 @@ type Order struct {
 	Reanchor      bool    // send the batches again that L1 took back, as they are
 	To            *uint64 // go back to this batch
 	KeepDisputed  bool    // with To: even if a disputed batch stays
+	Consent       string  // to what the released batches pay out
 }
 
 // Input is everything that a decision rests on.
@@ -97,7 +99,8 @@ type Decision struct {
 	// L1Agrees says that L1 holds what this history holds, so the halts for a difference from L1 may end.
 	L1Agrees bool
 	Details  cursor.HaltDetails // of the halt that a difference from L1 calls for
-	Remedies []cursor.Remedy    // which Exit describes; none if no command helps
+	Remedies []remedy.Remedy    // which Exit describes; none if no command helps
+	Release  Release            // of an order
 }
 
 // obstacle describes what stands in the way at batch n.
@@ -115,6 +118,7 @@ const MaxAdopted = cursor.MaxRange
 // Decide returns the decision that follows from an Input.
 func Decide(in Input) Decision {
 	d := in.respectRevert(in.aboutL1())
+	d.Release = in.release(d)
 	divergences := in.Cursor.Divergences()
 	if in.Order == nil || d.Finding != cursor.Consistent || len(divergences) == 0 {
 		return d
@@ -123,36 +127,44 @@ func Decide(in Input) Decision {
 	first := divergences[0]
 	d.Finding, d.First = cursor.Divergent, first.Batch
 	if d.Verb == Nothing {
-		return d.advise(first.Reason, in.Cursor.Remedies(first))
+		return d.advise(first.Reason, remedy.Of(in.Cursor, first))
 	}
 	return d
 }
 
-// respectRevert keeps the duty from ending the halt for a guardian's revert, or from moving it to a later batch
-// (invariant 16). A reorg, or another holder of the submitter's key, can undo the revert. L1 then agrees with this
-// history again, and the cluster would prove the batches that the guardian meant to remove.
+// respectRevert keeps the halt for a guardian's revert from ending, or from moving to a later batch, unless an order
+// says that the batches stay (invariant 16). A reorg, or another holder of the submitter's key, can undo the revert.
+// L1 then agrees with this history again, and the cluster would prove the batches that the guardian meant to remove.
+// A bare order says nothing of the kind: it may have been given, and have waited, while the revert stood.
 func (in *Input) respectRevert(d Decision) Decision {
-	halt, reverted := in.Cursor.GuardianRevert()
+	revert, reverted := in.Cursor.OpenRevert()
 	if !reverted {
 		return d
 	}
-	releases := d.L1Agrees || d.Details.Batch > halt.Batch ||
-		d.Plan.Action == cursor.ActionAdopt && !in.verified(d.Plan.To+uint64(len(d.Plan.Adopts)))
-	if !releases {
+	adopts := d.Plan.Action == cursor.ActionAdopt && !in.verified(d.Plan.To+uint64(len(d.Plan.Adopts)))
+	kept := in.Cursor.FirstKept(revert)
+	if !d.L1Agrees && !adopts && (d.Details.Batch <= revert.First || kept == 0) {
 		if o := d.Details.Obstacle; o != 0 && o != cursor.ObstacleReverted { // its halt replaces that for the revert
 			if d.Finding == cursor.Reverted { // a second revert may have gone deeper
-				halt.Batch = d.First
+				revert.First = d.First
 			}
-			d.Reason = fmt.Sprintf("after the guardian's revert from batch %d on, %s", halt.Batch, d.Reason)
+			d.Reason = fmt.Sprintf("after the guardian's revert from batch %d on, %s", revert.First, d.Reason)
 		}
 		return d
 	}
-	undone := fmt.Sprintf("the guardian's revert from batch %d on has been undone", halt.Batch)
-	if in.Order != nil {
+	undone := fmt.Sprintf("the guardian's revert from batch %d on has been undone", revert.First)
+	stop := Decision{Finding: cursor.Reverted, First: revert.First, Halts: d.Halts}
+	switch o := in.Order; {
+	case o != nil && (o.Reanchor || o.To != nil || o.AcceptForeign && !d.L1Agrees || kept == 0 && !adopts):
 		d.Reason += "; " + undone + ", and ending the halt lets L1 verify the batches"
 		return d
+	case kept == 0 && adopts: // a reorg has rolled them back here, and brought them back on L1
+		where := fmt.Sprintf("after the guardian's revert from batch %d on, L1 holds its batches again", revert.First)
+		return stop.blocked(where, in.obstacle(cursor.ObstacleUnvouched, max(d.First, in.L1.Verified+1)))
 	}
-	return Decision{Finding: cursor.Reverted, First: halt.Batch, Halts: d.Halts}.advise(undone, in.Cursor.Remedies(halt))
+	halt := cursor.HaltRecord{Scope: cursor.ScopeAnchoring, Kind: cursor.HaltL1Differs}
+	halt.Index, halt.TimeMs = revert.Index, revert.TimeMs
+	return stop.advise(undone, remedy.Of(in.Cursor, halt))
 }
 
 // aboutL1 decides by comparing this history with L1's.
@@ -160,7 +172,7 @@ func (in *Input) aboutL1() Decision {
 	heads := in.Cursor.Heads()
 	switch {
 	case in.Cursor.Contract().Frozen:
-		remedies := in.Cursor.Remedies(cursor.HaltRecord{Kind: cursor.HaltFrozen})
+		remedies := remedy.Of(in.Cursor, cursor.HaltRecord{Kind: cursor.HaltFrozen})
 		return Decision{Finding: cursor.Consistent}.advise(cursor.ErrFrozen.Error(), remedies)
 	case len(in.L1.Above) > 0:
 		return in.adopt(heads)
@@ -225,12 +237,12 @@ func (in *Input) goBack(d Decision, heads cursor.Heads, where string) Decision {
 		return d.stop(fmt.Sprintf("the newest batch is %d", heads.Sealed), "name a batch that exists")
 	}
 	if kept := in.keptDisputes(to); len(kept) > 0 && !in.Order.KeepDisputed {
-		anyway := cursor.Remedy{Text: "roll back, and keep it all the same", Commands: []string{
+		anyway := remedy.Remedy{Text: "roll back, and keep it all the same", Commands: []string{
 			fmt.Sprintf("holdfast recover reconcile --batch %d --keep-disputed --reason WHY", to),
 		}}
 		reason := fmt.Sprintf("going back to batch %d would keep batch %d, which is disputed: %s",
 			to, kept[0].Batch, kept[0].Reason)
-		return d.advise(reason, append(in.Cursor.Remedies(kept[0]), anyway))
+		return d.advise(reason, append(remedy.Of(in.Cursor, kept[0]), anyway))
 	}
 	return in.act(d, cursor.Plan{Action: cursor.ActionRollBack, To: to}, where)
 }
@@ -293,14 +305,14 @@ func (d Decision) stop(reason, exit string) Decision {
 }
 
 // advise stops, and names the remedies.
-func (d Decision) advise(reason string, remedies []cursor.Remedy) Decision {
+func (d Decision) advise(reason string, remedies []remedy.Remedy) Decision {
 	d.Remedies = remedies
-	return d.stop(reason, cursor.Advice(remedies))
+	return d.stop(reason, remedy.Advice(remedies))
 }
 
 // blocked stops at an obstacle, or waits if the obstacle may pass without a decision.
 func (d Decision) blocked(reason string, by cursor.HaltDetails) Decision {
-	d = d.advise(reason, by.L1Remedies())
+	d = d.advise(reason, remedy.PastObstacle(by))
 	if d.Details = by; by.Obstacle == cursor.ObstacleUnreadable {
 		d.Verb = Wait
 	}

@@ -166,8 +166,14 @@ func TestAnUndoneRevertWaitsForAnOperator(t *testing.T) {
 				t.Errorf("L1 has verified them: %+v", d)
 			}
 			in := unattended(c, 4, nil)
-			in.Order = &reconcile.Order{Who: "x"}
-			if d := reconcile.Decide(in); !d.L1Agrees || !strings.Contains(d.Reason, "has been undone") {
+			for _, in.Order = range []*reconcile.Order{{Who: "x"}, {Who: "x", AcceptForeign: true}} {
+				if d := reconcile.Decide(in); d.L1Agrees || !strings.Contains(d.Exit, "--re-anchor") {
+					t.Errorf("an order that was meant for other facts: %+v", d)
+				}
+			}
+			in.Order = &reconcile.Order{Who: "x", Reanchor: true}
+			if d := reconcile.Decide(in); !d.L1Agrees || !strings.Contains(d.Reason, "has been undone") ||
+				!d.Release.Asks || !d.Release.KeepsReverted {
 				t.Errorf("an operator keeps them: %+v", d)
 			}
 		}

@@ -131,11 +131,8 @@ func (p *Plan) addEarlier(r *decide.Recovered, whole *fsm.Remains) {
 
 // decidedBy returns what decisions say against the batches of a state. whole is nil for a replay.
 func decidedBy(d *fsm.Decisions, whole *fsm.Remains) decide.Decided {
-	revert, _ := d.Cursor.GuardianRevert()
-	if open := d.Cursor.OpenRevert(); open != 0 && (revert.Batch == 0 || open < revert.Batch) { // another halt hides it
-		revert.Batch = open
-	}
-	out := decide.Decided{Halts: d.Cursor.Halts(), Rollbacks: d.Cursor.Rollbacks(), Revert: revert.Batch}
+	revert, _ := d.Cursor.OpenRevert()
+	out := decide.Decided{Halts: d.Cursor.Halts(), Rollbacks: d.Cursor.Rollbacks(), Revert: revert.First}
 	if whole != nil {
 		out.Own, out.Missed = d == whole.Decisions, rollbacksBetween(whole.Decisions, d)
 	}

@@ -46,7 +46,7 @@ type fateRow struct {
 }
 
 var fates = []fateRow{
-	{name: "halts", fields: "haltSet", fate: fateKept, value: outcome.halts},
+	{name: "halts", fields: "haltSet reverts", fate: fateKept, value: outcome.halts},
 	{name: "rollbacks", fields: "rollbacks revertedAck", fate: fateKept, value: outcome.rollbacks},
 	{name: "settings", fields: "settings", fate: fateKept, value: outcome.settings},
 	{name: "withdrawal limits", fields: "outflows", fate: fateKept, value: outcome.limits},

@@ -35,6 +35,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 // With L1 down, the archive's headers are walked by parent hash, and the cluster stays read-only until L1
@@ -70,7 +71,7 @@ func TestRecoverFromTheArchiveAlone(t *testing.T) {
 	if h := m.Status().Heads; h.Sealed != 3 || h.Committed != 0 || h.Proven != 0 || h.Finalized != 0 {
 		t.Errorf("nobody has asked L1, and clients are told the heads %+v", h)
 	}
-	if !strings.Contains(m.Cursor().Halts()[0].Exit, "recover l1") || len(r.Next) == 0 {
+	if !strings.Contains(remedy.Causes(m.Cursor())[0].Exit, "recover l1") || len(r.Next) == 0 {
 		t.Errorf("halt %+v, next %q", m.Cursor().Halts()[0], r.Next)
 	}
 	if _, err = recovery.PlanDA(t.Context(), c, [32]byte{1}); !errors.Is(err, recovery.ErrNoRoot) {

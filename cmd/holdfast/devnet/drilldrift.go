@@ -132,9 +132,8 @@ func (d *drill) decide(ctx context.Context) error {
 		return err
 	}
 	d.load.disputes[len(d.load.disputes)-1].decided = block
-	_, err = d.command(ctx, "cluster", "resume", "--scope=anchoring", "--cause=core_dispute",
-		"--reason=the core was wrong, and has reloaded", endpoints)
-	return err
+	return d.resume(ctx, "--scope=anchoring", "--cause=core_dispute", "--reason=the core was wrong, and has reloaded",
+		endpoints)
 }
 
 // awaitBlocks waits until L1 has n more blocks, and returns the number of the newest.

@@ -62,7 +62,6 @@ type recovered struct {
 		Text string `json:"text"`
 	} `json:"lost"`
 	Decisions struct {
-		Unknown  bool   `json:"unknown"`
 		HeldBack uint64 `json:"held_back"`
 	} `json:"decisions"`
 }
@@ -99,31 +98,40 @@ func (d *drill) recoverCluster(ctx context.Context, way []string) error {
 			return err
 		}
 	}
-	if report.Decisions.Unknown {
-		return d.confirmDecisions(ctx, report.Decisions.HeldBack != 0)
-	}
-	return nil
+	return d.openRecovered(ctx, report.Decisions.HeldBack != 0)
 }
 
-// confirmDecisions ends the halts of a cluster whose recovery could not learn the last decisions, as its operator would
-// after a check. The last batch of a cluster that is lost under load can be newer than its record of the decisions.
-func (d *drill) confirmDecisions(ctx context.Context, heldBack bool) error {
+// openRecovered ends the halts that a recovered cluster begins with, as its operator would after a check.
+func (d *drill) openRecovered(ctx context.Context, heldBack bool) error {
 	endpoints := "--endpoints=" + strings.Join(d.replicas.endpoints(), ",")
 	if _, err := d.command(ctx, "cluster", "members", "list", "--wait", d.o.Settle.String(), endpoints); err != nil {
 		return err
 	}
-	causes := []string{"unknown_decisions"}
+	causes := "recovered"
 	if heldBack {
-		causes = append(causes, "held_back")
+		causes += ",held_back"
 	}
-	for _, cause := range causes {
-		_, err := d.command(ctx, "cluster", "resume", "--scope=all", "--cause="+cause, "--reason=checked", endpoints)
-		if err != nil {
+	if err := d.resume(ctx, "--scope=all", "--cause="+causes, "--reason=checked", endpoints); err != nil {
+		return err
+	}
+	d.event("the recovered cluster began closed (%s), and was resumed", causes)
+	return nil
+}
+
+// resume runs `holdfast cluster resume`, and consents to the payout that it shows. The load may change that meanwhile.
+func (d *drill) resume(ctx context.Context, flags ...string) error {
+	for consent := ""; ; {
+		out, err := d.command(ctx, append([]string{"cluster", "resume", "--consent=" + consent, "-o=json"}, flags...)...)
+		var answer struct {
+			Payout struct {
+				Consent string `json:"consent"`
+			} `json:"payout"`
+		}
+		if err == nil || json.Unmarshal(out, &answer) != nil || answer.Payout.Consent == "" {
 			return err
 		}
-		d.event("the recovered cluster began halted (%s), and was resumed", cause)
+		consent = answer.Payout.Consent
 	}
-	return nil
 }
 
 // runRecovery runs the command with the guardian's key, as the runbook says.

@@ -29,6 +29,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/aside"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/evidence"
 )
 
@@ -279,7 +280,8 @@ func machineConfig(log *slog.Logger) fsm.Config {
 	var seed [8]byte
 	_, _ = rand.Read(seed[:]) // never fails
 	return fsm.Config{
-		Seed: binary.BigEndian.Uint64(seed[:]), Hasher: fast.Hash, Parallel: fast.Parallel,
+		Remedy: remedy.Exit,
+		Seed:   binary.BigEndian.Uint64(seed[:]), Hasher: fast.Hash, Parallel: fast.Parallel,
 		Memory: new(fast.Memory).Take, Logger: log, // the logger has the node's name already
 		Aside: aside.Run,
 	}

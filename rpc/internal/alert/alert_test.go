@@ -102,8 +102,12 @@ func TestEvaluate(t *testing.T) {
 		{"NoLeader/", leaderless},
 		{"NothingCommitted/", func(f *Facts) { f.Status.CommitsNothing = true }},
 		{"", all(leaderless, func(f *Facts) { f.Members = nil })}, // a server without Raft
-		{"IntakeHalted/intake halted: x", func(f *Facts) { f.Status.Halts = []string{"intake halted: x"} }},
-		{"AnchoringHalted/anchoring halted: intake", func(f *Facts) { f.Status.Halts = []string{"anchoring halted: intake"} }},
+		{"IntakeHalted/intake halted: x; exit: y", func(f *Facts) {
+			f.Status.ActiveHalts = []*pb.ActiveHalt{{Scope: pb.HaltScope_HALT_SCOPE_INTAKE, Reason: "x", Exit: "y"}}
+		}},
+		{"AnchoringHalted/anchoring halted: x; exit: y", func(f *Facts) {
+			f.Status.ActiveHalts = []*pb.ActiveHalt{{Scope: pb.HaltScope_HALT_SCOPE_ANCHORING, Reason: "x", Exit: "y"}}
+		}},
 		{"ExitRequestLate/", contract(10, false)},
 		{"", contract(9, false)},
 		{"ContractFrozen/", contract(101, true)},

@@ -4,8 +4,8 @@ package alert
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -110,12 +110,13 @@ func dutyFailing(f *Facts, fire fireFunc) {
 	}
 }
 
-// halted returns the check for the halts of one scope, with which their texts begin.
-func halted(scope string) func(*Facts, fireFunc) {
+// halted returns the check for the halts of one scope.
+func halted(name string, scope pb.HaltScope) func(*Facts, fireFunc) {
 	return func(f *Facts, fire fireFunc) {
-		for _, h := range f.Status.GetHalts() {
-			if strings.HasPrefix(h, scope) {
-				fire(h, "%s", h) // a scope can be halted for several reasons
+		for _, h := range f.Status.GetActiveHalts() {
+			if h.GetScope() == scope {
+				text := fmt.Sprintf("%s halted: %s; exit: %s", name, h.GetReason(), h.GetExit())
+				fire(text, "%s", text) // a scope can be halted for several reasons
 			}
 		}
 	}

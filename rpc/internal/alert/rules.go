@@ -1,13 +1,15 @@
 package alert
 
+import pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+
 // rules has a row for each alert, the most urgent first.
 var rules = []rule{
 	{name: "HoldfastContractFrozen", check: contractFrozen},
 	{name: "HoldfastNoLeader", check: noLeader},
 	{name: "HoldfastNothingCommitted", check: nothingCommitted, local: true, thresholds: []threshold{stalled}},
 	{name: "HoldfastExitRequestLate", check: exitRequestLate, thresholds: []threshold{exitElapsed}},
-	{name: "HoldfastIntakeHalted", check: halted("intake")},
-	{name: "HoldfastAnchoringHalted", check: halted("anchoring")},
+	{name: "HoldfastIntakeHalted", check: halted("intake", pb.HaltScope_HALT_SCOPE_INTAKE)},
+	{name: "HoldfastAnchoringHalted", check: halted("anchoring", pb.HaltScope_HALT_SCOPE_ANCHORING)},
 	{name: "HoldfastDivergence", check: divergence},
 	{name: "HoldfastShortfall", check: shortfall},
 	{name: "HoldfastContractChanged", check: contractChanged},

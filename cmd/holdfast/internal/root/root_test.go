@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 func TestHelpFitsOneScreen(t *testing.T) {
@@ -89,7 +90,7 @@ func TestRemediesAreCommands(t *testing.T) {
 		for obstacle := range cursor.ObstacleReplaced + 1 {
 			h := cursor.HaltRecord{Scope: cursor.ScopeIntake, Kind: kind}
 			h.Batch, h.Obstacle = 3, obstacle
-			for _, remedy := range cursor.New().Remedies(h) {
+			for _, remedy := range remedy.Of(cursor.New(), h) {
 				for _, line := range remedy.Commands {
 					lines[line] = true
 				}

@@ -92,10 +92,19 @@ func (c *Cluster) Applied(index uint64, s State) {
 	for n := after.tip; n != nil && n.index == 0; n = n.parent {
 		n.index = index
 	}
+	if len(c.steps) == 0 && c.before != nil { // a recovery
+		for _, n := range c.l.nodes {
+			n.doubtful = false
+		}
+		doubt(after.tip.after(0))
+	}
 	c.lineage, c.steps = s.Lineage, append(c.steps, after)
 	c.checkStopped(before.tip, after.tip)
 	if kept := before.tip.common(after.tip); kept != before.tip && !c.copied {
 		c.rolledBack(before, kept)
+		for _, n := range before.tip.after(kept.sequence) {
+			n.doubtful = false // an exit is applied again, and may be the same node
+		}
 	}
 }
 

@@ -14,18 +14,19 @@ type Ledger struct {
 	earlyCredit bool
 	flag        func(error)
 
-	mu       sync.Mutex // guards the fields below, and all that they point to
-	nodes    []*node    // each after its parent, without the empty history
-	batches  map[hash]*sealed
-	models   []*model
-	requests []*Request
-	newest   *Cluster
-	queued   map[command.Transition]bool // the entries of L1's queue on any branch
-	orphaned map[command.Transition]bool // those that a fault has taken out
-	final    *Contract
-	limits   map[uint32]*limit
-	causes   []string // of halts, that have been injected
-	reach    uint64   // by how many batches a rollback is sure to succeed
+	mu        sync.Mutex // guards the fields below, and all that they point to
+	nodes     []*node    // each after its parent, without the empty history
+	batches   map[hash]*sealed
+	models    []*model
+	requests  []*Request
+	newest    *Cluster
+	queued    map[command.Transition]bool // the entries of L1's queue on any branch
+	orphaned  map[command.Transition]bool // those that a fault has taken out
+	verifying map[hash]bool               // the transactions that have been checked
+	final     *Contract
+	limits    map[uint32]*limit
+	causes    []string // of halts, that have been injected
+	reach     uint64   // by how many batches a rollback is sure to succeed
 }
 
 // New returns an empty ledger, which calls flag with each broken promise. flag must not call the ledger. earlyCredit
@@ -35,7 +36,7 @@ func New(earlyCredit bool, flag func(error)) *Ledger {
 		earlyCredit: earlyCredit, flag: flag,
 		batches: map[hash]*sealed{{}: {end: &node{committed: true, verified: true}}},
 		queued:  map[command.Transition]bool{}, orphaned: map[command.Transition]bool{}, final: &Contract{},
-		limits: map[uint32]*limit{}, reach: math.MaxUint64,
+		limits: map[uint32]*limit{}, verifying: map[hash]bool{}, reach: math.MaxUint64,
 	}
 }
 

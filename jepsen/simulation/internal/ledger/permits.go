@@ -96,6 +96,7 @@ func (l *Ledger) Reverted(h [32]byte) {
 			n.reverted = true
 		}
 		remove(b.end.after(b.parent.end.sequence))
+		doubt(b.end.after(b.parent.end.sequence))
 	}
 }
 

@@ -24,6 +24,7 @@ type node struct {
 	requested           bool // a request accounts for it
 	removed             bool // by an operator, who has not taken that back
 	reverted            bool // by the guardian
+	doubtful            bool // it pays, and awaits a consent
 	finallyCommitted    bool // in a final block, which does not rule out a later revert
 	committed, verified bool // in a block of any branch
 }

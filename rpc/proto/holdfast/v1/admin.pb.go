@@ -1237,7 +1237,9 @@ type ResumeRequest struct {
 	// The reason, for the audit trail. 1 to 1024 bytes.
 	Reason string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	// The cause to end (ActiveHalt.cause), or several with commas between them. Empty means "operator".
-	Cause         string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
+	Cause string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
+	// Payout.consent of an earlier answer, with which the caller accepts that payout.
+	Consent       string `protobuf:"bytes,4,opt,name=consent,proto3" json:"consent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1293,6 +1295,13 @@ func (x *ResumeRequest) GetCause() string {
 	return ""
 }
 
+func (x *ResumeRequest) GetConsent() string {
+	if x != nil {
+		return x.Consent
+	}
+	return ""
+}
+
 // ResumeResponse lists the remaining halts.
 type ResumeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1303,7 +1312,9 @@ type ResumeResponse struct {
 	// Remaining halts, each with the way to end it; empty if there are none.
 	Halts []string `protobuf:"bytes,3,rep,name=halts,proto3" json:"halts,omitempty"`
 	// The halts that this call ended.
-	Ended         []*ActiveHalt `protobuf:"bytes,4,rep,name=ended,proto3" json:"ended,omitempty"`
+	Ended []*ActiveHalt `protobuf:"bytes,4,rep,name=ended,proto3" json:"ended,omitempty"`
+	// What the doubtful batches behind the halts pay out, if anything. Without its consent, the call ends no halt.
+	Payout        *Payout `protobuf:"bytes,5,opt,name=payout,proto3" json:"payout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1366,6 +1377,233 @@ func (x *ResumeResponse) GetEnded() []*ActiveHalt {
 	return nil
 }
 
+func (x *ResumeResponse) GetPayout() *Payout {
+	if x != nil {
+		return x.Payout
+	}
+	return nil
+}
+
+// Payout is what L1 pays once it has verified some batches.
+type Payout struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The first batch that L1 has not verified.
+	FirstBatch uint64 `protobuf:"varint,1,opt,name=first_batch,json=firstBatch,proto3" json:"first_batch,omitempty"`
+	// The newest sealed batch that counts. Unless the call removes all later transitions, they count too.
+	LastBatch uint64 `protobuf:"varint,2,opt,name=last_batch,json=lastBatch,proto3" json:"last_batch,omitempty"`
+	// Header hash of last_batch, 32 bytes.
+	HeaderHash []byte `protobuf:"bytes,3,opt,name=header_hash,json=headerHash,proto3" json:"header_hash,omitempty"`
+	// The withdrawals of each asset that has any.
+	Assets []*AssetPayout `protobuf:"bytes,4,rep,name=assets,proto3" json:"assets,omitempty"`
+	// Repeat the call with this value to accept the payout. It is void once the batches, the doubts about them or the
+	// largest withdrawals change.
+	Consent       string `protobuf:"bytes,5,opt,name=consent,proto3" json:"consent,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Payout) Reset() {
+	*x = Payout{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Payout) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Payout) ProtoMessage() {}
+
+func (x *Payout) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Payout.ProtoReflect.Descriptor instead.
+func (*Payout) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *Payout) GetFirstBatch() uint64 {
+	if x != nil {
+		return x.FirstBatch
+	}
+	return 0
+}
+
+func (x *Payout) GetLastBatch() uint64 {
+	if x != nil {
+		return x.LastBatch
+	}
+	return 0
+}
+
+func (x *Payout) GetHeaderHash() []byte {
+	if x != nil {
+		return x.HeaderHash
+	}
+	return nil
+}
+
+func (x *Payout) GetAssets() []*AssetPayout {
+	if x != nil {
+		return x.Assets
+	}
+	return nil
+}
+
+func (x *Payout) GetConsent() string {
+	if x != nil {
+		return x.Consent
+	}
+	return ""
+}
+
+// AssetPayout is a payout in one asset.
+type AssetPayout struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The asset.
+	Asset uint32 `protobuf:"varint,1,opt,name=asset,proto3" json:"asset,omitempty"`
+	// How many withdrawals there are.
+	Count uint64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	// Their sum.
+	Amount uint64 `protobuf:"varint,3,opt,name=amount,proto3" json:"amount,omitempty"`
+	// Up to five of them, the largest first.
+	Largest       []*PaidWithdrawal `protobuf:"bytes,4,rep,name=largest,proto3" json:"largest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AssetPayout) Reset() {
+	*x = AssetPayout{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AssetPayout) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AssetPayout) ProtoMessage() {}
+
+func (x *AssetPayout) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AssetPayout.ProtoReflect.Descriptor instead.
+func (*AssetPayout) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *AssetPayout) GetAsset() uint32 {
+	if x != nil {
+		return x.Asset
+	}
+	return 0
+}
+
+func (x *AssetPayout) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *AssetPayout) GetAmount() uint64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+func (x *AssetPayout) GetLargest() []*PaidWithdrawal {
+	if x != nil {
+		return x.Largest
+	}
+	return nil
+}
+
+// PaidWithdrawal is one withdrawal of a payout.
+type PaidWithdrawal struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its number in the whole history.
+	Index uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	// L1 address that it is paid to, 20 bytes.
+	Address []byte `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	// Amount.
+	Amount        uint64 `protobuf:"varint,3,opt,name=amount,proto3" json:"amount,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PaidWithdrawal) Reset() {
+	*x = PaidWithdrawal{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PaidWithdrawal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PaidWithdrawal) ProtoMessage() {}
+
+func (x *PaidWithdrawal) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PaidWithdrawal.ProtoReflect.Descriptor instead.
+func (*PaidWithdrawal) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *PaidWithdrawal) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *PaidWithdrawal) GetAddress() []byte {
+	if x != nil {
+		return x.Address
+	}
+	return nil
+}
+
+func (x *PaidWithdrawal) GetAmount() uint64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
 // AnchorAttempt is one signed transaction at an anchor's nonce.
 type AnchorAttempt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1383,7 +1621,7 @@ type AnchorAttempt struct {
 
 func (x *AnchorAttempt) Reset() {
 	*x = AnchorAttempt{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[14]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1395,7 +1633,7 @@ func (x *AnchorAttempt) String() string {
 func (*AnchorAttempt) ProtoMessage() {}
 
 func (x *AnchorAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[14]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1408,7 +1646,7 @@ func (x *AnchorAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnchorAttempt.ProtoReflect.Descriptor instead.
 func (*AnchorAttempt) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{14}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AnchorAttempt) GetTxHash() []byte {
@@ -1476,7 +1714,7 @@ type InFlightAnchor struct {
 
 func (x *InFlightAnchor) Reset() {
 	*x = InFlightAnchor{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[15]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1488,7 +1726,7 @@ func (x *InFlightAnchor) String() string {
 func (*InFlightAnchor) ProtoMessage() {}
 
 func (x *InFlightAnchor) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[15]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1501,7 +1739,7 @@ func (x *InFlightAnchor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InFlightAnchor.ProtoReflect.Descriptor instead.
 func (*InFlightAnchor) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{15}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *InFlightAnchor) GetKind() AnchorKind {
@@ -1611,7 +1849,7 @@ type ListAnchorsRequest struct {
 
 func (x *ListAnchorsRequest) Reset() {
 	*x = ListAnchorsRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[16]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1623,7 +1861,7 @@ func (x *ListAnchorsRequest) String() string {
 func (*ListAnchorsRequest) ProtoMessage() {}
 
 func (x *ListAnchorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[16]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1636,7 +1874,7 @@ func (x *ListAnchorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAnchorsRequest.ProtoReflect.Descriptor instead.
 func (*ListAnchorsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{16}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{19}
 }
 
 // ListAnchorsResponse is the anchors, as this replica has them.
@@ -1652,7 +1890,7 @@ type ListAnchorsResponse struct {
 
 func (x *ListAnchorsResponse) Reset() {
 	*x = ListAnchorsResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[17]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1664,7 +1902,7 @@ func (x *ListAnchorsResponse) String() string {
 func (*ListAnchorsResponse) ProtoMessage() {}
 
 func (x *ListAnchorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[17]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1677,7 +1915,7 @@ func (x *ListAnchorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAnchorsResponse.ProtoReflect.Descriptor instead.
 func (*ListAnchorsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{17}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListAnchorsResponse) GetAnchors() []*InFlightAnchor {
@@ -1709,7 +1947,7 @@ type RetryAnchorRequest struct {
 
 func (x *RetryAnchorRequest) Reset() {
 	*x = RetryAnchorRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[18]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1721,7 +1959,7 @@ func (x *RetryAnchorRequest) String() string {
 func (*RetryAnchorRequest) ProtoMessage() {}
 
 func (x *RetryAnchorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[18]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1734,7 +1972,7 @@ func (x *RetryAnchorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryAnchorRequest.ProtoReflect.Descriptor instead.
 func (*RetryAnchorRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{18}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RetryAnchorRequest) GetKind() AnchorKind {
@@ -1769,7 +2007,7 @@ type RetryAnchorResponse struct {
 
 func (x *RetryAnchorResponse) Reset() {
 	*x = RetryAnchorResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[19]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1781,7 +2019,7 @@ func (x *RetryAnchorResponse) String() string {
 func (*RetryAnchorResponse) ProtoMessage() {}
 
 func (x *RetryAnchorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[19]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1794,7 +2032,7 @@ func (x *RetryAnchorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryAnchorResponse.ProtoReflect.Descriptor instead.
 func (*RetryAnchorResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{19}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RetryAnchorResponse) GetAnchor() *InFlightAnchor {
@@ -1819,7 +2057,7 @@ type CancelAnchorRequest struct {
 
 func (x *CancelAnchorRequest) Reset() {
 	*x = CancelAnchorRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[20]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1831,7 +2069,7 @@ func (x *CancelAnchorRequest) String() string {
 func (*CancelAnchorRequest) ProtoMessage() {}
 
 func (x *CancelAnchorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[20]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1844,7 +2082,7 @@ func (x *CancelAnchorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelAnchorRequest.ProtoReflect.Descriptor instead.
 func (*CancelAnchorRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{20}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CancelAnchorRequest) GetKind() AnchorKind {
@@ -1879,7 +2117,7 @@ type CancelAnchorResponse struct {
 
 func (x *CancelAnchorResponse) Reset() {
 	*x = CancelAnchorResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[21]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1891,7 +2129,7 @@ func (x *CancelAnchorResponse) String() string {
 func (*CancelAnchorResponse) ProtoMessage() {}
 
 func (x *CancelAnchorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[21]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1904,7 +2142,7 @@ func (x *CancelAnchorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelAnchorResponse.ProtoReflect.Descriptor instead.
 func (*CancelAnchorResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{21}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CancelAnchorResponse) GetAnchor() *InFlightAnchor {
@@ -1923,7 +2161,7 @@ type ConfigRequest struct {
 
 func (x *ConfigRequest) Reset() {
 	*x = ConfigRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[22]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1935,7 +2173,7 @@ func (x *ConfigRequest) String() string {
 func (*ConfigRequest) ProtoMessage() {}
 
 func (x *ConfigRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[22]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1948,7 +2186,7 @@ func (x *ConfigRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigRequest.ProtoReflect.Descriptor instead.
 func (*ConfigRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{22}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{25}
 }
 
 // ConfigResponse is the effective configuration.
@@ -1962,7 +2200,7 @@ type ConfigResponse struct {
 
 func (x *ConfigResponse) Reset() {
 	*x = ConfigResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[23]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1974,7 +2212,7 @@ func (x *ConfigResponse) String() string {
 func (*ConfigResponse) ProtoMessage() {}
 
 func (x *ConfigResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[23]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1987,7 +2225,7 @@ func (x *ConfigResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigResponse.ProtoReflect.Descriptor instead.
 func (*ConfigResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{23}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ConfigResponse) GetYaml() string {
@@ -2012,7 +2250,7 @@ type SessionFilter struct {
 
 func (x *SessionFilter) Reset() {
 	*x = SessionFilter{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[24]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2024,7 +2262,7 @@ func (x *SessionFilter) String() string {
 func (*SessionFilter) ProtoMessage() {}
 
 func (x *SessionFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[24]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2037,7 +2275,7 @@ func (x *SessionFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionFilter.ProtoReflect.Descriptor instead.
 func (*SessionFilter) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{24}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SessionFilter) GetSession() uint64 {
@@ -2080,7 +2318,7 @@ type OpenSession struct {
 
 func (x *OpenSession) Reset() {
 	*x = OpenSession{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[25]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2092,7 +2330,7 @@ func (x *OpenSession) String() string {
 func (*OpenSession) ProtoMessage() {}
 
 func (x *OpenSession) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[25]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2105,7 +2343,7 @@ func (x *OpenSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSession.ProtoReflect.Descriptor instead.
 func (*OpenSession) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{25}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *OpenSession) GetSession() uint64 {
@@ -2158,7 +2396,7 @@ type ListSessionsRequest struct {
 
 func (x *ListSessionsRequest) Reset() {
 	*x = ListSessionsRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[26]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2170,7 +2408,7 @@ func (x *ListSessionsRequest) String() string {
 func (*ListSessionsRequest) ProtoMessage() {}
 
 func (x *ListSessionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[26]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2183,7 +2421,7 @@ func (x *ListSessionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSessionsRequest.ProtoReflect.Descriptor instead.
 func (*ListSessionsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{26}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ListSessionsRequest) GetFilter() *SessionFilter {
@@ -2222,7 +2460,7 @@ type ListSessionsResponse struct {
 
 func (x *ListSessionsResponse) Reset() {
 	*x = ListSessionsResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[27]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2234,7 +2472,7 @@ func (x *ListSessionsResponse) String() string {
 func (*ListSessionsResponse) ProtoMessage() {}
 
 func (x *ListSessionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[27]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2247,7 +2485,7 @@ func (x *ListSessionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSessionsResponse.ProtoReflect.Descriptor instead.
 func (*ListSessionsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{27}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ListSessionsResponse) GetSessions() []*OpenSession {
@@ -2282,7 +2520,7 @@ type EndSessionsRequest struct {
 
 func (x *EndSessionsRequest) Reset() {
 	*x = EndSessionsRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[28]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2294,7 +2532,7 @@ func (x *EndSessionsRequest) String() string {
 func (*EndSessionsRequest) ProtoMessage() {}
 
 func (x *EndSessionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[28]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2307,7 +2545,7 @@ func (x *EndSessionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionsRequest.ProtoReflect.Descriptor instead.
 func (*EndSessionsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{28}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *EndSessionsRequest) GetFilter() *SessionFilter {
@@ -2330,7 +2568,7 @@ type EndSessionsResponse struct {
 
 func (x *EndSessionsResponse) Reset() {
 	*x = EndSessionsResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2342,7 +2580,7 @@ func (x *EndSessionsResponse) String() string {
 func (*EndSessionsResponse) ProtoMessage() {}
 
 func (x *EndSessionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2355,7 +2593,7 @@ func (x *EndSessionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionsResponse.ProtoReflect.Descriptor instead.
 func (*EndSessionsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{29}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *EndSessionsResponse) GetEnded() uint64 {
@@ -2383,7 +2621,7 @@ type SetLogLevelRequest struct {
 
 func (x *SetLogLevelRequest) Reset() {
 	*x = SetLogLevelRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2395,7 +2633,7 @@ func (x *SetLogLevelRequest) String() string {
 func (*SetLogLevelRequest) ProtoMessage() {}
 
 func (x *SetLogLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2408,7 +2646,7 @@ func (x *SetLogLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLogLevelRequest.ProtoReflect.Descriptor instead.
 func (*SetLogLevelRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{30}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SetLogLevelRequest) GetLevel() string {
@@ -2429,7 +2667,7 @@ type SetLogLevelResponse struct {
 
 func (x *SetLogLevelResponse) Reset() {
 	*x = SetLogLevelResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2441,7 +2679,7 @@ func (x *SetLogLevelResponse) String() string {
 func (*SetLogLevelResponse) ProtoMessage() {}
 
 func (x *SetLogLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2454,7 +2692,7 @@ func (x *SetLogLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLogLevelResponse.ProtoReflect.Descriptor instead.
 func (*SetLogLevelResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{31}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SetLogLevelResponse) GetBefore() string {
@@ -2479,7 +2717,7 @@ type Setting struct {
 
 func (x *Setting) Reset() {
 	*x = Setting{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[32]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2491,7 +2729,7 @@ func (x *Setting) String() string {
 func (*Setting) ProtoMessage() {}
 
 func (x *Setting) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[32]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2504,7 +2742,7 @@ func (x *Setting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setting.ProtoReflect.Descriptor instead.
 func (*Setting) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{32}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Setting) GetName() string {
@@ -2537,7 +2775,7 @@ type ListSettingsRequest struct {
 
 func (x *ListSettingsRequest) Reset() {
 	*x = ListSettingsRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[33]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2549,7 +2787,7 @@ func (x *ListSettingsRequest) String() string {
 func (*ListSettingsRequest) ProtoMessage() {}
 
 func (x *ListSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[33]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2562,7 +2800,7 @@ func (x *ListSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSettingsRequest.ProtoReflect.Descriptor instead.
 func (*ListSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{33}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{36}
 }
 
 // ListSettingsResponse has every setting.
@@ -2576,7 +2814,7 @@ type ListSettingsResponse struct {
 
 func (x *ListSettingsResponse) Reset() {
 	*x = ListSettingsResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[34]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2588,7 +2826,7 @@ func (x *ListSettingsResponse) String() string {
 func (*ListSettingsResponse) ProtoMessage() {}
 
 func (x *ListSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[34]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2601,7 +2839,7 @@ func (x *ListSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSettingsResponse.ProtoReflect.Descriptor instead.
 func (*ListSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{34}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListSettingsResponse) GetSettings() []*Setting {
@@ -2624,7 +2862,7 @@ type ChangeSettingRequest struct {
 
 func (x *ChangeSettingRequest) Reset() {
 	*x = ChangeSettingRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[35]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2636,7 +2874,7 @@ func (x *ChangeSettingRequest) String() string {
 func (*ChangeSettingRequest) ProtoMessage() {}
 
 func (x *ChangeSettingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[35]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2649,7 +2887,7 @@ func (x *ChangeSettingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSettingRequest.ProtoReflect.Descriptor instead.
 func (*ChangeSettingRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{35}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ChangeSettingRequest) GetName() string {
@@ -2679,7 +2917,7 @@ type ChangeSettingResponse struct {
 
 func (x *ChangeSettingResponse) Reset() {
 	*x = ChangeSettingResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[36]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2691,7 +2929,7 @@ func (x *ChangeSettingResponse) String() string {
 func (*ChangeSettingResponse) ProtoMessage() {}
 
 func (x *ChangeSettingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[36]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2704,7 +2942,7 @@ func (x *ChangeSettingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSettingResponse.ProtoReflect.Descriptor instead.
 func (*ChangeSettingResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{36}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ChangeSettingResponse) GetBefore() *Setting {
@@ -2730,7 +2968,7 @@ type SubmitLatencyRequest struct {
 
 func (x *SubmitLatencyRequest) Reset() {
 	*x = SubmitLatencyRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[37]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2742,7 +2980,7 @@ func (x *SubmitLatencyRequest) String() string {
 func (*SubmitLatencyRequest) ProtoMessage() {}
 
 func (x *SubmitLatencyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[37]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2755,7 +2993,7 @@ func (x *SubmitLatencyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitLatencyRequest.ProtoReflect.Descriptor instead.
 func (*SubmitLatencyRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{37}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{40}
 }
 
 // SubmitLatencyResponse is a histogram of the time from a group of submissions to its receipts, since the leader's
@@ -2774,7 +3012,7 @@ type SubmitLatencyResponse struct {
 
 func (x *SubmitLatencyResponse) Reset() {
 	*x = SubmitLatencyResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[38]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2786,7 +3024,7 @@ func (x *SubmitLatencyResponse) String() string {
 func (*SubmitLatencyResponse) ProtoMessage() {}
 
 func (x *SubmitLatencyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[38]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2799,7 +3037,7 @@ func (x *SubmitLatencyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitLatencyResponse.ProtoReflect.Descriptor instead.
 func (*SubmitLatencyResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{38}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SubmitLatencyResponse) GetLeader() string {
@@ -2836,7 +3074,7 @@ type LatencyBucket struct {
 
 func (x *LatencyBucket) Reset() {
 	*x = LatencyBucket{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[39]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2848,7 +3086,7 @@ func (x *LatencyBucket) String() string {
 func (*LatencyBucket) ProtoMessage() {}
 
 func (x *LatencyBucket) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[39]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2861,7 +3099,7 @@ func (x *LatencyBucket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LatencyBucket.ProtoReflect.Descriptor instead.
 func (*LatencyBucket) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{39}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *LatencyBucket) GetWithinUs() uint32 {
@@ -2967,16 +3205,36 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\fHaltResponse\x12\x16\n" +
 	"\x06halted\x18\x01 \x01(\bR\x06halted\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12\x14\n" +
-	"\x05halts\x18\x03 \x03(\tR\x05halts\"k\n" +
+	"\x05halts\x18\x03 \x03(\tR\x05halts\"\x85\x01\n" +
 	"\rResumeRequest\x12,\n" +
 	"\x05scope\x18\x01 \x01(\x0e2\x16.holdfast.v1.HaltScopeR\x05scope\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05cause\x18\x03 \x01(\tR\x05cause\"\xa2\x01\n" +
+	"\x05cause\x18\x03 \x01(\tR\x05cause\x12\x18\n" +
+	"\aconsent\x18\x04 \x01(\tR\aconsent\"\xcf\x01\n" +
 	"\x0eResumeResponse\x12\x18\n" +
 	"\aresumed\x18\x01 \x01(\bR\aresumed\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12\x14\n" +
 	"\x05halts\x18\x03 \x03(\tR\x05halts\x12-\n" +
-	"\x05ended\x18\x04 \x03(\v2\x17.holdfast.v1.ActiveHaltR\x05ended\"m\n" +
+	"\x05ended\x18\x04 \x03(\v2\x17.holdfast.v1.ActiveHaltR\x05ended\x12+\n" +
+	"\x06payout\x18\x05 \x01(\v2\x13.holdfast.v1.PayoutR\x06payout\"\xb5\x01\n" +
+	"\x06Payout\x12\x1f\n" +
+	"\vfirst_batch\x18\x01 \x01(\x04R\n" +
+	"firstBatch\x12\x1d\n" +
+	"\n" +
+	"last_batch\x18\x02 \x01(\x04R\tlastBatch\x12\x1f\n" +
+	"\vheader_hash\x18\x03 \x01(\fR\n" +
+	"headerHash\x120\n" +
+	"\x06assets\x18\x04 \x03(\v2\x18.holdfast.v1.AssetPayoutR\x06assets\x12\x18\n" +
+	"\aconsent\x18\x05 \x01(\tR\aconsent\"\x88\x01\n" +
+	"\vAssetPayout\x12\x14\n" +
+	"\x05asset\x18\x01 \x01(\rR\x05asset\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\x04R\x05count\x12\x16\n" +
+	"\x06amount\x18\x03 \x01(\x04R\x06amount\x125\n" +
+	"\alargest\x18\x04 \x03(\v2\x1b.holdfast.v1.PaidWithdrawalR\alargest\"X\n" +
+	"\x0ePaidWithdrawal\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x18\n" +
+	"\aaddress\x18\x02 \x01(\fR\aaddress\x12\x16\n" +
+	"\x06amount\x18\x03 \x01(\x04R\x06amount\"m\n" +
 	"\rAnchorAttempt\x12\x17\n" +
 	"\atx_hash\x18\x01 \x01(\fR\x06txHash\x12\x16\n" +
 	"\x06cancel\x18\x02 \x01(\bR\x06cancel\x12\x14\n" +
@@ -3112,7 +3370,7 @@ func file_holdfast_v1_admin_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_v1_admin_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_holdfast_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_holdfast_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_holdfast_v1_admin_proto_goTypes = []any{
 	(HaltScope)(0),                     // 0: holdfast.v1.HaltScope
 	(AnchorKind)(0),                    // 1: holdfast.v1.AnchorKind
@@ -3131,104 +3389,110 @@ var file_holdfast_v1_admin_proto_goTypes = []any{
 	(*HaltResponse)(nil),               // 14: holdfast.v1.HaltResponse
 	(*ResumeRequest)(nil),              // 15: holdfast.v1.ResumeRequest
 	(*ResumeResponse)(nil),             // 16: holdfast.v1.ResumeResponse
-	(*AnchorAttempt)(nil),              // 17: holdfast.v1.AnchorAttempt
-	(*InFlightAnchor)(nil),             // 18: holdfast.v1.InFlightAnchor
-	(*ListAnchorsRequest)(nil),         // 19: holdfast.v1.ListAnchorsRequest
-	(*ListAnchorsResponse)(nil),        // 20: holdfast.v1.ListAnchorsResponse
-	(*RetryAnchorRequest)(nil),         // 21: holdfast.v1.RetryAnchorRequest
-	(*RetryAnchorResponse)(nil),        // 22: holdfast.v1.RetryAnchorResponse
-	(*CancelAnchorRequest)(nil),        // 23: holdfast.v1.CancelAnchorRequest
-	(*CancelAnchorResponse)(nil),       // 24: holdfast.v1.CancelAnchorResponse
-	(*ConfigRequest)(nil),              // 25: holdfast.v1.ConfigRequest
-	(*ConfigResponse)(nil),             // 26: holdfast.v1.ConfigResponse
-	(*SessionFilter)(nil),              // 27: holdfast.v1.SessionFilter
-	(*OpenSession)(nil),                // 28: holdfast.v1.OpenSession
-	(*ListSessionsRequest)(nil),        // 29: holdfast.v1.ListSessionsRequest
-	(*ListSessionsResponse)(nil),       // 30: holdfast.v1.ListSessionsResponse
-	(*EndSessionsRequest)(nil),         // 31: holdfast.v1.EndSessionsRequest
-	(*EndSessionsResponse)(nil),        // 32: holdfast.v1.EndSessionsResponse
-	(*SetLogLevelRequest)(nil),         // 33: holdfast.v1.SetLogLevelRequest
-	(*SetLogLevelResponse)(nil),        // 34: holdfast.v1.SetLogLevelResponse
-	(*Setting)(nil),                    // 35: holdfast.v1.Setting
-	(*ListSettingsRequest)(nil),        // 36: holdfast.v1.ListSettingsRequest
-	(*ListSettingsResponse)(nil),       // 37: holdfast.v1.ListSettingsResponse
-	(*ChangeSettingRequest)(nil),       // 38: holdfast.v1.ChangeSettingRequest
-	(*ChangeSettingResponse)(nil),      // 39: holdfast.v1.ChangeSettingResponse
-	(*SubmitLatencyRequest)(nil),       // 40: holdfast.v1.SubmitLatencyRequest
-	(*SubmitLatencyResponse)(nil),      // 41: holdfast.v1.SubmitLatencyResponse
-	(*LatencyBucket)(nil),              // 42: holdfast.v1.LatencyBucket
-	(*Heads)(nil),                      // 43: holdfast.v1.Heads
-	(*Position)(nil),                   // 44: holdfast.v1.Position
-	(*Disk)(nil),                       // 45: holdfast.v1.Disk
-	(*Lease)(nil),                      // 46: holdfast.v1.Lease
+	(*Payout)(nil),                     // 17: holdfast.v1.Payout
+	(*AssetPayout)(nil),                // 18: holdfast.v1.AssetPayout
+	(*PaidWithdrawal)(nil),             // 19: holdfast.v1.PaidWithdrawal
+	(*AnchorAttempt)(nil),              // 20: holdfast.v1.AnchorAttempt
+	(*InFlightAnchor)(nil),             // 21: holdfast.v1.InFlightAnchor
+	(*ListAnchorsRequest)(nil),         // 22: holdfast.v1.ListAnchorsRequest
+	(*ListAnchorsResponse)(nil),        // 23: holdfast.v1.ListAnchorsResponse
+	(*RetryAnchorRequest)(nil),         // 24: holdfast.v1.RetryAnchorRequest
+	(*RetryAnchorResponse)(nil),        // 25: holdfast.v1.RetryAnchorResponse
+	(*CancelAnchorRequest)(nil),        // 26: holdfast.v1.CancelAnchorRequest
+	(*CancelAnchorResponse)(nil),       // 27: holdfast.v1.CancelAnchorResponse
+	(*ConfigRequest)(nil),              // 28: holdfast.v1.ConfigRequest
+	(*ConfigResponse)(nil),             // 29: holdfast.v1.ConfigResponse
+	(*SessionFilter)(nil),              // 30: holdfast.v1.SessionFilter
+	(*OpenSession)(nil),                // 31: holdfast.v1.OpenSession
+	(*ListSessionsRequest)(nil),        // 32: holdfast.v1.ListSessionsRequest
+	(*ListSessionsResponse)(nil),       // 33: holdfast.v1.ListSessionsResponse
+	(*EndSessionsRequest)(nil),         // 34: holdfast.v1.EndSessionsRequest
+	(*EndSessionsResponse)(nil),        // 35: holdfast.v1.EndSessionsResponse
+	(*SetLogLevelRequest)(nil),         // 36: holdfast.v1.SetLogLevelRequest
+	(*SetLogLevelResponse)(nil),        // 37: holdfast.v1.SetLogLevelResponse
+	(*Setting)(nil),                    // 38: holdfast.v1.Setting
+	(*ListSettingsRequest)(nil),        // 39: holdfast.v1.ListSettingsRequest
+	(*ListSettingsResponse)(nil),       // 40: holdfast.v1.ListSettingsResponse
+	(*ChangeSettingRequest)(nil),       // 41: holdfast.v1.ChangeSettingRequest
+	(*ChangeSettingResponse)(nil),      // 42: holdfast.v1.ChangeSettingResponse
+	(*SubmitLatencyRequest)(nil),       // 43: holdfast.v1.SubmitLatencyRequest
+	(*SubmitLatencyResponse)(nil),      // 44: holdfast.v1.SubmitLatencyResponse
+	(*LatencyBucket)(nil),              // 45: holdfast.v1.LatencyBucket
+	(*Heads)(nil),                      // 46: holdfast.v1.Heads
+	(*Position)(nil),                   // 47: holdfast.v1.Position
+	(*Disk)(nil),                       // 48: holdfast.v1.Disk
+	(*Lease)(nil),                      // 49: holdfast.v1.Lease
 }
 var file_holdfast_v1_admin_proto_depIdxs = []int32{
-	43, // 0: holdfast.v1.StatusResponse.heads:type_name -> holdfast.v1.Heads
-	44, // 1: holdfast.v1.StatusResponse.position:type_name -> holdfast.v1.Position
+	46, // 0: holdfast.v1.StatusResponse.heads:type_name -> holdfast.v1.Heads
+	47, // 1: holdfast.v1.StatusResponse.position:type_name -> holdfast.v1.Position
 	4,  // 2: holdfast.v1.StatusResponse.peers:type_name -> holdfast.v1.Peer
 	8,  // 3: holdfast.v1.StatusResponse.open_batch:type_name -> holdfast.v1.OpenBatch
-	45, // 4: holdfast.v1.StatusResponse.disk:type_name -> holdfast.v1.Disk
+	48, // 4: holdfast.v1.StatusResponse.disk:type_name -> holdfast.v1.Disk
 	7,  // 5: holdfast.v1.StatusResponse.failing:type_name -> holdfast.v1.FailingDuty
-	46, // 6: holdfast.v1.StatusResponse.lease:type_name -> holdfast.v1.Lease
+	49, // 6: holdfast.v1.StatusResponse.lease:type_name -> holdfast.v1.Lease
 	6,  // 7: holdfast.v1.StatusResponse.contract:type_name -> holdfast.v1.ContractStatus
 	11, // 8: holdfast.v1.StatusResponse.active_halts:type_name -> holdfast.v1.ActiveHalt
 	0,  // 9: holdfast.v1.ActiveHalt.scope:type_name -> holdfast.v1.HaltScope
 	12, // 10: holdfast.v1.ActiveHalt.remedies:type_name -> holdfast.v1.Remedy
 	0,  // 11: holdfast.v1.HaltRequest.scope:type_name -> holdfast.v1.HaltScope
-	44, // 12: holdfast.v1.HaltResponse.position:type_name -> holdfast.v1.Position
+	47, // 12: holdfast.v1.HaltResponse.position:type_name -> holdfast.v1.Position
 	0,  // 13: holdfast.v1.ResumeRequest.scope:type_name -> holdfast.v1.HaltScope
-	44, // 14: holdfast.v1.ResumeResponse.position:type_name -> holdfast.v1.Position
+	47, // 14: holdfast.v1.ResumeResponse.position:type_name -> holdfast.v1.Position
 	11, // 15: holdfast.v1.ResumeResponse.ended:type_name -> holdfast.v1.ActiveHalt
-	1,  // 16: holdfast.v1.InFlightAnchor.kind:type_name -> holdfast.v1.AnchorKind
-	2,  // 17: holdfast.v1.InFlightAnchor.status:type_name -> holdfast.v1.AnchorStatus
-	17, // 18: holdfast.v1.InFlightAnchor.attempts:type_name -> holdfast.v1.AnchorAttempt
-	18, // 19: holdfast.v1.ListAnchorsResponse.anchors:type_name -> holdfast.v1.InFlightAnchor
-	44, // 20: holdfast.v1.ListAnchorsResponse.position:type_name -> holdfast.v1.Position
-	1,  // 21: holdfast.v1.RetryAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
-	18, // 22: holdfast.v1.RetryAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
-	1,  // 23: holdfast.v1.CancelAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
-	18, // 24: holdfast.v1.CancelAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
-	27, // 25: holdfast.v1.ListSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
-	28, // 26: holdfast.v1.ListSessionsResponse.sessions:type_name -> holdfast.v1.OpenSession
-	27, // 27: holdfast.v1.EndSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
-	44, // 28: holdfast.v1.EndSessionsResponse.position:type_name -> holdfast.v1.Position
-	35, // 29: holdfast.v1.ListSettingsResponse.settings:type_name -> holdfast.v1.Setting
-	35, // 30: holdfast.v1.ChangeSettingResponse.before:type_name -> holdfast.v1.Setting
-	35, // 31: holdfast.v1.ChangeSettingResponse.after:type_name -> holdfast.v1.Setting
-	42, // 32: holdfast.v1.SubmitLatencyResponse.buckets:type_name -> holdfast.v1.LatencyBucket
-	3,  // 33: holdfast.v1.AdminService.Status:input_type -> holdfast.v1.StatusRequest
-	9,  // 34: holdfast.v1.AdminService.TransferLeadership:input_type -> holdfast.v1.TransferLeadershipRequest
-	13, // 35: holdfast.v1.AdminService.Halt:input_type -> holdfast.v1.HaltRequest
-	15, // 36: holdfast.v1.AdminService.Resume:input_type -> holdfast.v1.ResumeRequest
-	19, // 37: holdfast.v1.AdminService.ListAnchors:input_type -> holdfast.v1.ListAnchorsRequest
-	21, // 38: holdfast.v1.AdminService.RetryAnchor:input_type -> holdfast.v1.RetryAnchorRequest
-	23, // 39: holdfast.v1.AdminService.CancelAnchor:input_type -> holdfast.v1.CancelAnchorRequest
-	25, // 40: holdfast.v1.AdminService.Config:input_type -> holdfast.v1.ConfigRequest
-	29, // 41: holdfast.v1.AdminService.ListSessions:input_type -> holdfast.v1.ListSessionsRequest
-	31, // 42: holdfast.v1.AdminService.EndSessions:input_type -> holdfast.v1.EndSessionsRequest
-	33, // 43: holdfast.v1.AdminService.SetLogLevel:input_type -> holdfast.v1.SetLogLevelRequest
-	36, // 44: holdfast.v1.AdminService.ListSettings:input_type -> holdfast.v1.ListSettingsRequest
-	38, // 45: holdfast.v1.AdminService.ChangeSetting:input_type -> holdfast.v1.ChangeSettingRequest
-	40, // 46: holdfast.v1.AdminService.SubmitLatency:input_type -> holdfast.v1.SubmitLatencyRequest
-	5,  // 47: holdfast.v1.AdminService.Status:output_type -> holdfast.v1.StatusResponse
-	10, // 48: holdfast.v1.AdminService.TransferLeadership:output_type -> holdfast.v1.TransferLeadershipResponse
-	14, // 49: holdfast.v1.AdminService.Halt:output_type -> holdfast.v1.HaltResponse
-	16, // 50: holdfast.v1.AdminService.Resume:output_type -> holdfast.v1.ResumeResponse
-	20, // 51: holdfast.v1.AdminService.ListAnchors:output_type -> holdfast.v1.ListAnchorsResponse
-	22, // 52: holdfast.v1.AdminService.RetryAnchor:output_type -> holdfast.v1.RetryAnchorResponse
-	24, // 53: holdfast.v1.AdminService.CancelAnchor:output_type -> holdfast.v1.CancelAnchorResponse
-	26, // 54: holdfast.v1.AdminService.Config:output_type -> holdfast.v1.ConfigResponse
-	30, // 55: holdfast.v1.AdminService.ListSessions:output_type -> holdfast.v1.ListSessionsResponse
-	32, // 56: holdfast.v1.AdminService.EndSessions:output_type -> holdfast.v1.EndSessionsResponse
-	34, // 57: holdfast.v1.AdminService.SetLogLevel:output_type -> holdfast.v1.SetLogLevelResponse
-	37, // 58: holdfast.v1.AdminService.ListSettings:output_type -> holdfast.v1.ListSettingsResponse
-	39, // 59: holdfast.v1.AdminService.ChangeSetting:output_type -> holdfast.v1.ChangeSettingResponse
-	41, // 60: holdfast.v1.AdminService.SubmitLatency:output_type -> holdfast.v1.SubmitLatencyResponse
-	47, // [47:61] is the sub-list for method output_type
-	33, // [33:47] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	17, // 16: holdfast.v1.ResumeResponse.payout:type_name -> holdfast.v1.Payout
+	18, // 17: holdfast.v1.Payout.assets:type_name -> holdfast.v1.AssetPayout
+	19, // 18: holdfast.v1.AssetPayout.largest:type_name -> holdfast.v1.PaidWithdrawal
+	1,  // 19: holdfast.v1.InFlightAnchor.kind:type_name -> holdfast.v1.AnchorKind
+	2,  // 20: holdfast.v1.InFlightAnchor.status:type_name -> holdfast.v1.AnchorStatus
+	20, // 21: holdfast.v1.InFlightAnchor.attempts:type_name -> holdfast.v1.AnchorAttempt
+	21, // 22: holdfast.v1.ListAnchorsResponse.anchors:type_name -> holdfast.v1.InFlightAnchor
+	47, // 23: holdfast.v1.ListAnchorsResponse.position:type_name -> holdfast.v1.Position
+	1,  // 24: holdfast.v1.RetryAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
+	21, // 25: holdfast.v1.RetryAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
+	1,  // 26: holdfast.v1.CancelAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
+	21, // 27: holdfast.v1.CancelAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
+	30, // 28: holdfast.v1.ListSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
+	31, // 29: holdfast.v1.ListSessionsResponse.sessions:type_name -> holdfast.v1.OpenSession
+	30, // 30: holdfast.v1.EndSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
+	47, // 31: holdfast.v1.EndSessionsResponse.position:type_name -> holdfast.v1.Position
+	38, // 32: holdfast.v1.ListSettingsResponse.settings:type_name -> holdfast.v1.Setting
+	38, // 33: holdfast.v1.ChangeSettingResponse.before:type_name -> holdfast.v1.Setting
+	38, // 34: holdfast.v1.ChangeSettingResponse.after:type_name -> holdfast.v1.Setting
+	45, // 35: holdfast.v1.SubmitLatencyResponse.buckets:type_name -> holdfast.v1.LatencyBucket
+	3,  // 36: holdfast.v1.AdminService.Status:input_type -> holdfast.v1.StatusRequest
+	9,  // 37: holdfast.v1.AdminService.TransferLeadership:input_type -> holdfast.v1.TransferLeadershipRequest
+	13, // 38: holdfast.v1.AdminService.Halt:input_type -> holdfast.v1.HaltRequest
+	15, // 39: holdfast.v1.AdminService.Resume:input_type -> holdfast.v1.ResumeRequest
+	22, // 40: holdfast.v1.AdminService.ListAnchors:input_type -> holdfast.v1.ListAnchorsRequest
+	24, // 41: holdfast.v1.AdminService.RetryAnchor:input_type -> holdfast.v1.RetryAnchorRequest
+	26, // 42: holdfast.v1.AdminService.CancelAnchor:input_type -> holdfast.v1.CancelAnchorRequest
+	28, // 43: holdfast.v1.AdminService.Config:input_type -> holdfast.v1.ConfigRequest
+	32, // 44: holdfast.v1.AdminService.ListSessions:input_type -> holdfast.v1.ListSessionsRequest
+	34, // 45: holdfast.v1.AdminService.EndSessions:input_type -> holdfast.v1.EndSessionsRequest
+	36, // 46: holdfast.v1.AdminService.SetLogLevel:input_type -> holdfast.v1.SetLogLevelRequest
+	39, // 47: holdfast.v1.AdminService.ListSettings:input_type -> holdfast.v1.ListSettingsRequest
+	41, // 48: holdfast.v1.AdminService.ChangeSetting:input_type -> holdfast.v1.ChangeSettingRequest
+	43, // 49: holdfast.v1.AdminService.SubmitLatency:input_type -> holdfast.v1.SubmitLatencyRequest
+	5,  // 50: holdfast.v1.AdminService.Status:output_type -> holdfast.v1.StatusResponse
+	10, // 51: holdfast.v1.AdminService.TransferLeadership:output_type -> holdfast.v1.TransferLeadershipResponse
+	14, // 52: holdfast.v1.AdminService.Halt:output_type -> holdfast.v1.HaltResponse
+	16, // 53: holdfast.v1.AdminService.Resume:output_type -> holdfast.v1.ResumeResponse
+	23, // 54: holdfast.v1.AdminService.ListAnchors:output_type -> holdfast.v1.ListAnchorsResponse
+	25, // 55: holdfast.v1.AdminService.RetryAnchor:output_type -> holdfast.v1.RetryAnchorResponse
+	27, // 56: holdfast.v1.AdminService.CancelAnchor:output_type -> holdfast.v1.CancelAnchorResponse
+	29, // 57: holdfast.v1.AdminService.Config:output_type -> holdfast.v1.ConfigResponse
+	33, // 58: holdfast.v1.AdminService.ListSessions:output_type -> holdfast.v1.ListSessionsResponse
+	35, // 59: holdfast.v1.AdminService.EndSessions:output_type -> holdfast.v1.EndSessionsResponse
+	37, // 60: holdfast.v1.AdminService.SetLogLevel:output_type -> holdfast.v1.SetLogLevelResponse
+	40, // 61: holdfast.v1.AdminService.ListSettings:output_type -> holdfast.v1.ListSettingsResponse
+	42, // 62: holdfast.v1.AdminService.ChangeSetting:output_type -> holdfast.v1.ChangeSettingResponse
+	44, // 63: holdfast.v1.AdminService.SubmitLatency:output_type -> holdfast.v1.SubmitLatencyResponse
+	50, // [50:64] is the sub-list for method output_type
+	36, // [36:50] is the sub-list for method input_type
+	36, // [36:36] is the sub-list for extension type_name
+	36, // [36:36] is the sub-list for extension extendee
+	0,  // [0:36] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_admin_proto_init() }
@@ -3245,7 +3509,7 @@ func file_holdfast_v1_admin_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_admin_proto_rawDesc), len(file_holdfast_v1_admin_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   40,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -445,7 +445,9 @@ type ReconcileRequest struct {
 	// The reason, for the audit trail. At most 1024 bytes.
 	Reason string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Allows a rollback that keeps a disputed batch, which is otherwise refused.
-	KeepDisputed  bool `protobuf:"varint,6,opt,name=keep_disputed,json=keepDisputed,proto3" json:"keep_disputed,omitempty"`
+	KeepDisputed bool `protobuf:"varint,6,opt,name=keep_disputed,json=keepDisputed,proto3" json:"keep_disputed,omitempty"`
+	// Payout.consent of an earlier answer or of a dry run, with which the caller accepts that payout.
+	Consent       string `protobuf:"bytes,7,opt,name=consent,proto3" json:"consent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -520,6 +522,13 @@ func (x *ReconcileRequest) GetKeepDisputed() bool {
 		return x.KeepDisputed
 	}
 	return false
+}
+
+func (x *ReconcileRequest) GetConsent() string {
+	if x != nil {
+		return x.Consent
+	}
+	return ""
 }
 
 // ReconcileResponse is progress, or at the end the result.
@@ -605,7 +614,9 @@ type ReconcileResult struct {
 	// Number of the reconciliation in the cursor's record; 0 if none was made.
 	Number uint64 `protobuf:"varint,12,opt,name=number,proto3" json:"number,omitempty"`
 	// The ways out that exit describes, the safe choice first. Empty if no command helps.
-	Remedies      []*Remedy `protobuf:"bytes,20,rep,name=remedies,proto3" json:"remedies,omitempty"`
+	Remedies []*Remedy `protobuf:"bytes,20,rep,name=remedies,proto3" json:"remedies,omitempty"`
+	// What the doubtful batches that the plan releases pay out, if anything. Without its consent, the verb is STOP.
+	Payout        *Payout `protobuf:"bytes,21,opt,name=payout,proto3" json:"payout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -727,6 +738,13 @@ func (x *ReconcileResult) GetNumber() uint64 {
 func (x *ReconcileResult) GetRemedies() []*Remedy {
 	if x != nil {
 		return x.Remedies
+	}
+	return nil
+}
+
+func (x *ReconcileResult) GetPayout() *Payout {
+	if x != nil {
+		return x.Payout
 	}
 	return nil
 }
@@ -1151,18 +1169,19 @@ const file_holdfast_v1_operations_proto_rawDesc = "" +
 	"consistent\x12(\n" +
 	"\x05heads\x18\x03 \x01(\v2\x12.holdfast.v1.HeadsR\x05heads\x12\x17\n" +
 	"\atook_ms\x18\x04 \x01(\x03R\x06tookMs\x121\n" +
-	"\bsolvency\x18\x05 \x01(\v2\x15.holdfast.v1.SolvencyR\bsolvency\"\xc7\x01\n" +
+	"\bsolvency\x18\x05 \x01(\v2\x15.holdfast.v1.SolvencyR\bsolvency\"\xe1\x01\n" +
 	"\x10ReconcileRequest\x12\x17\n" +
 	"\adry_run\x18\x01 \x01(\bR\x06dryRun\x12%\n" +
 	"\x0eaccept_foreign\x18\x02 \x01(\bR\racceptForeign\x12\x1a\n" +
 	"\breanchor\x18\x03 \x01(\bR\breanchor\x12\x13\n" +
 	"\x02to\x18\x04 \x01(\x04H\x00R\x02to\x88\x01\x01\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12#\n" +
-	"\rkeep_disputed\x18\x06 \x01(\bR\fkeepDisputedB\x05\n" +
+	"\rkeep_disputed\x18\x06 \x01(\bR\fkeepDisputed\x12\x18\n" +
+	"\aconsent\x18\a \x01(\tR\aconsentB\x05\n" +
 	"\x03_to\"|\n" +
 	"\x11ReconcileResponse\x121\n" +
 	"\bprogress\x18\x01 \x01(\v2\x15.holdfast.v1.ProgressR\bprogress\x124\n" +
-	"\x06result\x18\x02 \x01(\v2\x1c.holdfast.v1.ReconcileResultR\x06result\"\xbe\x03\n" +
+	"\x06result\x18\x02 \x01(\v2\x1c.holdfast.v1.ReconcileResultR\x06result\"\xeb\x03\n" +
 	"\x0fReconcileResult\x12.\n" +
 	"\x04verb\x18\x01 \x01(\x0e2\x1a.holdfast.v1.ReconcileVerbR\x04verb\x122\n" +
 	"\afinding\x18\x02 \x01(\x0e2\x18.holdfast.v1.VerdictKindR\afinding\x12\x1f\n" +
@@ -1180,7 +1199,8 @@ const file_holdfast_v1_operations_proto_rawDesc = "" +
 	"difference\x12\x12\n" +
 	"\x04done\x18\v \x01(\bR\x04done\x12\x16\n" +
 	"\x06number\x18\f \x01(\x04R\x06number\x12/\n" +
-	"\bremedies\x18\x14 \x03(\v2\x13.holdfast.v1.RemedyR\bremedies\"\x84\x01\n" +
+	"\bremedies\x18\x14 \x03(\v2\x13.holdfast.v1.RemedyR\bremedies\x12+\n" +
+	"\x06payout\x18\x15 \x01(\v2\x13.holdfast.v1.PayoutR\x06payout\"\x84\x01\n" +
 	"\x0fStateDifference\x12\x12\n" +
 	"\x04keys\x18\x01 \x03(\tR\x04keys\x123\n" +
 	"\x06ranges\x18\x02 \x03(\v2\x1b.holdfast.v1.DifferingRangeR\x06ranges\x12\x14\n" +
@@ -1259,6 +1279,7 @@ var file_holdfast_v1_operations_proto_goTypes = []any{
 	(*Solvency)(nil),              // 18: holdfast.v1.Solvency
 	(VerdictKind)(0),              // 19: holdfast.v1.VerdictKind
 	(*Remedy)(nil),                // 20: holdfast.v1.Remedy
+	(*Payout)(nil),                // 21: holdfast.v1.Payout
 }
 var file_holdfast_v1_operations_proto_depIdxs = []int32{
 	15, // 0: holdfast.v1.SynchronizeRequest.until:type_name -> holdfast.v1.Head
@@ -1275,22 +1296,23 @@ var file_holdfast_v1_operations_proto_depIdxs = []int32{
 	19, // 11: holdfast.v1.ReconcileResult.finding:type_name -> holdfast.v1.VerdictKind
 	10, // 12: holdfast.v1.ReconcileResult.difference:type_name -> holdfast.v1.StateDifference
 	20, // 13: holdfast.v1.ReconcileResult.remedies:type_name -> holdfast.v1.Remedy
-	11, // 14: holdfast.v1.StateDifference.ranges:type_name -> holdfast.v1.DifferingRange
-	1,  // 15: holdfast.v1.RecoverStatusResponse.progress:type_name -> holdfast.v1.Progress
-	14, // 16: holdfast.v1.RecoverStatusResponse.result:type_name -> holdfast.v1.RecoverStatusResult
-	2,  // 17: holdfast.v1.OperationsService.Synchronize:input_type -> holdfast.v1.SynchronizeRequest
-	4,  // 18: holdfast.v1.OperationsService.Verify:input_type -> holdfast.v1.VerifyRequest
-	7,  // 19: holdfast.v1.OperationsService.Reconcile:input_type -> holdfast.v1.ReconcileRequest
-	12, // 20: holdfast.v1.OperationsService.RecoverStatus:input_type -> holdfast.v1.RecoverStatusRequest
-	3,  // 21: holdfast.v1.OperationsService.Synchronize:output_type -> holdfast.v1.SynchronizeResponse
-	5,  // 22: holdfast.v1.OperationsService.Verify:output_type -> holdfast.v1.VerifyResponse
-	8,  // 23: holdfast.v1.OperationsService.Reconcile:output_type -> holdfast.v1.ReconcileResponse
-	13, // 24: holdfast.v1.OperationsService.RecoverStatus:output_type -> holdfast.v1.RecoverStatusResponse
-	21, // [21:25] is the sub-list for method output_type
-	17, // [17:21] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	21, // 14: holdfast.v1.ReconcileResult.payout:type_name -> holdfast.v1.Payout
+	11, // 15: holdfast.v1.StateDifference.ranges:type_name -> holdfast.v1.DifferingRange
+	1,  // 16: holdfast.v1.RecoverStatusResponse.progress:type_name -> holdfast.v1.Progress
+	14, // 17: holdfast.v1.RecoverStatusResponse.result:type_name -> holdfast.v1.RecoverStatusResult
+	2,  // 18: holdfast.v1.OperationsService.Synchronize:input_type -> holdfast.v1.SynchronizeRequest
+	4,  // 19: holdfast.v1.OperationsService.Verify:input_type -> holdfast.v1.VerifyRequest
+	7,  // 20: holdfast.v1.OperationsService.Reconcile:input_type -> holdfast.v1.ReconcileRequest
+	12, // 21: holdfast.v1.OperationsService.RecoverStatus:input_type -> holdfast.v1.RecoverStatusRequest
+	3,  // 22: holdfast.v1.OperationsService.Synchronize:output_type -> holdfast.v1.SynchronizeResponse
+	5,  // 23: holdfast.v1.OperationsService.Verify:output_type -> holdfast.v1.VerifyResponse
+	8,  // 24: holdfast.v1.OperationsService.Reconcile:output_type -> holdfast.v1.ReconcileResponse
+	13, // 25: holdfast.v1.OperationsService.RecoverStatus:output_type -> holdfast.v1.RecoverStatusResponse
+	22, // [22:26] is the sub-list for method output_type
+	18, // [18:22] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_operations_proto_init() }

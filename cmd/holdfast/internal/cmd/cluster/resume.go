@@ -20,13 +20,17 @@ import (
 )
 
 func newResume(a *app.App) *cobra.Command {
-	var scope, cause, reason string
+	var scope, cause, reason, consent string
 	c := &cobra.Command{
 		Use: "resume", Short: "End a halt once its cause is removed", Args: cli.NoArgs,
 		Long: `Resume ends the halt that ` + "`holdfast cluster halt`" + ` began. A halt with any other cause ends
 only if --cause names it, because that can release a doubtful batch to L1.
 ` + "`holdfast status`" + ` shows each halt with its remedies. Remove the cause first: if it is still
 there, the cluster usually halts again.
+
+After a recovery, a dispute or a revert, the unverified batches are doubtful. If they pay
+something out, resume shows that and asks. Without a terminal it changes nothing, exits
+with status 2, and prints the value for --consent.
 
 Resume lists the halts that remain. Without --cause, it exits with status 1 if the scope
 is still halted.`,
@@ -38,18 +42,23 @@ is still halted.`,
 			if strings.TrimSpace(reason) == "" {
 				return exitcode.Usagef("--reason must say why the cluster may continue; the audit trail keeps it")
 			}
-			return runResume(cmd.Context(), a, which, cause, reason)
+			slices.Reverse(which) // anchoring first, so that intake stays halted without a consent
+			return a.WithConsent(cmd.Context(), consent, func(consent string) (*pb.Payout, error) {
+				return runResume(cmd.Context(), a, which, &pb.ResumeRequest{Cause: cause, Reason: reason, Consent: consent})
+			})
 		},
 	}
 	c.Flags().StringVar(&scope, "scope", "", "part to resume: intake, anchoring or all")
 	c.Flags().StringVar(&cause, "cause", "", "cause to end, or several with commas between them (default: operator)")
 	c.Flags().StringVar(&reason, "reason", "", "why the cluster may continue; kept in the audit trail")
+	c.Flags().StringVar(&consent, "consent", "", app.ConsentUsage)
 	return c
 }
 
-// runResume ends the halts of the given scopes, and prints the last answer.
-func runResume(ctx context.Context, a *app.App, which []pb.HaltScope, given, reason string) error {
-	cause := cmp.Or(given, cursor.HaltOperator.String()) // a leader of 0.5.0 ends every halt without a cause
+// runResume ends the halts of the given scopes, and prints the last answer. It returns the payout if a halt waits for
+// a consent to it.
+func runResume(ctx context.Context, a *app.App, which []pb.HaltScope, given *pb.ResumeRequest) (*pb.Payout, error) {
+	cause := cmp.Or(given.GetCause(), cursor.HaltOperator.String()) // a leader of 0.5.0 ends every halt without a cause
 	var resp *pb.ResumeResponse
 	var ended []*pb.ActiveHalt
 	var stillHalted []string
@@ -58,9 +67,12 @@ func runResume(ctx context.Context, a *app.App, which []pb.HaltScope, given, rea
 		// A repeated resume is harmless, so any replica may answer.
 		var err error
 		resp, err = remote.Ask(ctx, a.Cluster, pb.NewAdminServiceClient, pb.AdminServiceClient.Resume,
-			&pb.ResumeRequest{Scope: scope, Cause: cause, Reason: reason})
+			&pb.ResumeRequest{Scope: scope, Cause: cause, Reason: given.GetReason(), Consent: given.GetConsent()})
 		if err != nil {
-			return err
+			return nil, err
+		}
+		if p := resp.GetPayout(); p != nil && !resp.GetResumed() {
+			return p, a.Print(output.Document(resp), func(w io.Writer) { a.PayoutTable(ctx, w, p) })
 		}
 		resumed, ended = resumed || resp.GetResumed(), append(ended, resp.GetEnded()...)
 		name := output.NameOf(scope)
@@ -76,10 +88,10 @@ func runResume(ctx context.Context, a *app.App, which []pb.HaltScope, given, rea
 	}
 	resp.Resumed, resp.Ended = resumed, ended
 	err := a.Print(output.Document(resp), func(w io.Writer) { printResumed(w, resp) })
-	if err != nil || given != "" || len(stillHalted) == 0 {
-		return err
+	if err != nil || given.GetCause() != "" || len(stillHalted) == 0 {
+		return nil, err
 	}
-	return fmt.Errorf("a resume without --cause ends only an operator's halt, so other halts still stop %s; "+
+	return nil, fmt.Errorf("a resume without --cause ends only an operator's halt, so other halts still stop %s; "+
 		"follow their remedies, which `holdfast status` shows too", strings.Join(stillHalted, " and "))
 }
 

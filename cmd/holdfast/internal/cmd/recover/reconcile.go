@@ -24,7 +24,7 @@ type reconcileFlags struct {
 	dryRun, acceptForeign, reanchor bool
 	keepDisputed                    bool
 	to                              string
-	reason                          string
+	reason, consent                 string
 	wait                            time.Duration
 }
 
@@ -60,9 +60,11 @@ func newReconcile(a *app.App) *cobra.Command {
 			"verified it by a proof and an account of consistency.accepted_submitters submitted it. It does not adopt\n" +
 			"an unverified batch that an operator has rolled back. Instead an operator may choose:\n" +
 			"  --accept-foreign  adopt other batches too; a batch whose execution does not give its root is still refused\n" +
-			"  --re-anchor       send the batches unchanged again that the contract's guardian reverted\n" +
+			"  --re-anchor       keep the batches that the contract's guardian reverted, and send them again if L1 lacks them\n" +
 			"  --batch BATCH     keep this batch and remove all later ones; it must not be older than L1's newest\n\n" +
 			"A rollback that would keep a disputed batch is refused without --keep-disputed.\n" +
+			"If the plan releases doubtful batches that pay something out, the command shows that and asks. Without a terminal it\n" +
+			"exits with status 2, and prints the value for --consent.\n" +
 			"`holdfast recover reverted watch` shows the removed transitions until they are acknowledged. " +
 			"Reconcile exits with status 5 if the\ndivergence is still there.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -70,21 +72,10 @@ func newReconcile(a *app.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			result, err := app.AwaitResult(cmd.Context(), a, f.wait,
-				func(c *client.Client, ctx context.Context, fn func(*pb.ReconcileResponse) error) error {
-					return c.Reconcile(ctx, req, fn)
-				})
-			if err != nil {
-				return err
-			}
-			if err = a.Print(output.Document(result),
-				func(w io.Writer) { printReconciled(w, result, f.dryRun) }); err != nil {
-				return err
-			}
-			if v := result.GetVerb(); v == pb.ReconcileVerb_RECONCILE_VERB_WAIT || v == pb.ReconcileVerb_RECONCILE_VERB_STOP {
-				return exitcode.Inconsistentf("%s; exit: %s", result.GetReason(), result.GetExit())
-			}
-			return nil
+			return a.WithConsent(cmd.Context(), f.consent, func(consent string) (*pb.Payout, error) {
+				req.Consent = consent
+				return runReconcile(cmd.Context(), a, req, f.wait)
+			})
 		},
 	}
 	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "print the plan and change nothing")
@@ -93,8 +84,34 @@ func newReconcile(a *app.App) *cobra.Command {
 	c.Flags().StringVar(&f.to, "batch", "", "roll the state back to this batch, which is the last one kept")
 	c.Flags().BoolVar(&f.keepDisputed, "keep-disputed", false, "with --batch: roll back even if a disputed batch stays")
 	c.Flags().StringVar(&f.reason, "reason", "", "why; kept in the audit trail")
+	c.Flags().StringVar(&f.consent, "consent", "", app.ConsentUsage)
 	c.Flags().DurationVar(&f.wait, "wait", 10*time.Minute, "how long to wait for the result")
 	return c
+}
+
+// runReconcile sends the request and prints its result. It returns the payout if the plan waits for a consent to it.
+func runReconcile(ctx context.Context, a *app.App, req *pb.ReconcileRequest, wait time.Duration) (*pb.Payout, error) {
+	result, err := app.AwaitResult(ctx, a, wait,
+		func(c *client.Client, ctx context.Context, fn func(*pb.ReconcileResponse) error) error {
+			return c.Reconcile(ctx, req, fn)
+		})
+	if err != nil {
+		return nil, err
+	}
+	stops := result.GetVerb() == pb.ReconcileVerb_RECONCILE_VERB_WAIT || result.GetVerb() == pb.ReconcileVerb_RECONCILE_VERB_STOP
+	err = a.Print(output.Document(result), func(w io.Writer) {
+		printReconciled(w, result, req.GetDryRun())
+		if stops || req.GetDryRun() {
+			a.PayoutTable(ctx, w, result.GetPayout())
+		}
+	})
+	switch {
+	case err != nil || !stops:
+		return nil, err
+	case result.GetPayout() != nil && !req.GetDryRun():
+		return result.GetPayout(), nil
+	}
+	return nil, exitcode.Inconsistentf("%s; exit: %s", result.GetReason(), result.GetExit())
 }
 
 func printReconciled(w io.Writer, r *pb.ReconcileResult, dryRun bool) {

@@ -1,0 +1,50 @@
+package reconcile_test
+
+import (
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/reconcile"
+)
+
+// The history has four batches, and L1 has had them all.
+func TestWhichOrdersNeedAConsent(t *testing.T) {
+	type events = []cursor.Event
+	type order = reconcile.Order
+	revert := cursor.RevertSeen{First: 3, Last: 4}
+	differs := cursor.Halting{Scope: cursor.ScopeAnchoring, Kind: cursor.HaltL1Differs}
+	byHand := cursor.OperatorHalt(cursor.ScopeAnchoring, "theft", 0)
+	foreign := above(5, 5, func(h *reconcile.Held) { h.Verified = false })
+	asks, keeps := reconcile.Release{Asks: true}, reconcile.Release{Asks: true, KeepsReverted: true}
+	later := reconcile.Release{ForAnotherHalt: true}
+	for name, c := range map[string]struct {
+		events events
+		onL1   uint64
+		above  []reconcile.Held
+		order  order
+		want   reconcile.Release
+	}{
+		"a rollback while anchoring runs": {nil, 4, nil, order{To: new(uint64(4))}, reconcile.Release{}},
+		"one while it is halted":          {events{byHand}, 4, nil, order{To: new(uint64(4))}, asks},
+		"one in a closed cluster":         {events{cursor.Closed()}, 4, nil, order{To: new(uint64(4))}, later},
+		"one below the revert":            {events{revert, differs}, 2, nil, order{To: new(uint64(2))}, asks},
+		"one that keeps its first batch":  {events{revert, differs}, 2, nil, order{To: new(uint64(3))}, keeps},
+		"the same, for another halt":      {events{revert, cursor.HeldBack(4)}, 2, nil, order{To: new(uint64(3))}, later},
+		"a revert that no halt shows yet": {events{revert}, 2, nil, order{Reanchor: true}, keeps},
+		"nor the survey":                  {events{revert}, 4, nil, order{Reanchor: true}, reconcile.Release{}},
+		"one that the cursor lacks":       {nil, 2, nil, order{Reanchor: true}, asks},
+		"a foreign batch":                 {nil, 5, foreign, order{AcceptForeign: true}, asks},
+		"one in a closed cluster too":     {events{cursor.Closed()}, 5, foreign, order{AcceptForeign: true}, reconcile.Release{}},
+		"a proven batch":                  {events{differs}, 5, above(5, 5, nil), order{}, reconcile.Release{}},
+		"nothing to release":              {events{differs}, 4, nil, order{}, reconcile.Release{}},
+	} {
+		cur := world(t, 4, 1)
+		cur.StoreReverts()
+		record(t, cur, cursor.Context{Index: 10, TimeMs: 10, MinVersion: cursor.Consents}, c.events...)
+		in := unattended(cur, c.onL1, c.above)
+		in.Order = &c.order
+		if d := reconcile.Decide(in); d.Release != c.want || d.Verb != reconcile.Act && !d.L1Agrees {
+			t.Errorf("%s: %+v", name, d)
+		}
+	}
+}
