@@ -2,6 +2,7 @@ package cursor
 
 import (
 	"cmp"
+	"math"
 	"slices"
 )
 
@@ -60,6 +61,25 @@ func (c *Cursor) FirstKept(r Revert) uint64 {
 		return first
 	}
 	return 0
+}
+
+// Orphaned reports whether a reorg has rolled back batches of a revert that could still return to L1, and to which
+// batch. No payout can show those batches, and the cluster would adopt them as its own. So only an operator's rollback
+// to that batch, or to an earlier one, decides about them.
+func (c *Cursor) Orphaned(r Revert) (to uint64, orphaned bool) {
+	seen, decided := HaltRecord{Index: r.Index, TimeMs: r.TimeMs}, uint64(math.MaxUint64)
+	for _, x := range slices.Backward(c.rollbacks) {
+		if r.First == 0 || !seen.Precedes(x.TimeMs, x.Index) {
+			break
+		}
+		evidence, _ := DecodeEvent(x.Evidence)
+		if _, reorg := evidence.(L1Reorg); !reorg {
+			decided = min(decided, x.To)
+		} else if c.heads.Proven <= x.To && x.To < min(x.From, decided) && (x.To < r.Last || !c.reverts.stored) {
+			to, orphaned, decided = x.To, true, x.To // below Consents, Last may have shrunk with the history
+		}
+	}
+	return to, orphaned
 }
 
 // Resent reports whether an operator has had a batch sent again, knowing what became of its commit in an L1 block.

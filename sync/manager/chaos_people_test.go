@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/queue"
 )
 
@@ -226,7 +227,7 @@ func (p *people) own() {
 // operate takes the exits that halts name, some blocks after they came.
 func (p *people) operate(x *replica) {
 	const thinks = 8 // blocks
-	halts, head := x.machine.Cursor().Halts(), p.c.chain.Head().Number
+	halts, head := remedy.Causes(x.machine.Cursor()), p.c.chain.Head().Number
 	switch {
 	case len(halts) == 0:
 		p.halted = 0

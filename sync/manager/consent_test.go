@@ -37,14 +37,17 @@ func TestAClosedClusterSendsNothingToL1(t *testing.T) {
 	r := startRig(&rig{t: t, strategy: consistency.L1Wins})
 	r.submitAndCommit(50)
 	r.awaitFinal()
-	c := r.l1Contract()
-	_, err := c.Send(t.Context(), r.signer(guardianKey), c.PauseOrder())
-	r.check(err)
-	r.submitAndCommit(50)
+	r.chain.Stall(true)
+	r.submit(50)
+	nonce, committed := r.awaitPendingCommit(), r.heads().Committed
+	r.eventually("the commit is in the pool", func() bool {
+		next, err := r.client.Nonce(t.Context(), r.signer(submitterKey).Address(), "pending")
+		return err == nil && next > nonce
+	})
 	r.loseAllReplicas()
+	r.chain.Stall(false)
+	r.eventually("the commit has landed", func() bool { return r.onL1(committed + 1).Committed() })
 	r.recoverDirectories(recovery.Target{Kind: recovery.ToLatest}, "", r.signer(guardianKey))
-	_, err = c.Send(t.Context(), r.signer(ownerKey), c.UnpauseOrder())
-	r.check(err)
 	for _, x := range r.replicas {
 		r.open(x)
 	}

@@ -200,13 +200,14 @@ var (
 	placesOfAdoptions = placesAround("planned", "stepped", "rollback", "adopt", "resume")
 	placesOfHeld      = placesAround("held") // the follower gets there beside the plan's last steps
 	placesOfReverts   = placesAround("taken_back")
-	placesOfNotes     = placesAround("operator_action")
+	placesOfConsents  = placesAround("released")
+	placesOfNotes     = placesAround("revert_seen")
 )
 
 func allPlaces() []string {
 	return slices.Concat(placesOfLoad, placesOfLeaders, placesOfOutages, placesOfReorgs, placesOfDeposits, placesOfOrders,
 		placesOfRefusals, placesOfGaps, placesOfProofs, placesOfHalts, placesOfAdoptions, placesOfHeld, placesOfReverts,
-		placesOfNotes)
+		placesOfNotes, placesOfConsents)
 }
 
 func newWalk(t *testing.T, r *rig) *walk {
@@ -380,6 +381,17 @@ func walkRevert(t *testing.T) {
 	w.awaitHalt(command.ScopeAnchoring)
 	w.dieInTurn(placesOfReverts, func() { w.orderOnce(reconcile.Order{Who: "walk", Reanchor: true}) })
 	w.awaitSettled()
+	for _, place := range placesOfConsents { // a consent that is lost with its leader has to be given again
+		w.guardianReverts(keep+1, &parent.Header)
+		w.awaitHalt(command.ScopeAnchoring)
+		w.dieInTurn([]string{place}, func() { w.orderOnce(reconcile.Order{Who: "walk", Reanchor: true}) })
+		w.eventually("the plan has ended", func() bool { _, runs := w.cursor().Reconciling(); return !runs })
+		if _, open := w.cursor().OpenRevert(); open {
+			w.awaitHalt(command.ScopeAnchoring)
+			w.order(reconcile.Order{Reanchor: true}, false)
+		}
+		w.awaitSettled()
+	}
 	w.submit(50)
 	w.proveAll()
 	w.checkPlaces(placesOfReverts)

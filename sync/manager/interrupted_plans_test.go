@@ -243,7 +243,7 @@ func TestTheZKVMDisputesWhatIsAdopted(t *testing.T) {
 		},
 	})
 	disputed := func() bool { return r.cursor().HaltedFor(cursor.HaltExecution) != 0 }
-	resume := cursor.Resuming{Scope: command.ScopeAnchoring, Kinds: []cursor.HaltKind{cursor.HaltExecution}}
+	resume := func() cursor.Event { return resumeEvents(r.cursor(), cursor.HaltExecution)[0] }
 	r.submitAndCommit(200)
 	n := r.sealUnanchored(100)
 	parent := r.sealedHeader(n)
@@ -252,7 +252,7 @@ func TestTheZKVMDisputesWhatIsAdopted(t *testing.T) {
 	done := r.orderAside(reconcile.Order{AcceptForeign: true})
 	for range len(r.replicas) { // in the end, a replica repeats its statement
 		r.eventually("the halt for the dispute", disputed)
-		r.propose(command.TypeCursor, cursor.Append(nil, resume))
+		r.propose(command.TypeCursor, cursor.Append(nil, resume()))
 	}
 	r.eventually("the halt for the dispute", disputed)
 	r.followSomeBlocks()
@@ -264,7 +264,7 @@ func TestTheZKVMDisputesWhatIsAdopted(t *testing.T) {
 		t.Fatal(err)
 	}
 	executor.mended.Store(true)
-	r.propose(command.TypeCursor, cursor.Append(nil, resume))
+	r.propose(command.TypeCursor, cursor.Append(nil, resume()))
 	r.eventually("the batch is executed", func() bool { return r.heads().Executed > n })
 	r.wantHaltAbove(n)
 }

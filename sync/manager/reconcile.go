@@ -175,5 +175,8 @@ func (r *reconciler) decideBy(ctx context.Context, order reconcile.Order, progre
 	case !d.Release.ForAnotherHalt:
 		r.ordered = d
 	}
+	if d.Verb == reconcile.Stop { // for another layer's dispute; with a payout it would read as a refused consent
+		out.Payout = nil
+	}
 	return out, r.carryOut(ctx, s.input.Cursor, d, answer.Released)
 }

@@ -143,6 +143,14 @@ func (in *Input) respectRevert(d Decision) Decision {
 	}
 	adopts := d.Plan.Action == cursor.ActionAdopt && !in.verified(d.Plan.To+uint64(len(d.Plan.Adopts)))
 	kept := in.Cursor.FirstKept(revert)
+	halt := cursor.HaltRecord{Scope: cursor.ScopeAnchoring, Kind: cursor.HaltL1Differs}
+	halt.Index, halt.TimeMs = revert.Index, revert.TimeMs
+	stop := Decision{Finding: cursor.Reverted, First: revert.First, Halts: d.Halts}
+	if to, orphaned := in.Cursor.Orphaned(revert); orphaned && (d.L1Agrees || d.Verb == Act) &&
+		d.Plan.Action != cursor.ActionAdopt && (d.Plan.Action != cursor.ActionRollBack || d.Plan.To > to) {
+		where := fmt.Sprintf("a reorg has rolled back batches that the guardian had reverted, from batch %d on", to+1)
+		return stop.advise(where, remedy.Of(in.Cursor, halt))
+	}
 	if !d.L1Agrees && !adopts && (d.Details.Batch <= revert.First || kept == 0) {
 		if o := d.Details.Obstacle; o != 0 && o != cursor.ObstacleReverted { // its halt replaces that for the revert
 			if d.Finding == cursor.Reverted { // a second revert may have gone deeper
@@ -153,7 +161,6 @@ func (in *Input) respectRevert(d Decision) Decision {
 		return d
 	}
 	undone := fmt.Sprintf("the guardian's revert from batch %d on has been undone", revert.First)
-	stop := Decision{Finding: cursor.Reverted, First: revert.First, Halts: d.Halts}
 	switch o := in.Order; {
 	case o != nil && (o.Reanchor || o.To != nil || o.AcceptForeign && !d.L1Agrees || kept == 0 && !adopts):
 		d.Reason += "; " + undone + ", and ending the halt lets L1 verify the batches"
@@ -162,8 +169,6 @@ func (in *Input) respectRevert(d Decision) Decision {
 		where := fmt.Sprintf("after the guardian's revert from batch %d on, L1 holds its batches again", revert.First)
 		return stop.blocked(where, in.obstacle(cursor.ObstacleUnvouched, max(d.First, in.L1.Verified+1)))
 	}
-	halt := cursor.HaltRecord{Scope: cursor.ScopeAnchoring, Kind: cursor.HaltL1Differs}
-	halt.Index, halt.TimeMs = revert.Index, revert.TimeMs
 	return stop.advise(undone, remedy.Of(in.Cursor, halt))
 }
 

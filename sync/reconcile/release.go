@@ -24,14 +24,15 @@ func (in *Input) release(d Decision) (r Release) {
 		d.Finding == cursor.Reverted && d.First <= revert.First
 	r.KeepsReverted = open && shown && !r.ForAnotherHalt && (!rollsBack || *in.Order.To >= revert.First)
 	switch {
-	case r.KeepsReverted:
+	case r.KeepsReverted, d.Plan.Action == cursor.ActionAdopt && in.Order.AcceptForeign:
+		// No other command could show foreign batches: a resume may come before they are adopted.
 		r.Asks = true
 	case c.HaltedInDoubt(): // the resume of that halt asks
 	case rollsBack:
 		// While anchoring runs, the kept batches go to L1 anyway, and a question would give the others time to follow.
 		r.Asks = c.AnchoringStopped()
 	default:
-		r.Asks = d.Plan.Action == cursor.ActionReanchor || d.Plan.Action == cursor.ActionAdopt && in.Order.AcceptForeign
+		r.Asks = d.Plan.Action == cursor.ActionReanchor
 	}
 	return r
 }

@@ -1,10 +1,12 @@
 package reconcile_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
+	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
 // The history has four batches, and L1 has had them all.
@@ -34,7 +36,7 @@ func TestWhichOrdersNeedAConsent(t *testing.T) {
 		"nor the survey":                  {events{revert}, 4, nil, order{Reanchor: true}, reconcile.Release{}},
 		"one that the cursor lacks":       {nil, 2, nil, order{Reanchor: true}, asks},
 		"a foreign batch":                 {nil, 5, foreign, order{AcceptForeign: true}, asks},
-		"one in a closed cluster too":     {events{cursor.Closed()}, 5, foreign, order{AcceptForeign: true}, reconcile.Release{}},
+		"one in a closed cluster too":     {events{cursor.Closed()}, 5, foreign, order{AcceptForeign: true}, asks},
 		"a proven batch":                  {events{differs}, 5, above(5, 5, nil), order{}, reconcile.Release{}},
 		"nothing to release":              {events{differs}, 4, nil, order{}, reconcile.Release{}},
 	} {
@@ -45,6 +47,36 @@ func TestWhichOrdersNeedAConsent(t *testing.T) {
 		in.Order = &c.order
 		if d := reconcile.Decide(in); d.Release != c.want || d.Verb != reconcile.Act && !d.L1Agrees {
 			t.Errorf("%s: %+v", name, d)
+		}
+	}
+}
+
+// The guardian has reverted batches 3 and 4, and a reorg has then rolled batch 4 back.
+func TestOnlyARollbackDecidesAboutOrphanedRevertedBatches(t *testing.T) {
+	for _, version := range []uint32{cursor.Consents - 1, cursor.Consents} {
+		c := world(t, 4, 1)
+		if version == cursor.Consents {
+			c.StoreReverts()
+		}
+		at := cursor.Context{Index: 10, TimeMs: 10, MinVersion: version}
+		record(t, c, at, c.NoteRevert(cursor.RevertSeen{First: 3, Last: 4}),
+			cursor.Halting{Scope: cursor.ScopeAnchoring, Kind: cursor.HaltL1Differs})
+		if _, err := c.RollbackTo(3, 3, "reorg", cursor.Append(nil, cursor.L1Reorg{}), cursor.Context{Index: 11, TimeMs: 11}); err != nil {
+			t.Fatal(err)
+		}
+		c.Seal(cursor.Batch{Number: 4, HeaderHash: hash(9)})
+		in := unattended(c, 3, nil)
+		for _, in.Order = range []*reconcile.Order{nil, {}, {Reanchor: true}, {AcceptForeign: true}, {To: new(uint64(4))}} {
+			if d := reconcile.Decide(in); d.Verb != reconcile.Stop || d.L1Agrees || !strings.Contains(d.Exit, "--batch 2 ") {
+				t.Errorf("version %d, %+v: %+v", version, in.Order, d)
+			}
+		}
+		if _, err := remedy.HaltsToEnd(c, cursor.ScopeAnchoring, []cursor.HaltKind{cursor.HaltL1Differs}); err == nil {
+			t.Errorf("version %d: a resume ends the halt", version)
+		}
+		in.Order = &reconcile.Order{To: new(uint64(3))}
+		if d := reconcile.Decide(in); d.Verb != reconcile.Act || !d.Release.KeepsReverted {
+			t.Errorf("version %d, a rollback to the reorg's batch: %+v", version, d)
 		}
 	}
 }

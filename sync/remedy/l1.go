@@ -27,6 +27,10 @@ func (f facts) l1Differs() []Remedy {
 	}
 	v, _ := f.c.LastVerdict(cursor.LocalL1)
 	revert, reverted := f.c.OpenRevert()
+	if to, orphaned := f.c.Orphaned(revert); orphaned && v.Finding != cursor.Foreign && v.Finding != cursor.Divergent {
+		f.Batch, f.resume = max(min(revert.First, to+1), f.c.Heads().Proven+1), "" // the rollback ends this halt
+		return f.removal(f.Batch - 1)
+	}
 	kept, seen := f.c.FirstKept(revert), cursor.HaltRecord{Index: revert.Index, TimeMs: revert.TimeMs}
 	missing := v.Finding == cursor.Unknown || v.Finding.Stops() && (v.Batch <= revert.First || kept == 0)
 	if reverted && !missing && seen.Precedes(v.TimeMs, v.Index) {

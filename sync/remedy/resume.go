@@ -30,6 +30,12 @@ func HaltsToEnd(c *cursor.Cursor, scope command.Scope, named []cursor.HaltKind) 
 	if slices.Contains(kinds, cursor.HaltRecoveredWithoutL1) {
 		return nil, errOnlyARecoveryEnds
 	}
+	revert, _ := c.OpenRevert()
+	if to, orphaned := c.Orphaned(revert); orphaned && scope == cursor.ScopeAnchoring &&
+		slices.Contains(kinds, cursor.HaltL1Differs) {
+		return nil, fmt.Errorf("a reorg has rolled back reverted batches from batch %d on, and they could return to L1; "+
+			"follow the remedy in `holdfast status` instead", to+1)
+	}
 	if slices.ContainsFunc(kinds, func(k cursor.HaltKind) bool { return !slices.Contains(named, k) }) {
 		return nil, fmt.Errorf("these halts were stored below minimum version %d, and can only end together; "+
 			"check each in `holdfast status`, then name them all: `%s`", cursor.TypedHalts, resumeCommand(scope, kinds))
