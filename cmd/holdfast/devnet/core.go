@@ -9,10 +9,10 @@ import (
 	"os"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/sidecar"
 	"github.com/holdfast-rollup/holdfast/jepsen/engine"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/sidecar"
 )
 
 // coreName is the value of core.name.

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/sidecar"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/engine"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
+	"github.com/holdfast-rollup/holdfast/rpc/sidecar"
 )
 
 // engineLoad keeps a window of groups in flight, as rpc/rust/examples/load.rs does.

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/conformance"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/sidecar"
+	"github.com/holdfast-rollup/holdfast/rpc/sidecar"
 )
 
 func newConformance(a *app.App) *cobra.Command {

@@ -29,8 +29,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/seed"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/sidecar"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
+	"github.com/holdfast-rollup/holdfast/rpc/sidecar"
 	"github.com/holdfast-rollup/holdfast/sync/usercache"
 )
 
