@@ -102,7 +102,7 @@ var coreMutants = []coreMutant{
 	{mutant: without("another writer does not end a checked lease", "checked.go",
 		"r.endLease(EndOtherSession,", "func(...any) {}(")},
 	{mutant: without("the leader credits under a checked lease", "deposits.go", "if a.r.lease.Checked() {", "if false {")},
-	{mutant: without("an unattested batch is anchored", "cursor/anchoring.go", "e.Last > c.heads.Attested:", "false:")},
+	{mutant: without("an unattested batch is anchored", "cursor/clearance.go", "if c.CoreRequired() {", "if false {")},
 	{mutant: without("by default the leader ignores the core", "cursor/coredefault.go", "if c.AwaitsCore() {",
 		"if c.CoreRequired() {")},
 	{without("an expiry wins against a renewal", "lease.go", " || l.Renewed != c.Seen", ""), "fsm", "TestExpiryLosesToARenewal"},
