@@ -131,7 +131,7 @@ func (x *disasters) loseMajority() {
 	for _, r := range x.replicas { // the dry run would lock a directory that its replica has not opened yet
 		x.statusOf(r)
 	}
-	x.repeat(x.steps[0][0] + " | grep 'stop node1, node2, node3'")
+	x.repeat(x.steps[0][0] + " | grep 'node1, node2, node3 must be stopped'")
 	x.killAll()
 	x.recover("")
 }
@@ -211,7 +211,7 @@ func (x *disasters) loseDeposit() {
 	x.awaitHalt("finality_reorg")
 	x.killAll()
 	x.recover("")
-	x.runBlock(x.steps[3])
+	x.runBlock(x.steps[3][2:]) // the checks after the resume
 	_, err = x.contract.Send(x.t.Context(), user, x.contract.RequestExitOrder(saver, baseToken))
 	must(x.t, err)
 	x.awaitConsumed() // the contract takes batches only if they have its queue

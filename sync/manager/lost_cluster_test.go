@@ -423,7 +423,7 @@ func (r *rig) recoverDirectories(to recovery.Target, evidence string, guardian l
 		plan, perr := recovery.PlanL1(r.t.Context(), recovery.Config{
 			Contract: r.l1Contract(), Client: r.client, Set: r.da, Machine: fsm.Config{NodeID: "recovery"}, Directory: seed,
 			Cluster: storage.SeedConfig{Cluster: "holdfast", LogStore: storage.StoreBoltDB, Peers: r.peers},
-			Genesis: genesis, TakeOver: guardian, Evidence: evidence, Poll: poll,
+			Genesis: genesis, TakeOver: guardian, Evidence: evidence, Poll: poll, Force: true,
 		}, to, "")
 		r.check(perr)
 		report, err = plan.Run(r.t.Context())

@@ -300,7 +300,7 @@ func (a *aged) config() recovery.Config {
 	client := a.dial()
 	return recovery.Config{
 		Contract: layer1.NewContract(client, a.genesis().Contract), Client: client, Set: a.open(), Machine: fastConfig(),
-		Directory: filepath.Join(a.tb.TempDir(), "data"), Genesis: a.genesis(),
+		Directory: filepath.Join(a.tb.TempDir(), "data"), Genesis: a.genesis(), Force: true,
 		Cluster: storage.SeedConfig{Cluster: "holdfast", LogStore: storage.StoreBoltDB, Peers: []cluster.Peer{{ID: "a", Addr: "127.0.0.1:1"}}},
 	}
 }
@@ -339,7 +339,7 @@ func (a *aged) restore(delay time.Duration) cost {
 	backup, _, err := recovery.MakeBackup(ctx, config.Set.Archive(), store, list[0].Manifest, fastConfig(), nil, false)
 	a.check(err)
 	return a.measure(delay, func() string {
-		plan, err := recovery.PlanRestore(ctx, config, backup)
+		plan, err := recovery.NewPlan(ctx, config, restoreOf(backup))
 		a.check(err)
 		defer plan.Close()
 		report, err := plan.Run(ctx)

@@ -21,25 +21,23 @@ import (
 // ErrNoRoot says that the archive holds no batch that ends at the root.
 var ErrNoRoot = errors.New("recovery: the archive holds no batch that ends at this root")
 
-// PlanDA plans the recovery of the state with a root from the archive alone.
-func PlanDA(ctx context.Context, c Config, root [32]byte) (*Plan, error) {
-	c.Contract, c.Client, c.TakeOver = nil, nil, nil
-	p := newPlan(c, "da", Target{Kind: ToRoot, Root: root}.String())
-	r := &p.Report
+// planArchived plans the replay up to a root from the archive alone.
+func (p *Plan) planArchived(ctx context.Context) error {
+	c, root, r := p.config, p.request.Target.Root, &p.Report
 	p.config.Progress(Progress{Stage: StageAnchors})
 	all, unread, err := archivedHeaders(ctx, c.Set.Archive(), nil)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	tips := endingAt(all, root)
 	if len(tips) == 0 && unread.count > 0 {
-		return nil, fmt.Errorf("recovery: no readable batch ends at root %x, and %w", root, unread.err())
+		return fmt.Errorf("recovery: no readable batch ends at root %x, and %w", root, unread.err())
 	}
 	if unread.count > 0 {
 		r.refuse("objects of the archive", unread.err())
 	}
 	if len(tips) == 0 {
-		return nil, fmt.Errorf("%w: %x", ErrNoRoot, root)
+		return fmt.Errorf("%w: %x", ErrNoRoot, root)
 	}
 	var tip batch.Header
 	var failed error
@@ -48,13 +46,13 @@ func PlanDA(ctx context.Context, c Config, root [32]byte) (*Plan, error) {
 			break
 		}
 		if ctx.Err() != nil {
-			return nil, err
+			return err
 		}
 		r.refuse(fmt.Sprintf("batch %d, header %x", tip.Number, tip.Hash()), err)
 		failed = errors.Join(failed, err)
 	}
 	if err != nil {
-		return nil, failed
+		return failed
 	}
 	hash := tip.Hash()
 	p.keep, p.lineage = tip.Number, tip.Lineage
@@ -62,7 +60,7 @@ func PlanDA(ctx context.Context, c Config, root [32]byte) (*Plan, error) {
 	p.describe(ctx)
 	reason, exit := unconfirmed(c)
 	r.Next = append(r.Next, "the cluster begins read-only: "+reason+"; "+exit)
-	return p, nil
+	return nil
 }
 
 // planFromArchive plans the replay of the history that ends at tip. If a batch of it is absent or unreadable, the

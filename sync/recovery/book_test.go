@@ -206,7 +206,7 @@ func TestTheEmptyBookNeedsNoCheckpoint(t *testing.T) {
 	probed, err := recovery.Probe{
 		Set: w.set, Last: 1, Genesis: sealed.Header.PreRoot,
 		After: func(uint64) ([]recovery.Wanted, error) { return []recovery.Wanted{{Number: 1}}, nil },
-	}.Start(t.Context())
+	}.Check(t.Context(), nil)
 	if err != nil || probed.Name != "genesis" || len(probed.Needed) != 1 {
 		t.Errorf("a probe starts at %+v, %v", probed, err)
 	}

@@ -32,6 +32,18 @@ type candidate struct {
 	inbox    state.Inbox
 	payloads retained
 	unfit    decide.Refusal // why it must not continue whole
+
+	lastUnsealedTrade uint64 // see lastTrade
+}
+
+// transitionsAfter returns how many transitions the state has after a batch, as far as it retains them.
+func (c *candidate) transitionsAfter(n uint64) (count uint64) {
+	for _, h := range c.Batches {
+		if h.Number > n {
+			count += h.LastSequence + 1 - h.FirstSequence
+		}
+	}
+	return count
 }
 
 func directoryCandidate(dir string) *candidate {
@@ -72,7 +84,7 @@ func (p *Plan) load(ctx context.Context, c *candidate) (m *fsm.Machine, err erro
 		}
 	}
 	return m, m.Read(func(r *fsm.Reader) error {
-		c.inbox = r.Inbox()
+		c.inbox, c.lastUnsealedTrade = r.Inbox(), lastTrade(r.Unsealed(), c.status.Heads.Applied)
 		return nil
 	})
 }

@@ -16,8 +16,8 @@ import (
 // Check loads the state that the replay would begin at, and fetches every payload after it. It executes no batch and writes
 // nothing. If payloads are missing, it returns an error, and the report names them and the ways back that remain.
 func (p *Plan) Check(ctx context.Context) error {
-	if p.whole != nil {
-		return nil // it needs no payload
+	if err := errors.Join(p.checkRun(true), p.work.checkFree()); err != nil || p.whole != nil {
+		return err // a whole state needs no payload
 	}
 	next := p.Report.Next
 	_, err := p.fromIntact(ctx, func(s start, state *fsm.Replayer) (uint64, error) {
@@ -96,8 +96,7 @@ func (p *Plan) waysBack(ctx context.Context, gaps []Gap) (ways []string) {
 	if unanswered(last.err) {
 		return []string{fmt.Sprintf("a source of batch %d does not answer and may still have it: bring it back, and run this again; later batches were not examined", last.First)}
 	}
-	span := p.way == "range"
-	if name, ok := p.checkpointAfter(ctx, last.Last); ok && !span {
+	if name, ok := p.checkpointAfter(ctx, last.Last); ok && !p.span {
 		ways = append(ways, fmt.Sprintf("begin after the missing batches: `holdfast recover checkpoint %s`", name))
 	}
 	wanted := p.chain.after(first.First - 1)[0]
@@ -110,14 +109,14 @@ func (p *Plan) waysBack(ctx context.Context, gaps []Gap) (ways []string) {
 		ways = append(ways, fmt.Sprintf("batch %d is in the call data of transaction %x: add to l1.endpoints a node that still has it", first.First, wanted.TxHash))
 	}
 	ways = append(ways, fmt.Sprintf("put the payloads back from a copy of the archive, and run this again; batch %d is the object %s", first.First, da.ObjectName(wanted.HeaderHash)))
-	if span {
+	if p.span {
 		return append(ways,
 			"read a period that begins after a later checkpoint: `holdfast backup checkpoint list` shows them")
 	}
 	ways = append(ways, "if a replica's data directory is left, it needs no payloads: `holdfast recover --config FILE --survivor DIR`")
 	if n := first.First - 1; n > 0 && p.config.Contract != nil {
 		how := fmt.Sprintf("`--to \"batch %d\"`", n)
-		if p.beyondL1() {
+		if p.request.Goal == NewestState {
 			how = "run this again once L1 no longer holds them"
 		}
 		ways = append(ways, fmt.Sprintf("give up the batches from %d on (%s); %s", first.First, how, p.Report.belowL1(n)))

@@ -72,7 +72,8 @@ func (p *Plan) recovered(whole *fsm.Remains) decide.Recovered {
 	r := decide.Recovered{Newest: p.chain.last()}
 	if d := p.learned.newest.Decisions; d != nil {
 		r.Decided = decidedBy(d, whole)
-		r.Own = r.Own && p.way != wayNewest // that plan has compared the state with L1, as the lost cluster's halts asked
+		// A plan that uses every source has compared the state with L1, as the lost cluster's halts asked.
+		r.Own = r.Own && !p.request.UsesEverySource()
 	}
 	if d := p.learned.alleged; d != nil {
 		r.Alleged = new(decidedBy(d, whole))

@@ -81,7 +81,7 @@ func (p *Plan) learn(ctx context.Context, loaded origin) error {
 // learnEarlier reads the decisions of the cluster whose history continues, if those of a successor are the newest.
 func (p *Plan) learnEarlier(ctx context.Context) (err error) {
 	d, i := p.learned.newest.Decisions, slices.Index(p.holders, p.lineage)
-	if p.way == wayNewest && d != nil && i > 0 && slices.Contains(p.holders[:i], d.Genesis.Lineage) {
+	if p.request.UsesEverySource() && d != nil && i > 0 && slices.Contains(p.holders[:i], d.Genesis.Lineage) {
 		p.earlier, err = p.readSources(ctx, p.holders[i:], origin{})
 	}
 	return err

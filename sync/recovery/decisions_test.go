@@ -99,9 +99,9 @@ func (w *world) recoverBy(way string, from copies) (*world, *recovery.Report) {
 	case "da":
 		plan, err = recovery.PlanDA(ctx, c, w.m.Position().Root)
 	case "restore":
-		plan, err = recovery.PlanRestore(ctx, c, from.backup)
+		plan, err = recovery.NewPlan(ctx, c, restoreOf(from.backup))
 	default:
-		plan, err = recovery.PlanQuorum(ctx, c, from.survivor)
+		plan, err = recovery.NewPlan(ctx, c, stateOf(from.survivor))
 	}
 	w.check(err)
 	if p, ok := plan.(interface{ Close() }); ok {
@@ -336,7 +336,7 @@ func TestAnUnreadableCheckpointIsReported(t *testing.T) {
 			w.check(os.Truncate(file, 9))
 		}
 		for backup, want := range map[*recovery.Backup]bool{before.backup: damaged != "nothing", after.backup: false} {
-			plan, err := recovery.PlanRestore(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), backup)
+			plan, err := recovery.NewPlan(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), restoreOf(backup))
 			w.check(err)
 			w.check(plan.Check(t.Context()))
 			ofCheckpoint := func(r recovery.Refusal) bool { return strings.HasPrefix(r.What, "checkpoint ") }

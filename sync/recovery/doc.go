@@ -1,7 +1,7 @@
-// Package recovery brings back the state of a lost cluster. [PlanNewest] uses every source. The other plans use only
-// some: L1 and the DA providers ([PlanL1]), the archive alone ([PlanDA]), one disk ([PlanQuorum]) or one backup
-// ([PlanRestore]). The package also makes the checkpoints that shorten a recovery, and reads and proves a span of time
-// without touching the cluster ([PlanSpan]).
+// Package recovery brings back the state of a lost cluster. Every recovery is a [Request] to [NewPlan]: a goal, and the
+// sources that it may use. [PlanNewest] asks for every source, [PlanL1] for L1 and the DA providers, and [PlanDA] for
+// the archive alone. The package also makes the checkpoints that shorten a recovery, and reads and proves a span of
+// time without touching the cluster ([PlanSpan]).
 //
 //	config := recovery.Config{Set: providers, Genesis: genesis, Directory: dir, Cluster: voters}
 //	plan, err := recovery.PlanDA(ctx, config, root) // with an L1: PlanNewest
@@ -17,12 +17,13 @@
 //     has a lineage of its own, and accepts nothing until the contract belongs to that lineage. Without an L1 it begins halted.
 //   - After an interruption or [ErrMoved], plan and run again. ErrMoved says that L1 changed meanwhile: an anchor of the lost
 //     cluster landed, the guardian reverted batches, or another recovery took the contract over.
-//   - Call [Plan.Check] for a dry run. It reads all sources, and executes nothing.
+//   - Name the voters that still run ([Config].Running). The other guards need nothing from the caller (guards.go).
+//   - For a dry run, call [Plan.Check] and [Plan.DryRun]. They read all sources, and execute nothing.
 //   - Use a Plan from one goroutine. [Checkpoints] may be used concurrently.
 //
 // # How a recovery runs
 //
-// A run keeps its progress in a work directory next to its target, and may be interrupted in any step:
+// A run keeps its progress in a work directory, which it locks, and may be interrupted in any step:
 //
 //  1. The plan lists the header hashes from the nearest start to the target (anchors.go, chain.go), and the states at
 //     which the replay may begin (start.go): checkpoints of the history, the newest first, and then batch 0. A [Probe]
@@ -39,9 +40,9 @@
 //     newest batch, and waits until that is final (takeover.go). A second run keeps the lineage if it has the contract.
 //  5. The run writes the data directory or the offer (offer.go), and removes the work directory (run.go).
 //
-// The report states the loss (loss.go). An old node's directory, given as evidence, shows it exactly. If the newest signed
-// [Mark] is further ahead, the mark shows it. Without either, the loss is unknown. It is the loss of the last cluster that
-// ran, whose lineage need not be the contract's (holders.go).
+// The report gives a lower bound of the loss (loss.go), by an old node's directory or by the newest signed [Mark],
+// whichever is further ahead. Without either, the loss is unknown. It is the loss of the last cluster that ran, whose
+// lineage need not be the contract's (holders.go). The report also names every state that has more than the result.
 //
 // A span of time is written into the work directory too, and gets its own name when it is whole and proved.
 //
@@ -57,7 +58,8 @@
 // [PlanNewest] does not stop at L1's newest batch. It continues through the archived batches that L1 lacks, or keeps a
 // whole state if nothing is newer (newest.go). That may be a data directory, a checkpoint, or a backup, which
 // [MakeBackup] copies from the archive into another store. L1 proves the batches that it holds. For the later ones the
-// recovery trusts its sources.
+// recovery trusts its sources. While a recovered cluster is closed, a longer history of its predecessor replaces
+// its own.
 //
 // # Following L1
 //

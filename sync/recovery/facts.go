@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -33,7 +34,7 @@ func (p *Plan) beginChain(ctx context.Context) error {
 		return fmt.Errorf("recovery: %w", err)
 	}
 	p.want(p.history.State.LastCommitted)
-	if p.keep = max(p.Report.Finalized, 1); p.way == wayNewest {
+	if p.keep = max(p.Report.Finalized, 1); p.request.UsesEverySource() {
 		return p.findFirstCluster(ctx)
 	}
 	return nil
@@ -49,6 +50,16 @@ func (p *Plan) beginWithoutL1() error {
 		states[i].Source = c.source()
 	}
 	c := p.candidates[decide.NewestState(states, nil)]
+	if p.request.Goal == SurvivorsState && c.status.Genesis.Contract != [20]byte{} {
+		return errors.New("recovery: this cluster anchors on L1, so its contract must be read first: " +
+			"configure l1.endpoints and l1.contract")
+	}
+	for _, other := range p.candidates {
+		if other != c && other.status.Heads.Applied > c.status.Heads.Applied {
+			p.Report.refuse(other.name, fmt.Errorf("it goes up to sequence %d, but %s is newer",
+				other.status.Heads.Applied, c.name))
+		}
+	}
 	p.candidates, p.lineage = []*candidate{c}, c.status.Lineage
 	n, root := c.status.Batch, c.status.Root
 	if p.chain.genesis = root; n > 0 {
@@ -84,11 +95,14 @@ func (p *Plan) gather(ctx context.Context) (f decide.Facts, err error) {
 		f.EndHash = p.chain.hashOf(n)
 		end, _ = p.reader().Header(ctx, p.chain.after(n - 1)[0].commit()) // Check reports a batch that is needed
 	}
-	f.EndSequence, f.Holders = end.LastSequence, p.holders
+	if f.EndSequence, f.AsItIs = end.LastSequence, p.request.Goal == SurvivorsState; f.AsItIs {
+		return f, nil
+	}
+	f.Holders = p.holders
 	if f.Archived, err = p.laterBatches(ctx, end); err != nil || p.config.Contract == nil {
 		return f, err
 	}
-	if p.way == wayNewest {
+	if p.request.UsesEverySource() {
 		if p.recoveredStates, err = newestManifests(ctx, recoveredStates(p.config.Set.Archive())); err != nil {
 			return f, err
 		}
@@ -103,7 +117,7 @@ func (p *Plan) gather(ctx context.Context) (f decide.Facts, err error) {
 		l.Mark = decide.Point{Sequence: m.Sequence, Batch: m.Batch, TimeMs: m.TimeMs}
 		if began := p.recoveredStates[lineage]; began != nil {
 			l.Began = began.Sequence
-		} else if p.way == wayNewest {
+		} else if p.request.UsesEverySource() {
 			l.Began = f.EndSequence
 		}
 		f.Lineages[lineage] = l
@@ -138,7 +152,69 @@ func (p *Plan) gatherStates(ctx context.Context, f *decide.Facts) error {
 		}
 		f.States = append(f.States, s)
 	}
+	return p.gatherClosed(ctx, f)
+}
+
+// gatherClosed notes which of the recovered clusters have stayed closed. The newest decisions must say so. Those may be
+// older than a resume, so the transitions that are at stake must agree.
+func (p *Plan) gatherClosed(ctx context.Context, f *decide.Facts) error {
+	for i, lineage := range f.Holders[:max(len(f.Holders), 1)-1] {
+		l := f.Lineages[lineage]
+		if l.Began == 0 {
+			continue
+		}
+		var err error
+		known := p.learned
+		if i > 0 {
+			if known, err = p.readSources(ctx, f.Holders[i:i+1], origin{}); err != nil {
+				return fmt.Errorf("recovery: read the decisions: %w", err)
+			}
+		}
+		d := known.newest.Decisions
+		l.Closed = d != nil && d.Genesis.Lineage == lineage &&
+			d.Cursor.HaltedFor(cursor.HaltRecovered)&cursor.ScopeIntake != 0
+		if l.Closed {
+			if l.Closed, err = p.onlyCancelled(ctx, lineage, l.Began, f.Archived); err != nil {
+				return err
+			}
+		}
+		f.Lineages[lineage] = l
+	}
 	return nil
+}
+
+// onlyCancelled reports whether no source shows that a cluster traded after a sequence.
+func (p *Plan) onlyCancelled(ctx context.Context, lineage [16]byte, after uint64, later []batch.Header) (bool, error) {
+	for _, c := range p.candidates {
+		if c.status.Lineage == lineage && c.lastUnsealedTrade > after {
+			return false, nil
+		}
+		later = append(slices.Clip(later), c.Batches...)
+	}
+	for _, h := range later {
+		if h.Lineage != lineage || h.LastSequence <= after {
+			continue
+		}
+		transitions, err := p.transitionsOf(ctx, h)
+		if mayPass(err) {
+			return false, err
+		}
+		if err != nil || lastTrade(transitions, h.LastSequence) > after {
+			return false, nil //nolint:nilerr // a batch that is lost may have had trades
+		}
+	}
+	return true, nil
+}
+
+// lastTrade returns the sequence of the last transition that a closed cluster would not take; 0 if there is none.
+// end is the sequence of the last of all. Those of L1's queue do not count, because they are read again.
+func lastTrade(transitions []command.Transition, end uint64) uint64 {
+	for i, t := range slices.Backward(transitions) {
+		if k := t.Kind; k != command.Cancel && k != command.CancelAll && k != command.UpdateMarket && !k.FromInbox() {
+			return end - uint64(len(transitions)-1-i)
+		}
+	}
+	return 0
 }
 
 func (p *Plan) stateOf(ctx context.Context, c *candidate) (decide.State, error) {
@@ -149,7 +225,7 @@ func (p *Plan) stateOf(ctx context.Context, c *candidate) (decide.State, error) 
 	s.Sealed = slices.DeleteFunc(slices.Clone(c.Batches), func(h batch.Header) bool {
 		return h.Number <= p.chain.last() || h.Number > s.Batch
 	})
-	if p.sources.OnlySealed {
+	if p.request.OnlySealed {
 		s.Unfit = decide.Unsealed
 	}
 	if p.config.Contract == nil {
@@ -172,7 +248,7 @@ func (p *Plan) stateOf(ctx context.Context, c *candidate) (decide.State, error) 
 // queued reports whether L1's queue has the entries that a history has consumed. A reorg may have removed some, and the
 // contract would then never take its batches. Other plans than PlanNewest leave that to the recovered cluster.
 func (p *Plan) queued(ctx context.Context, consumed state.Inbox) (bool, error) {
-	if p.way != wayNewest || p.config.Contract == nil || consumed.Next == 0 {
+	if !p.request.UsesEverySource() || p.config.Contract == nil || consumed.Next == 0 {
 		return true, nil
 	}
 	queue, err := p.config.Contract.InboxAt(ctx, consumed.Next, layer1.Latest)
@@ -280,7 +356,7 @@ func archived(h batch.Header) Wanted {
 }
 
 // addArchivedStates adds those of the holders' newest checkpoints and recovered states that may change a plan.
-func (p *Plan) addArchivedStates(ctx context.Context, planned decide.Planned) error {
+func (p *Plan) addArchivedStates(ctx context.Context, planned decide.Planned, f decide.Facts) error {
 	in := NewCheckpoints(p.config.Set.Archive())
 	checkpoints, err := newestManifests(ctx, in)
 	for _, lineage := range p.holders {
@@ -290,7 +366,7 @@ func (p *Plan) addArchivedStates(ctx context.Context, planned decide.Planned) er
 			err = p.addIfIntact(ctx, checkpointCandidate("checkpoint "+m.Name(), in, m))
 		}
 		if m = p.recoveredStates[lineage]; err == nil && m != nil {
-			err = p.addRecovered(ctx, m, m.Sequence > planned.Sequence, lineage)
+			err = p.addRecovered(ctx, m, m.Sequence > f.Traded(planned), lineage)
 		}
 	}
 	return err

@@ -36,11 +36,19 @@ type flaky struct {
 	bumpy *sync.Map
 	// withholds fails every read of a whole batch.
 	withholds bool
+	always    error             // if set, every read fails with it
+	onRead    func(name string) // if set, it is called before each read
 }
 
 func (f *flaky) NewRangeReader(
 	ctx context.Context, name string, from, n int64, o *driver.ReaderOptions,
 ) (driver.Reader, error) {
+	if f.onRead != nil {
+		f.onRead(name)
+	}
+	if f.always != nil {
+		return nil, f.always
+	}
 	whole := n < 0 && f.objects[name] != nil && strings.HasSuffix(name, ".batch")
 	fails := whole && f.withholds
 	if whole && f.bumpy != nil {
@@ -117,7 +125,7 @@ func TestAFailedReadCostsARestoreNothing(t *testing.T) {
 	w.failEachRead(func(set *da.Set) (string, error) {
 		config := w.config(filepath.Join(t.TempDir(), "data"))
 		config.Set = set
-		plan, err := recovery.PlanRestore(t.Context(), config, backup)
+		plan, err := recovery.NewPlan(t.Context(), config, restoreOf(backup))
 		if err != nil {
 			return "", err
 		}
@@ -269,7 +277,7 @@ func TestAnUnreadableManifestBlocksNoOtherWay(t *testing.T) {
 		w.check(os.Symlink(loop, loop))
 	}
 	w.follow(t.TempDir(), w.archive).reaches(1, 0)
-	plan, err := recovery.PlanRestore(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), backup)
+	plan, err := recovery.NewPlan(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), restoreOf(backup))
 	w.check(err)
 	defer plan.Close()
 	report, err := plan.Run(t.Context())

@@ -37,15 +37,14 @@ func (p *Plan) handover(ctx context.Context, newest *fsm.SealedBatch) (fsm.Hando
 		TimeMs: genesis.TimeMs, FirstSession: firstSession(max(genesis.TimeMs, sealedMs)), Inherits: p.inherits,
 		Payload: p.releasedPayload(ctx),
 	}
-	if p.beyondL1() { // the batches that L1 lacks continue under the new lineage
-		standing.Committed, standing.HeaderHash = p.history.State.LastCommitted, p.history.State.LastHash
-		if p.config.Contract == nil { // this cluster has no L1
-			return fsm.Handover{Genesis: genesis, Standing: standing}, nil
-		}
-	}
-	if p.config.Contract == nil {
+	if p.request.Goal == ArchivedState {
 		standing.Proven, standing.Finalized = h.Number, h.Number // the cluster stays halted until a recovery from L1
 		standing.Halt, standing.Exit = unconfirmed(p.config)
+	}
+	if p.request.Goal == NewestState { // the batches that L1 lacks continue under the new lineage
+		standing.Committed, standing.HeaderHash = p.history.State.LastCommitted, p.history.State.LastHash
+	}
+	if p.config.Contract == nil {
 		return fsm.Handover{Genesis: genesis, Standing: standing}, nil
 	}
 	if err := p.joinL1(ctx, &standing); err != nil {
@@ -76,16 +75,6 @@ func (p *Plan) renewWhole(ctx context.Context) (*renewed, error) {
 		// The lost nodes may have opened sessions that the survivor does not know: their ids must not be given again.
 		FirstSession: firstSession(max(now, p.whole.status.ClockMs)),
 		KeepSessions: p.whole.kind == decide.Directory, // a copy's may lack receipts that their clients have seen
-	}
-	if s.Committed > 0 {
-		b, failed := m.SealedHeader(s.Committed)
-		if failed != nil {
-			return nil, fmt.Errorf("recovery: L1's batch %d: %w", s.Committed, failed)
-		}
-		if b.Hash != s.HeaderHash {
-			return nil, fmt.Errorf("%w: batch %d is %x here, L1 holds %x: %s",
-				ErrUnanchored, s.Committed, b.Hash, s.HeaderHash, useEverySource)
-		}
 	}
 	if p.config.Contract != nil {
 		err = p.joinL1(ctx, &s)

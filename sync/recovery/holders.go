@@ -45,7 +45,7 @@ func (p *Plan) lastToRun(ctx context.Context, evidence [16]byte) (lineage [16]by
 	switch began := p.recoveredStates[p.lineage]; {
 	case began != nil && began.Sequence == p.sequence && slices.Contains(lineages, p.lineage): // it may never have run
 		lineages = lineages[slices.Index(lineages, p.lineage):]
-	case lineages == nil || p.beyondL1(): // the plan has chosen its lineage already
+	case lineages == nil || p.request.Goal == NewestState: // the plan has chosen its lineage already
 		lineages = [][16]byte{p.lineage}
 	}
 	for i := range lineages {

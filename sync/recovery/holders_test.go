@@ -113,7 +113,7 @@ func TestRestoreContinuesTheLastClusterThatRan(t *testing.T) {
 				w.mark()
 			}
 			w.abandonTakeOver([16]byte{0xe1})
-			plan, err := recovery.PlanRestore(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), b)
+			plan, err := recovery.NewPlan(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), restoreOf(b))
 			w.check(err)
 			defer plan.Close()
 			r, err := plan.Run(t.Context())
@@ -169,7 +169,7 @@ func TestRestoreOfAClusterThatOutlivedItsSuccessor(t *testing.T) {
 			}
 			old.mark()
 			b, _ := old.backUp(t.TempDir(), false)
-			plan, err := recovery.PlanRestore(t.Context(), config, b)
+			plan, err := recovery.NewPlan(t.Context(), config, restoreOf(b))
 			w.check(err)
 			defer plan.Close()
 			r, err := plan.Run(t.Context())
@@ -199,13 +199,13 @@ func TestRestoreNamesWhatASuccessorHasNotPublished(t *testing.T) {
 	b, _ := w.backUp(t.TempDir(), false)
 	for _, want := range []uint64{3, 2} {
 		dir := filepath.Join(t.TempDir(), "data")
-		plan, err := recovery.PlanRestore(t.Context(), w.config(dir), b)
+		plan, err := recovery.NewPlan(t.Context(), w.config(dir), restoreOf(b))
 		w.check(err)
 		t.Cleanup(plan.Close)
 		r, err := plan.Run(t.Context())
 		w.check(err)
 		whole := want == 3
-		if r.Batch != want || namesBackup(r) == whole || strings.HasPrefix(r.Lost.Text, "nothing") != whole {
+		if r.Batch != want || namesBackup(r) == whole || strings.Contains(r.Lost.Text, "another lineage") == whole {
 			t.Fatalf("restored batch %d, want %d; lost: %s; not used: %v", r.Batch, want, r.Lost.Text, r.Refused)
 		}
 		inherited, err := w.recovered(dir).Sealed(2)

@@ -4,16 +4,22 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
+
+	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
 
-// Loss states which part of the history a recovery cannot bring back.
+// Loss states which part of the history a recovery cannot bring back. Its counts are lower bounds, because the lost
+// cluster may have run on after every source.
 type Loss struct {
-	// Basis is "evidence" (exact, up to the last entry of that node), "mark" (a bound, signed by the submitter),
+	// Basis is "evidence" (up to the last entry of that node), "mark" (signed by the submitter),
 	// "archive" (batches that a restore cannot reach) or "none" (the loss is unknown).
 	Basis string `json:"basis"`
-	// Transitions that were accepted after the recovered state, according to the basis.
-	Transitions   uint64 `json:"transitions"`
+	// Transitions that were accepted after the recovered state, according to the basis, and the corrected ones.
+	Transitions uint64 `json:"transitions"`
+	// Corrected counts the cancels and market updates of the closed clusters whose recoveries this one corrects.
+	Corrected     uint64 `json:"corrected,omitempty"`
 	FirstSequence uint64 `json:"first_sequence,omitempty"`
 	LastSequence  uint64 `json:"last_sequence,omitempty"`
 	Batches       uint64 `json:"batches"` // sealed after the recovered one
@@ -31,6 +37,9 @@ func (p *Plan) estimateLoss(ctx context.Context) {
 	var unusable error
 	if p.config.Evidence != "" {
 		held, unusable = ReadEvidence(ctx, p.config.Evidence, p.config.Machine)
+	}
+	if p.request.Goal == SurvivorsState {
+		held.Lineage = p.lineage
 	}
 	counted, marks, err := p.lastToRun(ctx, held.Lineage)
 	r.OldLineage = hexOf(counted[:])
@@ -77,7 +86,7 @@ func (p *Plan) nameLaterLineages(ctx context.Context, afterMs int64) {
 		if m := marks.Latest; m.TimeMs > afterMs {
 			p.Report.refuse("lineage "+hexOf(lineage[:]), fmt.Errorf(
 				"that cluster ran later, up to sequence %d as of %s (marks signed by %x). Whatever it accepted "+
-					"outside the recovered batches is lost too, but is not in the count",
+					"outside the recovered batches is lost too, and may be missing from the count",
 				m.Sequence, time.UnixMilli(m.TimeMs).UTC().Format(time.RFC3339Nano), marks.By))
 		}
 	}
@@ -99,42 +108,79 @@ func (p *Plan) authority() Authority {
 func (r *Report) settleLoss(sequence uint64) {
 	r.Sequence = sequence
 	l := &r.Lost
-	if l.Basis == "none" {
+	if l.Transitions = l.Corrected; l.Basis == "none" {
 		return
 	}
 	if l.LastSequence > sequence {
-		l.FirstSequence, l.Transitions = sequence+1, l.LastSequence-sequence
+		l.FirstSequence, l.Transitions = sequence+1, l.Corrected+l.LastSequence-sequence
 	} else {
 		l.LastSequence = 0
 	}
-	at := time.UnixMilli(l.AsOfMs).UTC().Format(time.RFC3339Nano)
-	if l.Basis == "evidence" {
-		l.Text = fmt.Sprintf("%d transitions, sequences %d to %d, and %d sealed batches, exactly, as far as that node had come (%s)", l.Transitions, l.FirstSequence, l.LastSequence, l.Batches, at)
-		if l.Transitions == 0 {
-			l.Text = "nothing that the node of the evidence held (" + at + ")"
-		}
-		return
-	}
-	if l.Basis == "archive" {
-		l.Text = fmt.Sprintf("%d transitions, sequences %d to %d, in %d batches that were sealed by %s, and all later ones",
-			l.Transitions, l.FirstSequence, l.LastSequence, l.Batches, at)
-		return
-	}
-	by := "the leader's signed mark"
-	if r.Way == "da" { // without an L1
+	by, uncounted := "the leader's signed mark", "those of the second after it (30 s if the archive is a bucket)"
+	switch {
+	case l.Basis == "evidence":
+		by, uncounted = "a saved state", "those that it had not received"
+	case l.Basis == "archive":
+		by, uncounted = "the archive's last batch", "the later ones"
+	case r.Way == wayDA:
 		by = "a mark signed by " + l.By + " (without L1, nothing shows that this is the submitter)"
 	}
 	// The count does not come first, because it can be 0 although acknowledged transitions are lost.
 	l.Text = fmt.Sprintf("all that was accepted after sequence %d; %s of %s counts %d transitions and %d sealed "+
-		"batches, but not those of the second after it (30 s if the archive is a bucket)",
-		sequence, by, at, l.Transitions, l.Batches)
+		"batches, but not %s", sequence, by, time.UnixMilli(l.AsOfMs).UTC().Format(time.RFC3339Nano),
+		l.Transitions-l.Corrected, l.Batches, uncounted)
+	if l.Corrected > 0 {
+		l.Text += fmt.Sprintf("; and at least %d transitions of the corrected recovery's cluster", l.Corrected)
+	}
+}
+
+// countCorrected counts what the clusters took whose recoveries the plan corrects.
+func (p *Plan) countCorrected(corrected []decide.Correction) {
+	for _, c := range corrected {
+		if p.corrected = append(p.corrected, c.Lineage); c.Transitions > 0 {
+			p.Report.Lost.Corrected += c.Transitions
+			p.Report.warn("this corrects the recovery of lineage %x. That cluster has taken at least %d cancels or "+
+				"market updates, which are lost: repeat them before you resume", c.Lineage, c.Transitions)
+		}
+	}
+}
+
+// beyond returns how many transitions a state has after those that it can share with the result.
+func (p *Plan) beyond(c *candidate) uint64 {
+	shared := p.sequence
+	if shared == 0 { // only the replay will show it
+		return c.transitionsAfter(p.Report.Batch)
+	}
+	if began := p.recoveredStates[p.lineage]; began != nil && c.status.Lineage != p.lineage {
+		shared = min(shared, began.Sequence) // the later sequence numbers stand for other transitions
+	}
+	return c.status.Heads.Applied - min(c.status.Heads.Applied, shared)
+}
+
+// namePassedOver reports a state that has transitions which the result lacks.
+func (p *Plan) namePassedOver(c *candidate) {
+	r, s, more := &p.Report, &c.status, p.beyond(c)
+	what := c.name + "'s newest transitions"
+	switch ranLater := r.Lost.Basis != "none" && s.ClockMs > r.Lost.AsOfMs; {
+	case slices.Contains(p.corrected, s.Lineage): // countCorrected has reported them
+	case s.Lineage == p.lineage && more > 0:
+		r.refuse(what, fmt.Errorf("it has %d more, up to sequence %d, with which the history cannot continue",
+			more, s.Heads.Applied))
+	case s.Lineage != p.lineage && (more > 0 || ranLater):
+		r.refuse(what, fmt.Errorf("they go up to sequence %d of lineage %x, but the history continues with another "+
+			"lineage. Those outside the restored batches are lost, and may be missing from the count",
+			s.Heads.Applied, s.Lineage))
+		if more > 0 {
+			r.warn("more is lost than is counted: %s has at least %d transitions that do not come back", c.name, more)
+		}
+	}
 }
 
 // warnOfReplacedEnd warns if sequence numbers cannot count the loss, because two leaders may have used them.
 func (p *Plan) warnOfReplacedEnd() {
 	if c := p.whole; c != nil && (c.source().OlderCopy ||
 		c.term < p.learned.markTerm && c.held.Index > c.held.Known) {
-		p.Report.Warnings = append(p.Report.Warnings, "more may be lost than is counted: "+c.name+
-			" has missed a later leader, who may have put other transitions in the place of its last ones")
+		p.Report.warn("more may be lost than is counted: %s has missed a later leader, who may have put other "+
+			"transitions in the place of its last ones", c.name)
 	}
 }

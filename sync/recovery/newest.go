@@ -1,7 +1,7 @@
 package recovery
 
-// The plan of the newest state: facts.go gathers what the sources say, decide.Plan picks the history, and this file
-// turns that into a chain, its starts and a report.
+// The plan of a whole state or of the newest one: facts.go gathers what the sources say, decide.Plan picks the history,
+// and this file turns that into a chain, its starts and a report.
 
 import (
 	"cmp"
@@ -17,47 +17,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
 
-// Ways of plans that go beyond L1's last batch.
-const (
-	wayNewest  = "newest"
-	wayRestore = "restore"
-)
-
-// Sources are what is left of a cluster besides L1, the DA providers and the archive.
-type Sources struct {
-	Directories []string // of stopped replicas; they are only read
-	Backups     []*Backup
-	// OnlySealed leaves out the transitions that are in no batch. [Plan.Restore] needs that.
-	OnlySealed bool
-}
-
-// PlanNewest plans the recovery of the longest safe history that any source has. The caller closes the plan.
-func PlanNewest(ctx context.Context, c Config, from Sources) (*Plan, error) {
-	p := newPlan(c, wayNewest, "the newest state")
-	p.sources = from
-	var given []*candidate
-	for _, b := range from.Backups {
-		given = append(given,
-			checkpointCandidate("the backup of "+timeText(b.Manifest.MadeMs), NewCheckpoints(b.store), b.Manifest))
-	}
-	for _, dir := range from.Directories { // last, so that the likeliest one stays loaded
-		given = append(given, directoryCandidate(dir))
-	}
-	for _, state := range given {
-		if err := p.addIfIntact(ctx, state); err != nil {
-			p.Close()
-			return nil, err
-		}
-	}
-	if err := p.planNewest(ctx); err != nil {
-		p.Close()
-		return nil, err
-	}
-	return p, nil
-}
-
-// planNewest completes a plan that has the caller's candidates.
-func (p *Plan) planNewest(ctx context.Context) error {
+// planFromStates completes a plan that has the caller's candidates.
+func (p *Plan) planFromStates(ctx context.Context) error {
 	if err := p.beginChain(ctx); err != nil {
 		return err
 	}
@@ -66,14 +27,19 @@ func (p *Plan) planNewest(ctx context.Context) error {
 		return err
 	}
 	planned, err := p.pick(ctx, &facts)
-	if err == nil && p.way == wayNewest && p.config.Contract != nil {
+	if err == nil && p.request.UsesEverySource() && p.config.Contract != nil {
 		given := len(p.candidates)
-		if err = p.addArchivedStates(ctx, planned); err == nil && len(p.candidates) > given {
+		if err = p.addArchivedStates(ctx, planned, facts); err == nil && len(p.candidates) > given {
 			planned, err = p.pick(ctx, &facts)
 		}
 	}
 	if err != nil {
 		return err
+	}
+	if facts.AsItIs && planned.Replay != "" {
+		return fmt.Errorf("%w: %s cannot continue from L1's batch %d, because %s; continue from L1 with "+
+			"`holdfast recover --config FILE --survivor DIR`",
+			ErrUnanchored, p.candidates[0].name, p.Report.L1Last, planned.Replay)
 	}
 	p.follow(planned, facts)
 	if err = p.learnEarlier(ctx); err != nil {
@@ -93,10 +59,9 @@ func (p *Plan) planNewest(ctx context.Context) error {
 	if ranUntilMs = cmp.Or(p.Report.Lost.AsOfMs, ranUntilMs); uncounted && ranUntilMs > 0 {
 		p.nameLaterLineages(ctx, ranUntilMs)
 	}
-	if p.way == wayNewest {
-		p.describeSources(planned, facts)
-		p.warnOfReplacedEnd()
-	}
+	p.countCorrected(planned.Corrected)
+	p.describeSources(planned, facts)
+	p.warnOfReplacedEnd()
 	return err
 }
 
@@ -125,13 +90,9 @@ func (p *Plan) holdsUnsealed(ctx context.Context, c *candidate, path []batch.Hea
 		if h.Number <= c.status.Batch {
 			continue
 		}
-		got, err := p.payload(ctx, archived(h).commit())
+		transitions, err := p.transitionsOf(ctx, h)
 		if err != nil {
 			return false, err
-		}
-		transitions, err := batch.DecodePayload(got.Content, batch.DefaultLimits())
-		if err != nil {
-			return false, fmt.Errorf("%w: batch %d: %w", ErrDamaged, h.Number, err)
 		}
 		sealed = append(sealed, transitions...)
 	}
@@ -145,6 +106,19 @@ func (p *Plan) holdsUnsealed(ctx context.Context, c *candidate, path []batch.Hea
 		return nil
 	})
 	return same, err
+}
+
+// transitionsOf reads the transitions of a batch that L1 lacks.
+func (p *Plan) transitionsOf(ctx context.Context, h batch.Header) ([]command.Transition, error) {
+	got, err := p.payload(ctx, archived(h).commit())
+	if err != nil {
+		return nil, err
+	}
+	transitions, err := batch.DecodePayload(got.Content, batch.DefaultLimits())
+	if err != nil {
+		return nil, fmt.Errorf("%w: batch %d: %w", ErrDamaged, h.Number, err)
+	}
+	return transitions, nil
 }
 
 // follow extends the chain by the picked batches, and reports the forks and the lineages that are passed over.
@@ -176,17 +150,13 @@ func (p *Plan) continueWhole(c *candidate) {
 	r, s := &p.Report, &c.status
 	p.whole, p.sequence = c, s.Heads.Applied
 	r.Batch, r.HeaderHash, r.Root, r.From, r.FromBatch = s.Batch, hexOf(c.hash[:]), hexOf(s.Root[:]), c.name, s.Batch
-	for _, h := range c.Batches {
-		if h.Number > s.Batch {
-			r.Unsealed += h.LastSequence + 1 - h.FirstSequence
-		}
-	}
+	r.Unsealed = c.transitionsAfter(s.Batch)
 }
 
 // planReplay plans to rebuild the state from the nearest start.
 func (p *Plan) planReplay(ctx context.Context) error {
 	p.Close()
-	if p.way == wayNewest && p.chain.last() == 0 && p.chain.genesis == [32]byte{} {
+	if p.request.UsesEverySource() && p.chain.last() == 0 && p.chain.genesis == [32]byte{} {
 		return fmt.Errorf("%w, and no other source has a history: begin a new cluster instead", ErrNothing)
 	}
 	for _, c := range p.candidates {
@@ -201,7 +171,7 @@ func (p *Plan) planReplay(ctx context.Context) error {
 			p.starts = append(p.starts, c.start)
 		}
 	}
-	if p.way == wayNewest && p.config.Contract != nil {
+	if p.request.UsesEverySource() && p.config.Contract != nil {
 		p.published = NewPublished(p.config.Contract, p.config.Set.Beacon())
 	}
 	if p.config.Contract == nil {
@@ -240,8 +210,11 @@ func (p *Plan) compareLoss(c *candidate, superseded bool) {
 	report, l, s := &p.Report, p.Report.Lost, &c.status
 	stale := !superseded && l.LastSequence < s.Heads.Applied && l.AsOfMs < s.ClockMs
 	replaced, ahead := p.lineage != s.Lineage, p.sequence > 0 && s.Heads.Applied > p.sequence
-	switch {
-	case p.way == wayNewest && !replaced && ahead && s.Heads.Applied > l.LastSequence:
+	switch own := hexOf(s.Lineage[:]); {
+	case p.request.Goal == SurvivorsState && report.OldLineage != own:
+		report.OldLineage, report.Lost = own, Loss{Basis: "none", Text: "unknown: another cluster has had the " +
+			"contract, and all that it accepted is lost, unless " + c.name + " holds it too"}
+	case p.request.UsesEverySource() && !replaced && ahead && s.Heads.Applied > l.LastSequence:
 		report.Lost = Loss{
 			Basis: "evidence", LastSequence: s.Heads.Applied, AsOfMs: s.ClockMs,
 			Batches: s.Batch - min(s.Batch, report.Batch),
@@ -251,13 +224,8 @@ func (p *Plan) compareLoss(c *candidate, superseded bool) {
 		report.Lost = Loss{Basis: "none", Text: "unknown: " + c.name + " is of another lineage than the restored " +
 			"history, and no high-water mark shows what was accepted last"}
 	default:
-		report.Lost = Loss{Basis: "none", Text: "nothing that " + c.name + ", the archive or L1 holds; " +
-			"the archive has no newer high-water mark, so it is unknown whether later transitions were accepted"}
-	}
-	if later := l.Basis != "none" && s.ClockMs > l.AsOfMs; replaced && (ahead || later) {
-		report.refuse(c.name+"'s newest transitions", fmt.Errorf("they go up to sequence %d of lineage %x, but the "+
-			"history continues with another lineage. Those outside the restored batches are lost, and may be missing "+
-			"from the count", s.Heads.Applied, s.Lineage))
+		report.Lost = Loss{Basis: "none", Text: "unknown: the archive has no high-water mark that is newer than " +
+			c.name + ", so later transitions may have been accepted"}
 	}
 }
 
@@ -275,9 +243,9 @@ func (p *Plan) describeSources(planned decide.Planned, f decide.Facts) {
 			text = fmt.Sprintf("up to transition %d, in batch %d", h.LastSequence, h.Number)
 		}
 	}
-	if len(p.sources.Backups) > 0 {
+	if len(p.request.Backups) > 0 {
 		found("the batches of archive and backups", "%s", text)
-	} else {
+	} else if !f.AsItIs {
 		found("the archive", "%s", text)
 	}
 	if m := f.Lineages[p.lineage].Mark; m.Sequence > 0 {
@@ -285,6 +253,10 @@ func (p *Plan) describeSources(planned decide.Planned, f decide.Facts) {
 	}
 	for i, c := range p.candidates {
 		text = fmt.Sprintf("up to transition %d, as of %s", c.status.Heads.Applied, timeText(c.status.ClockMs))
+		if h := c.held; h.Index > 0 {
+			text += fmt.Sprintf("; its log ends at index %d in term %d, and is known to be committed up to %d",
+				h.Index, h.Term, h.Known)
+		}
 		if i == planned.Newest && c.status.Heads.Applied > p.sequence {
 			text += "; its end is not used, because " + string(cmp.Or(planned.Replay, f.States[i].Unfit))
 		}

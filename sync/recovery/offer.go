@@ -88,7 +88,7 @@ func mayOffer(account [20]byte, s layer1.State) bool {
 // offerSigner returns the signer of the plan's offer, or why there can be none.
 func (p *Plan) offerSigner() (layer1.Signer, error) {
 	switch signer := cmp.Or(p.config.TakeOver, p.config.Submitter); {
-	case p.config.Contract == nil || signer == nil:
+	case p.config.Contract == nil || signer == nil || !p.request.UsesEverySource():
 		return nil, errors.New("recovery: name a directory: replicas take a state from the archive only if it is " +
 			"signed, and L1 confirms it")
 	case !mayOffer(signer.Address(), p.history.State):
@@ -138,7 +138,7 @@ func (p *Plan) offer(ctx context.Context, s *renewed, m *Manifest) error {
 	if err != nil {
 		return fmt.Errorf("recovery: sign the state: %w", err)
 	}
-	if err = p.work.remove(); err != nil { // first, so that no later run can give this lineage another state
+	if err = p.work.forgetLineage(); err != nil { // first, so that no later run can give this lineage another state
 		return err
 	}
 	var w command.Writer

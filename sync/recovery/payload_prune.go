@@ -38,8 +38,8 @@ func PrunePayloads(ctx context.Context, c Config, before time.Time, dryRun bool)
 		return out, err
 	}
 	defer func() { err = errors.Join(err, release()) }()
-	p, err := PlanL1(ctx, c, Target{Kind: ToLatest}, "")
-	if err == nil {
+	p := newPlan(c, Request{Goal: AnchoredState, Target: Target{Kind: ToLatest}})
+	if err = p.planAnchored(ctx); err == nil {
 		err = p.reach(ctx, 0)
 	}
 	if err != nil {

@@ -34,6 +34,10 @@ var (
 	ErrNothing = errors.New("recovery: nothing is anchored")
 	// ErrNoBook: the history began with a book, and the archive does not hold it.
 	ErrNoBook = errors.New("recovery: the archive does not hold the book that this history began with")
+	// ErrQuarantined: a named directory has a state that the other replicas did not share.
+	ErrQuarantined = errors.New("it is quarantined, because its replica computed another root than the majority")
+	// ErrBusy: another run uses the work directory.
+	ErrBusy = errors.New("recovery: another recovery is running")
 )
 
 // Config configures a recovery.
@@ -57,8 +61,15 @@ type Config struct {
 	Submitter layer1.Signer
 	// Unfinal writes the state before the take-over is final. A reorganization may then still take that back.
 	Unfinal bool
-	// Evidence is an old node's data directory, which shows exactly what is lost; empty for none.
+	// Evidence is an old node's data directory, by which the loss is counted; empty for none.
 	Evidence string
+	// Own is the data directory of the replica on the caller's host, which is a source without being named; empty for
+	// none.
+	Own string
+	// Running are the voters that the caller has found running.
+	Running []Replica
+	// Force overrides the guards, except that it never hands the contract over while the old cluster runs.
+	Force bool
 	// SaveEvery is how often the replay saves its state in case it is interrupted; 0 means 30 s.
 	SaveEvery time.Duration
 	// Poll is how often the recovery asks L1 while it waits for the take-over's finality; 0 means 2 s.
@@ -87,8 +98,9 @@ type Plan struct {
 
 	config  Config
 	work    workDir
-	way     string
-	sources Sources
+	request Request
+	refusal *RefusedError
+	span    bool           // it reads a span of time, so it inherits nothing, and archives nothing
 	history layer1.History // zero without an L1
 	chain   headerChain
 	starts  []start  // to be tried in order
@@ -103,6 +115,7 @@ type Plan struct {
 	published  *Published     // nil unless the replay may begin at a checkpoint on L1
 	unanchored []batch.Header // the end of the chain that L1 lacks
 	sequence   uint64         // the newest transition that is recovered; 0 if only the replay will show it
+	corrected  [][16]byte     // the later holders, whose recoveries the plan corrects
 	learned    *learned
 	earlier    *learned // what the cluster of lineage had decided, if a successor has the newest decisions
 	inherits   fsm.Inheritance
@@ -115,15 +128,13 @@ type Plan struct {
 }
 
 // newPlan returns a plan whose report has only its way and its target. Its lists are empty and not nil, as JSON shows them.
-func newPlan(c Config, way, target string) *Plan {
+func newPlan(c Config, r Request) *Plan {
 	c = c.withDefaults()
-	return &Plan{config: c, way: way, work: workDir(c.Work), Report: Report{
+	way, target := r.names()
+	return &Plan{config: c, request: r, work: workDir(c.Work), Report: Report{
 		Way: way, Target: target, Directory: c.Directory, Sources: []string{}, Refused: []Refusal{}, Next: []string{},
 	}}
 }
-
-// beyondL1 reports whether the plan continues with batches that L1 lacks.
-func (p *Plan) beyondL1() bool { return p.way == wayNewest || p.way == wayRestore }
 
 // want makes L1's batch n the target. The history must reach it.
 func (p *Plan) want(n uint64) {
@@ -135,52 +146,48 @@ func (p *Plan) want(n uint64) {
 	p.Report.Batch, p.Report.HeaderHash, p.Report.Root = n, hexOf(e.HeaderHash[:]), hexOf(e.PostRoot[:])
 }
 
-// PlanL1 plans the recovery of a state that L1 anchors. from is "" for the nearest start, which may be a checkpoint that is published on L1,
-// "genesis" for the state at batch 0 (empty, or a book's in the archive), or the name of the only checkpoint to use.
-func PlanL1(ctx context.Context, c Config, target Target, from string) (*Plan, error) {
-	p := newPlan(c, "l1", target.String())
-	if from != "" && from != "genesis" {
-		p.Report.Way = "checkpoint"
-	}
+// planAnchored plans the replay up to a target on L1.
+func (p *Plan) planAnchored(ctx context.Context) error {
+	c, target, from := p.config, p.request.Target, p.request.From
 	p.config.Progress(Progress{Stage: StageAnchors})
 	final, err := p.readAnchors(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if err = c.Contract.CheckNotFrozen(ctx); err != nil {
-		return nil, fmt.Errorf("recovery: %w", err)
+		return fmt.Errorf("recovery: %w", err)
 	}
 	if target.Kind == ToBlock || target.Kind == ToRoot { // any batch may be meant
 		err = p.reach(ctx, 0)
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 	n, err := target.choose(p.history, final)
 	if err == nil {
 		err = p.reach(ctx, n)
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if n == 0 && p.chain.genesis == ([32]byte{}) {
-		return nil, fmt.Errorf("%w up to %s: begin a new cluster instead", ErrNothing, target)
+		return fmt.Errorf("%w up to %s: begin a new cluster instead", ErrNothing, target)
 	}
 	p.want(n)
 	p.keep, p.lineage = max(min(p.Report.Finalized, n), 1), p.history.State.Lineage
 	if p.history.State.Epoch == 0 { // otherwise the present holder has committed, so it ran
 		if err := p.readHolders(ctx); err != nil {
-			return nil, fmt.Errorf("recovery: %w", err)
+			return fmt.Errorf("recovery: %w", err)
 		}
 	}
 	if from == "" {
 		p.published = NewPublished(c.Contract, c.Set.Beacon())
 	}
 	if err := p.chooseStarts(ctx, from); err != nil {
-		return nil, err
+		return err
 	}
 	p.describe(ctx)
-	return p, nil
+	return nil
 }
 
 // describe puts into the report what the recovery will read from the first start on, the loss, and the next steps.

@@ -91,14 +91,6 @@ func (p Probe) Check(ctx context.Context, progress func(w Wanted, done, needed u
 	return v, err
 }
 
-// Start finds the archive's newest intact checkpoint of this history, or else the empty state. Unlike [Probe.Check], it
-// does not look at the checkpoints on L1.
-func (p Probe) Start(ctx context.Context) (ProbedStart, error) {
-	r := &probeRun{Probe: p}
-	_, err := r.begin(ctx)
-	return r.opened, err
-}
-
 // probeRun is what one call of a probe has read.
 type probeRun struct {
 	Probe

@@ -52,7 +52,7 @@ func TestProbeStartsWhereTheRecoveryDoes(t *testing.T) {
 	thin, _ := w.recoverBy("da", copies{})
 	for _, maker := range []*world{thin, w} {
 		maker.checkpoint()
-		start, err := probe.Start(t.Context())
+		start, err := probe.Check(t.Context(), nil)
 		w.check(err)
 		_, r := w.newest(recovery.Sources{}, nil)
 		if start.Name != r.From || (r.From == "genesis") != (maker == thin) {
@@ -97,7 +97,9 @@ func TestAProbesVerdictIsTheRecoverys(t *testing.T) {
 		restore := w.spoil(objects, rand.New(rand.NewPCG(seed, 0)))
 		v := w.compareVerdicts(seed)
 		starts[v.Name], incomplete = true, incomplete+min(len(v.Missing), 1)
-		first, err := w.probe().Start(t.Context())
+		archiveOnly := w.probe()
+		archiveOnly.Contract = nil
+		first, err := archiveOnly.Check(t.Context(), nil)
 		if w.check(err); strings.HasPrefix(first.Name, "checkpoint") && strings.HasPrefix(v.Name, "published") {
 			bridged++
 		}

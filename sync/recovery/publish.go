@@ -19,7 +19,7 @@ var ErrNothingToPublish = errors.New("recovery: no batch is finalized yet, and t
 // PackFinalized rebuilds the state of the newest finalized batch, and packs it for [layer1.Contract.Post]. c needs
 // Contract, Set and Machine. It writes nothing. unprovable are the unclaimed withdrawals whose batches no source has.
 func PackFinalized(ctx context.Context, c Config) (_ *layer1.Posting, unprovable []uint64, err error) {
-	p := newPlan(c, "l1", "finalized")
+	p := newPlan(c, Request{Goal: AnchoredState})
 	if _, err = p.readAnchors(ctx); err != nil {
 		return nil, nil, err
 	}

@@ -31,7 +31,7 @@ func (p *Plan) rebuild(ctx context.Context) (*fsm.Replayer, error) {
 // prepare reads what a run from a start needs besides payloads: the decisions, and all commits before a published
 // checkpoint. It writes nothing.
 func (p *Plan) prepare(ctx context.Context, s start, state *fsm.Replayer) error {
-	if p.way != "range" {
+	if !p.span {
 		if err := p.inheritAfterReplay(ctx, s, state); err != nil {
 			return err
 		}
@@ -45,7 +45,7 @@ func (p *Plan) prepare(ctx context.Context, s start, state *fsm.Replayer) error 
 // replay executes every batch after the given one, archives those that came from elsewhere, and saves the state
 // at intervals.
 func (p *Plan) replay(ctx context.Context, state *fsm.Replayer, after uint64) error {
-	saved, archiving := time.Now(), p.way != "range" // reading a period changes nothing
+	saved, archiving := time.Now(), !p.span
 	err := p.execute(ctx, state, after, func(got Fetched) error {
 		if source := "payloads came from " + got.Source; !slices.Contains(p.Report.Sources, source) {
 			p.Report.Sources = append(p.Report.Sources, source)

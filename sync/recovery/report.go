@@ -21,6 +21,7 @@ type Stage string
 
 // Stages, in their order.
 const (
+	StageLeader     Stage = "leader"     // looking for one that still writes to the archive
 	StageAnchors    Stage = "anchors"    // reading L1's events
 	StageCheckpoint Stage = "checkpoint" // loading the state that the replay begins at
 	StagePayloads   Stage = "payloads"   // a check reads them, in place of the later stages; a restore copies them
@@ -104,7 +105,14 @@ type Report struct {
 
 	Found    []Finding `json:"found,omitempty"`
 	Warnings []string  `json:"warnings,omitempty"`
+	Blocked  string    `json:"blocked,omitempty"` // why a guard refuses to run the plan
 }
+
+// The ways whose reports have lines of their own.
+const (
+	wayNewest = "newest"
+	wayDA     = "da"
+)
 
 // Finding says what a source holds.
 type Finding struct {
@@ -120,6 +128,10 @@ func (r *Report) refuse(what string, err error) {
 	if x := (Refusal{What: what, Why: err.Error()}); !slices.Contains(r.Refused, x) {
 		r.Refused = append(r.Refused, x)
 	}
+}
+
+func (r *Report) warn(format string, args ...any) {
+	r.Warnings = append(r.Warnings, fmt.Sprintf(format, args...))
 }
 
 // Text writes the report for people.
@@ -190,6 +202,9 @@ func (r *Report) outcomeText(line func(format string, args ...any)) {
 	}
 	for _, w := range r.Warnings {
 		line("  WARNING       %s", w)
+	}
+	if r.Blocked != "" {
+		line("  refused       a run changes nothing, because %s", r.Blocked)
 	}
 	for _, n := range r.Next {
 		line("  next          %s", n)

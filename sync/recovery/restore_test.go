@@ -137,7 +137,7 @@ func TestRestoreEndsAtTheNewestState(t *testing.T) {
 			if c.noL1 {
 				config.Contract, config.Client, config.TakeOver = nil, nil, nil
 			}
-			plan, err := recovery.PlanRestore(t.Context(), config, b)
+			plan, err := recovery.NewPlan(t.Context(), config, restoreOf(b))
 			w.check(err)
 			defer plan.Close()
 			w.check(plan.Check(t.Context()))
@@ -180,14 +180,14 @@ func TestRestoreRefuses(t *testing.T) {
 	w.anchor(2)
 	w.loseArchive()
 	config := w.config(filepath.Join(t.TempDir(), "data"))
-	plan, err := recovery.PlanRestore(t.Context(), config, b)
+	plan, err := recovery.NewPlan(t.Context(), config, restoreOf(b))
 	w.check(err)
 	defer plan.Close()
 	if _, err = plan.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "the payload of batch 2 is missing") {
 		t.Errorf("with a batch of L1 lost: %v", err)
 	}
 	config.Genesis.Contract[0]++
-	if _, err = recovery.PlanRestore(t.Context(), config, b); !errors.Is(err, recovery.ErrUnanchored) {
+	if _, err = recovery.NewPlan(t.Context(), config, restoreOf(b)); !errors.Is(err, recovery.ErrUnanchored) {
 		t.Errorf("on another contract: %v", err)
 	}
 }

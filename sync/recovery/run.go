@@ -15,7 +15,9 @@ import (
 // DryRun returns the plan's report. Only after Check does it promise that the recovery can be done.
 func (p *Plan) DryRun() *Report {
 	r := p.Report
-	r.DryRun = true
+	if r.DryRun = true; p.refusal != nil {
+		r.Blocked = p.refusal.Why
+	}
 	r.settleLoss(p.sequence)
 	if p.sequence == 0 && r.Lost.Basis != "none" { // the state's newest transition is not known before it is rebuilt
 		r.Lost.Text = fmt.Sprintf("all that was accepted after batch %d; by the %s, the lost cluster had at least "+
@@ -25,19 +27,47 @@ func (p *Plan) DryRun() *Report {
 	return &r
 }
 
+// checkRun returns the error that a run would end with, as far as that is known without reading a payload. A dry run
+// needs neither a directory nor a signer, so it checks those only if they are given.
+func (p *Plan) checkRun(dry bool) error {
+	c, r := p.config, &p.Report
+	if c.TakeOver != nil && c.Contract != nil {
+		if key, want := c.TakeOver.Address(), p.history.State.Guardian; key != want {
+			return fmt.Errorf("recovery: the key is of %x, but the contract's guardian is %x", key, want)
+		}
+		if r.Batch < r.L1Last {
+			return fmt.Errorf("%w: L1 is at batch %d, recovered is %d: %s",
+				ErrBelowL1, r.L1Last, r.Batch, r.belowL1(r.Batch))
+		}
+	}
+	switch {
+	case c.Directory != "":
+		return storage.Vacant(c.Directory)
+	case dry && c.Submitter == nil:
+		return nil
+	}
+	_, err := p.offerSigner()
+	return err
+}
+
 // Run carries out the plan: it rebuilds the state, proves it, takes the contract over if a guardian is configured, and
 // makes the data directory or the offer. To continue an interrupted run, plan and run again.
-func (p *Plan) Run(ctx context.Context) (_ *Report, err error) {
+func (p *Plan) Run(ctx context.Context) (*Report, error) {
 	began, deliver := time.Now(), p.writeDirectory
-	if p.config.Directory != "" || p.way != wayNewest {
-		err = storage.Vacant(p.config.Directory)
-	} else {
+	if p.config.Directory == "" {
 		deliver = p.writeOffer
-		_, err = p.offerSigner()
 	}
+	if p.refusal != nil {
+		return nil, p.refusal
+	}
+	if err := p.checkRun(false); err != nil {
+		return nil, err
+	}
+	unlock, err := p.work.open()
 	if err != nil {
 		return nil, err
 	}
+	defer unlock()
 	state, err := p.renew(ctx, 1)
 	if err == nil {
 		err = deliver(ctx, state, began)
@@ -55,6 +85,14 @@ func (p *Plan) Restore(ctx context.Context, index uint64) (write func(io.Writer)
 	if p.whole != nil {
 		return nil, errors.New("recovery: a whole state keeps its Raft index: plan with Sources.OnlySealed")
 	}
+	if p.refusal != nil {
+		return nil, p.refusal
+	}
+	unlock, err := p.work.open()
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
 	state, err := p.renew(ctx, max(index, 1))
 	if err != nil {
 		return nil, err
@@ -78,9 +116,6 @@ type renewed struct {
 
 // renew returns the proved state that the new lineage begins with. A replayed one gets the given Raft index.
 func (p *Plan) renew(ctx context.Context, index uint64) (*renewed, error) {
-	if err := p.work.open(); err != nil {
-		return nil, err
-	}
 	if err := p.refillArchive(ctx); err != nil {
 		return nil, err
 	}

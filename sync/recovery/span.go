@@ -56,7 +56,8 @@ type SpanPlan struct {
 // milliseconds since the Unix epoch and inclusive. Files go into the directory out, which must be new or empty.
 func PlanSpan(ctx context.Context, c Config, fromMs, toMs int64, out string) (*SpanPlan, error) {
 	c.Directory = out
-	p := newPlan(c, "range", "")
+	p := newPlan(c, Request{Goal: AnchoredState})
+	p.span, p.Report.Way = true, "range"
 	s := &SpanPlan{plan: p, out: out, blocks: map[uint64]layer1.Block{}}
 	if _, err := p.readAnchors(ctx); err != nil {
 		return nil, err
@@ -150,9 +151,11 @@ func (s *SpanPlan) Run(ctx context.Context) (*SpanReport, error) {
 	}
 	s.out = p.work.path(spanDir) // files of an interrupted run are written anew
 	defer func() { s.out = out }()
-	if err := p.work.open(); err != nil {
-		return nil, err
+	unlock, busy := p.work.open()
+	if busy != nil {
+		return nil, busy
 	}
+	defer unlock()
 	if err := errors.Join(os.RemoveAll(s.out), os.Mkdir(s.out, 0o750)); err != nil {
 		return nil, fmt.Errorf("recovery: %w", err)
 	}

@@ -100,8 +100,6 @@ func (t *takeOver) inspect(ctx context.Context) (layer1.Inspection, error) {
 	}
 	n, last := t.batch, now.State.LastCommitted
 	switch {
-	case last > n && t.planned.LastCommitted > n:
-		return now, fmt.Errorf("%w: L1 is at batch %d, recovered is %d: %s", ErrBelowL1, last, n, t.report.belowL1(t.report.Batch))
 	case last > n:
 		return now, fmt.Errorf("%w: an anchor of the lost cluster has landed and brought batch %d: recover again, which resumes from here", ErrMoved, last)
 	case last < n:

@@ -53,7 +53,7 @@ func TestOnlyATakeOverLeavesANotice(t *testing.T) {
 	}
 	w.wantNotices(1, "after an interrupted recovery")
 
-	quorum, err := recovery.PlanQuorum(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), w.survivor(0))
+	quorum, err := recovery.NewPlan(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), stateOf(w.survivor(0)))
 	w.check(err)
 	defer quorum.Close()
 	_, err = quorum.Run(t.Context())

@@ -71,7 +71,7 @@ func TestRecoverFromTheArchiveAlone(t *testing.T) {
 	if h := m.Status().Heads; h.Sealed != 3 || h.Committed != 0 || h.Proven != 0 || h.Finalized != 0 {
 		t.Errorf("nobody has asked L1, and clients are told the heads %+v", h)
 	}
-	if !strings.Contains(remedy.Causes(m.Cursor())[0].Exit, "recover l1") || len(r.Next) == 0 {
+	if !strings.Contains(remedy.Causes(m.Cursor())[0].Exit, "holdfast recover") || len(r.Next) == 0 {
 		t.Errorf("halt %+v, next %q", m.Cursor().Halts()[0], r.Next)
 	}
 	if _, err = recovery.PlanDA(t.Context(), c, [32]byte{1}); !errors.Is(err, recovery.ErrNoRoot) {
@@ -211,10 +211,10 @@ func TestRecoverQuorum(t *testing.T) {
 	before := w.m.Status()
 
 	c := w.config(filepath.Join(t.TempDir(), "data"))
-	plan, err := recovery.PlanQuorum(t.Context(), c, dir)
+	plan, err := recovery.NewPlan(t.Context(), c, stateOf(dir))
 	w.check(err)
 	defer plan.Close()
-	if plan.Report.Lost.Basis != "none" || plan.Held.Batch != 3 {
+	if plan.Report.Lost.Basis != "none" || plan.Report.Batch != 3 {
 		t.Errorf("plan %+v", plan.Report)
 	}
 	r, err := plan.Run(t.Context())
@@ -248,7 +248,8 @@ func TestRecoverQuorum(t *testing.T) {
 	w.anchor(4)
 
 	// A survivor behind L1 is no source.
-	if _, err = recovery.PlanQuorum(t.Context(), w.config(t.TempDir()), dir); !errors.Is(err, fsm.ErrStanding) {
+	_, err = recovery.NewPlan(t.Context(), w.config(t.TempDir()), stateOf(dir))
+	if !errors.Is(err, recovery.ErrUnanchored) {
 		t.Errorf("a survivor behind L1: %v", err)
 	}
 }
@@ -276,7 +277,7 @@ func TestRecoverQuorumFarAheadOfL1(t *testing.T) {
 		t.Fatalf("%d versions are kept: none was let go", kept)
 	}
 	c := w.config(filepath.Join(t.TempDir(), "data"))
-	plan, err := recovery.PlanQuorum(t.Context(), c, w.survivor(0))
+	plan, err := recovery.NewPlan(t.Context(), c, stateOf(w.survivor(0)))
 	w.check(err)
 	defer plan.Close()
 	_, err = plan.Run(t.Context())
@@ -298,7 +299,7 @@ func TestRecoverQuorumBeforeTheFirstCommit(t *testing.T) {
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(0)
 	c := w.config(filepath.Join(t.TempDir(), "data"))
-	plan, err := recovery.PlanQuorum(t.Context(), c, w.survivor(0))
+	plan, err := recovery.NewPlan(t.Context(), c, stateOf(w.survivor(0)))
 	w.check(err)
 	defer plan.Close()
 	r, err := plan.Run(t.Context())

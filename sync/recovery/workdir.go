@@ -3,10 +3,14 @@ package recovery
 import (
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/gofrs/flock"
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -19,22 +23,50 @@ type workDir string
 const (
 	stateFile   = "state"
 	lineageFile = "lineage"
+	lockFile    = "lock"
 )
 
 func (w workDir) path(name string) string { return filepath.Join(string(w), name) }
 
 func (w workDir) remove() error { return os.RemoveAll(string(w)) }
 
-// open makes the work directory, or removes incomplete files that an interrupted run left there.
-func (w workDir) open() error {
-	err := os.MkdirAll(string(w), 0o750)
+// open makes and locks the work directory, and removes incomplete files that an interrupted run left there. Without
+// the lock, a second run would take the first for an interrupted one, and give its lineage another state.
+func (w workDir) open() (unlock func(), err error) {
+	if err = os.MkdirAll(string(w), 0o750); err != nil {
+		return nil, fmt.Errorf("recovery: work directory: %w", err)
+	}
+	if unlock, err = w.lock(); err != nil {
+		return nil, err
+	}
+	if _, err = durable.Sweep(string(w)); err != nil {
+		unlock()
+		return nil, fmt.Errorf("recovery: work directory: %w", err)
+	}
+	return unlock, nil
+}
+
+func (w workDir) lock() (unlock func(), _ error) {
+	l := flock.New(w.path(lockFile))
+	switch free, err := l.TryLock(); {
+	case err != nil:
+		return nil, fmt.Errorf("recovery: lock the work directory: %w", err)
+	case !free:
+		return nil, fmt.Errorf("%w in %s: wait for it, or interrupt it", ErrBusy, w)
+	}
+	return func() { _ = l.Unlock() }, nil // the lock ends with the process at the latest
+}
+
+// checkFree returns an error if a run holds the work directory. It creates nothing.
+func (w workDir) checkFree() error {
+	if _, err := os.Stat(w.path(lockFile)); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	unlock, err := w.lock()
 	if err == nil {
-		_, err = durable.Sweep(string(w))
+		unlock()
 	}
-	if err != nil {
-		return fmt.Errorf("recovery: work directory: %w", err)
-	}
-	return nil
+	return err
 }
 
 // save writes the replay's state into the work directory.
@@ -78,6 +110,11 @@ func (w workDir) saved() (_ start, hash [32]byte, ok bool) {
 func (w workDir) drawn(lineage [16]byte) bool {
 	text, err := os.ReadFile(w.path(lineageFile))
 	return err == nil && strings.HasPrefix(string(text), hexOf(lineage[:])) // older releases wrote more after it
+}
+
+// forgetLineage makes the next run draw a lineage of its own.
+func (w workDir) forgetLineage() error {
+	return errors.Join(os.Remove(w.path(lineageFile)), durable.SyncDirectory(string(w)))
 }
 
 // drawLineage draws the new lineage at random. If owner, which has the contract, is the lineage of an

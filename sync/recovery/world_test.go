@@ -304,7 +304,16 @@ func (w *world) config(dir string) recovery.Config {
 			{ID: "a", Addr: "127.0.0.1:1"}, {ID: "b", Addr: "127.0.0.1:2"}, {ID: "c", Addr: "127.0.0.1:3"},
 		}},
 		Genesis: w.genesis(), TakeOver: w.signer(guardian), Poll: 20 * time.Millisecond,
+		Force: true, // most tests recover less on purpose
 	}
+}
+
+func restoreOf(b *recovery.Backup) recovery.Request {
+	return recovery.Request{Backups: []*recovery.Backup{b}, Restore: true}
+}
+
+func stateOf(survivor string) recovery.Request {
+	return recovery.Request{Goal: recovery.SurvivorsState, Directories: []string{survivor}}
 }
 
 // recovered restores a machine from a directory that a recovery has made.

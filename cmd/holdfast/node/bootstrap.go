@@ -97,9 +97,13 @@ func (b *bootstrapper) begin(ctx context.Context, of cluster.Beginning) (func(io
 		return nil, err
 	}
 	defer plan.Close()
-	if offered, failed := plan.Offered(ctx); failed != nil || offered {
-		return nil, cmp.Or(failed, fmt.Errorf("%w: `holdfast recover` has left it in the archive; "+
-			"stop all replicas, then start them", cluster.ErrHistoryExists))
+	switch refused := plan.Refusal(); {
+	case refused == nil:
+	case !refused.Needless:
+		return nil, fmt.Errorf("%w, or for a recovery to be safe: %s", cluster.ErrWaitForVoters, refused.Why)
+	default:
+		return nil, fmt.Errorf("%w: `holdfast recover` has left it in the archive; "+
+			"stop all replicas, then start them", cluster.ErrHistoryExists)
 	}
 	write, err := plan.Restore(ctx, of.Index)
 	if err == nil {

@@ -19,7 +19,8 @@ func WrapRecovery(err error) error {
 		errors.Is(err, storage.ErrChecksum), errors.Is(err, storage.ErrDamagedLog),
 		errors.Is(err, storage.ErrDamagedSnapshot):
 		return &Error{Inconsistent, err}
-	case errors.Is(err, recovery.ErrTarget), errors.Is(err, storage.ErrNotEmpty):
+	case errors.Is(err, recovery.ErrTarget), errors.Is(err, storage.ErrNotEmpty),
+		errors.Is(err, recovery.ErrQuarantined), errors.As(err, new(*recovery.RefusedError)):
 		return &Error{Usage, err}
 	}
 	return err

@@ -49,7 +49,20 @@ func OpenDAReader(ctx context.Context, a *app.App, file string) (*DAReader, erro
 }
 
 // NewDAReader is OpenDAReader for a configuration that is loaded.
-func NewDAReader(ctx context.Context, cfg *config.Config) (h *DAReader, err error) {
+func NewDAReader(ctx context.Context, cfg *config.Config) (*DAReader, error) {
+	return newDAReader(ctx, cfg, false)
+}
+
+// NewLazyDAReader is NewDAReader for a caller that can do without the archive. It succeeds while the archive does not
+// answer, but refuses a missing directory, which may only not be mounted.
+func NewLazyDAReader(ctx context.Context, cfg *config.Config) (*DAReader, error) {
+	if err := CheckArchiveExists(ctx, cfg); errors.Is(err, os.ErrNotExist) {
+		return nil, err
+	}
+	return newDAReader(ctx, cfg, true)
+}
+
+func newDAReader(ctx context.Context, cfg *config.Config, lazyArchive bool) (h *DAReader, err error) {
 	h = &DAReader{}
 	if h.Client, h.Contract, err = onchain.Open(ctx, cfg); err != nil {
 		return nil, err
@@ -60,7 +73,7 @@ func NewDAReader(ctx context.Context, cfg *config.Config) (h *DAReader, err erro
 	if err == nil || errors.Is(err, layer1.ErrNoFinality) {
 		providers, err = node.DAConfig(cfg)
 	}
-	if err == nil {
+	if providers.LazyArchive = lazyArchive; err == nil {
 		h.Set, err = da.Open(ctx, providers, h.Contract, kzg.NewProver().Hash)
 	}
 	if err != nil {

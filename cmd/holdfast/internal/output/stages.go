@@ -43,6 +43,8 @@ func StageText(stage string) string {
 		"recover_status": "checking recovery", "verify": "verifying", "wait": "waiting", "reconcile": "reconciling",
 		"read": "reading", "compare": "comparing", "execute": "executing",
 
+		string(recovery.StageLeader): "looking for a leader that still writes to the archive",
+
 		string(recovery.StageAnchors): "reading L1", string(recovery.StageCheckpoint): "loading the checkpoint",
 		string(recovery.StagePayloads): "reading payloads", string(recovery.StageReplay): "executing batches",
 		string(recovery.StageTakeOver): "taking over the contract", string(recovery.StageWrite): "writing the state",

@@ -1,7 +1,8 @@
 // Package recoverplan opens the sources of a recovery or a restore, shows its plan, and runs it with consent.
 //
-//	sources, err := flags.Open(ctx, a, true)
-//	err = recoverplan.RunPlan(ctx, a, flags, sources, given, makePlan)
+//	err := flags.Recover(ctx, a, recovery.Request{Goal: recovery.AnchoredState, Target: target})
+//
+// The guards are the planner's. This package only adds what the running replicas say.
 package recoverplan
 
 import (
@@ -9,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"slices"
 	"time"
 
@@ -41,14 +43,14 @@ read, how long that takes, and which data cannot be recovered. It reads every pa
 that the recovery needs. If one is missing, it names the recoveries that remain, and
 exits with status 1. If a recovery is interrupted, run it again: it resumes where it
 stopped. It makes one new data directory. Give each voter a copy of it, and start
-them all.`
+them all. The cluster begins closed.`
 
 // Flags are the flags of every recovery.
 type Flags struct {
 	File, dir, Evidence string
 	Dry, Accept         bool
-	Targeted            bool // the operator has named the state to recover, and so gives up later ones
 	unfinal, force      bool
+	withoutArchive      bool // the command must work while the archive does not answer
 	sign                onchain.SignerFlags
 }
 
@@ -78,7 +80,6 @@ func (f *Flags) NeedsDir() error {
 // Sources are the sources of a recovery.
 type Sources struct {
 	Config   recovery.Config
-	node     *config.Config
 	daReader *offline.DAReader // nil without an L1
 	set      *da.Set
 }
@@ -94,26 +95,31 @@ func (s *Sources) Close() error {
 // Open opens the L1 and the DA providers of the configuration, or only the archive if l1 is false.
 func (f *Flags) Open(ctx context.Context, a *app.App, l1 bool) (*Sources, error) {
 	if f.File == "" {
-		return nil, exitcode.Usagef("--config must name a voter's configuration: its sections l1, da and raft name the L1, the DA providers and the members")
+		return nil, errNoConfig()
 	}
 	cfg, err := a.LoadConfig(f.File, nil)
 	if err != nil {
 		return nil, err
 	}
 	a.WillWrite(f.dir)
-	s := &Sources{node: cfg}
-	if l1 {
-		if s.daReader, err = offline.OpenDAReader(ctx, a, f.File); err != nil {
-			return nil, err
-		}
-		s.set = s.daReader.Set
-		s.Config.Contract, s.Config.Client = s.daReader.Contract, s.daReader.Client
-	} else if s.set, err = offline.OpenArchive(ctx, cfg); err != nil {
+	s := &Sources{}
+	switch {
+	case !l1:
+		s.set, err = offline.OpenArchive(ctx, cfg)
+	case f.withoutArchive && cfg.Anchoring():
+		s.daReader, err = offline.NewLazyDAReader(ctx, cfg)
+	default:
+		s.daReader, err = offline.OpenDAReader(ctx, a, f.File)
+	}
+	if err != nil {
 		return nil, err
+	}
+	if l1 {
+		s.set, s.Config.Contract, s.Config.Client = s.daReader.Set, s.daReader.Contract, s.daReader.Client
 	}
 	c := &s.Config
 	c.Set, c.Machine, c.Directory, c.Evidence, c.Unfinal = s.set, offline.MachineConfig(), f.dir, f.Evidence, f.unfinal
-	c.Genesis, c.Cluster = node.Genesis(cfg), node.SeedConfig(cfg)
+	c.Genesis, c.Cluster, c.Own, c.Force = node.Genesis(cfg), node.SeedConfig(cfg), cfg.Node.DataDir, f.force
 	c.Progress = recoveryProgress(a.Printer)
 	c.Logger = slog.New(slog.NewTextHandler(textfile.Escape(a.Stderr), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	if f.sign.Key.Given() {
@@ -157,24 +163,86 @@ func recoveryProgress(out *output.Printer) func(recovery.Progress) {
 
 var errDeclined = errors.New("nothing was recovered")
 
+func errNoConfig() error {
+	return exitcode.Usagef("--config must name a voter's configuration: its sections l1, da and raft name the L1, " +
+		"the DA providers and the members")
+}
+
 func errNoConsent() error {
 	return exitcode.Usagef("the data that the plan calls lost may be lost for good: " +
 		"give --accept-data-loss to accept that, or bring back a replica that still has it")
 }
 
-// Plan is a planned recovery or restore.
-type Plan interface {
-	Check(ctx context.Context) error
-	DryRun() *recovery.Report
-	Run(ctx context.Context) (*recovery.Report, error)
-	Close()
+// Recover plans a request, and shows the plan or carries it out with the operator's consent.
+func (f *Flags) Recover(ctx context.Context, a *app.App, r recovery.Request) (err error) {
+	if f.File == "" {
+		return errNoConfig()
+	}
+	cfg, _, err := a.ReadConfig(f.File, nil) // Open prints the warnings
+	if err != nil {
+		return err
+	}
+	voters := askReplicas(ctx, a, cfg)
+	if why := voters.needless(); why != "" && r.UsesEverySource() && !f.force { // this answer needs no L1
+		return f.notNeeded(a, why)
+	}
+	if err = f.NeedsDir(); err != nil && !cfg.Anchoring() {
+		return fmt.Errorf("this cluster has no L1, so %w", err)
+	}
+	f.withoutArchive = r.Goal == recovery.AnchoredState
+	s, err := f.Open(ctx, a, f.withoutArchive || r.Goal != recovery.ArchivedState && cfg.Anchoring())
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	if s.Config.Running = voters.running(); f.dir == "" && r.UsesEverySource() && cfg.Anchoring() {
+		if err = f.prepareOffer(a, cfg, &s.Config); err != nil {
+			return err
+		}
+	}
+	plan, err := recovery.NewPlan(ctx, s.Config, r)
+	if err != nil {
+		return exitcode.WrapRecovery(err)
+	}
+	defer plan.Close()
+	plan.Report.Found = append(voters.findings(), plan.Report.Found...)
+	return f.carryOut(ctx, a, plan, r.UsesEverySource())
+}
+
+// carryOut runs a plan if nothing refuses it and the operator consents. asks allows a prompt for that.
+func (f *Flags) carryOut(ctx context.Context, a *app.App, plan *recovery.Plan, asks bool) error {
+	refused := plan.Refusal()
+	if refused != nil && refused.Needless {
+		return f.notNeeded(a, refused.Why)
+	}
+	if f.Dry || !f.Accept || refused != nil {
+		if err := f.show(ctx, a.Printer, plan); err != nil || f.Dry {
+			return err
+		}
+	}
+	switch {
+	case refused != nil:
+		return exitcode.WrapRecovery(refused)
+	case f.Accept: // before the take-over, so that the operator can still interrupt
+		for _, x := range plan.Report.Refused {
+			a.Progress("not used: %s: %s", x.What, x.Why)
+		}
+		for _, w := range plan.Report.Warnings {
+			a.Progress("%s", w)
+		}
+	case !asks || !a.Interactive(os.Stdin):
+		return errNoConsent()
+	case !a.Confirm(ctx, os.Stdin, "The old cluster can never continue after this. Recover?"):
+		return errDeclined
+	}
+	return f.run(ctx, a.Printer, plan)
 }
 
 // show checks a plan and prints it: as the result of a dry run or a failed check, and otherwise on standard error.
-func (f *Flags) show(ctx context.Context, out *output.Printer, plan Plan, warnings []string) error {
+func (f *Flags) show(ctx context.Context, out *output.Printer, plan *recovery.Plan) error {
 	failed := plan.Check(ctx)
 	dry := plan.DryRun()
-	switch dry.Warnings = append(dry.Warnings, warnings...); {
+	switch {
 	case failed != nil && len(dry.Missing) == 0:
 		return exitcode.WrapRecovery(failed)
 	case f.Dry || failed != nil:
@@ -184,7 +252,7 @@ func (f *Flags) show(ctx context.Context, out *output.Printer, plan Plan, warnin
 }
 
 // run carries out a plan, and prints its report.
-func (f *Flags) run(ctx context.Context, out *output.Printer, plan Plan) error {
+func (f *Flags) run(ctx context.Context, out *output.Printer, plan *recovery.Plan) error {
 	r, err := plan.Run(ctx)
 	if err != nil {
 		return exitcode.WrapRecovery(err)
@@ -211,36 +279,3 @@ The new cluster continues under a new lineage. With the guardian's key (--key-fi
 the like) the command hands the contract over to it, and waits until that is final.
 From then on the old cluster accepts and anchors nothing. Without the key the new
 cluster waits for the take-over, and the report names the command for it.`
-
-// FromL1 recovers the state up to the target to. from names the checkpoint to begin with, if any.
-func (f *Flags) FromL1(ctx context.Context, a *app.App, to, from string) (err error) {
-	target, err := recovery.ParseTarget(to)
-	if err != nil {
-		return exitcode.Usagef("--to: %v", err)
-	}
-	if err = f.NeedsDir(); err != nil {
-		return err
-	}
-	f.Targeted = target.Kind != recovery.ToLatest
-	s, err := f.Open(ctx, a, true)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, s.Close()) }()
-	return RunPlan(ctx, a, f, s, recovery.Sources{},
-		func() (*recovery.Plan, error) { return recovery.PlanL1(ctx, s.Config, target, from) })
-}
-
-// WithSources passes the configuration's sources, which need no L1, to use.
-func (f *Flags) WithSources(ctx context.Context, a *app.App, use func(*Sources) error) (err error) {
-	cfg, _, err := a.ReadConfig(f.File, nil) // Open prints the warnings
-	if err != nil {
-		return err
-	}
-	s, err := f.Open(ctx, a, cfg.Anchoring())
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, s.Close()) }()
-	return use(s)
-}

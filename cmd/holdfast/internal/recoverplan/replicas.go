@@ -64,14 +64,14 @@ func askReplicas(ctx context.Context, a *app.App, cfg *config.Config) replicas {
 	return all
 }
 
-// running returns the names of those that run.
-func (all replicas) running() (ids []string) {
+// running returns those that run, as a fact for the planner.
+func (all replicas) running() (running []recovery.Replica) {
 	for _, r := range all {
 		if r.runs {
-			ids = append(ids, r.id)
+			running = append(running, recovery.Replica{ID: r.id, Sequence: r.status.GetHeads().GetApplied()})
 		}
 	}
-	return ids
+	return running
 }
 
 // led returns the status of a replica that has a history and a leader; nil if there is none.
@@ -133,18 +133,4 @@ func (all replicas) findings() (found []recovery.Finding) {
 		})
 	}
 	return found
-}
-
-// warnings says what speaks against a recovery up to a transition while these replicas run.
-func (all replicas) warnings(sequence uint64) (warnings []string) {
-	for _, r := range all {
-		if has := r.status.GetHeads().GetApplied(); sequence > 0 && has > sequence {
-			warnings = append(warnings, fmt.Sprintf("%s has %d more transitions: stop it, and run this on its host",
-				r.id, has-sequence))
-		}
-	}
-	if ids := all.running(); len(ids) > 0 {
-		warnings = append(warnings, "stop "+strings.Join(ids, ", ")+" before the recovery")
-	}
-	return warnings
 }

@@ -20,6 +20,9 @@ type Facts struct {
 	States    []State
 	Archived  []batch.Header          // the intact batches above that of EndHash
 	Rollbacks []cursor.RollbackRecord // all that the newest decisions have
+
+	// AsItIs asks for the first state as it is, whatever the other facts have. It must still continue L1's batches.
+	AsItIs bool
 }
 
 // Lineage is what the archive shows of a cluster besides its batches.
@@ -28,6 +31,8 @@ type Lineage struct {
 	InvalidMarks bool  // see [Trace]
 	// Began is the sequence at which a recovery started the cluster. With 0, that recovery is never corrected.
 	Began uint64
+	// Closed says that no operator has opened the cluster, so that it has taken only cancels and market updates.
+	Closed bool
 }
 
 // State is a whole state: a data directory, a backup or a checkpoint.
@@ -50,12 +55,24 @@ type Planned struct {
 	State      int
 	Newest     int  // the index of the newest state, from which the loss is counted; -1 if there is none
 	Superseded bool // a successor has replaced that state's cluster
+	// Corrected are the clusters that ran later than that of Lineage, the last one first.
+	Corrected []Correction
+}
+
+// Correction is a recovered cluster whose history is given up for a longer one of a predecessor.
+type Correction struct {
+	Lineage     [16]byte
+	Transitions uint64 // that it is known to have taken while it was closed
 }
 
 // Plan picks the longest safe history. That is the one of the last cluster that ran, because its clients were told of
-// it. But if that cluster has added nothing to the state that it was recovered with, its predecessor's history
-// contradicts nothing, and is taken if it is longer.
+// it. But if that cluster has not traded on the state that it was recovered with, its predecessor's history is taken
+// if it is longer than that state.
 func Plan(f Facts) Planned {
+	if f.AsItIs {
+		s := f.States[0]
+		return Planned{Replay: f.refuseAsItIs(s), Lineage: s.Lineage, Sequence: s.Sequence}
+	}
 	p := f.lastHistory()
 	i := slices.Index(f.Holders, p.Lineage)
 	if i < 0 || i == len(f.Holders)-1 {
@@ -64,19 +81,43 @@ func Plan(f Facts) Planned {
 	before := f
 	before.Holders = f.Holders[i+1:]
 	earlier := Plan(before)
-	if earlier.Sequence > p.Sequence && f.unchanged(p, f.trace(earlier.Lineage).LastMs) {
-		return earlier
+	longer := cmp.Or(cmp.Compare(f.Traded(earlier), f.Traded(p)), cmp.Compare(earlier.Sequence, p.Sequence)) > 0
+	if !longer || !f.unchanged(p, f.trace(earlier.Lineage).LastMs) {
+		return p
 	}
-	return p
+	l := f.Lineages[p.Lineage]
+	last := max(l.Began, p.Sequence, l.Mark.Sequence)
+	if p.Stranded != nil {
+		last = max(last, p.Stranded.LastSequence)
+	}
+	earlier.Corrected = slices.Insert(earlier.Corrected, 0, Correction{p.Lineage, last - l.Began})
+	return earlier
 }
 
-// unchanged reports whether a cluster has neither accepted a transition nor rolled back. Its predecessor ended at a
-// given time.
+// refuseAsItIs says why a state cannot continue L1's batches.
+func (f Facts) refuseAsItIs(s State) Refusal {
+	continues := s.Hash == f.EndHash || len(s.Sealed) > 0 && s.Sealed[0].ParentHash == f.EndHash
+	if !continues || s.OtherBook {
+		return OtherHistory
+	}
+	return s.Unfit
+}
+
+// Traded returns the length of a history without what its cluster took while it was closed. Otherwise a few cancels
+// would outweigh the orders that a correction brings back.
+func (f Facts) Traded(p Planned) uint64 {
+	if l := f.Lineages[p.Lineage]; l.Closed {
+		return min(p.Sequence, l.Began)
+	}
+	return p.Sequence
+}
+
+// unchanged reports whether a cluster has neither traded nor rolled back. Its predecessor ended at a given time.
 func (f Facts) unchanged(p Planned, sinceMs int64) bool {
 	l := f.Lineages[p.Lineage]
 	moved := p.Sequence > l.Began || p.Stranded != nil || l.Mark != Point{} && l.Mark.Sequence != l.Began
 	rolledBack := slices.ContainsFunc(f.Rollbacks, func(r cursor.RollbackRecord) bool { return r.TimeMs > sinceMs })
-	return l.Began > 0 && !l.InvalidMarks && !moved && !rolledBack
+	return l.Began > 0 && !l.InvalidMarks && (l.Closed || !moved) && !rolledBack
 }
 
 // lastHistory returns the history of the last cluster that ran.

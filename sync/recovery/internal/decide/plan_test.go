@@ -1,6 +1,7 @@
 package decide
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
@@ -90,6 +91,83 @@ func TestPlan(t *testing.T) {
 		}
 		if got := Plan(f); got.Sequence != c.want {
 			t.Errorf("%s: transition %d, want %d", name, got.Sequence, c.want)
+		}
+	}
+}
+
+// Our cluster has archived 20 transitions. Theirs was recovered with fewer or as many, and is closed.
+func TestAClosedSuccessorIsCorrected(t *testing.T) {
+	one := child(batch.Header{}, 10, 100)
+	theirBatch := func(parent batch.Header, sequence uint64) batch.Header {
+		h := child(parent, sequence, 400)
+		h.Lineage = theirs
+		return h
+	}
+	for name, c := range map[string]struct {
+		began, marked uint64
+		archived      batch.Header
+		want, lost    uint64
+	}{
+		"an idle one":              {began: 10, marked: 10, want: 20},
+		"one without a mark":       {began: 12, archived: theirBatch(one, 11), want: 20},
+		"marked cancels":           {began: 10, marked: 13, want: 20, lost: 3},
+		"more cancels than orders": {began: 10, archived: theirBatch(one, 25), want: 20, lost: 15},
+		"cancels after a gap":      {began: 10, archived: theirBatch(theirBatch(one, 12), 14), want: 20, lost: 4},
+		"one that lacks nothing":   {began: 20, archived: theirBatch(one, 25), want: 25},
+	} {
+		l := Lineage{Began: c.began, Closed: true}
+		if c.marked > 0 {
+			l.Mark = Point{Sequence: c.marked, Batch: 9, TimeMs: 500}
+		}
+		p := Plan(Facts{
+			EndHash: one.Hash(), EndSequence: 10, Holders: [][16]byte{theirs, ours},
+			Archived: []batch.Header{child(one, 20, 200), c.archived}, Lineages: map[[16]byte]Lineage{theirs: l},
+		})
+		var want []Correction
+		if c.want == 20 {
+			want = []Correction{{theirs, c.lost}}
+		}
+		if p.Sequence != c.want || !slices.Equal(p.Corrected, want) {
+			t.Errorf("%s: transition %d, corrected %v; want %d and %v", name, p.Sequence, p.Corrected, c.want, want)
+		}
+	}
+}
+
+// Both clusters were closed, and the later one lacks only the cancels of the earlier one.
+func TestAClosedClustersCancelsComeBack(t *testing.T) {
+	one := child(batch.Header{}, 10, 100)
+	p := Plan(Facts{
+		EndHash: one.Hash(), EndSequence: 10, Holders: [][16]byte{theirs, ours},
+		Archived: []batch.Header{child(one, 15, 200)},
+		Lineages: map[[16]byte]Lineage{
+			ours: {Began: 10, Closed: true}, theirs: {Began: 10, Closed: true, Mark: Point{Sequence: 10, TimeMs: 500}},
+		},
+	})
+	if p.Sequence != 15 {
+		t.Errorf("%+v", p)
+	}
+}
+
+func TestAStateAsItIs(t *testing.T) {
+	one := child(batch.Header{}, 10, 100)
+	two, other := child(one, 20, 200), child(batch.Header{}, 11, 100)
+	forked := child(other, 20, 200)
+	unfit, book := stateAt(Directory, one, 15, 150), stateAt(Directory, one, 15, 150)
+	unfit.Unfit, book.OtherBook = LacksUnverified, true
+	for name, c := range map[string]struct {
+		state State
+		want  Refusal
+	}{
+		"at L1's last batch":     {stateAt(Directory, one, 15, 150), ""},
+		"beyond it":              {stateAt(Directory, two, 25, 250, two), ""},
+		"at another batch":       {stateAt(Directory, other, 15, 150), OtherHistory},
+		"beyond another batch":   {stateAt(Directory, forked, 25, 250, forked), OtherHistory},
+		"of another book":        {book, OtherHistory},
+		"without needed batches": {unfit, LacksUnverified},
+	} {
+		p := Plan(Facts{AsItIs: true, EndHash: one.Hash(), States: []State{c.state}, Archived: []batch.Header{two}})
+		if p.Replay != c.want || p.Sequence != c.state.Sequence || p.Lineage != ours || p.Path != nil {
+			t.Errorf("%s: %+v, want %q", name, p, c.want)
 		}
 	}
 }

@@ -29,14 +29,11 @@ Stop the replicas first. Their sessions end.
 			}
 			ctx := cmd.Context()
 			return backupstore.Read(ctx, args[0], func(b *recovery.Backup) error {
-				return f.WithSources(ctx, a, func(s *recoverplan.Sources) error {
-					return recoverplan.RunPlan(ctx, a, &f, s, recovery.Sources{Backups: []*recovery.Backup{b}},
-						func() (*recovery.RestorePlan, error) { return recovery.PlanRestore(ctx, s.Config, b) })
-				})
+				return f.Recover(ctx, a, recovery.Request{Backups: []*recovery.Backup{b}, Restore: true})
 			})
 		},
 	}
 	f.Add(c.Flags(), true)
-	c.Flags().StringVar(&f.Evidence, "evidence", "", "data directory of an old replica, to report exactly what is lost")
+	c.Flags().StringVar(&f.Evidence, "evidence", "", "data directory of an old replica, to count what is lost")
 	return c
 }

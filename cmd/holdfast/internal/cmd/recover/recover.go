@@ -2,7 +2,6 @@
 package recovercmd
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -26,7 +25,9 @@ and reads L1, the archive, the configuration's data directory, and any --survivo
 recovery is needed. It changes nothing until you confirm, or give --accept-data-loss.
 
 Stop all replicas first. Afterwards start them all: each takes the recovered state from
-the archive. If the command is interrupted, run it again.` + recoverplan.TakeOverHelp
+the archive. The cluster begins closed, until ` + "`holdfast cluster resume`" + ` opens it. Until
+then you can recover again with a further source. If the command is interrupted, run it
+again.` + recoverplan.TakeOverHelp
 	var newest recoverplan.Newest
 	newest.Add(c.Flags())
 	c.RunE = func(cmd *cobra.Command, args []string) error {
@@ -69,15 +70,25 @@ func newRecoverCheckpoint(a *app.App) *cobra.Command {
 func addRecoveryFromL1(a *app.App, c *cobra.Command) *cobra.Command {
 	var f recoverplan.Flags
 	var to string
-	c.RunE = func(cmd *cobra.Command, _ []string) error { return f.FromL1(cmd.Context(), a, to, cmd.Flags().Arg(0)) }
+	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		target, err := recovery.ParseTarget(to)
+		if err != nil {
+			return exitcode.Usagef("--to: %v", err)
+		}
+		if err = f.NeedsDir(); err != nil {
+			return err
+		}
+		return f.Recover(cmd.Context(), a,
+			recovery.Request{Goal: recovery.AnchoredState, Target: target, From: cmd.Flags().Arg(0)})
+	}
 	f.Add(c.Flags(), true)
 	c.Flags().StringVar(&to, "to", "latest", `state to recover: latest, finalized, "batch N", "block N" (of L1) or "root 0x..."`)
-	c.Flags().StringVar(&f.Evidence, "evidence", "", "data directory of an old replica, to report exactly what is lost")
+	c.Flags().StringVar(&f.Evidence, "evidence", "", "data directory of an old replica, to count what is lost")
 	return c
 }
 
 func newRecoverDA(a *app.App) *cobra.Command {
-	f := recoverplan.Flags{Targeted: true}
+	var f recoverplan.Flags
 	var root string
 	c := &cobra.Command{
 		Use: "da", Short: "Recover a state from the archive alone, while L1 is down", Args: cli.NoArgs,
@@ -95,24 +106,21 @@ reading only. When L1 answers, recover again with ` + "`holdfast recover`" + `.
 			if err = f.NeedsDir(); err != nil {
 				return err
 			}
-			s, err := f.Open(cmd.Context(), a, false)
-			if err != nil {
-				return err
-			}
-			defer func() { err = errors.Join(err, s.Close()) }()
-			return recoverplan.RunPlan(cmd.Context(), a, &f, s, recovery.Sources{},
-				func() (*recovery.Plan, error) { return recovery.PlanDA(cmd.Context(), s.Config, [32]byte(b)) })
+			return f.Recover(cmd.Context(), a, recovery.Request{
+				Goal: recovery.ArchivedState, Target: recovery.Target{Kind: recovery.ToRoot, Root: [32]byte(b)},
+			})
 		},
 	}
 	f.Add(c.Flags(), false)
 	c.Flags().StringVar(&root, "root", "", "root of the state to recover")
-	c.Flags().StringVar(&f.Evidence, "evidence", "", "data directory of an old replica, to report exactly what is lost")
+	c.Flags().StringVar(&f.Evidence, "evidence", "", "data directory of an old replica, to count what is lost")
 	return c
 }
 
 func newRecoverQuorum(a *app.App) *cobra.Command {
 	var f recoverplan.Flags
 	var survivor string
+	var quarantined bool
 	c := &cobra.Command{
 		Use: "quorum", Short: "Continue with one surviving replica after the majority is lost for good",
 		Args: cli.NoArgs,
@@ -129,15 +137,15 @@ first. The command reads its directory and does not change it.
 			if err = f.NeedsDir(); err != nil {
 				return err
 			}
-			ctx := cmd.Context()
-			return f.WithSources(ctx, a, func(s *recoverplan.Sources) error {
-				return recoverplan.RunPlan(ctx, a, &f, s, recovery.Sources{Directories: []string{survivor}},
-					func() (*recovery.QuorumPlan, error) { return recovery.PlanQuorum(ctx, s.Config, survivor) })
+			return f.Recover(cmd.Context(), a, recovery.Request{
+				Goal: recovery.SurvivorsState, Directories: []string{survivor}, AcceptQuarantined: quarantined,
 			})
 		},
 	}
 	f.Add(c.Flags(), true)
 	c.Flags().StringVar(&survivor, "survivor", "", "data directory of the stopped survivor with the newest log")
+	c.Flags().BoolVar(&quarantined, "accept-quarantined", false,
+		"continue with a survivor that is quarantined, because its root was right and the majority's was wrong")
 	return c
 }
 
