@@ -160,7 +160,7 @@ func (a *applier) executeEntry(result *Result) error {
 	r.beginRecording()
 	for i := range a.entry.Submissions {
 		s, receipt := &a.entry.Submissions[i], &receipts[i]
-		if err := a.applySubmission(s, halted && (!takesCancels || !protects(s.Transition.Kind)), receipt); err != nil {
+		if err := a.applySubmission(s, halted && (!takesCancels || !s.Transition.Kind.Protects()), receipt); err != nil {
 			return err
 		}
 		if tookEffect(receipt) {
@@ -173,12 +173,6 @@ func (a *applier) executeEntry(result *Result) error {
 	}
 	a.keepOrderChanges()
 	return r.store.Err()
-}
-
-// protects reports whether a closed cluster takes a kind of transition. A recovery loses the last cancels and the last
-// halt of a market, and these must be repeated before anybody trades against the orders that are back.
-func protects(k command.Kind) bool {
-	return k == command.Cancel || k == command.CancelAll || k == command.UpdateMarket
 }
 
 // applySubmission fills in the receipt of one submission: a stored one for a

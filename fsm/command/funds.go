@@ -42,6 +42,10 @@ func (t *Transition) Token() (token Address) {
 // FromInbox reports whether a kind consumes an entry of the L1 queue, whose index is the transition's Inbox.
 func (k Kind) FromInbox() bool { return k == Deposit || k == Return || k == InboxExit }
 
+// Protects reports whether a recovered cluster takes a kind while it is closed. A recovery loses the last cancels and
+// the last halt of a market, and these must be repeated before anybody trades against the orders that are back.
+func (k Kind) Protects() bool { return k == Cancel || k == CancelAll || k == UpdateMarket }
+
 // Withdraws reports whether a transition of a payload has left a withdrawal of its Amount and Asset to its Address.
 func (t *Transition) Withdraws() bool {
 	return t.Amount != 0 && (t.Kind == Withdraw || t.Kind == Return || t.Kind == InboxExit)

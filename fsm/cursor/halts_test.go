@@ -451,3 +451,16 @@ func TestANewHaltKeepsTheCausesOfASharedRecord(t *testing.T) {
 		})
 	}
 }
+
+func TestARemedySaysWhetherItRecovers(t *testing.T) {
+	for _, kind := range cursor.HaltKinds() {
+		for obstacle := range cursor.ObstacleReplaced + 1 {
+			for _, r := range remedy.Of(cursor.New(), cursor.HaltRecord{Kind: kind, Batch: 2, Obstacle: obstacle}) {
+				all := strings.ReplaceAll(strings.Join(r.Commands, " "), "recover reconcile", "")
+				if r.Recovers != strings.Contains(all, "holdfast recover") {
+					t.Errorf("%s: %+v", kind, r)
+				}
+			}
+		}
+	}
+}

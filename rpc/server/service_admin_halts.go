@@ -33,7 +33,7 @@ func haltProto(cur *cursor.Cursor, h cursor.HaltRecord) *pb.ActiveHalt {
 
 func remediesProto(remedies []remedy.Remedy) (out []*pb.Remedy) {
 	for _, r := range remedies {
-		out = append(out, &pb.Remedy{Text: r.Text, Commands: r.Commands})
+		out = append(out, &pb.Remedy{Text: r.Text, Commands: r.Commands, Recovers: r.Recovers})
 	}
 	return out
 }

@@ -210,7 +210,7 @@ func (p *Plan) onlyCancelled(ctx context.Context, lineage [16]byte, after uint64
 // end is the sequence of the last of all. Those of L1's queue do not count, because they are read again.
 func lastTrade(transitions []command.Transition, end uint64) uint64 {
 	for i, t := range slices.Backward(transitions) {
-		if k := t.Kind; k != command.Cancel && k != command.CancelAll && k != command.UpdateMarket && !k.FromInbox() {
+		if !t.Kind.Protects() && !t.Kind.FromInbox() {
 			return end - uint64(len(transitions)-1-i)
 		}
 	}
@@ -390,7 +390,7 @@ func (p *Plan) addRecovered(ctx context.Context, m *Manifest, longer bool, linea
 func objects(d, others *fsm.Decisions) bool {
 	return others == nil || len(rollbacksBetween(others, d)) > 0 ||
 		slices.ContainsFunc(d.Cursor.Halts(), func(h cursor.HaltRecord) bool {
-			return others.Cursor.HaltedFor(h.Kind)&h.Scope == 0
+			return h.Kind != cursor.HaltRecovered && others.Cursor.HaltedFor(h.Kind)&h.Scope == 0
 		})
 }
 

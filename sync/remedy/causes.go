@@ -80,7 +80,7 @@ func (f facts) disputedRoots() []Remedy {
 	if f.c.Inherited(f.HaltRecord) {
 		return []Remedy{choice("the cluster has been recovered since", f.resume)}
 	}
-	return []Remedy{choice(
+	return []Remedy{recovery(
 		"stop all replicas, and restart them from the data of a correct one, here node1 (disputed-roots.md)",
 		"holdfast recover quorum --survivor cluster/node1/data --dir recovered --accept-data-loss"+withConfig)}
 }
@@ -100,14 +100,14 @@ func (f facts) finalityReorg() []Remedy {
 	return []Remedy{
 		choice("compare the finalized block with sources that you trust, and take an endpoint that lies out of "+
 			"l1.endpoints", f.resume),
-		choice("if the chain itself went back, stop the cluster and recover it as a new lineage", recoverAll),
+		recovery("if the chain itself went back, stop the cluster and recover it as a new lineage", recoverAll),
 	}
 }
 
 func (f facts) orphanedDeposits() []Remedy {
 	return []Remedy{
 		choice("wait until L1 has queued the same deposits again", f.resume),
-		choice("if it never does, stop the cluster and recover it as a new lineage", recoverAll),
+		recovery("if it never does, stop the cluster and recover it as a new lineage", recoverAll),
 	}
 }
 
@@ -116,7 +116,7 @@ func (f facts) olderCopy() []Remedy {
 		return []Remedy{choice("the cluster has been recovered since", f.resume)}
 	}
 	return []Remedy{
-		choice("stop all replicas, and put back newer data directories, or catch up from the archive and L1",
+		recovery("stop all replicas, and put back newer data directories, or catch up from the archive and L1",
 			recoverAll),
 		choice("continue from this state, and lose the later transitions that L1 lacks", acceptForeign, f.resume),
 	}
@@ -131,7 +131,7 @@ func (f facts) thawed() []Remedy {
 }
 
 func (facts) recoveredWithoutL1() []Remedy {
-	return []Remedy{choice("when L1 answers, stop the replicas, and recover again", recoverAll)}
+	return []Remedy{recovery("when L1 answers, stop the replicas, and recover again", recoverAll)}
 }
 
 func (f facts) heldBack() []Remedy {

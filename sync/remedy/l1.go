@@ -69,9 +69,9 @@ func PastObstacle(d cursor.HaltDetails) []Remedy {
 		return revertOr(d, choice("if this release lacks the batch's program, upgrade it; otherwise "+newContract,
 			exportBook))
 	case cursor.ObstacleNetDiffs:
-		return revertOr(d, choice("stop the cluster, and recover it from L1", recoverAll))
+		return revertOr(d, recovery("stop the cluster, and recover it from L1", recoverAll))
 	case cursor.ObstacleFinalized:
-		return []Remedy{choice("L1 contradicts what it had finalized, so stop the cluster and recover it", recoverAll)}
+		return []Remedy{recovery("L1 contradicts what it had finalized, so stop the cluster and recover it", recoverAll)}
 	case cursor.ObstacleReverted:
 		return []Remedy{rollBack, choice("send the reverted batches to L1 again", reAnchor)}
 	case cursor.ObstacleOlderLineage:
@@ -114,7 +114,7 @@ func (f facts) superseded() []Remedy {
 	last, _ := f.c.Batch(f.c.Heads().Committed)
 	takeOver := fmt.Sprintf("holdfast contract take-over --lineage %x --last %d --header-hash %x",
 		f.c.Epoch().Lineage, last.Number, last.HeaderHash)
-	again := choice("recover again from L1, which has moved on", recoverAll)
+	again := recovery("recover again from L1, which has moved on", recoverAll)
 	switch {
 	case f.Verified, v.Finding == cursor.Reverted:
 		return []Remedy{again}

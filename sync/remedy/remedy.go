@@ -22,6 +22,7 @@ import (
 type Remedy struct {
 	Text     string   // when to choose it, what to do first, and what it costs; it may be empty
 	Commands []string // whole command lines, to be run in this order
+	Recovers bool     // the last of them is a recovery, which replaces the cluster
 }
 
 // Advice returns remedies as one line, with each command between backquotes.
@@ -99,11 +100,11 @@ func avoidStoppedPlan(c *cursor.Cursor, remedies []Remedy) []Remedy {
 		at := slices.Index(r.Commands, rollBackTo(last.Plan.To))
 		if at >= 0 && last.Plan.Action == cursor.ActionRollBack {
 			text := strings.TrimPrefix(r.Text+"; a rollback has failed, so "+recovers, "; ")
-			remedies[i] = choice(text, append(r.Commands[:at:at], recoverL1)...)
+			remedies[i] = recovery(text, append(r.Commands[:at:at], recoverL1)...)
 		}
 		adopts := slices.Equal(r.Commands, []string{acceptForeign}) || slices.Equal(r.Commands, []string{dryRun, reconcile})
 		if adopts && last.Plan.Action == cursor.ActionAdopt { // L1 may hold other batches by now
-			return append(remedies, choice("if the adoption fails again, "+recovers, recoverL1))
+			return append(remedies, recovery("if the adoption fails again, "+recovers, recoverL1))
 		}
 	}
 	return remedies
@@ -134,7 +135,12 @@ const (
 
 // choice returns a remedy, and leaves empty commands out.
 func choice(text string, commands ...string) Remedy {
-	return Remedy{text, slices.DeleteFunc(commands, func(line string) bool { return line == "" })}
+	return Remedy{Text: text, Commands: slices.DeleteFunc(commands, func(line string) bool { return line == "" })}
+}
+
+// recovery returns a remedy whose last command recovers the cluster.
+func recovery(text string, commands ...string) Remedy {
+	return Remedy{Text: text, Commands: commands, Recovers: true}
 }
 
 func revertFrom(n uint64) string {

@@ -95,7 +95,7 @@ func (all replicas) needless() string {
 		return ""
 	}
 	for _, h := range s.GetActiveHalts() {
-		if strings.Contains(strings.ReplaceAll(h.GetExit(), "holdfast recover reconcile", ""), "holdfast recover ") {
+		if slices.ContainsFunc(h.GetRemedies(), (*pb.Remedy).GetRecovers) {
 			return ""
 		}
 	}

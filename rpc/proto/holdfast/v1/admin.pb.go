@@ -1060,7 +1060,9 @@ type Remedy struct {
 	// When to choose it, and what to do before the commands. May be empty.
 	Text string `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
 	// Whole command lines, to be run in this order. No argument has spaces or quotes.
-	Commands      []string `protobuf:"bytes,2,rep,name=commands,proto3" json:"commands,omitempty"`
+	Commands []string `protobuf:"bytes,2,rep,name=commands,proto3" json:"commands,omitempty"`
+	// Whether the last command is a recovery, which replaces the cluster.
+	Recovers      bool `protobuf:"varint,3,opt,name=recovers,proto3" json:"recovers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1107,6 +1109,13 @@ func (x *Remedy) GetCommands() []string {
 		return x.Commands
 	}
 	return nil
+}
+
+func (x *Remedy) GetRecovers() bool {
+	if x != nil {
+		return x.Recovers
+	}
+	return false
 }
 
 // HaltRequest names the activity to stop.
@@ -3195,10 +3204,11 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x05batch\x18\x04 \x01(\x04R\x05batch\x12\x1a\n" +
 	"\bdisputed\x18\x05 \x01(\bR\bdisputed\x12/\n" +
 	"\bremedies\x18\x06 \x03(\v2\x13.holdfast.v1.RemedyR\bremedies\x12\x12\n" +
-	"\x04exit\x18\a \x01(\tR\x04exit\"8\n" +
+	"\x04exit\x18\a \x01(\tR\x04exit\"T\n" +
 	"\x06Remedy\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x1a\n" +
-	"\bcommands\x18\x02 \x03(\tR\bcommands\"S\n" +
+	"\bcommands\x18\x02 \x03(\tR\bcommands\x12\x1a\n" +
+	"\brecovers\x18\x03 \x01(\bR\brecovers\"S\n" +
 	"\vHaltRequest\x12,\n" +
 	"\x05scope\x18\x01 \x01(\x0e2\x16.holdfast.v1.HaltScopeR\x05scope\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"o\n" +
