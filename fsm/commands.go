@@ -155,7 +155,7 @@ func (a *applier) executeEntry(result *Result) error {
 		result.Receipts = receipts
 	}
 	halted := r.cursor.Halted(cursor.ScopeIntake)
-	takesCancels := halted && r.minVersion >= ClosedCancels && r.cursor.OnlyClosed()
+	takesCancels := halted && r.takesCancels()
 	traded := 0
 	r.beginRecording()
 	for i := range a.entry.Submissions {
@@ -174,6 +174,9 @@ func (a *applier) executeEntry(result *Result) error {
 	a.keepOrderChanges()
 	return r.store.Err()
 }
+
+// takesCancels reports whether intake is halted only because the cluster is closed, and lets protective kinds pass.
+func (r *replica) takesCancels() bool { return r.minVersion >= ClosedCancels && r.cursor.OnlyClosed() }
 
 // applySubmission fills in the receipt of one submission: a stored one for a
 // repetition, or a new one.

@@ -28,6 +28,7 @@ type Status struct {
 	Activations    []command.Activate // sorted by batch
 	ClockMs        int64              // log time, which never moves back
 	IntakeHalted   bool
+	TakesCancels   bool // and market updates, although intake is halted
 	Lease          Lease
 	Sessions       int
 	Receipts       int      // unacknowledged ones with their fills and reductions, of all sessions
@@ -96,7 +97,8 @@ func (r *replica) status() Status {
 			EstimateBytes: len(r.open.transitions) * estimateBytes, Records: r.store.Touched(), Cost: r.cost(),
 		},
 		MinVersion: r.minVersion, ProgramVersion: r.programVersion(r.openNumber()), Activations: r.activations, ClockMs: r.clockMs,
-		IntakeHalted: r.cursor.Halted(cursor.ScopeIntake), Sessions: r.sessions.Len(), Deposits: r.store.Inbox().Next,
+		IntakeHalted: r.cursor.Halted(cursor.ScopeIntake), TakesCancels: r.takesCancels(),
+		Sessions: r.sessions.Len(), Deposits: r.store.Inbox().Next,
 		Receipts: r.sessions.Held(), Keys: r.sessions.Keyed(), Lease: r.lease, Backlog: r.backlog,
 		Versions: r.keptBatches, RetainedBytes: r.retainedBytes, Records: r.leaves, MaxRecords: r.maxRecords(),
 	}

@@ -19,7 +19,9 @@ import (
 func (a *adminService) halts() (texts []string, values []*pb.ActiveHalt) {
 	cur := a.cfg.Machine.Cursor()
 	for _, h := range remedy.Causes(cur) {
-		texts, values = append(texts, haltText(&h)), append(values, haltProto(cur, h))
+		value := haltProto(cur, h)
+		value.TakesCancels = h.Scope == command.ScopeIntake && a.cfg.Machine.Status().TakesCancels
+		texts, values = append(texts, haltText(&h)), append(values, value)
 	}
 	return texts, values
 }

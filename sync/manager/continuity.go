@@ -163,7 +163,7 @@ func (c *continuity) gather(found *traces) oldercopy.Facts {
 		Mark:  oldercopy.Mark{Sequence: mark.Sequence, Batch: mark.Batch, Index: mark.Index, TimeMs: mark.TimeMs},
 		Index: s.Index, BeganIndex: s.Index, Sealed: s.Batch, Began: s.Heads.Applied, Applied: s.Heads.Applied,
 		Open: uint64(s.Open.Transitions), OpenFirstMs: s.Open.FirstTimeMs, Cut: s.Cut.Number != 0,
-		IntakeHalted: s.IntakeHalted && !c.parts.Machine.Cursor().OnlyClosed(), OnCopy: c.parts.OnCopy,
+		IntakeHalted: s.IntakeHalted && !s.TakesCancels, OnCopy: c.parts.OnCopy,
 	}
 	if c.config.Strategy != "" && c.config.Strategy != consistency.AlertOnly {
 		f.L1Batch = found.l1Batch

@@ -124,7 +124,8 @@ func TestEveryRequestHasTheSameGuards(t *testing.T) {
 				w.trade(3)
 				c.Own, c.TakeOver = w.copies().survivor, nil
 			},
-			"more can be recovered", []string{"l1", "quorum", "restore"},
+			"more can be recovered",
+			[]string{"l1", "quorum", "restore"},
 		},
 		"a quarantined disk has more": {arrange: func(w *world, c *recovery.Config, _ copies) {
 			w.trade(3)
@@ -134,15 +135,18 @@ func TestEveryRequestHasTheSameGuards(t *testing.T) {
 		}},
 		"the archive has more": {
 			func(w *world, c *recovery.Config, _ copies) { w.batch(3); c.TakeOver = nil },
-			"more can be recovered", []string{"l1", "quorum"},
+			"more can be recovered",
+			[]string{"l1", "quorum"},
 		},
 		"the survivor is quarantined": {
 			func(w *world, _ *recovery.Config, from copies) { w.quarantine(from.survivor) },
-			"--accept-quarantined", []string{"newest", "quorum"},
+			"--accept-quarantined",
+			[]string{"newest", "quorum"},
 		},
 		"another contract": {
 			func(_ *world, c *recovery.Config, _ copies) { c.Genesis.Contract[0]++ },
-			"the configuration names", []string{"newest", "quorum", "restore"},
+			"the configuration names",
+			[]string{"newest", "quorum", "restore"},
 		},
 		"another key than the guardian's": {
 			func(w *world, c *recovery.Config, _ copies) { c.TakeOver = w.signer(submitter) },

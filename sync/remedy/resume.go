@@ -6,9 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 // Ending a halt can release a batch to L1, so an operator's resume ends only the causes that it names. The leader

@@ -109,12 +109,8 @@ func take(ctx context.Context, c *client.Client, steps []Step) error {
 }
 
 func submit(ctx context.Context, c *client.Client, all []command.Transition) error {
-	halts, err := remote.IntakeHalts(ctx, c)
-	if err != nil {
+	if err := remote.CheckIntake(ctx, c, all...); err != nil {
 		return err
-	}
-	if len(halts) > 0 { // the client would retry for as long as the halt lasts
-		return remote.HaltedError(halts)
 	}
 	session, err := c.OpenSession(ctx, wire.CommandLine)
 	if err != nil {

@@ -73,16 +73,12 @@ func (s *Request) Print(
 }
 
 // submit shows the receipt of an accepted transition that has reached the head. It returns an error at once while
-// intake is halted, because the client would retry for as long as the halt lasts.
+// a halt keeps the transition out.
 func (s *Request) submit(
 	ctx context.Context, a *app.App, c *client.Client, t command.Transition, head pb.Head, show func(*pb.Receipt) error,
 ) error {
-	halts, err := remote.IntakeHalts(ctx, c)
-	if err != nil {
+	if err := remote.CheckIntake(ctx, c, t); err != nil {
 		return err
-	}
-	if len(halts) > 0 {
-		return remote.HaltedError(halts)
 	}
 	x, err := s.begin(ctx, a, c, t)
 	if err != nil {

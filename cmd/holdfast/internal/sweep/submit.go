@@ -25,12 +25,8 @@ func (s *sweep) takeSession(ctx context.Context) error {
 	if s.session != nil {
 		return nil
 	}
-	halts, err := remote.IntakeHalts(ctx, s.client)
-	if err != nil {
+	if err := remote.CheckIntake(ctx, s.client); err != nil {
 		return err
-	}
-	if len(halts) > 0 { // the client would retry for as long as the halt lasts
-		return remote.HaltedError(halts)
 	}
 	now, err := s.client.GetLease(ctx)
 	if err != nil {

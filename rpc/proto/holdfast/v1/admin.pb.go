@@ -970,7 +970,9 @@ type ActiveHalt struct {
 	// The ways to end the halt in the present state, the safe choice first.
 	Remedies []*Remedy `protobuf:"bytes,6,rep,name=remedies,proto3" json:"remedies,omitempty"`
 	// The remedies as one line of text.
-	Exit          string `protobuf:"bytes,7,opt,name=exit,proto3" json:"exit,omitempty"`
+	Exit string `protobuf:"bytes,7,opt,name=exit,proto3" json:"exit,omitempty"`
+	// Whether the cluster takes cancels and market updates despite this halt of intake, as a closed one does.
+	TakesCancels  bool `protobuf:"varint,8,opt,name=takes_cancels,json=takesCancels,proto3" json:"takes_cancels,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1052,6 +1054,13 @@ func (x *ActiveHalt) GetExit() string {
 		return x.Exit
 	}
 	return ""
+}
+
+func (x *ActiveHalt) GetTakesCancels() bool {
+	if x != nil {
+		return x.TakesCancels
+	}
+	return false
 }
 
 // Remedy is one way to end a halt.
@@ -3195,7 +3204,7 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x19TransferLeadershipRequest\x12\x0e\n" +
 	"\x02to\x18\x01 \x01(\tR\x02to\"0\n" +
 	"\x1aTransferLeadershipResponse\x12\x12\n" +
-	"\x04from\x18\x01 \x01(\tR\x04from\"\xdf\x01\n" +
+	"\x04from\x18\x01 \x01(\tR\x04from\"\x84\x02\n" +
 	"\n" +
 	"ActiveHalt\x12,\n" +
 	"\x05scope\x18\x01 \x01(\x0e2\x16.holdfast.v1.HaltScopeR\x05scope\x12\x14\n" +
@@ -3204,7 +3213,8 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x05batch\x18\x04 \x01(\x04R\x05batch\x12\x1a\n" +
 	"\bdisputed\x18\x05 \x01(\bR\bdisputed\x12/\n" +
 	"\bremedies\x18\x06 \x03(\v2\x13.holdfast.v1.RemedyR\bremedies\x12\x12\n" +
-	"\x04exit\x18\a \x01(\tR\x04exit\"T\n" +
+	"\x04exit\x18\a \x01(\tR\x04exit\x12#\n" +
+	"\rtakes_cancels\x18\b \x01(\bR\ftakesCancels\"T\n" +
 	"\x06Remedy\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\tR\bcommands\x12\x1a\n" +

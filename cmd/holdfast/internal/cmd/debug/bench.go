@@ -4,6 +4,7 @@ package debugcmd
 
 import (
 	"context"
+	"errors"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc"
@@ -35,10 +36,10 @@ func benchEnv(a *app.App) bench.Env {
 			return a.DialOptions()
 		},
 		Halted: func(ctx context.Context, c *client.Client) error {
-			if halts, _ := remote.IntakeHalts(ctx, c); len(halts) > 0 { // a cluster that does not answer is not known to be halted
-				return remote.HaltedError(halts)
+			if halts, halted := errors.AsType[remote.HaltedError](remote.CheckIntake(ctx, c)); halted {
+				return halts
 			}
-			return nil
+			return nil // a cluster that does not answer is not known to be halted
 		},
 	}
 	if output.IsTerminal(a.Stderr) {
