@@ -91,7 +91,9 @@ func (c *Cursor) Renew(s Standing, at Context) error {
 		},
 	}
 	if at.MinVersion >= Consents { // the recovery holds reverted batches back itself
-		next.reverts = revertRecord{stored: true, recoveredIndex: at.Index, recoveredMs: at.TimeMs}
+		next.reverts = revertRecord{
+			stored: true, doubted: c.reverts.doubted, recoveredIndex: at.Index, recoveredMs: at.TimeMs,
+		}
 	}
 	if last, _ := c.LastVerdict(LocalCore); last.Finding == Divergent {
 		next.verdicts = []VerdictRecord{last}

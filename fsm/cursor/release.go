@@ -15,6 +15,9 @@ func (k HaltKind) raisesDoubt() bool { return k == HaltRecovered || k.row().disp
 // HaltedInDoubt reports whether anchoring has such a halt.
 func (c *Cursor) HaltedInDoubt() bool { return slices.ContainsFunc(c.halts, HaltRecord.raisesDoubt) }
 
+// RemovedInDoubt reports whether a rollback may have removed doubtful batches, which no later payout has shown.
+func (c *Cursor) RemovedInDoubt(r RollbackRecord) bool { return r.Number <= c.reverts.doubted }
+
 func (h HaltRecord) raisesDoubt() bool {
 	return h.Scope == ScopeAnchoring && slices.ContainsFunc(h.Kinds(), HaltKind.raisesDoubt)
 }

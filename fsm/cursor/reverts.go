@@ -20,8 +20,10 @@ const maxResent = 512
 type Revert struct {
 	First, Last uint64
 	Block       uint64
-	Index       uint64 // when the cursor learned of it
+	Index       uint64 // when the cursor last learned of it
 	TimeMs      int64
+	firstIndex  uint64 // and when first
+	firstMs     int64
 }
 
 // revertRecord is what the cursor knows about reverts, and about the recovery that ends those of a lost cluster.
@@ -29,6 +31,8 @@ type revertRecord struct {
 	stored bool     // the minimum version is at least Consents
 	open   Revert   // all undecided ones together; zero for none
 	resent []Revert // whose batches an operator has had sent again; replaced, never written
+
+	doubted uint64 // the number of the newest rollback that came during a doubt
 
 	recoveredIndex uint64 // when this lineage began
 	recoveredMs    int64
@@ -67,7 +71,7 @@ func (c *Cursor) FirstKept(r Revert) uint64 {
 // batch. No payout can show those batches, and the cluster would adopt them as its own. So only an operator's rollback
 // to that batch, or to an earlier one, decides about them.
 func (c *Cursor) Orphaned(r Revert) (to uint64, orphaned bool) {
-	seen, decided := HaltRecord{Index: r.Index, TimeMs: r.TimeMs}, uint64(math.MaxUint64)
+	seen, decided := HaltRecord{Index: r.firstIndex, TimeMs: r.firstMs}, uint64(math.MaxUint64)
 	for _, x := range slices.Backward(c.rollbacks) {
 		if r.First == 0 || !seen.Precedes(x.TimeMs, x.Index) {
 			break
@@ -126,6 +130,10 @@ func (e RevertSeen) apply(c *Cursor, at Context) error {
 func (r *revertRecord) add(later Revert) {
 	later.First = min(later.First, cmp.Or(r.open.First, later.First))
 	later.Last, later.Block = max(later.Last, r.open.Last), max(later.Block, r.open.Block)
+	later.firstIndex, later.firstMs = later.Index, later.TimeMs
+	if r.open.First != 0 && r.open.firstMs <= later.TimeMs {
+		later.firstIndex, later.firstMs = r.open.firstIndex, r.open.firstMs
+	}
 	r.open = later
 }
 
@@ -161,12 +169,15 @@ func (c *codec) revert(r *Revert) {
 	c.uint(&r.Block)
 	c.uint(&r.Index)
 	c.ms(&r.TimeMs)
+	c.uint(&r.firstIndex)
+	c.ms(&r.firstMs)
 }
 
 func (c *codec) revertRecord(r *revertRecord) {
 	c.flag(&r.stored)
 	c.revert(&r.open)
-	list(c, &r.resent, maxResent, 12, (*codec).revert)
+	list(c, &r.resent, maxResent, 21, (*codec).revert)
+	c.uint(&r.doubted)
 	c.uint(&r.recoveredIndex)
 	c.ms(&r.recoveredMs)
 }

@@ -74,6 +74,9 @@ func (c *Cursor) RollbackTo(n, applied uint64, reason string, evidence []byte, a
 		}
 	}
 	c.rollbacks = append(c.rollbacks, rec)
+	if c.reverts.stored && c.HaltedInDoubt() {
+		c.reverts.doubted = rec.Number
+	}
 	// A reorg's rollback decides nothing: the same reorg may bring the reverted batches back to L1.
 	if plan, planned := c.Reconciling(); planned {
 		c.reverts.remove(max(n, plan.To))

@@ -93,13 +93,13 @@ func (in *Input) whyUnvouched(h Held) string {
 }
 
 // own reports whether this cluster sealed a batch, and may take it back without asking (invariant 16). An operator's
-// rollback makes a batch foreign for as long as the guardian can revert it.
+// rollback makes a batch foreign for as long as the guardian can revert it. So does any rollback during a doubt.
 func (in *Input) own(h Held) bool {
 	if h.Verified {
 		return in.Cursor.Owns(h.HeaderHash)
 	}
 	since := in.rollbacksOver(h)
-	return len(since) > 0 && !slices.ContainsFunc(since, byOperator)
+	return len(since) > 0 && !slices.ContainsFunc(since, byOperator) && !in.Cursor.RemovedInDoubt(since[0])
 }
 
 // rollbacksOver returns the rollback that first removed a batch, and the later ones that went below its number. Those

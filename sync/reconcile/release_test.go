@@ -65,6 +65,8 @@ func TestOnlyARollbackDecidesAboutOrphanedRevertedBatches(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.Seal(cursor.Batch{Number: 4, HeaderHash: hash(9)})
+		record(t, c, cursor.Context{Index: 20, TimeMs: 20, MinVersion: version},
+			c.NoteRevert(cursor.RevertSeen{First: 3, Last: 3})) // the reorg has mined the revert again
 		in := unattended(c, 3, nil)
 		for _, in.Order = range []*reconcile.Order{nil, {}, {Reanchor: true}, {AcceptForeign: true}, {To: new(uint64(4))}} {
 			if d := reconcile.Decide(in); d.Verb != reconcile.Stop || d.L1Agrees || !strings.Contains(d.Exit, "--batch 2 ") {
@@ -77,6 +79,21 @@ func TestOnlyARollbackDecidesAboutOrphanedRevertedBatches(t *testing.T) {
 		in.Order = &reconcile.Order{To: new(uint64(3))}
 		if d := reconcile.Decide(in); d.Verb != reconcile.Act || !d.Release.KeepsReverted {
 			t.Errorf("version %d, a rollback to the reorg's batch: %+v", version, d)
+		}
+	}
+}
+
+// A reorg has rolled batch 4 back, and L1 holds it again.
+func TestABatchThatWasRemovedInDoubtIsForeign(t *testing.T) {
+	for doubt, want := range map[bool]reconcile.Verb{false: reconcile.Act, true: reconcile.Stop} {
+		c := world(t, 4, 1)
+		if c.StoreReverts(); doubt {
+			record(t, c, cursor.Context{MinVersion: cursor.Consents}, cursor.Closed())
+		}
+		rollBack(t, c, 3, afterReorg)
+		held := above(4, 4, func(h *reconcile.Held) { h.HeaderHash, h.Verified = hash(1004), false })
+		if d := reconcile.Decide(unattended(c, 4, held)); d.Verb != want {
+			t.Errorf("in doubt: %t, %+v", doubt, d)
 		}
 	}
 }

@@ -37,6 +37,7 @@ type learned struct {
 	keys     origin         // zero if none is a whole state
 	alleged  *fsm.Decisions // of the last record, if another account than the submitter has signed it
 	silent   [][16]byte     // the later holders of the contract, which have left no source
+	recorded bool           // the last record of the lineage that has the newest decisions has been read
 	markTerm uint64         // of the last mark of the lineage that has the newest decisions
 	down     bool           // the archive stayed unreachable, so reads are no longer repeated
 }
@@ -180,6 +181,7 @@ func (p *Plan) readRecords(ctx context.Context, lineage [16]byte, l *learned) (r
 		case errors.Is(err, fsm.ErrMinVersion):
 			return nil, err
 		case err == nil:
+			l.recorded = i == len(names)-1
 			records = append(records,
 				origin{"the leader's record " + name, decide.Record, termOf(name), fsm.Remains{Decisions: d}})
 		default:

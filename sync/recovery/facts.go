@@ -171,7 +171,8 @@ func (p *Plan) gatherClosed(ctx context.Context, f *decide.Facts) error {
 			}
 		}
 		d := known.newest.Decisions
-		l.Closed = d != nil && d.Genesis.Lineage == lineage &&
+		followed := known.recorded || known.newest.kind == decide.Directory // a checkpoint shows no later resume
+		l.Closed = followed && d != nil && d.Genesis.Lineage == lineage &&
 			d.Cursor.HaltedFor(cursor.HaltRecovered)&cursor.ScopeIntake != 0
 		if l.Closed {
 			if l.Closed, err = p.onlyCancelled(ctx, lineage, l.Began, f.Archived); err != nil {
@@ -362,7 +363,7 @@ func (p *Plan) addArchivedStates(ctx context.Context, planned decide.Planned, f 
 	for _, lineage := range p.holders {
 		m := checkpoints[lineage]
 		deposed := m != nil && planned.Replay == "" && m.Term > p.candidates[planned.State].term
-		if err == nil && m != nil && (m.Sequence > planned.Sequence || deposed) {
+		if err == nil && m != nil && (m.Sequence > f.Traded(planned) || deposed) {
 			err = p.addIfIntact(ctx, checkpointCandidate("checkpoint "+m.Name(), in, m))
 		}
 		if m = p.recoveredStates[lineage]; err == nil && m != nil {

@@ -105,6 +105,7 @@ func (p *Plan) seekCluster(ctx context.Context) objection {
 type surveyed struct {
 	plan *Plan // nil if there is no comparison
 	err  error // why that plan is incomplete; it still has the states that were read
+	read bool  // it has all directories and backups
 }
 
 // survey plans the newest state from every source at hand, unless the request does so itself, or gives that state up.
@@ -123,8 +124,11 @@ func (p *Plan) survey(ctx context.Context) surveyed {
 	c.Progress, c.Logger, c.Evidence = nil, nil, ""
 	all := newPlan(c, Request{Sources: from})
 	defer all.Close()
-	if err := all.plan(ctx); !errors.Is(err, ErrNothing) {
-		return surveyed{all, err}
+	if err := all.addStates(ctx); err != nil {
+		return surveyed{plan: all, err: err}
+	}
+	if err := all.planFromStates(ctx); !errors.Is(err, ErrNothing) {
+		return surveyed{plan: all, err: err, read: true}
 	}
 	return surveyed{}
 }
@@ -153,7 +157,9 @@ func (p *Plan) compareSources(others surveyed) objection {
 		o := objection{why: fmt.Sprintf("another source may have more, and could not be read (%v): see %s",
 			others.err, dryRun)}
 		ahead := func(c *candidate) bool { return p.beyond(c) > 0 }
-		o.warns = p.request.Goal == AnchoredState && !slices.ContainsFunc(all.candidates, ahead)
+		// A state of L1 needs no archive, and until the take-over it ends no other history.
+		o.warns = p.request.Goal == AnchoredState && p.config.TakeOver == nil && others.read &&
+			!slices.ContainsFunc(all.candidates, ahead)
 		return o
 	}
 	more := all.sequence > p.sequence
@@ -161,7 +167,7 @@ func (p *Plan) compareSources(others surveyed) objection {
 		more = all.Report.Batch > p.Report.Batch || all.Report.Unsealed > 0
 	}
 	switch {
-	case more:
+	case more, len(all.corrected) > 0 && all.lineage != p.lineage: // cancels can make the shorter history look longer
 		return objection{why: fmt.Sprintf("more can be recovered, up to transition %d, by %s",
 			all.sequence, everySource)}
 	case p.whole != nil && all.lineage != p.lineage:

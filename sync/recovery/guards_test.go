@@ -286,6 +286,20 @@ func TestABrokenArchiveDoesNotStopARecoveryFromL1(t *testing.T) {
 }
 
 // The second run names a further disk while the first waits for its take-over to become final.
+// The marks show that the cluster has stopped, but not what the disk has.
+func TestAnUnreadDiskStopsARecoveryFromL1(t *testing.T) {
+	t.Parallel()
+	w := newDecidingWorld(t, fsm.Version)
+	w.mark()
+	config := w.guarded()
+	config.TakeOver, config.Own = nil, filepath.Join(t.TempDir(), "loop")
+	w.check(os.Symlink(config.Own, config.Own))
+	_, err := w.attempt(config, recovery.Request{Goal: recovery.AnchoredState, Target: recovery.Target{Kind: recovery.ToLatest}})
+	if !strings.Contains(fmt.Sprint(err), "another source may have more") {
+		t.Error(err)
+	}
+}
+
 func TestTwoRunsShareNoLineage(t *testing.T) {
 	t.Parallel()
 	w := newDecidingWorld(t, fsm.Version)
@@ -321,9 +335,14 @@ func TestARecoveryIsCorrectedWhileItsClusterIsClosed(t *testing.T) {
 		then      func(*world) (directory string)
 		corrected bool
 	}{
-		"it is closed":              {func(*world) string { return "" }, true},
-		"its disk shows it closed":  {func(w *world) string { return w.survivor(0) }, true},
-		"it was opened":             {func(w *world) string { w.resumed(); w.record(submitter); return "" }, false},
+		"it is closed":             {func(*world) string { return "" }, true},
+		"its disk shows it closed": {func(w *world) string { return w.survivor(0) }, true},
+		"it was opened":            {func(w *world) string { w.resumed(); w.record(submitter); return "" }, false},
+		"only a checkpoint shows it closed": {func(w *world) string {
+			w.checkpoint()
+			w.check(os.RemoveAll(filepath.Join(w.archive, "decisions")))
+			return ""
+		}, false},
 		"only a batch shows trades": {func(w *world) string { w.resumed(); w.batch(9); return "" }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -331,7 +350,7 @@ func TestARecoveryIsCorrectedWhileItsClusterIsClosed(t *testing.T) {
 			w := newDecidingWorld(t, fsm.Version)
 			w.batch(3)
 			w.record(submitter)
-			began := w.applied()
+			began, backup := w.applied(), w.copies().backup
 			w.trade(orders)
 			from := recovery.Sources{Directories: []string{w.survivor(0)}}
 			m, _ := w.newest(recovery.Sources{}, w.signer(guardian))
@@ -353,6 +372,14 @@ func TestARecoveryIsCorrectedWhileItsClusterIsClosed(t *testing.T) {
 			w.mark()
 			if dir := c.then(w); dir != "" {
 				from.Directories = append(from.Directories, dir)
+			}
+			if c.corrected {
+				config := w.guarded()
+				config.Own = from.Directories[0]
+				_, err = w.attempt(config, recovery.Request{Backups: []*recovery.Backup{backup}, Restore: true})
+				if !strings.Contains(fmt.Sprint(err), "more can be recovered") {
+					t.Errorf("a restore that the cancels make look complete: %v", err)
+				}
 			}
 			_, r := w.newest(from, w.signer(guardian))
 			if !c.corrected {
