@@ -97,7 +97,7 @@
 // # Adding a cause of a halt
 //
 //   - Append its [HaltKind], and give it a row in haltRows (haltkinds.go): who may end it. Its remedies
-//     are a row in sync/remedy. A kind that is added after a release needs a minimum version of its own.
+//     are a case of byKind in sync/remedy. A kind that is added after a release needs a minimum version of its own.
 //   - Its safeguard proposes a [Halting] whenever the condition holds and [Cursor.Lacks] the halt.
 //   - Describe it in deploy/manual/repair/halts.md.
 //

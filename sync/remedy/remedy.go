@@ -68,14 +68,16 @@ func ownRemedies(c *cursor.Cursor, h cursor.HaltRecord) []Remedy {
 	if c.Contract().Frozen {
 		return f.frozen()
 	}
-	if slices.Contains(h.Kinds(), cursor.HaltRecoveredWithoutL1) { // also if it only shares the record, because a resume would end it too
+	// That halt counts also if it only shares the record, because a resume would end it too.
+	if slices.Contains(h.Kinds(), cursor.HaltRecoveredWithoutL1) {
 		return f.recoveredWithoutL1()
 	}
 	if scopes := h.Scope | c.HaltedFor(h.Kind); scopes != 0 {
 		if h.Kind == cursor.HaltOperator { // an operator halts each scope for a reason of its own
 			scopes = h.Scope
 		}
-		f.resume = resumeCommand(scopes, kindsOf(endedWith(c, scopes, []cursor.HaltKind{h.Kind}, !c.HaltsEndSingly()), h.Kind))
+		ending := endedWith(c, scopes, []cursor.HaltKind{h.Kind}, !c.HaltsEndSingly())
+		f.resume = resumeCommand(scopes, kindsOf(ending, h.Kind))
 	}
 	if dispute, _ := c.Dispute(); c.HaltsOn(dispute) && c.HaltedFor(cursor.HaltCoreDispute) == 0 &&
 		h.Scope == cursor.ScopeAnchoring && h.Kind != cursor.HaltCoreDispute {

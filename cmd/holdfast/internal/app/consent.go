@@ -46,9 +46,11 @@ func (a *App) PayoutTable(ctx context.Context, w io.Writer, p *pb.Payout) {
 	output.Row(w, fmt.Sprintf("from batch %d on, L1 pays out:", p.GetFirstBatch()))
 	for _, paid := range p.GetAssets() {
 		asset := a.Shown(ctx).Asset(paid.GetAsset())
-		output.Row(w, "  "+asset.Describe(paid.GetAmount()), fmt.Sprintf("in total; withdrawals: %d, the largest:", paid.GetCount()))
+		output.Row(w, "  "+asset.Describe(paid.GetAmount()),
+			fmt.Sprintf("in total; withdrawals: %d, the largest:", paid.GetCount()))
 		for _, x := range paid.GetLargest() {
-			output.Row(w, "    "+asset.Quantity(x.GetAmount()), fmt.Sprintf("to 0x%x, withdrawal %d", x.GetAddress(), x.GetIndex()))
+			output.Row(w, "    "+asset.Quantity(x.GetAmount()),
+				fmt.Sprintf("to 0x%x, withdrawal %d", x.GetAddress(), x.GetIndex()))
 		}
 	}
 	output.Row(w, "consent", p.GetConsent())

@@ -98,7 +98,8 @@ func runReconcile(ctx context.Context, a *app.App, req *pb.ReconcileRequest, wai
 	if err != nil {
 		return nil, err
 	}
-	stops := result.GetVerb() == pb.ReconcileVerb_RECONCILE_VERB_WAIT || result.GetVerb() == pb.ReconcileVerb_RECONCILE_VERB_STOP
+	verb := result.GetVerb()
+	stops := verb == pb.ReconcileVerb_RECONCILE_VERB_WAIT || verb == pb.ReconcileVerb_RECONCILE_VERB_STOP
 	err = a.Print(output.Document(result), func(w io.Writer) {
 		printReconciled(w, result, req.GetDryRun())
 		if stops || req.GetDryRun() {
