@@ -33,7 +33,7 @@ const counters = "" +
 	// Counts.
 	"count total done /open most ended sessions receipts entries failures rollbacks not_final unsealed " +
 	"transitions trades records accounts markets /orders book/orders leaves chunks frames payloads kinds/* position " +
-	"proved failed expired refused_invalid refused_malformed waiting_total " +
+	"corrected proved failed expired refused_invalid refused_malformed waiting_total " +
 	// Counts of benchmarks, drills and devnets.
 	"transitions_submitted transitions_acknowledged transitions_accepted transitions_rejected acknowledged_lost " +
 	"acknowledged_pending lost_beyond_l1 anchors_doubled anchors_duplicated served updates too_slow instructions " +
