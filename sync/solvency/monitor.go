@@ -81,10 +81,25 @@ func (m *Monitor) Report() *Report { return m.report.Load() }
 // Run polls at an interval until ctx ends.
 func (m *Monitor) Run(ctx context.Context, interval time.Duration) {
 	for {
-		if m.Poll(ctx); !sleep(ctx, interval) {
+		if !m.pause(ctx, m.Poll(ctx), interval) {
 			return
 		}
 	}
+}
+
+// pause waits for the next poll, and reports whether ctx has lasted. If the last one failed because the rollup was
+// behind, the next is due once that has caught up. Otherwise a restarted replica would say "unknown" for an interval.
+func (m *Monitor) pause(ctx context.Context, last *Report, interval time.Duration) bool {
+	behind, lagged := errors.AsType[behindError](last.Err)
+	if !lagged {
+		return sleep(ctx, interval)
+	}
+	for due := time.Now().Add(interval); sleep(ctx, min(retryPause, interval)); {
+		if m.config.Rollup.Position().Batch >= behind.verified || !time.Now().Before(due) {
+			return true
+		}
+	}
+	return false
 }
 
 // Poll compares once, building on earlier comparisons.

@@ -18,6 +18,13 @@ type reading struct {
 	reserves []layer1.Reserve
 }
 
+// behindError says that the rollup lacks a batch that L1 has verified, as a replica does while it catches up.
+type behindError struct{ verified, local uint64 }
+
+func (e behindError) Error() string {
+	return fmt.Sprintf("L1 has verified batch %d, and the local state is at batch %d", e.verified, e.local)
+}
+
 // readL1 reads the contract at a block, and checks that the rollup has the batch that it had verified.
 func (m *Monitor) readL1(ctx context.Context, block layer1.Block) (*reading, error) {
 	at := block.View()
@@ -46,8 +53,7 @@ func verifiedInbox(r Rollup, seen layer1.Inspection) (layer1.Inbox, error) {
 	own, err := r.SealedHeader(seen.Number)
 	switch {
 	case errors.Is(err, fsm.ErrUnknownBatch):
-		return layer1.Inbox{}, fmt.Errorf("L1 has verified batch %d, and the local state is at batch %d",
-			seen.Number, r.Position().Batch)
+		return layer1.Inbox{}, behindError{verified: seen.Number, local: r.Position().Batch}
 	case err != nil:
 		return layer1.Inbox{}, fmt.Errorf("the L1 endpoint is behind: it has verified only %w", err)
 	case own.Hash != seen.HeaderHash:
