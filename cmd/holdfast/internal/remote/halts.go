@@ -11,11 +11,11 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// HaltedError says that halts of intake keep a command from submitting. Each is described with its remedies.
-type HaltedError []string
+// HaltedError says that halts of intake keep a command from submitting. It describes each with its remedies.
+type HaltedError string
 
 func (e HaltedError) Error() string {
-	return "the cluster takes no transitions: " + textfile.Printable(strings.Join(e, "; "))
+	return "the cluster takes no transitions: " + textfile.Printable(string(e))
 }
 
 // CheckIntake asks some replica whether the cluster takes these transitions, or without any, those of every kind.
@@ -23,14 +23,14 @@ func (e HaltedError) Error() string {
 func CheckIntake(ctx context.Context, c *client.Client, ts ...command.Transition) error {
 	resp, err := client.Ask(ctx, c, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
 	protects := len(ts) > 0 && !slices.ContainsFunc(ts, func(t command.Transition) bool { return !t.Kind.Protects() })
-	var halts HaltedError
+	var halts []string
 	for _, h := range resp.GetActiveHalts() {
 		if h.GetScope() == pb.HaltScope_HALT_SCOPE_INTAKE && (!protects || !h.GetTakesCancels()) {
 			halts = append(halts, "intake halted: "+h.GetReason()+"; exit: "+h.GetExit())
 		}
 	}
 	if len(halts) > 0 {
-		return halts
+		return HaltedError(strings.Join(halts, "; "))
 	}
 	return err
 }

@@ -55,7 +55,7 @@ func TestHaltDrainsToAnL1ThatWasNeverReached(t *testing.T) {
 }
 
 func TestHaltReasonStaysOnItsLine(t *testing.T) {
-	if text := remote.HaltedError([]string{"intake halted: one\ntwo"}).Error(); strings.Contains(text, "\n") {
+	if text := remote.HaltedError("intake halted: one\ntwo").Error(); strings.Contains(text, "\n") {
 		t.Errorf("%q has a line break", text)
 	}
 }
