@@ -194,7 +194,13 @@ test('a trading core that differs stops the picture before L1', async ({ page })
   await expect(page.locator('[data-alert=HoldfastDivergence]')).toContainText('The replicas and the trading core')
   await picture(page, 'core')
 
-  await done(() => service(AdminService).resume({ scope: HaltScope.ANCHORING, cause: 'core_dispute', reason: 'a drill' }))
+  // The order flow has withdrawals, so the resume may show a payout first, and that may change before the next call.
+  const resume = async (consent: string): Promise<void> => {
+    const request = { scope: HaltScope.ANCHORING, cause: 'core_dispute', reason: 'a drill', consent }
+    const { resumed, payout } = await service(AdminService).resume(request)
+    if (!resumed && payout) await resume(payout.consent)
+  }
+  await done(() => resume(''))
   await expect(page.locator('.stage.disputed')).toHaveCount(0)
   await advances(page, 'Core')
 })
