@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/relay"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 const (
@@ -46,7 +47,7 @@ func newL1(ctx context.Context, program, at string) (*l1, error) {
 		return nil, fmt.Errorf("serve the hosts: %w", err)
 	}
 	submitter, prover := filepath.Join(home, "submitter.key"), filepath.Join(home, "prover.key")
-	err = errors.Join(layer1.WriteRawKey(submitter, embedded.DevKey(0)), layer1.WriteRawKey(prover, embedded.DevKey(1)))
+	err = errors.Join(signer.WriteRawKey(submitter, embedded.DevKey(0)), signer.WriteRawKey(prover, embedded.DevKey(1)))
 	if err != nil {
 		return nil, err
 	}

@@ -34,6 +34,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
@@ -247,7 +248,7 @@ func (c *cluster) key(name string, i int) string {
 	must(c.t, os.MkdirAll(filepath.Join(c.dir, "keys"), 0o700))
 	path := filepath.Join(c.dir, "keys", name)
 	if _, err := os.Stat(path); err != nil {
-		must(c.t, layer1.WriteRawKey(path, embedded.DevKey(i)))
+		must(c.t, signer.WriteRawKey(path, embedded.DevKey(i)))
 	}
 	return devAddress(i)
 }
@@ -290,7 +291,7 @@ func (c *cluster) init(dir string, base int, more ...string) initReport {
 	args = append(args, more...)
 	for i, name := range []string{"submitter", "prover"} {
 		path := filepath.Join(dir, name+".dev")
-		must(c.t, layer1.WriteRawKey(path, embedded.DevKey(i)))
+		must(c.t, signer.WriteRawKey(path, embedded.DevKey(i)))
 		args = append(args, "--"+name+"-key", path)
 	}
 	cmd := exec.CommandContext(c.t.Context(), cmp.Or(c.program, binary(c.t)), args...)

@@ -30,6 +30,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract/testdata"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 const (
@@ -123,7 +124,7 @@ func (x *exchange) fundUsers() {
 	errs := make([]error, saver+1)
 	for account := uint64(buyer); account <= saver; account++ {
 		key := [32]byte{31: byte(account)}
-		must(x.t, layer1.WriteRawKey(filepath.Join(x.dir, "keys", fmt.Sprint("user", account)), key))
+		must(x.t, signer.WriteRawKey(filepath.Join(x.dir, "keys", fmt.Sprint("user", account)), key))
 		user := x.signer(key)
 		x.users[account] = user
 		x.transact(x.signer(embedded.DevKey(faucetKey)), new(user.Address()), big.NewInt(5e18), nil)
@@ -144,7 +145,7 @@ func (x *exchange) fundUsers() {
 }
 
 func (x *exchange) signer(key [32]byte) layer1.Signer {
-	signer, err := layer1.NewKeySigner(key)
+	signer, err := signer.NewKey(key)
 	must(x.t, err)
 	return signer
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 func exitIncidents() []incident {
@@ -26,7 +27,7 @@ func exitIncidents() []incident {
 		prepare: func(w *watched) { // the publisher has no ether
 			for _, r := range w.replicas {
 				key := filepath.Join(filepath.Dir(r.config), "publisher.key")
-				must(w.t, errors.Join(os.Remove(key), layer1.WriteRawKey(key, [32]byte{1})))
+				must(w.t, errors.Join(os.Remove(key), signer.WriteRawKey(key, [32]byte{1})))
 			}
 		},
 		cause: func(w *watched) func() {
@@ -55,7 +56,7 @@ func exitIncidents() []incident {
 }
 
 func (w *watched) stranger() layer1.Signer {
-	signer, err := layer1.NewKeySigner(embedded.DevKey(strangerKey))
+	signer, err := signer.NewKey(embedded.DevKey(strangerKey))
 	must(w.t, err)
 	return signer
 }

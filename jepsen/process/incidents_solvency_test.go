@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 const byOwner = " --key-file keys/guardian --config cluster/node1/holdfast.yaml"
@@ -36,7 +37,7 @@ func solvencyIncidents() []incident {
 	}, {
 		name: "owner lists a token under a wrong id", fires: []string{"HoldfastAssetMismatch finding=mismatch"},
 		cause: func(w *watched) func() {
-			owner, err := layer1.NewKeySigner(embedded.DevKey(2))
+			owner, err := signer.NewKey(embedded.DevKey(2))
 			must(w.t, err)
 			_, err = w.contract.Send(w.t.Context(), owner, w.contract.ListTokenOrder(quoteAsset+1, [20]byte{}, 10))
 			must(w.t, err)
@@ -68,7 +69,7 @@ func solvencyIncidents() []incident {
 // depositUnrulyToken makes a token asset 9, and deposits some of it. tell calls the token.
 func (w *watched) depositUnrulyToken() (tell func(signature string, args ...[]byte)) {
 	ctx, holder := w.t.Context(), embedded.DevAddress(strangerKey)
-	signer, err := layer1.NewKeySigner(embedded.DevKey(strangerKey))
+	signer, err := signer.NewKey(embedded.DevKey(strangerKey))
 	must(w.t, err)
 	l1, err := layer1.NewClient(layer1.ClientConfig{
 		Endpoints: []string{w.l1.URL()}, ChainID: w.l1.ChainID(), Timeout: time.Minute,

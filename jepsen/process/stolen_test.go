@@ -26,6 +26,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // The blocks of stolen-keys.md.
@@ -368,7 +369,7 @@ func (x *theft) copy(from, to string) {
 }
 
 func (x *theft) send(key int, o layer1.Order) error {
-	signer, err := layer1.NewKeySigner(embedded.DevKey(key))
+	signer, err := signer.NewKey(embedded.DevKey(key))
 	if err == nil {
 		_, err = x.contract.Send(x.t.Context(), signer, o)
 	}
@@ -452,7 +453,7 @@ func deployFirstContract(t *testing.T, chain *embedded.Chain) string {
 	l1, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID()})
 	must(t, err)
 	defer l1.Close()
-	owner, err := layer1.NewKeySigner(embedded.DevKey(ownerKey))
+	owner, err := signer.NewKey(embedded.DevKey(ownerKey))
 	must(t, err)
 	d, err := layer1.Deploy(t.Context(), l1, owner, layer1.DeployParams{
 		Owner: owner.Address(), Guardian: embedded.DevAddress(guardianKey),

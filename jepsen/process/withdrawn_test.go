@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract/testdata"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/develop"
@@ -94,7 +95,7 @@ func deployBehindGateway(t *testing.T, chain *embedded.Chain, production bool) (
 	})
 	must(t, err)
 	t.Cleanup(l1.Close)
-	owner, err := layer1.NewKeySigner(embedded.DevKey(2))
+	owner, err := signer.NewKey(embedded.DevKey(2))
 	must(t, err)
 	versions, err := develop.Key().OnChain()
 	must(t, err)

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract/testdata"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/develop"
 )
@@ -58,7 +59,7 @@ func commits(tx *chain.Tx) bool {
 func governs(tx *chain.Tx) bool { return tx.From == guardian.Address() || tx.From == owner.Address() }
 
 func newAccount(key byte) account {
-	s, err := layer1.NewKeySigner([32]byte{31: key})
+	s, err := signer.NewKey([32]byte{31: key})
 	if err != nil {
 		panic(err) // the key is valid
 	}

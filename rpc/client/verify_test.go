@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // The root comes from your own L1 endpoint, so a replica cannot make up a balance.
@@ -68,7 +69,7 @@ func serveAnchored() (endpoints []string, l1URL string, contract [20]byte, stop 
 	})
 	check(err)
 	defer l1.Close()
-	key, err := layer1.NewKeySigner(embedded.DevKey(0))
+	key, err := signer.NewKey(embedded.DevKey(0))
 	check(err)
 	deployed, err := layer1.Deploy(ctx, l1, key, layer1.DeployParams{
 		Submitter: key.Address(), Prover: embedded.DevAddress(1), Owner: embedded.DevAddress(2), Guardian: embedded.DevAddress(3), ProgramVersion: 1,

@@ -10,12 +10,13 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // unfundedSigner is an account without funds.
 func unfundedSigner(t *testing.T) layer1.Signer {
 	t.Helper()
-	s, err := layer1.NewKeySigner([32]byte{31: 1})
+	s, err := signer.NewKey([32]byte{31: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +36,7 @@ func (r *rig) submitBy(s layer1.Signer) {
 func (r *rig) pay(to [20]byte, wei *big.Int) {
 	r.t.Helper()
 	whileMining(r.t, r.chain, func(ctx context.Context) error {
-		_, err := layer1.Transact(ctx, r.client, signer(r.t, ownerKey), &to, wei, nil)
+		_, err := layer1.Transact(ctx, r.client, devSigner(r.t, ownerKey), &to, wei, nil)
 		return err
 	})
 }
@@ -80,7 +81,7 @@ func TestSubmitterReplaced(t *testing.T) {
 				r.rollBack(0)
 				r.rep.seal(t, 2)
 			}
-			r.submitBy(signer(t, submitterKey))
+			r.submitBy(devSigner(t, submitterKey))
 			r.maintain()
 			for _, a := range r.rep.cursors().InFlight() {
 				if a.Status != cursor.StatusFailed {
@@ -100,7 +101,7 @@ func TestRefusalsOfAnotherAccount(t *testing.T) {
 	t.Parallel()
 	for _, old := range []int{submitterKey, otherKey} { // whichever address is the higher one
 		r := newRig(t)
-		r.submitBy(signer(t, old))
+		r.submitBy(devSigner(t, old))
 		r.rep.seal(t, 2)
 		r.setFence(func() error { return errCrash })
 		if err := r.commit(1, 1); !errors.Is(err, layer1.ErrFenced) {
@@ -108,7 +109,7 @@ func TestRefusalsOfAnotherAccount(t *testing.T) {
 		}
 		r.setFence(nil)
 		before := r.commits
-		r.submitBy(signer(t, submitterKey+otherKey-old))
+		r.submitBy(devSigner(t, submitterKey+otherKey-old))
 		if err := before.Maintain(t.Context()); err != nil { // the old manager has not heard of the change, and sends
 			t.Fatal(err)
 		}
@@ -130,7 +131,7 @@ func TestGivenUpAnchorsAreLeftAlone(t *testing.T) {
 	r.submitBy(unfundedSigner(t))
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
-	r.submitBy(signer(t, submitterKey))
+	r.submitBy(devSigner(t, submitterKey))
 	r.maintain()
 	r.mustCommit(1, 1)
 	r.settle("committed", committed(1))
@@ -163,7 +164,7 @@ func TestFirstNonceLie(t *testing.T) {
 
 	// Earlier transactions of the account raise no alarm, once they are at depth.
 	r.foreignTx(5, embedded.DevAddress(ownerKey), nil)
-	r.submitBy(signer(t, 5))
+	r.submitBy(devSigner(t, 5))
 	r.rep.seal(t, 1)
 	r.mustCommit(2, 2)
 	r.noAlarms()

@@ -41,7 +41,7 @@ func TestPostingEstimates(t *testing.T) {
 			}
 			before := r.chain.Head().Number
 			whileMining(t, r.chain, func(ctx context.Context) error {
-				return c.Post(ctx, signer(t, ownerKey), p, func(int, layer1.Receipt) {})
+				return c.Post(ctx, devSigner(t, ownerKey), p, func(int, layer1.Receipt) {})
 			})
 			used := usedSince(t, r.chain, before)
 			t.Logf("%+v: estimated %+v, used %+v", shape, got, used)

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // Invariant 5 holds under random schedules, with and without blobs. The schedules mix blocks, empty blocks, reorganizations
@@ -159,7 +160,7 @@ func (r *rig) chaosStep(rt *rapid.T) {
 		r.appoint()
 		r.failover(nil)
 	case "signer down":
-		down := down{signer(r.t, r.submitter)}
+		down := down{devSigner(r.t, r.submitter)}
 		commits := r.commits
 		r.commits = r.newManagerWith(down, cursor.Commit, nil)
 		r.commitNext(rt)
@@ -179,7 +180,7 @@ func (r *rig) chaosStep(rt *rapid.T) {
 }
 
 // down is a signer that does not answer.
-type down struct{ *layer1.KeySigner }
+type down struct{ *signer.Key }
 
 func (down) Sign(context.Context, *types.Transaction, uint64) (*types.Transaction, error) {
 	return nil, errCrash

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/bundle"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/distrust"
 )
 
 const defaultRequestTimeout = 5 * time.Second
@@ -57,7 +57,7 @@ func (c *ClientConfig) Validate() error {
 		errs = append(errs, errors.New("no endpoint"))
 	}
 	for i, e := range c.Endpoints {
-		if _, ok := webURL(e); !ok {
+		if _, ok := distrust.ParseURL(e); !ok {
 			errs = append(errs, fmt.Errorf("endpoint %d is not an http or https URL", i))
 		}
 		if first := slices.Index(c.Endpoints, e); first < i && c.quorum() > 1 {
@@ -74,12 +74,6 @@ func (c *ClientConfig) Validate() error {
 		errs = append(errs, fmt.Errorf("timeout %s is negative", c.Timeout))
 	}
 	return errors.Join(errs...)
-}
-
-// webURL parses an http or https URL. It returns no error, because that would repeat the URL, which may carry a secret.
-func webURL(raw string) (u *url.URL, ok bool) {
-	u, err := url.Parse(raw)
-	return u, err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")
 }
 
 // Client talks to the L1 over JSON-RPC with failover between endpoints. It may be used concurrently.
@@ -120,7 +114,7 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 		stall: cmp.Or(cfg.Timeout, defaultStall), log: orDiscard(cfg.Logger),
 	}
 	for _, raw := range cfg.Endpoints {
-		u, _ := webURL(raw) // Validate has accepted it
+		u, _ := distrust.ParseURL(raw) // Validate has accepted it
 		e := &endpoint{name: u.Host, secrets: secretsOf(u)}
 		transport := cfg.Transport
 		if transport == nil {
@@ -128,11 +122,11 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 				Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: maxLanes, IdleConnTimeout: time.Minute,
 			}
 		}
-		client := hardened(&http.Client{Transport: retryAfterTransport{stallTransport{transport, r}, e}})
+		client := distrust.Client(&http.Client{Transport: retryAfterTransport{stallTransport{transport, r}, e}})
 		var err error
 		e.rpc, err = rpc.DialOptions(context.Background(), raw, rpc.WithHTTPClient(client))
 		if err != nil {
-			return nil, fmt.Errorf("L1 client: endpoint %s: %w", u.Host, withoutURL(err))
+			return nil, fmt.Errorf("L1 client: endpoint %s: %w", u.Host, distrust.WithoutURL(err))
 		}
 		r.endpoints = append(r.endpoints, e)
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // node answers JSON-RPC methods with prepared bodies: `"result":…` or `"error":…`.
@@ -174,12 +175,12 @@ func TestNoRedirects(t *testing.T) {
 		t.Errorf("endpoint: %v", err)
 	}
 	for _, client := range []*http.Client{nil, {}} {
-		cfg := layer1.ExternalSigner{URL: away.URL, Account: [20]byte{1}, HTTP: client}
-		web3, err := layer1.NewWeb3Signer(cfg)
+		cfg := signer.External{URL: away.URL, Account: [20]byte{1}, HTTP: client}
+		web3, err := signer.NewWeb3(cfg)
 		if err != nil {
 			t.Fatal(err)
 		}
-		clef, err := layer1.NewClefSigner(cfg)
+		clef, err := signer.NewClef(cfg)
 		if err != nil {
 			t.Fatal(err)
 		}

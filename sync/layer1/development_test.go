@@ -21,7 +21,7 @@ func TestDevelopmentVerifier(t *testing.T) {
 	program := develop.Program([32]byte{0xf0, 1})
 	var adapter [20]byte
 	whileMining(t, chain, func(ctx context.Context) (err error) {
-		adapter, err = layer1.DeployDevelopmentVerifier(ctx, client, signer(t, ownerKey), program)
+		adapter, err = layer1.DeployDevelopmentVerifier(ctx, client, devSigner(t, ownerKey), program)
 		return err
 	})
 	taken := func(journal, p []byte) bool {
@@ -50,7 +50,7 @@ func TestDevelopmentVerifier(t *testing.T) {
 			t.Errorf("%s proof is taken", what)
 		}
 	}
-	if _, err := layer1.DeployDevelopmentVerifier(t.Context(), newClient(t, 5, chain.URL()), signer(t, ownerKey), program); err == nil {
+	if _, err := layer1.DeployDevelopmentVerifier(t.Context(), newClient(t, 5, chain.URL()), devSigner(t, ownerKey), program); err == nil {
 		t.Error("it is deployed on another chain")
 	}
 }

@@ -28,7 +28,7 @@ func TestDevelopmentAssetsAreStocked(t *testing.T) {
 		var tokens map[uint32][20]byte
 		for _, some := range [][]layer1.DevelopmentAsset{assets[:1], assets[1:]} {
 			whileMining(t, r.chain, func(ctx context.Context) (err error) {
-				tokens, err = c.StockDevelopmentAssets(ctx, signer(t, ownerKey), some)
+				tokens, err = c.StockDevelopmentAssets(ctx, devSigner(t, ownerKey), some)
 				return err
 			})
 		}

@@ -37,7 +37,7 @@ func sendPending(t *testing.T, client *layer1.Client, wei uint64, blob bool) {
 			To: common.Address{7, 7}, BlobFeeCap: uint256.NewInt(10), BlobHashes: sidecar.BlobHashes(), Sidecar: sidecar,
 		})
 	}
-	signed, err := signer(t, ownerKey).Sign(t.Context(), tx, client.ChainID())
+	signed, err := devSigner(t, ownerKey).Sign(t.Context(), tx, client.ChainID())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,7 +81,7 @@ func TestAnEmergencyReplacesAStuckTransaction(t *testing.T) {
 			}))
 			ctx, cancel := context.WithTimeout(t.Context(), patience)
 			defer cancel()
-			owner := signer(t, ownerKey)
+			owner := devSigner(t, ownerKey)
 			if _, err := layer1.NewContract(client, [20]byte{9, 9}).Send(ctx, owner, c.order); err != nil {
 				t.Fatal(err)
 			}
@@ -110,7 +110,7 @@ func TestAnOvertakenPauseIsSentAgain(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	to := layer1.NewContract(client, [20]byte{9, 9})
-	if _, err := to.Send(ctx, signer(t, ownerKey), to.PauseOrder()); err != nil {
+	if _, err := to.Send(ctx, devSigner(t, ownerKey), to.PauseOrder()); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -119,7 +119,7 @@ func TestAnOvertakenPauseIsSentAgain(t *testing.T) {
 func TestALateSecondRunOfAnOrderFailsOnce(t *testing.T) {
 	t.Parallel()
 	chain, e, client := miningChain(t)
-	to, owner := layer1.NewContract(client, [20]byte{9, 9}), signer(t, ownerKey)
+	to, owner := layer1.NewContract(client, [20]byte{9, 9}), devSigner(t, ownerKey)
 	send := func(ctx context.Context) error {
 		_, err := to.Send(ctx, owner, to.UnpauseOrder())
 		return err

@@ -3,7 +3,6 @@ package layer1
 // Each endpoint has secrets in its URL, which no error or log message repeats, and may state how long it wants no requests.
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -17,6 +16,7 @@ import (
 	"github.com/ethereum/go-ethereum/rpc"
 
 	"github.com/holdfast-rollup/holdfast/sync/internal/deadline"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/distrust"
 )
 
 // maxRetryAfter bounds how long the client leaves an endpoint alone, because its operator may raise the limits earlier.
@@ -24,9 +24,6 @@ const maxRetryAfter = 10 * time.Minute
 
 // shortestSecret is the length from which a part of a URL may be a key.
 const shortestSecret = 4
-
-// maxAnswerBytes bounds the answer to one request.
-const maxAnswerBytes = 16 << 20
 
 // endpoint is one JSON-RPC URL, with the facts that the router has learned about it.
 type endpoint struct {
@@ -69,7 +66,7 @@ func (e *endpoint) classify(method string, err error) error {
 			return &AnswerError{Endpoint: e.name, Method: method, Code: status.StatusCode, Status: status.StatusCode, Message: err.Error()}
 		}
 	}
-	return fmt.Errorf("endpoint %s: %w", e.name, withoutURL(err))
+	return fmt.Errorf("endpoint %s: %w", e.name, distrust.WithoutURL(err))
 }
 
 // secretsOf returns the parts of an endpoint's URL that may be keys. Providers repeat them in their answers.
@@ -99,28 +96,6 @@ func (e *endpoint) redact(text string) string {
 		text = strings.ReplaceAll(text, secret, "***")
 	}
 	return text
-}
-
-// hardened returns a copy of client that reads answers up to a limit and follows no redirects: a server must not choose which
-// other server this machine asks.
-func hardened(client *http.Client) *http.Client {
-	c := *client
-	c.Transport = sizeLimitTransport{cmp.Or(c.Transport, http.DefaultTransport)}
-	if c.CheckRedirect == nil {
-		c.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	}
-	return &c
-}
-
-// sizeLimitTransport ends the reading of an answer after maxAnswerBytes with an error.
-type sizeLimitTransport struct{ next http.RoundTripper }
-
-func (b sizeLimitTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	resp, err := b.next.RoundTrip(r)
-	if err == nil {
-		resp.Body = http.MaxBytesReader(nil, resp.Body, maxAnswerBytes)
-	}
-	return resp, err
 }
 
 // stallTransport ends a request that makes no progress. A large transaction or answer gets the time that it needs.

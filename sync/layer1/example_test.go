@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // A follower turns the blocks and logs of L1 into events, and the caller commits each of them through Raft.
@@ -23,7 +24,7 @@ func Example() {
 	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID(), Timeout: patience})
 	check(err)
 	defer client.Close()
-	signer, err := layer1.NewKeySigner(embedded.DevKey(0))
+	signer, err := signer.NewKey(embedded.DevKey(0))
 	check(err)
 	deployed, err := layer1.Deploy(ctx, client, signer, layer1.DeployParams{
 		Owner: embedded.DevAddress(0), Submitter: embedded.DevAddress(1), Prover: embedded.DevAddress(2), Guardian: embedded.DevAddress(3),

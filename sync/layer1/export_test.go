@@ -23,9 +23,6 @@ func (c *Client) SetTimeoutForTest(timeout time.Duration) {
 	c.router.timeout, c.router.stall = timeout, timeout
 }
 
-// ParseSignature is parseSignature.
-var ParseSignature = parseSignature
-
 // Refused is definitelyRefused.
 var Refused = definitelyRefused
 

@@ -19,13 +19,13 @@ func rigWithAdapter(t *testing.T, code string) *rig {
 	t.Helper()
 	r := newRig(t)
 	whileMining(t, r.chain, func(ctx context.Context) error {
-		adapter, err := layer1.Transact(ctx, r.client, signer(t, ownerKey), nil, nil, common.FromHex(code))
+		adapter, err := layer1.Transact(ctx, r.client, devSigner(t, ownerKey), nil, nil, common.FromHex(code))
 		if err != nil {
 			return err
 		}
 		p := deployParams()
 		p.Verifier = adapter.Contract
-		d, err := layer1.Deploy(ctx, r.client, signer(t, ownerKey), p)
+		d, err := layer1.Deploy(ctx, r.client, devSigner(t, ownerKey), p)
 		r.contract = d.Contract
 		return err
 	})

@@ -24,7 +24,7 @@ const depositorKey = 7
 func (r *rig) listEther() *layer1.Contract {
 	c := layer1.NewContract(r.client, r.contract)
 	whileMining(r.t, r.chain, func(ctx context.Context) error {
-		_, err := c.Send(ctx, signer(r.t, ownerKey), c.ListTokenOrder(1, [20]byte{}, 9))
+		_, err := c.Send(ctx, devSigner(r.t, ownerKey), c.ListTokenOrder(1, [20]byte{}, 9))
 		return err
 	})
 	return c
@@ -33,7 +33,7 @@ func (r *rig) listEther() *layer1.Contract {
 func (r *rig) deposit(c *layer1.Contract, gwei int64) (index uint64) {
 	whileMining(r.t, r.chain, func(ctx context.Context) (err error) {
 		amount := new(big.Int).Mul(big.NewInt(gwei), big.NewInt(1e9))
-		index, _, err = c.Deposit(ctx, signer(r.t, depositorKey), [20]byte{}, embedded.DevAddress(depositorKey), amount)
+		index, _, err = c.Deposit(ctx, devSigner(r.t, depositorKey), [20]byte{}, embedded.DevAddress(depositorKey), amount)
 		return err
 	})
 	return index

@@ -25,7 +25,7 @@ func TestProbe(t *testing.T) {
 	reader := layer1.NewContract(client, [20]byte{})
 	send := func(to *[20]byte, data []byte) (created [20]byte) {
 		whileMining(t, chain, func(ctx context.Context) error {
-			r, err := layer1.Transact(ctx, client, signer(t, ownerKey), to, nil, data)
+			r, err := layer1.Transact(ctx, client, devSigner(t, ownerKey), to, nil, data)
 			created = r.Contract
 			return err
 		})
@@ -33,7 +33,7 @@ func TestProbe(t *testing.T) {
 	}
 	deploy := func(v proof.OnChain, key [32]byte, at [20]byte) (p layer1.Program, verifier [20]byte) {
 		whileMining(t, chain, func(ctx context.Context) error {
-			d, err := layer1.DeployVerifier(ctx, client, signer(t, ownerKey), v, key, at)
+			d, err := layer1.DeployVerifier(ctx, client, devSigner(t, ownerKey), v, key, at)
 			if verifier = d.Verifier; err == nil {
 				p, err = reader.Adapter(ctx, d.Adapter)
 			}

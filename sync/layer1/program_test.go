@@ -18,7 +18,7 @@ func TestProgramIsReadAsScheduled(t *testing.T) {
 	t.Parallel()
 	chain := startChain(t, embedded.Config{})
 	client := newClient(t, chain.ChainID(), chain.URL())
-	owner := signer(t, ownerKey)
+	owner := devSigner(t, ownerKey)
 	c := layer1.NewContract(client, deploy(t, chain, client).Contract)
 	key, image := develop.Program([32]byte{7}), [32]byte{8}
 	send := func(o layer1.Order) {

@@ -29,6 +29,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 const (
@@ -189,9 +190,9 @@ type rig struct {
 	now    time.Time
 }
 
-func signer(t *testing.T, i int) *layer1.KeySigner {
+func devSigner(t *testing.T, i int) *signer.Key {
 	t.Helper()
-	s, err := layer1.NewKeySigner(embedded.DevKey(i))
+	s, err := signer.NewKey(embedded.DevKey(i))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -303,7 +304,7 @@ func deployParams() layer1.DeployParams {
 func deploy(t *testing.T, chain counterpart.Chain, client *layer1.Client) (d layer1.Deployment) {
 	t.Helper()
 	whileMining(t, chain, func(ctx context.Context) (err error) {
-		d, err = layer1.Deploy(ctx, client, signer(t, ownerKey), deployParams())
+		d, err = layer1.Deploy(ctx, client, devSigner(t, ownerKey), deployParams())
 		return err
 	})
 	return d
@@ -394,7 +395,7 @@ func (r *rig) deploy() {
 	defer mend()
 	p := deployParams()
 	p.ProgramVersion, p.ContractVersion = r.program, layer1.ContractVersionFor(r.program)
-	d, err := layer1.Deploy(ctx, r.client, signer(r.t, ownerKey), p)
+	d, err := layer1.Deploy(ctx, r.client, devSigner(r.t, ownerKey), p)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -484,7 +485,7 @@ func (r *rig) failover(edit func(*layer1.TxConfig)) {
 
 func (r *rig) newManager(kind cursor.Kind, key int, edit func(*layer1.TxConfig)) *layer1.TxManager {
 	r.t.Helper()
-	return r.newManagerWith(signer(r.t, key), kind, edit)
+	return r.newManagerWith(devSigner(r.t, key), kind, edit)
 }
 
 func (r *rig) newManagerWith(s layer1.Signer, kind cursor.Kind, edit func(*layer1.TxConfig)) *layer1.TxManager {

@@ -29,6 +29,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // If signerEnv names an address, the test binary listens there as an external signer. It speaks Web3Signer's API and clef's,
@@ -181,9 +182,9 @@ func (p *signerProcess) stop(t *testing.T) {
 }
 
 // external makes a signer of each protocol for the submitter.
-var external = map[string]func(layer1.ExternalSigner) (layer1.Signer, error){
-	"web3signer": func(c layer1.ExternalSigner) (layer1.Signer, error) { return layer1.NewWeb3Signer(c) },
-	"clef":       func(c layer1.ExternalSigner) (layer1.Signer, error) { return layer1.NewClefSigner(c) },
+var external = map[string]func(signer.External) (layer1.Signer, error){
+	"web3signer": func(c signer.External) (layer1.Signer, error) { return signer.NewWeb3(c) },
+	"clef":       func(c signer.External) (layer1.Signer, error) { return signer.NewClef(c) },
 }
 
 // signWith makes a manager of commits that waits so long for a signature.
@@ -206,7 +207,7 @@ func TestSignerDown(t *testing.T) {
 			}
 			t.Cleanup(func() { _ = release() })
 			p := startSigner(t, fmt.Sprintf("127.0.0.1:%d", ports+1))
-			s, err := open(layer1.ExternalSigner{
+			s, err := open(signer.External{
 				URL: "http://" + p.address, Account: embedded.DevAddress(submitterKey), HTTP: ownHTTP(t),
 			})
 			if err != nil {
@@ -271,10 +272,10 @@ func (r *rig) noSignature(what string) {
 // A blob transaction is signed by its hashes alone; the signer never sees a blob.
 func TestExternalSignerSignsBlobTransactions(t *testing.T) {
 	p := startSigner(t, "127.0.0.1:0")
-	local := signer(t, submitterKey)
+	local := devSigner(t, submitterKey)
 	hash := common.Hash{1}
 	for name, open := range external {
-		s, err := open(layer1.ExternalSigner{URL: "http://" + p.address, Account: embedded.DevAddress(submitterKey)})
+		s, err := open(signer.External{URL: "http://" + p.address, Account: embedded.DevAddress(submitterKey)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -294,16 +295,16 @@ func TestExternalSignerSignsBlobTransactions(t *testing.T) {
 		if text := fmt.Sprintf("%v %+v %#v", s, s, s); strings.Contains(text, "http") {
 			t.Errorf("%s prints its URL: %s", name, text)
 		}
-		none, err := open(layer1.ExternalSigner{URL: "http://user:hunter2@" + p.address, Account: [20]byte{9}})
+		none, err := open(signer.External{URL: "http://user:hunter2@" + p.address, Account: [20]byte{9}})
 		if err != nil {
 			t.Fatal(err)
 		}
 		tx := layer1.BlobTransactionForTest(1337, 7, nil, nil)
 		if _, err := none.Sign(t.Context(), tx, 1337); err == nil || strings.Contains(err.Error(), "hunter2") ||
-			name == "web3signer" && !errors.Is(err, layer1.ErrNotItsAccount) {
+			name == "web3signer" && !errors.Is(err, signer.ErrNotItsAccount) {
 			t.Errorf("%s signs for an account that it does not hold: %v", name, err)
 		}
-		if _, err := open(layer1.ExternalSigner{URL: "sesame:", Account: [20]byte{9}}); err == nil || strings.Contains(err.Error(), "sesame") {
+		if _, err := open(signer.External{URL: "sesame:", Account: [20]byte{9}}); err == nil || strings.Contains(err.Error(), "sesame") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -311,13 +312,13 @@ func TestExternalSignerSignsBlobTransactions(t *testing.T) {
 
 // liar signs something else than it was asked to.
 type liar struct {
-	*layer1.KeySigner
+	*signer.Key
 	twist func(*types.Transaction) *types.Transaction
-	other *layer1.KeySigner
+	other *signer.Key
 }
 
 func (l liar) Sign(ctx context.Context, tx *types.Transaction, chainID uint64) (*types.Transaction, error) {
-	s := l.KeySigner
+	s := l.Key
 	if l.other != nil {
 		s = l.other
 	}
@@ -340,9 +341,9 @@ func TestLyingSigner(t *testing.T) {
 				Gas: tx.Gas(), To: tx.To(), Data: tx.Data(),
 			})
 		}},
-		"other key": {other: signer(t, ownerKey)},
+		"other key": {other: devSigner(t, ownerKey)},
 	} {
-		l.KeySigner = signer(t, submitterKey)
+		l.Key = devSigner(t, submitterKey)
 		r.signWith(l, patience)
 		r.noSignature(name)
 	}
@@ -364,7 +365,7 @@ func TestMalformedSignatures(t *testing.T) {
 			_, _ = io.WriteString(w, body)
 		}))
 		for name, open := range external {
-			c, err := open(layer1.ExternalSigner{URL: s.URL, Account: embedded.DevAddress(submitterKey)})
+			c, err := open(signer.External{URL: s.URL, Account: embedded.DevAddress(submitterKey)})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -375,7 +376,7 @@ func TestMalformedSignatures(t *testing.T) {
 				if from, ferr := types.Sender(types.LatestSignerForChainID(big.NewInt(1337)), signed); ferr == nil && from == embedded.DevAddress(submitterKey) {
 					t.Errorf("%s took %.20q for the account's signature", name, body)
 				}
-			} else if name == "web3signer" && !errors.Is(err, layer1.ErrSignature) {
+			} else if name == "web3signer" && !errors.Is(err, signer.ErrSignature) {
 				t.Errorf("%s: %.20q: %v", name, body, err)
 			}
 			cancel()

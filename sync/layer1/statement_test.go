@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // High-water marks and decisions are signed statements. No bytes may pass as a statement that an account did not sign,
@@ -12,7 +13,7 @@ import (
 func FuzzOpenStatement(f *testing.F) {
 	const chainID, signed = 1337, "about this contract"
 	contract := [20]byte{1}
-	signer, err := layer1.NewKeySigner([32]byte{31: 1})
+	signer, err := signer.NewKey([32]byte{31: 1})
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -367,3 +367,12 @@ func poll(ctx context.Context, done func() bool) error {
 	}
 	return nil
 }
+
+// Signer signs L1 transactions of one account.
+type Signer interface {
+	// Address of the account.
+	Address() [20]byte
+	// Sign returns the transaction with the account's signature. It must not
+	// change any other field.
+	Sign(ctx context.Context, tx *types.Transaction, chainID uint64) (*types.Transaction, error)
+}

@@ -61,7 +61,7 @@ func TestACommandOutbidsWithinItsCap(t *testing.T) {
 			if c.pause {
 				order = to.PauseOrder()
 			}
-			_, err := to.Send(ctx, signer(t, ownerKey), order)
+			_, err := to.Send(ctx, devSigner(t, ownerKey), order)
 			if c.lands && err != nil || !c.lands && !errors.Is(err, context.Canceled) {
 				t.Errorf("after %d sends: %v", e.Asked(sendRaw), err)
 			}
@@ -74,7 +74,7 @@ func TestASecondRunContinuesAPendingTransaction(t *testing.T) {
 	chain, e, client := miningChain(t)
 	dir, payee := t.TempDir(), [20]byte{9, 9}
 	pay := func(ctx context.Context, wei int64) error {
-		_, err := layer1.Transact(layer1.WithJournal(ctx, dir, nil), client, signer(t, ownerKey), &payee, big.NewInt(wei), nil)
+		_, err := layer1.Transact(layer1.WithJournal(ctx, dir, nil), client, devSigner(t, ownerKey), &payee, big.NewInt(wei), nil)
 		return err
 	}
 	afterASend := func(do func()) (mend func()) {
@@ -157,7 +157,7 @@ func TestASecondRunRepeatsOnlyAPause(t *testing.T) {
 			t.Parallel()
 			chain, e, client := miningChain(t)
 			send := func(ctx context.Context) error {
-				_, err := layer1.NewContract(client, [20]byte{9, 9}).Send(ctx, signer(t, ownerKey), c.order)
+				_, err := layer1.NewContract(client, [20]byte{9, 9}).Send(ctx, devSigner(t, ownerKey), c.order)
 				return err
 			}
 			chain.Stall(true)
@@ -170,7 +170,7 @@ func TestASecondRunRepeatsOnlyAPause(t *testing.T) {
 				return nil
 			}))
 			failed := send(ctx)
-			mined, err := client.Nonce(ctx, signer(t, ownerKey).Address(), layer1.Latest)
+			mined, err := client.Nonce(ctx, devSigner(t, ownerKey).Address(), layer1.Latest)
 			if err = errors.Join(unmined, failed, err); err != nil || mined != c.mined {
 				t.Errorf("%d transactions, want %d: %v", mined, c.mined, err)
 			}
@@ -194,7 +194,7 @@ func TestOneEndpointCannotMakeACommandPayMore(t *testing.T) {
 				}
 				return nil
 			}))
-			payer, payee := signer(t, ownerKey), [20]byte{9, 9}
+			payer, payee := devSigner(t, ownerKey), [20]byte{9, 9}
 			pay := func(ctx context.Context) error {
 				client, err := layer1.NewClient(layer1.ClientConfig{
 					Endpoints: []string{liar.URL, chain.URL(), quirk.Before(t, chain.URL()).URL}, ChainID: chain.ChainID(),

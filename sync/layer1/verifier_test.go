@@ -29,10 +29,10 @@ func TestDeployedVerifiersTakeRealProofs(t *testing.T) {
 			}
 			var d, other layer1.DeployedVerifier
 			whileMining(t, chain, func(ctx context.Context) (err error) {
-				if d, err = layer1.DeployVerifier(ctx, client, signer(t, ownerKey), v, s.Statement.Program, [20]byte{}); err != nil {
+				if d, err = layer1.DeployVerifier(ctx, client, devSigner(t, ownerKey), v, s.Statement.Program, [20]byte{}); err != nil {
 					return err
 				}
-				other, err = layer1.DeployVerifier(ctx, client, signer(t, ownerKey), v, [32]byte{1}, d.Verifier)
+				other, err = layer1.DeployVerifier(ctx, client, devSigner(t, ownerKey), v, [32]byte{1}, d.Verifier)
 				return err
 			})
 			if other.Verifier != d.Verifier || other.Adapter == d.Adapter {

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/oldercopy"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
@@ -98,7 +99,7 @@ func leaderOfTwoBatches(t *testing.T, found traces) (*loneLeader, *Manager) {
 		t.Fatal(err)
 	}
 	t.Cleanup(client.Close)
-	signer, err := layer1.NewKeySigner(embedded.DevKey(0))
+	signer, err := signer.NewKey(embedded.DevKey(0))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,6 +37,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/evidence"
@@ -282,7 +283,7 @@ func (r *rig) altURL() string {
 }
 
 func (r *rig) signer(key int) layer1.Signer {
-	s, err := layer1.NewKeySigner(embedded.DevKey(key))
+	s, err := signer.NewKey(embedded.DevKey(key))
 	r.check(err)
 	return s
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 func TestTheFenceWithAnL1ThatHangs(t *testing.T) {
@@ -30,7 +31,7 @@ func TestTheFenceWithAnL1ThatHangs(t *testing.T) {
 	})
 	check(err)
 	t.Cleanup(client.Close)
-	signer, err := layer1.NewKeySigner(embedded.DevKey(0))
+	signer, err := signer.NewKey(embedded.DevKey(0))
 	check(err)
 	_, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"})
 	m.l1 = &l1Reader{config: L1Config{Client: client}, contract: layer1.NewContract(client, [20]byte{})}

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
 )
 
@@ -27,7 +28,7 @@ func TestProofsCountByTheProgramOfEachBatch(t *testing.T) {
 	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID()})
 	check(err)
 	t.Cleanup(client.Close)
-	owner, err := layer1.NewKeySigner(embedded.DevKey(0))
+	owner, err := signer.NewKey(embedded.DevKey(0))
 	check(err)
 	verifier, err := layer1.DeployDevelopmentVerifier(ctx, client, owner, [32]byte{31: 7})
 	check(err)

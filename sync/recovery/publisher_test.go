@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	l1cost "github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
@@ -49,7 +50,7 @@ func TestPublisherKeepsARebuildPossible(t *testing.T) {
 	t.Parallel()
 	w, _ := newBookWorld(t, da.ProviderCalldata, batch.PayloadTransitions)
 	p, payer := w.publisher(), w.signer(stranger)
-	poor, err := layer1.NewKeySigner([32]byte{1})
+	poor, err := signer.NewKey([32]byte{1})
 	w.check(err)
 	w.expectPublication(p, poor, 0, "it costs at least .* has 0.000000000")
 	p.Caps = caps(0, 1e12)

@@ -25,6 +25,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
@@ -129,7 +130,7 @@ func (w *world) check(err error) {
 }
 
 func (w *world) signer(i int) layer1.Signer {
-	s, err := layer1.NewKeySigner(embedded.DevKey(i))
+	s, err := signer.NewKey(embedded.DevKey(i))
 	w.check(err)
 	return s
 }

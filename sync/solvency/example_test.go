@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 	"github.com/holdfast-rollup/holdfast/sync/solvency"
 )
 
@@ -28,7 +29,7 @@ func Example() {
 	})
 	check(err)
 	defer client.Close()
-	owner, err := layer1.NewKeySigner(embedded.DevKey(0))
+	owner, err := signer.NewKey(embedded.DevKey(0))
 	check(err)
 	me := owner.Address()
 	deployed, err := layer1.Deploy(ctx, client, owner, layer1.DeployParams{

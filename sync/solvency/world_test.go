@@ -26,6 +26,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 	"github.com/holdfast-rollup/holdfast/sync/solvency"
 )
 
@@ -108,9 +109,9 @@ func newWorld(t *testing.T, version uint32) *world {
 		}
 	})
 	w.client, w.endpoint = w.dial(miner.URL), quirk.Before(t, w.chain.URL())
-	w.owner, err = layer1.NewKeySigner(embedded.DevKey(0))
+	w.owner, err = signer.NewKey(embedded.DevKey(0))
 	w.check(err)
-	w.prover, err = layer1.NewKeySigner(embedded.DevKey(1))
+	w.prover, err = signer.NewKey(embedded.DevKey(1))
 	w.check(err)
 	me := w.owner.Address()
 	params := layer1.DeployParams{

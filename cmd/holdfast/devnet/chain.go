@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da/altserver"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // The embedded chain's tags follow its head closely, so that a run sees finality soon. All values are in blocks.
@@ -93,11 +94,11 @@ func startL1(ctx context.Context, o Options, dir string, log *slog.Logger) (_ *l
 	if err = x.client.CheckChain(ctx); err != nil {
 		return nil, fmt.Errorf("ask the L1 for its chain: %w", err)
 	}
-	submitter, err := layer1.LoadRawKey(x.submitter)
+	submitter, err := signer.LoadRawKey(x.submitter)
 	if err != nil {
 		return nil, err
 	}
-	prover, err := layer1.LoadRawKey(x.prover)
+	prover, err := signer.LoadRawKey(x.prover)
 	if err != nil {
 		return nil, err
 	}
@@ -156,7 +157,7 @@ func (x *l1) startEmbedded(ctx context.Context, o Options, dir string, log *slog
 		if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return fmt.Errorf("replace a development key: %w", err)
 		}
-		if err := layer1.WriteRawKey(path, embedded.DevKey(i)); err != nil {
+		if err := signer.WriteRawKey(path, embedded.DevKey(i)); err != nil {
 			return fmt.Errorf("write a development key: %w", err)
 		}
 	}

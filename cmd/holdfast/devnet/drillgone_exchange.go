@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // party is the number of a development account.
@@ -57,7 +58,7 @@ var owed = map[party]map[uint32]uint64{
 func (g *goneDrill) keyFile(p party) string { return filepath.Join(g.dir, p.String()+".key") }
 
 func (p party) signer() layer1.Signer {
-	signer, _ := layer1.NewKeySigner(embedded.DevKey(int(p))) // development keys are valid
+	signer, _ := signer.NewKey(embedded.DevKey(int(p))) // development keys are valid
 	return signer
 }
 
@@ -129,7 +130,7 @@ func (g *goneDrill) prepareL1(ctx context.Context) error {
 		send(treasury, g.contract.FundOrder(layer1.Listing{Asset: ether, Token: g.tokens[ether]}, imports))
 	}
 	for _, p := range []party{stranger, alice, carol} {
-		err = errors.Join(err, layer1.WriteRawKey(g.keyFile(p), embedded.DevKey(int(p))))
+		err = errors.Join(err, signer.WriteRawKey(g.keyFile(p), embedded.DevKey(int(p))))
 	}
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // heldTokens is how many whole units of each token a holder gets.
@@ -35,7 +36,7 @@ func (x *l1) fund(ctx context.Context, setup []command.Transition, holders []Fun
 			a.Holders = append(a.Holders, h.Address)
 		}
 	}
-	owner, err := layer1.LoadRawKey(x.submitter)
+	owner, err := signer.LoadRawKey(x.submitter)
 	if err != nil {
 		return err
 	}

@@ -6,15 +6,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 func keyFiles(t *testing.T, dir string) (submitter, prover string) {
 	t.Helper()
 	submitter, prover = filepath.Join(dir, "submitter.key"), filepath.Join(dir, "prover.key")
 	for i, path := range []string{submitter, prover} {
-		if err := layer1.WriteRawKey(path, embedded.DevKey(i)); err != nil {
+		if err := signer.WriteRawKey(path, embedded.DevKey(i)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -21,6 +21,7 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // The primary and the standby of rpc/examples/typescript/sequencer run next to three replicas and an L1.
@@ -243,7 +244,7 @@ func (x *example) killLeader() {
 // reorganize has the primary credit a deposit and trade on, and then has L1 lose that deposit.
 func (x *example) reorganize() {
 	ctx, chain, contract := x.t.Context(), x.chain.embedded, layer1.NewContract(x.chain.client, x.chain.contract)
-	trader, err := layer1.NewKeySigner(embedded.DevKey(traderKey))
+	trader, err := signer.NewKey(embedded.DevKey(traderKey))
 	x.must(err)
 	chain.Stall(true) // however slow the machine is, the deposit does not become final
 	ancestor := chain.Head().Number

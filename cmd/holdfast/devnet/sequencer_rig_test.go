@@ -23,6 +23,7 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // example is a cluster that credits deposits before they are final, and the sequencers of the TypeScript example.
@@ -55,7 +56,7 @@ func startExample(t *testing.T) *example {
 		x.must(m.write())
 	}
 	x.must(x.replicas.startAll())
-	owner, err := layer1.LoadRawKey(x.chain.submitter)
+	owner, err := signer.LoadRawKey(x.chain.submitter)
 	x.must(err)
 	contract := layer1.NewContract(x.chain.client, x.chain.contract)
 	_, err = contract.Send(ctx, owner, contract.ListTokenOrder(etherAsset, [20]byte{}, 18))

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/contextfile"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 const (
@@ -48,7 +48,7 @@ func (r *run) writeContext(ctx context.Context) (path string, published bool, er
 	c := &contextfile.Context{Endpoints: r.replicas.endpoints(), Config: r.replicas.members[0].path}
 	if r.chain.embedded != nil {
 		c.Key = config.Key{File: filepath.Join(r.dir, "trader.key")}
-		if err = layer1.WriteRawKey(c.Key.File, embedded.DevKey(traderKey)); err != nil {
+		if err = signer.WriteRawKey(c.Key.File, embedded.DevKey(traderKey)); err != nil {
 			return "", false, fmt.Errorf("write the trader's key: %w", err)
 		}
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
@@ -86,7 +87,7 @@ func newFixture(t *testing.T) *fixture {
 func (r *fixture) key(t *testing.T, key [32]byte) config.Key {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "key")
-	if err := layer1.WriteRawKey(path, key); err != nil {
+	if err := signer.WriteRawKey(path, key); err != nil {
 		t.Fatal(err)
 	}
 	return config.Key{File: path}
@@ -95,7 +96,7 @@ func (r *fixture) key(t *testing.T, key [32]byte) config.Key {
 // deploy makes a contract with this prover.
 func (r *fixture) deploy(t *testing.T, prover config.Key) string {
 	t.Helper()
-	submitter, err := layer1.NewKeySigner(embedded.DevKey(0))
+	submitter, err := signer.NewKey(embedded.DevKey(0))
 	if err != nil {
 		t.Fatal(err)
 	}

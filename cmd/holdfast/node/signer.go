@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // Signer opens the signer of an account: a key in a file, in the environment or in a keystore, or an external signing
@@ -20,43 +21,43 @@ func Signer(k config.Key) (layer1.Signer, error) {
 	}
 	switch {
 	case k.File != "":
-		return layer1.LoadRawKey(k.File)
+		return signer.LoadRawKey(k.File)
 	case k.Keystore != "":
-		return layer1.LoadKeystore(k.Keystore, k.Passphrase)
+		return signer.LoadKeystore(k.Keystore, k.Passphrase)
 	case k.Web3Signer != "":
 		external, err := externalSigner(k.Web3Signer, &k)
 		if err != nil {
 			return nil, err
 		}
-		return layer1.NewWeb3Signer(external)
+		return signer.NewWeb3(external)
 	case k.Clef != "":
 		external, err := externalSigner(k.Clef, &k)
 		if err != nil {
 			return nil, err
 		}
-		return layer1.NewClefSigner(external)
+		return signer.NewClef(external)
 	case k.Env != "":
 		text, err := config.Secret{Env: k.Env}.Read()
 		if err != nil {
 			return nil, err
 		}
-		key, err := layer1.ParseRawKey([]byte(text))
+		key, err := signer.ParseRawKey([]byte(text))
 		if err != nil {
 			return nil, fmt.Errorf("the key in the environment variable %s: %w", k.Env, err)
 		}
-		return layer1.NewKeySigner(key)
+		return signer.NewKey(key)
 	default:
 		return nil, errors.New("no key is configured: set file, keystore, web3signer, clef or env")
 	}
 }
 
-func externalSigner(at config.Endpoint, k *config.Key) (layer1.ExternalSigner, error) {
+func externalSigner(at config.Endpoint, k *config.Key) (signer.External, error) {
 	url, err := at.Resolve()
 	if err != nil {
-		return layer1.ExternalSigner{}, fmt.Errorf("the signer's URL %w", err)
+		return signer.External{}, fmt.Errorf("the signer's URL %w", err)
 	}
 	address, err := config.ParseAddress(strings.ToLower(k.Account))
-	signer := layer1.ExternalSigner{URL: url, Account: address}
+	signer := signer.External{URL: url, Account: address}
 	if err != nil || k.TLS == "" {
 		return signer, err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 var lineage = [16]byte{7}
@@ -92,8 +93,8 @@ func (w *world) deploy() [20]byte {
 	return d.Contract
 }
 
-func (w *world) signer(i int) *layer1.KeySigner {
-	s, err := layer1.NewKeySigner(embedded.DevKey(i))
+func (w *world) signer(i int) *signer.Key {
+	s, err := signer.NewKey(embedded.DevKey(i))
 	if err != nil {
 		w.t.Error(err)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract/testdata"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof"
@@ -84,7 +85,7 @@ func newRollup(t *testing.T, verifier proof.OnChain, program [32]byte) *rollup {
 }
 
 func (r *rollup) signer(account int) layer1.Signer {
-	signer, err := layer1.NewKeySigner(embedded.DevKey(account))
+	signer, err := signer.NewKey(embedded.DevKey(account))
 	must(r.t, err)
 	return signer
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // CountGiven returns how many of some alternatives are given.
@@ -86,7 +86,7 @@ func CheckLimit(limit uint32) error {
 
 // CheckNotAKey returns an error if value is a key instead of the name of its file. The error does not repeat the key.
 func CheckNotAKey(flag, value string) error {
-	if _, err := layer1.ParseRawKey([]byte(value)); err == nil {
+	if _, err := signer.ParseRawKey([]byte(value)); err == nil {
 		return exitcode.Usagef("%s must name a file, but its value looks like a key; the shell's history may have kept it, so use a new key", flag)
 	}
 	return nil

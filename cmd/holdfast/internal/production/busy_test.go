@@ -69,7 +69,7 @@ func TestOnABusyChain(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 20*slot)
 		defer cancel()
 		before := must(x.contract.Client().Block(ctx, layer1.Latest))
-		r := must(layer1.NewContract(x.dial(2, urls...), x.contract.Address()).Send(ctx, signer(key), order))
+		r := must(layer1.NewContract(x.dial(2, urls...), x.contract.Address()).Send(ctx, devSigner(key), order))
 		full := must(x.contract.Client().Block(ctx, layer1.AtNumber(r.Block))).BaseFee.Cmp(before.BaseFee) > 0
 		if t.Logf("%s: %d blocks", order.Name, r.Block-before.Number); r.Block > before.Number+blocks || !full {
 			t.Errorf("%s may take %d blocks; the base fee has risen: %t", order.Name, blocks, full)
@@ -78,7 +78,7 @@ func TestOnABusyChain(t *testing.T) {
 	send(userKey, x.contract.RequestExitOrder(1, 1), 10)
 	send(guardianKey, x.contract.PauseOrder(), 3)
 	crowd(0)
-	must(x.contract.Send(t.Context(), signer(ownerKey), x.contract.UnpauseOrder()))
+	must(x.contract.Send(t.Context(), devSigner(ownerKey), x.contract.UnpauseOrder()))
 
 	reach(fork - 6)
 	crowd(60) // above the cap on an anchor's tip

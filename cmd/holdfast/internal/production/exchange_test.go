@@ -26,6 +26,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
@@ -54,11 +55,11 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-func signer(key int) layer1.Signer { return must(layer1.NewKeySigner(embedded.DevKey(key))) }
+func devSigner(key int) layer1.Signer { return must(signer.NewKey(embedded.DevKey(key))) }
 
 func deploy(t *testing.T, kind counterpart.Kind, c embedded.Config, tokens uint32) *exchange {
 	t.Helper()
-	ctx, owner := t.Context(), signer(ownerKey)
+	ctx, owner := t.Context(), devSigner(ownerKey)
 	x := &exchange{t: t, chain: must(counterpart.Start(ctx, kind, c)), dir: t.TempDir()}
 	t.Cleanup(func() { _ = x.chain.Close() })
 	l1 := x.dial(1, x.chain.URL())

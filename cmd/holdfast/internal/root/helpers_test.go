@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // run runs a command line in this process, and returns its exit status.
@@ -122,7 +123,7 @@ func writeKey(t *testing.T, key [32]byte) string {
 
 func signerOf(t *testing.T, key int) layer1.Signer {
 	t.Helper()
-	s, err := layer1.NewKeySigner(embedded.DevKey(key))
+	s, err := signer.NewKey(embedded.DevKey(key))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // Init refuses flags that could never anchor before it deploys anything. If its new accounts lack funds, a second run goes on
@@ -32,13 +33,13 @@ func TestInitGoesOn(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "c")
 	mustRefuse(t, exitcode.Failed, "no funds", initialize(dir)...)
 	client := dialChain(t, chain)
-	payer, err := layer1.LoadRawKey(key)
+	payer, err := signer.LoadRawKey(key)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var made [2]string
 	for i, name := range []string{"submitter.key", "prover.key"} {
-		signer, err := layer1.LoadRawKey(filepath.Join(dir, name))
+		signer, err := signer.LoadRawKey(filepath.Join(dir, name))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -22,8 +22,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
@@ -198,7 +198,7 @@ func startL1(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Defer(func() { _ = chain.Close() })
 	ts.Setenv("L1", chain.URL())
 	for i, name := range []string{"submitter.key", "prover.key"} {
-		ts.Check(layer1.WriteRawKey(ts.MkAbs(name), embedded.DevKey(i)))
+		ts.Check(signer.WriteRawKey(ts.MkAbs(name), embedded.DevKey(i)))
 	}
 }
 

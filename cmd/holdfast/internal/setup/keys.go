@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 // SignerForms lists, for help and errors, the ways to name a signer other than a plain key.
@@ -56,7 +57,7 @@ func takeKey(flag, given, made string, into *config.Key) (_ layer1.Signer, err e
 		into.File = made
 		var key [32]byte
 		rand.Read(key[:])
-		if err = layer1.WriteRawKey(made, key); err != nil && !errors.Is(err, fs.ErrExist) {
+		if err = signer.WriteRawKey(made, key); err != nil && !errors.Is(err, fs.ErrExist) {
 			return nil, fmt.Errorf("write a new key: %w", err)
 		}
 	}

@@ -1,4 +1,4 @@
-package layer1
+package signer
 
 import (
 	"crypto/aes"

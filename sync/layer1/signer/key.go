@@ -1,7 +1,4 @@
-package layer1
-
-// Private keys stay inside a signer: no method returns one, and printing a signer
-// prints its address.
+package signer
 
 import (
 	"context"
@@ -21,41 +18,32 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 )
 
-// Signer signs L1 transactions of one account.
-type Signer interface {
-	// Address of the account.
-	Address() [20]byte
-	// Sign returns the transaction with the account's signature. It must not
-	// change any other field.
-	Sign(ctx context.Context, tx *types.Transaction, chainID uint64) (*types.Transaction, error)
-}
-
 // ErrKeyFile is wrapped by every error about a key file. The error never repeats the
 // file's content.
 var ErrKeyFile = errors.New("L1 key file")
 
-// KeySigner signs with a key that is in memory.
-type KeySigner struct {
+// Key signs with a key that is in memory.
+type Key struct {
 	key     *ecdsa.PrivateKey
 	address [20]byte
 }
 
-// NewKeySigner takes a 32-byte secp256k1 private key.
-func NewKeySigner(key [32]byte) (*KeySigner, error) {
+// NewKey takes a 32-byte secp256k1 private key.
+func NewKey(key [32]byte) (*Key, error) {
 	k, err := crypto.ToECDSA(key[:])
 	if err != nil {
 		return nil, errors.New("L1 signer: not a private key of secp256k1")
 	}
-	return newKeySigner(k), nil
+	return newKey(k), nil
 }
 
-func newKeySigner(k *ecdsa.PrivateKey) *KeySigner {
-	return &KeySigner{key: k, address: crypto.PubkeyToAddress(k.PublicKey)}
+func newKey(k *ecdsa.PrivateKey) *Key {
+	return &Key{key: k, address: crypto.PubkeyToAddress(k.PublicKey)}
 }
 
 // LoadRawKey reads a development key from a file in the form of ParseRawKey. The file must pass
 // [textfile.CheckSecret].
-func LoadRawKey(path string) (*KeySigner, error) {
+func LoadRawKey(path string) (*Key, error) {
 	raw, err := readSecret(path)
 	if err != nil {
 		return nil, err
@@ -64,7 +52,7 @@ func LoadRawKey(path string) (*KeySigner, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w %s: %w", ErrKeyFile, path, err)
 	}
-	s, err := NewKeySigner(key)
+	s, err := NewKey(key)
 	if err != nil {
 		return nil, fmt.Errorf("%w %s: %w", ErrKeyFile, path, err)
 	}
@@ -104,7 +92,7 @@ func ParseRawKey(text []byte) (key [32]byte, err error) {
 
 // LoadKeystore reads an encrypted key (Web3 Secret Storage, version 3) and the
 // file that holds its passphrase. A final line end is not part of the passphrase.
-func LoadKeystore(path, passphrasePath string) (*KeySigner, error) {
+func LoadKeystore(path, passphrasePath string) (*Key, error) {
 	raw, err := readSecret(path)
 	if err != nil {
 		return nil, err
@@ -130,7 +118,7 @@ func LoadKeystore(path, passphrasePath string) (*KeySigner, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w %s: read it as a keystore: %w", ErrKeyFile, path, err)
 	}
-	return newKeySigner(key.PrivateKey), nil
+	return newKey(key.PrivateKey), nil
 }
 
 // WriteRawKey creates a development key file that LoadRawKey accepts. An
@@ -166,10 +154,10 @@ func readSecret(path string) ([]byte, error) {
 }
 
 // Address of the key.
-func (s *KeySigner) Address() [20]byte { return s.address }
+func (s *Key) Address() [20]byte { return s.address }
 
 // Sign signs for the chain.
-func (s *KeySigner) Sign(_ context.Context, tx *types.Transaction, chainID uint64) (*types.Transaction, error) {
+func (s *Key) Sign(_ context.Context, tx *types.Transaction, chainID uint64) (*types.Transaction, error) {
 	signed, err := types.SignTx(tx, types.LatestSignerForChainID(new(big.Int).SetUint64(chainID)), s.key)
 	if err != nil {
 		return nil, fmt.Errorf("L1 signer %x: %w", s.address, err)
@@ -178,10 +166,10 @@ func (s *KeySigner) Sign(_ context.Context, tx *types.Transaction, chainID uint6
 }
 
 // String, GoString and LogValue show the address, never the key.
-func (s *KeySigner) String() string { return fmt.Sprintf("signer(%x)", s.address) }
+func (s *Key) String() string { return fmt.Sprintf("signer(%x)", s.address) }
 
 // GoString is String.
-func (s *KeySigner) GoString() string { return s.String() }
+func (s *Key) GoString() string { return s.String() }
 
 // LogValue is String.
-func (s *KeySigner) LogValue() slog.Value { return slog.StringValue(s.String()) }
+func (s *Key) LogValue() slog.Value { return slog.StringValue(s.String()) }

@@ -1,4 +1,4 @@
-package layer1_test
+package signer_test
 
 import (
 	"encoding/hex"
@@ -13,8 +13,8 @@ import (
 	"github.com/ethereum/go-ethereum/accounts/keystore"
 	"github.com/ethereum/go-ethereum/crypto"
 
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
 func writeFile(t *testing.T, mode os.FileMode, content string) string {
@@ -30,13 +30,13 @@ func writeFile(t *testing.T, mode os.FileMode, content string) string {
 func TestRawKey(t *testing.T) {
 	key := embedded.DevKey(1)
 	path := filepath.Join(t.TempDir(), "submitter.key")
-	if err := layer1.WriteRawKey(path, key); err != nil {
+	if err := signer.WriteRawKey(path, key); err != nil {
 		t.Fatal(err)
 	}
-	if err := layer1.WriteRawKey(path, key); !errors.Is(err, layer1.ErrKeyFile) {
+	if err := signer.WriteRawKey(path, key); !errors.Is(err, signer.ErrKeyFile) {
 		t.Errorf("overwrote a key: %v", err)
 	}
-	s, err := layer1.LoadRawKey(path)
+	s, err := signer.LoadRawKey(path)
 	if err != nil || s.Address() != embedded.DevAddress(1) {
 		t.Fatalf("got %v, %v", s, err)
 	}
@@ -50,12 +50,12 @@ func TestRawKey(t *testing.T) {
 		"empty":              writeFile(t, 0o600, ""),
 		"missing":            filepath.Join(t.TempDir(), "none"),
 	} {
-		if _, err := layer1.LoadRawKey(p); !errors.Is(err, layer1.ErrKeyFile) || strings.Contains(err.Error(), text[4:20]) {
+		if _, err := signer.LoadRawKey(p); !errors.Is(err, signer.ErrKeyFile) || strings.Contains(err.Error(), text[4:20]) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 	for _, saved := range []string{"0x" + text + "\n", "0X" + strings.ToUpper(text), "\ufeff" + text + "\r\n", " " + text + " \n\n"} {
-		if s, err := layer1.LoadRawKey(writeFile(t, 0o600, saved)); err != nil || s.Address() != embedded.DevAddress(1) {
+		if s, err := signer.LoadRawKey(writeFile(t, 0o600, saved)); err != nil || s.Address() != embedded.DevAddress(1) {
 			t.Errorf("%q: %v, %v", strings.ReplaceAll(saved, text, "KEY"), s, err)
 		}
 	}
@@ -64,7 +64,7 @@ func TestRawKey(t *testing.T) {
 		text + "\n" + text: "2 words", text + "00": "66 hexadecimal digits", "PK\x03\x04\x00": "not text",
 		`"` + text + `"`: "such as a quote",
 	} {
-		if _, err := layer1.LoadRawKey(writeFile(t, 0o600, saved)); err == nil || !strings.Contains(err.Error(), says) {
+		if _, err := signer.LoadRawKey(writeFile(t, 0o600, saved)); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("want %q: %v", says, err)
 		}
 	}
@@ -82,23 +82,23 @@ func TestKeystore(t *testing.T) {
 		t.Fatal(err)
 	}
 	path := writeFile(t, 0o600, string(blob))
-	s, err := layer1.LoadKeystore(path, writeFile(t, 0o600, "correct horse\n"))
+	s, err := signer.LoadKeystore(path, writeFile(t, 0o600, "correct horse\n"))
 	if err != nil || s.Address() != embedded.DevAddress(2) {
 		t.Fatalf("got %v, %v", s, err)
 	}
-	_, err = layer1.LoadKeystore(writeFile(t, 0o600, "\ufeff"+string(blob)), writeFile(t, 0o600, "correct horse\r\n"))
+	_, err = signer.LoadKeystore(writeFile(t, 0o600, "\ufeff"+string(blob)), writeFile(t, 0o600, "correct horse\r\n"))
 	if err != nil {
 		t.Errorf("saved on Windows: %v", err)
 	}
-	if _, err = layer1.LoadKeystore(writeFile(t, 0o600, hex.EncodeToString(raw[:])), path); err == nil || !strings.Contains(err.Error(), "plain key") {
+	if _, err = signer.LoadKeystore(writeFile(t, 0o600, hex.EncodeToString(raw[:])), path); err == nil || !strings.Contains(err.Error(), "plain key") {
 		t.Errorf("a plain key as a keystore: %v", err)
 	}
 	for name, pass := range map[string]string{"wrong": "incorrect horse", "quoted": `"correct horse"`, "empty": ""} {
-		if _, err := layer1.LoadKeystore(path, writeFile(t, 0o600, pass)); !errors.Is(err, layer1.ErrKeyFile) {
+		if _, err := signer.LoadKeystore(path, writeFile(t, 0o600, pass)); !errors.Is(err, signer.ErrKeyFile) {
 			t.Errorf("%s passphrase: %v", name, err)
 		}
 	}
-	if _, err := layer1.LoadKeystore(path, writeFile(t, 0o644, "correct horse")); !errors.Is(err, layer1.ErrKeyFile) {
+	if _, err := signer.LoadKeystore(path, writeFile(t, 0o644, "correct horse")); !errors.Is(err, signer.ErrKeyFile) {
 		t.Errorf("passphrase readable by others: %v", err)
 	}
 }
@@ -106,7 +106,7 @@ func TestKeystore(t *testing.T) {
 // A signer never shows its key, however it is printed or logged.
 func TestSignerNeverPrintsItsKey(t *testing.T) {
 	key := embedded.DevKey(3)
-	s, err := layer1.NewKeySigner(key)
+	s, err := signer.NewKey(key)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,25 +120,6 @@ func TestSignerNeverPrintsItsKey(t *testing.T) {
 			t.Errorf("printed the key: %s", log.String())
 		}
 	}
-}
-
-// For any answer of an external signer, the parser does not panic, and returns only canonical signatures.
-func FuzzParseSignature(f *testing.F) {
-	f.Add([]byte("0x" + strings.Repeat("11", 64) + "1b"))
-	f.Add([]byte(`"` + strings.Repeat("ff", 64) + `00"`))
-	f.Add([]byte("\n"))
-	f.Fuzz(func(t *testing.T, answer []byte) {
-		signature, err := layer1.ParseSignature(answer)
-		if err != nil {
-			if !errors.Is(err, layer1.ErrSignature) {
-				t.Errorf("untyped: %v", err)
-			}
-			return
-		}
-		if signature[64] > 1 {
-			t.Errorf("recovery id %d", signature[64])
-		}
-	})
 }
 
 func TestMalformedKeystores(t *testing.T) {
@@ -160,8 +141,8 @@ func TestMalformedKeystores(t *testing.T) {
 		{sound, "null", "crypto.kdf"},
 		{sound, strings.Repeat("[", 60_000), "depth"},
 	} {
-		_, err := layer1.LoadKeystore(writeFile(t, 0o600, strings.Replace(sound, c.from, c.to, 1)), passphrase)
-		if !errors.Is(err, layer1.ErrKeyFile) || !strings.Contains(err.Error(), c.want) {
+		_, err := signer.LoadKeystore(writeFile(t, 0o600, strings.Replace(sound, c.from, c.to, 1)), passphrase)
+		if !errors.Is(err, signer.ErrKeyFile) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%.40s: %v; want %q", c.to, err, c.want)
 		}
 	}

@@ -1,4 +1,4 @@
-package layer1
+package signer
 
 // An external signer holds the key, and this process holds none. The transaction
 // manager does not trust the signer: it checks that the signed transaction is the one
@@ -28,6 +28,8 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/ethereum/go-ethereum/rpc"
+
+	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/distrust"
 )
 
 // ErrNotItsAccount means that the external signer does not hold the account's key.
@@ -44,8 +46,8 @@ const (
 	clefTimeout       = 5 * time.Minute // a person may have to approve it
 )
 
-// ExternalSigner says where an external signer is and which account it signs for.
-type ExternalSigner struct {
+// External says where an external signer is and which account it signs for.
+type External struct {
 	// URL of the signer (http or https), for web3signer without the API's path.
 	URL string
 	// Account whose key the signer must hold.
@@ -55,8 +57,8 @@ type ExternalSigner struct {
 	HTTP *http.Client
 }
 
-func (c *ExternalSigner) host() (string, error) {
-	u, ok := webURL(c.URL)
+func (c *External) host() (string, error) {
+	u, ok := distrust.ParseURL(c.URL)
 	if !ok {
 		return "", errors.New("external signer: not an http or https URL")
 	}
@@ -67,36 +69,36 @@ func (c *ExternalSigner) host() (string, error) {
 }
 
 // http returns the client, with a timeout unless it has one of its own.
-func (c *ExternalSigner) http(timeout time.Duration) *http.Client {
-	client := hardened(cmp.Or(c.HTTP, &http.Client{}))
+func (c *External) http(timeout time.Duration) *http.Client {
+	client := distrust.Client(cmp.Or(c.HTTP, &http.Client{}))
 	client.Timeout = cmp.Or(client.Timeout, timeout)
 	return client
 }
 
-// Web3Signer signs through Web3Signer's eth1 API: it lists public keys, and signs
+// Web3 signs through Web3Signer's eth1 API: it lists public keys, and signs
 // the Keccak hash of the bytes it is given. It may be used concurrently.
-type Web3Signer struct {
-	cfg  ExternalSigner
+type Web3 struct {
+	cfg  External
 	host string
 	key  atomic.Pointer[string] // the signer's identifier for the account's key; nil until it is known
 }
 
-// NewWeb3Signer makes a signer; it asks nothing yet.
-func NewWeb3Signer(cfg ExternalSigner) (*Web3Signer, error) {
+// NewWeb3 makes a signer; it asks nothing yet.
+func NewWeb3(cfg External) (*Web3, error) {
 	host, err := cfg.host()
 	if err != nil {
 		return nil, err
 	}
 	cfg.URL = strings.TrimRight(cfg.URL, "/")
 	cfg.HTTP = cfg.http(web3SignerTimeout)
-	return &Web3Signer{cfg: cfg, host: host}, nil
+	return &Web3{cfg: cfg, host: host}, nil
 }
 
 // Address of the account.
-func (s *Web3Signer) Address() [20]byte { return s.cfg.Account }
+func (s *Web3) Address() [20]byte { return s.cfg.Account }
 
 // Sign asks for a signature over the bytes that the transaction's signing hash covers.
-func (s *Web3Signer) Sign(ctx context.Context, tx *types.Transaction, chainID uint64) (*types.Transaction, error) {
+func (s *Web3) Sign(ctx context.Context, tx *types.Transaction, chainID uint64) (*types.Transaction, error) {
 	signer := types.LatestSignerForChainID(new(big.Int).SetUint64(chainID))
 	preimage, err := signedBytes(tx)
 	if err != nil {
@@ -130,7 +132,7 @@ func (s *Web3Signer) Sign(ctx context.Context, tx *types.Transaction, chainID ui
 }
 
 // identifier finds the account's key among those that the signer lists.
-func (s *Web3Signer) identifier(ctx context.Context) (string, error) {
+func (s *Web3) identifier(ctx context.Context) (string, error) {
 	if key := s.key.Load(); key != nil {
 		return *key, nil
 	}
@@ -167,7 +169,7 @@ func addressOf(key string) (address [20]byte, ok bool) {
 	return [20]byte(crypto.Keccak256(raw)[12:]), true
 }
 
-func (s *Web3Signer) ask(ctx context.Context, method, path string, body []byte) ([]byte, error) {
+func (s *Web3) ask(ctx context.Context, method, path string, body []byte) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, method, s.cfg.URL+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, fmt.Errorf("external signer %s: cannot make the request", s.host)
@@ -177,7 +179,7 @@ func (s *Web3Signer) ask(ctx context.Context, method, path string, body []byte) 
 	}
 	resp, err := s.cfg.HTTP.Do(req)
 	if err != nil {
-		return nil, fmt.Errorf("external signer %s: %w", s.host, withoutURL(err))
+		return nil, fmt.Errorf("external signer %s: %w", s.host, distrust.WithoutURL(err))
 	}
 	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxSignerAnswer))
 	if err = errors.Join(err, resp.Body.Close()); err != nil {
@@ -187,17 +189,6 @@ func (s *Web3Signer) ask(ctx context.Context, method, path string, body []byte) 
 		return nil, fmt.Errorf("external signer %s answers %s", s.host, resp.Status)
 	}
 	return answer, nil
-}
-
-// withoutURL removes the URL from an error of an HTTP client, and the server's answer, which may repeat the URL.
-func withoutURL(err error) error {
-	if u, ok := errors.AsType[*url.Error](err); ok {
-		return u.Err
-	}
-	if answer, ok := errors.AsType[rpc.HTTPError](err); ok {
-		return errors.New(answer.Status)
-	}
-	return err
 }
 
 // parseSignature reads r, s and v: 65 bytes in hexadecimal, as text or as a JSON
@@ -237,29 +228,29 @@ func signedBytes(tx *types.Transaction) ([]byte, error) {
 	return append([]byte{tx.Type()}, out...), nil
 }
 
-// ClefSigner signs through clef's JSON-RPC API (account_signTransaction) over
+// Clef signs through clef's JSON-RPC API (account_signTransaction) over
 // HTTP. It may be used concurrently.
-type ClefSigner struct {
+type Clef struct {
 	account [20]byte
 	host    string
 	rpc     *rpc.Client
 }
 
-// NewClefSigner makes a signer; it asks nothing yet.
-func NewClefSigner(cfg ExternalSigner) (*ClefSigner, error) {
+// NewClef makes a signer; it asks nothing yet.
+func NewClef(cfg External) (*Clef, error) {
 	host, err := cfg.host()
 	if err != nil {
 		return nil, err
 	}
 	client, err := rpc.DialOptions(context.Background(), cfg.URL, rpc.WithHTTPClient(cfg.http(clefTimeout)))
 	if err != nil {
-		return nil, fmt.Errorf("external signer %s: %w", host, withoutURL(err))
+		return nil, fmt.Errorf("external signer %s: %w", host, distrust.WithoutURL(err))
 	}
-	return &ClefSigner{account: cfg.Account, host: host, rpc: client}, nil
+	return &Clef{account: cfg.Account, host: host, rpc: client}, nil
 }
 
 // Address of the account.
-func (s *ClefSigner) Address() [20]byte { return s.account }
+func (s *Clef) Address() [20]byte { return s.account }
 
 // clefArgs is the transaction as clef takes it.
 type clefArgs struct {
@@ -277,7 +268,7 @@ type clefArgs struct {
 }
 
 // Sign asks clef to sign. Its rules, or its operator, may refuse.
-func (s *ClefSigner) Sign(ctx context.Context, tx *types.Transaction, chainID uint64) (*types.Transaction, error) {
+func (s *Clef) Sign(ctx context.Context, tx *types.Transaction, chainID uint64) (*types.Transaction, error) {
 	args := clefArgs{
 		From: common.Address(s.account).Hex(),
 		Gas:  hexutil.Uint64(tx.Gas()), Fee: (*hexutil.Big)(tx.GasFeeCap()), Tip: (*hexutil.Big)(tx.GasTipCap()),
@@ -294,7 +285,7 @@ func (s *ClefSigner) Sign(ctx context.Context, tx *types.Transaction, chainID ui
 		Raw hexutil.Bytes `json:"raw"`
 	}
 	if err := s.rpc.CallContext(ctx, &answer, "account_signTransaction", args); err != nil {
-		return nil, fmt.Errorf("external signer %s: %w", s.host, withoutURL(err))
+		return nil, fmt.Errorf("external signer %s: %w", s.host, distrust.WithoutURL(err))
 	}
 	var signed types.Transaction
 	if err := signed.UnmarshalBinary(answer.Raw); err != nil {
@@ -304,23 +295,23 @@ func (s *ClefSigner) Sign(ctx context.Context, tx *types.Transaction, chainID ui
 }
 
 // LogValue shows account and host, never the URL.
-func (s *Web3Signer) LogValue() slog.Value {
+func (s *Web3) LogValue() slog.Value {
 	return slog.StringValue(fmt.Sprintf("web3signer(%x at %s)", s.cfg.Account, s.host))
 }
 
 // String is LogValue's text.
-func (s *Web3Signer) String() string { return s.LogValue().String() }
+func (s *Web3) String() string { return s.LogValue().String() }
 
 // GoString is String.
-func (s *Web3Signer) GoString() string { return s.String() }
+func (s *Web3) GoString() string { return s.String() }
 
 // LogValue shows account and host, never the URL.
-func (s *ClefSigner) LogValue() slog.Value {
+func (s *Clef) LogValue() slog.Value {
 	return slog.StringValue(fmt.Sprintf("clef(%x at %s)", s.account, s.host))
 }
 
 // String is LogValue's text.
-func (s *ClefSigner) String() string { return s.LogValue().String() }
+func (s *Clef) String() string { return s.LogValue().String() }
 
 // GoString is String.
-func (s *ClefSigner) GoString() string { return s.String() }
+func (s *Clef) GoString() string { return s.String() }
