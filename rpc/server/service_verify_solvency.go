@@ -19,7 +19,7 @@ import (
 type Money struct {
 	Contract *layer1.Contract
 	Solvency *solvency.Monitor
-	Changes  *layer1.ChangeWatch
+	Changes  *solvency.ChangeWatch
 	// Reviewed is the block up to which changes count as reviewed without the setting, which a watcher lacks.
 	Reviewed uint64
 }

@@ -52,7 +52,7 @@ type bundledBlock struct {
 func (c *Client) bundled(ctx context.Context, call bundle.Call, at Tag) ([]byte, error) {
 	ref, view := at.viewed()
 	block, known := c.blocks.Peek(ref.Hash)
-	if !view || !known || c.slot(block) == 0 || len(call.Data) > bundle.MaxData {
+	if !view || !known || c.Slot(block) == 0 || len(call.Data) > bundle.MaxData {
 		return nil, nil
 	}
 	answers, err := c.together(ctx, block, []bundle.Call{call})
@@ -72,7 +72,7 @@ func (c *Client) together(ctx context.Context, at Block, calls []bundle.Call) ([
 	case <-ctx.Done():
 		return nil, &TransportError{Method: "eth_call", Causes: []error{ctx.Err()}}
 	}
-	if queries := b.missing(block, calls, c.slot(at) > 0 && at.Number >= c.heads.last().Number); len(queries) > 0 {
+	if queries := b.missing(block, calls, c.Slot(at) > 0 && at.Number >= c.heads.last().Number); len(queries) > 0 {
 		answers, err := c.askBundle(ctx, at, queries)
 		if err != nil && (ctx.Err() != nil || pauseAfter(err, firstPause) > 0) {
 			return nil, err
@@ -193,7 +193,7 @@ func (c *Client) askBundle(ctx context.Context, at Block, queries []bundle.Query
 func (c *Client) bundleOf(
 	ctx context.Context, e *endpoint, at Block, queries []bundle.Query,
 ) (all []bundle.Answer, _ error) {
-	identified := c.slot(at) > 0
+	identified := c.Slot(at) > 0
 	for rest := queries; len(rest) > 0; rest = queries[len(all):] {
 		text, _, err := c.askAt(ctx, e, "eth_call", callArgs{Data: bundle.Encode(rest)}, at.View())
 		if err != nil {

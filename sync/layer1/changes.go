@@ -2,7 +2,7 @@ package layer1
 
 // Whoever holds a role, or chooses a verifier, can take or freeze money, so every change of one must be seen. The
 // events name each change, even of a role that a thief has restored between two polls. An endpoint may leave events
-// out, so the state is compared too (controls.go).
+// out, so a watch also compares the state (controls.go).
 
 import (
 	"context"
@@ -34,10 +34,18 @@ type Change struct {
 	Text   string   // the event's name and arguments
 	// EffectiveMs is when it takes effect: TimeMs, or later for a scheduled program or verifier.
 	EffectiveMs int64
+	// Gives has the address that gets each control, and Takes the controls that may lose one ([Contract.Controls]).
+	Gives map[string]string `json:",omitempty"`
+	Takes []string          `json:",omitempty"`
 }
 
-// changes returns the changes in blocks from to to, inclusive, in the chain's order.
-func (c *Contract) changes(ctx context.Context, from, to uint64) ([]Change, error) {
+// Same reports whether two values describe one change.
+func (c Change) Same(other Change) bool {
+	return c.Block == other.Block && c.TimeMs == other.TimeMs && c.TxHash == other.TxHash && c.Text == other.Text
+}
+
+// Changes returns the changes in blocks from to to, inclusive, in the chain's order.
+func (c *Contract) Changes(ctx context.Context, from, to uint64) ([]Change, error) {
 	events := map[common.Hash]abi.Event{}
 	for _, version := range []*bind.MetaData{&contract.HoldfastMetaData, &contract.Holdfast2MetaData} {
 		parsed, err := version.ParseABI()
@@ -91,8 +99,28 @@ func (c *Contract) changeOf(ctx context.Context, e *abi.Event, log *types.Log) (
 		words = append(words, fmt.Sprintf("%s=%v", input.Name, values[input.Name]))
 	}
 	activeFrom, _ := values["activeFrom"].(uint64)
+	gives, takes := effectOf(e.Name, values)
 	return Change{
+		Gives: gives, Takes: takes,
 		Block: block.Number, TimeMs: block.TimeMs, TxHash: log.TxHash, Text: strings.Join(words, " "),
 		EffectiveMs: max(block.TimeMs, int64(min(activeFrom, math.MaxUint32))*1000),
 	}, nil
+}
+
+// effectOf says what an event with these arguments does to the controls.
+func effectOf(event string, arguments map[string]any) (gives map[string]string, takes []string) {
+	version, _ := arguments["version"].(uint32)
+	switch event {
+	case "ProgramScheduled":
+		return map[string]string{ProgramControl(version): fmt.Sprint(arguments["verifier"])}, nil
+	case "ProgramRetired", "VerifierRetired":
+		return nil, []string{ProgramControl(version)}
+	case "OwnershipOffered", "OwnershipTaken":
+		takes = []string{"pendingOwner", "admin"}
+	}
+	gives = map[string]string{}
+	for role, holder := range arguments {
+		gives[role] = fmt.Sprint(holder)
+	}
+	return gives, takes
 }

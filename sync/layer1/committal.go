@@ -101,9 +101,9 @@ func (c *Contract) NewCommits(ctx context.Context, block uint64) ([]CommitEvent,
 		return nil, err
 	}
 	last, stand := events[len(events)-1], false
-	if head := c.client.heads.last(); c.client.slot(head) > 0 {
+	if head := c.client.heads.last(); c.client.Slot(head) > 0 {
 		seen, _ := c.Inspect(ctx, 0, head.View())
-		_, stray := c.client.blockOf(ctx, head.Ref(), block, last.BlockHash)
+		_, stray := c.client.BlockOf(ctx, head.Ref(), block, last.BlockHash)
 		stand = stray == nil && seen.State.LastHash == last.HeaderHash
 	}
 	for _, e := range events {
@@ -162,7 +162,7 @@ func (c *Contract) Committal(ctx context.Context, seen Inspection) (Committal, e
 
 // verification finds the event of an inspected batch's verification. There is only one, and it changes the state.
 func (c *Contract) verification(ctx context.Context, seen Inspection) (log history.Log, _ error) {
-	created, err := c.createdBlock(ctx, seen.Block)
+	created, err := c.CreatedBlock(ctx, seen.Block)
 	if err != nil {
 		return log, err
 	}
@@ -194,7 +194,7 @@ func verifyTopics() []any { return []any{[]common.Hash{verifiedTopic, rangeTopic
 // state of the finalized block while finality stalls. The newest verification up to that block then gives the answer,
 // which a missing log can only make too low.
 func (c *Contract) VerifiedAt(ctx context.Context, old Block, seen Inspection) (verified uint64, _ error) {
-	created, err := c.createdBlock(ctx, seen.Block)
+	created, err := c.CreatedBlock(ctx, seen.Block)
 	if err != nil || old.Number < created || seen.State.LastVerified == 0 {
 		return 0, err
 	}

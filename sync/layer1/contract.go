@@ -199,7 +199,7 @@ func packHeaders(headers []batch.Header) ([][]byte, error) {
 	return hs, nil
 }
 
-func (c *Contract) createdBlock(ctx context.Context, at Block) (uint64, error) {
+func (c *Contract) CreatedBlock(ctx context.Context, at Block) (uint64, error) {
 	created, err := read(ctx, c, at.View(), c.binding.PackCreatedBlock(), c.binding.UnpackCreatedBlock)
 	return min(created, at.Number), err
 }

@@ -310,7 +310,7 @@ func (f *Follower) usedWithoutReceipt(ctx context.Context, a cursor.Anchor, late
 		return err
 	}
 	if e.Number != 0 {
-		if block, err = f.client.blockOf(ctx, latest, e.Block, e.BlockHash); err != nil {
+		if block, err = f.client.BlockOf(ctx, latest, e.Block, e.BlockHash); err != nil {
 			return err
 		}
 		return f.recordIncluded(ctx, a, attempt, block.Ref(), latest)

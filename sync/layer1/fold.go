@@ -146,7 +146,7 @@ func asNoEvent(err error) error {
 // locate finds a commit of an inspected batch's header in the blocks of q. If there are several, it may find any.
 func (c *Contract) locate(ctx context.Context, of Inspection, q query) (commit history.Log, err error) {
 	if q.topics = ofBatch(of.Number); q.from == 0 {
-		if q.from, err = c.createdBlock(ctx, of.Block); err != nil {
+		if q.from, err = c.CreatedBlock(ctx, of.Block); err != nil {
 			return commit, err
 		}
 	}

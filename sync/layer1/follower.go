@@ -456,9 +456,9 @@ func (f *Follower) finalityBlock(ctx context.Context, tag Tag, was cursor.BlockR
 	case min(b.Number, head.Number) <= was.Number && was != (cursor.BlockRef{}):
 		return was, nil
 	case b.Number > head.Number:
-		b, err = f.client.blockOf(ctx, b.Ref(), head.Number, head.Hash)
+		b, err = f.client.BlockOf(ctx, b.Ref(), head.Number, head.Hash)
 	default:
-		b, err = f.client.blockOf(ctx, head.Ref(), b.Number, b.Hash)
+		b, err = f.client.BlockOf(ctx, head.Ref(), b.Number, b.Hash)
 	}
 	return b.Ref(), err
 }

@@ -71,7 +71,7 @@ func (c *Client) Head(ctx context.Context, after cursor.BlockRef) (head Block, e
 	} else if resting && c.checkSuccessor(ctx, last, after) == nil {
 		return last, nil
 	} else if next, ok := c.glance(ctx, last); ok && c.checkSuccessor(ctx, next, after) == nil {
-		h.note(last, next, c.slot(next))
+		h.note(last, next, c.Slot(next))
 		return next, nil
 	}
 	var source *endpoint
@@ -94,7 +94,7 @@ func (c *Client) Head(ctx context.Context, after cursor.BlockRef) (head Block, e
 	if err != nil {
 		return Block{}, err
 	}
-	h.note(last, head, c.slot(head))
+	h.note(last, head, c.Slot(head))
 	return head, nil
 }
 

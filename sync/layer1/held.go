@@ -23,7 +23,7 @@ func (f *Follower) recordHeld(ctx context.Context, kind cursor.Kind) error {
 		if err != nil || e.Number == 0 || isPending(cur, kind, e.TxHash) {
 			return err
 		}
-		block, err := f.client.blockOf(ctx, cur.Follow().Latest, e.Block, e.BlockHash)
+		block, err := f.client.BlockOf(ctx, cur.Follow().Latest, e.Block, e.BlockHash)
 		if err != nil {
 			return err
 		}

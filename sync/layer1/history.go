@@ -72,7 +72,7 @@ func (c *Contract) foldAfter(ctx context.Context, seen Inspection, n, recent uin
 			return r.beginAt(ctx, n+1, true)
 		}
 		r.Fold = history.Deployed()
-		r.next, err = c.createdBlock(ctx, seen.Block)
+		r.next, err = c.CreatedBlock(ctx, seen.Block)
 		return err
 	})
 }
@@ -89,7 +89,7 @@ func (c *Contract) Aftermath(ctx context.Context, h History) (a Aftermath, _ err
 		if n := len(h.Commits); n > 0 {
 			r.next = h.Commits[n-1].Block
 		} else {
-			r.next, err = c.createdBlock(ctx, h.Block)
+			r.next, err = c.CreatedBlock(ctx, h.Block)
 		}
 		return err
 	})

@@ -211,7 +211,7 @@ func (f *Follower) newDeposits(
 	for i := range slices.Backward(deposits) { // the newest entry of a block vouches for the others
 		d := &deposits[i]
 		if d.Block.Hash != block.Hash || d.Block.Number != block.Number || i == len(deposits)-1 {
-			if block, err = f.client.blockOf(ctx, head.Ref(), d.Block.Number, d.Block.Hash); err == nil {
+			if block, err = f.client.BlockOf(ctx, head.Ref(), d.Block.Number, d.Block.Hash); err == nil {
 				err = f.checkQueuedAt(ctx, d.Index, block)
 			}
 		}

@@ -156,3 +156,6 @@ func (r *router) logSpan() uint64 {
 	}
 	return width
 }
+
+// LogLag is by how many blocks an endpoint's logs may trail its blocks, so a reader reads that many again.
+const LogLag = 4

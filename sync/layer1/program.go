@@ -132,3 +132,8 @@ func (c *Contract) callWord(ctx context.Context, at [20]byte, call []byte) (word
 	}
 	return [32]byte(out), true, nil
 }
+
+// ProgramDelay returns the seconds between the scheduling of a program version and its use.
+func (c *Contract) ProgramDelay(ctx context.Context, at Tag) (uint64, error) {
+	return read(ctx, c, at, c.binding.PackProgramDelay(), c.binding.UnpackProgramDelay)
+}

@@ -33,7 +33,7 @@ func (c *Contract) Entries(ctx context.Context, first, end, floor uint64, at Blo
 	if first >= end {
 		return nil, nil
 	}
-	created, err := c.createdBlock(ctx, at)
+	created, err := c.CreatedBlock(ctx, at)
 	if err != nil {
 		return nil, err
 	}

@@ -63,7 +63,7 @@ func (f *Follower) recordReverts(ctx context.Context, cur *cursor.Cursor, head B
 // isNews reports whether a revert is above the follow point, or was missing there because the logs trailed the blocks.
 func (f *Follower) isNews(r history.Revert, followed cursor.BlockRef) bool {
 	same := func(old history.Revert) bool { return old.TxHash == r.TxHash }
-	return r.Block > followed.Number || f.reported.to == followed && r.Block+changeOverlap > followed.Number &&
+	return r.Block > followed.Number || f.reported.to == followed && r.Block+LogLag > followed.Number &&
 		!slices.ContainsFunc(f.reported.fold.Reverts, same)
 }
 

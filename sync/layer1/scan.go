@@ -105,3 +105,10 @@ func (c *Contract) round(ctx context.Context, q query, lanes uint64) []page {
 	all.Wait()
 	return slices.Concat(read...)
 }
+
+// LogSpans returns how many blocks one query of logs covers at present, and how many one round of a scan's concurrent
+// queries does.
+func (c *Client) LogSpans() (query, round uint64) {
+	query = c.router.logSpan()
+	return query, maxLanes * query
+}

@@ -23,10 +23,10 @@ const (
 )
 
 // HasSlots reports whether the last heads came at steady intervals, as Ethereum's do.
-func (c *Client) HasSlots() bool { return c.slot(c.heads.last()) > 0 }
+func (c *Client) HasSlots() bool { return c.Slot(c.heads.last()) > 0 }
 
-// slot returns the interval at which the blocks up to b came, apart from missed slots; 0 if it is unknown or not steady.
-func (c *Client) slot(b Block) time.Duration {
+// Slot returns the interval at which the blocks up to b came, apart from missed slots; 0 if it is unknown or not steady.
+func (c *Client) Slot(b Block) time.Duration {
 	var gaps []time.Duration
 	for range steadyBlocks {
 		parent, ok := c.blocks.Peek(b.ParentHash)
@@ -76,7 +76,7 @@ func (c *Client) glance(ctx context.Context, last Block) (next Block, ok bool) {
 	due, passed := c.heads.due, c.heads.passed
 	c.heads.mu.Unlock()
 	// An endpoint that is late again and again moves due, so the block's own time sets a limit too.
-	late := time.Since(time.UnixMilli(last.TimeMs)) > c.slot(last)+2*overdue
+	late := time.Since(time.UnixMilli(last.TimeMs)) > c.Slot(last)+2*overdue
 	if late || passed || time.Since(due) > overdue || last.Number%allEvery == 0 {
 		return next, false
 	}
@@ -146,5 +146,5 @@ const finalityEvery = 8
 // FinalityDue reports whether the tags safe and finalized, which were read at the head of a number, are worth reading
 // again at a newer head.
 func (c *Client) FinalityDue(readAt uint64, head Block) bool {
-	return c.slot(head) == 0 || head.Number-readAt >= finalityEvery
+	return c.Slot(head) == 0 || head.Number-readAt >= finalityEvery
 }

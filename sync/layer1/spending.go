@@ -101,7 +101,7 @@ func (s *Spending) findOlder(ctx context.Context, head Block) error {
 		return nil
 	}
 	c := s.contract
-	created, err := c.createdBlock(ctx, head)
+	created, err := c.CreatedBlock(ctx, head)
 	if err != nil {
 		return err
 	}

@@ -80,7 +80,7 @@ func (w *ReserveWatch) try(ctx context.Context, reserves []Reserve, at Block, pr
 	})
 	var trials errgroup.Group
 	trials.SetLimit(tokenLanes)
-	slots := probed && w.contract.client.slot(at) > 0
+	slots := probed && w.contract.client.Slot(at) > 0
 	for i, r := range held {
 		t := w.trials[r.Address]
 		turn := i < trialsPerRead && (t.block == 0 || !slots || at.Number-w.turnAt >= turnEvery)

@@ -123,8 +123,8 @@ func (c *Client) Ancestor(ctx context.Context, of cursor.BlockRef, number uint64
 	return b, err
 }
 
-// blockOf returns the block that a log or a receipt names. The error is ErrReorged if it is no ancestor of head.
-func (c *Client) blockOf(ctx context.Context, head cursor.BlockRef, number uint64, hash [32]byte) (Block, error) {
+// BlockOf returns the block that a log or a receipt names. The error is ErrReorged if it is no ancestor of head.
+func (c *Client) BlockOf(ctx context.Context, head cursor.BlockRef, number uint64, hash [32]byte) (Block, error) {
 	b, err := c.Ancestor(ctx, head, number)
 	if err == nil && b.Hash != hash {
 		return Block{}, fmt.Errorf("block %d: %w", number, ErrReorged)
@@ -248,3 +248,6 @@ func (c *Client) explained(search func() error) (err error) {
 	}
 	return fmt.Errorf("%w: %s", err, historyAdvice)
 }
+
+// MaxReorg is a number of blocks beyond which L1 is final: four of Ethereum's epochs.
+const MaxReorg = 128

@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
+	"github.com/holdfast-rollup/holdfast/sync/solvency"
 )
 
 // fronts puts new endpoints before the chain, and has the rig use them.
@@ -177,13 +178,13 @@ func TestNothingHidesAChange(t *testing.T) {
 	t.Parallel()
 	r := newRigFor(t, embedded.Config{SafeDepth: safeDepth, FinalizedDepth: finalizedDepth}, 2)
 	path, c := filepath.Join(t.TempDir(), "contract.json"), layer1.NewContract(r.client, r.contract)
-	afterRestart := func(want string, orders ...layer1.Order) *layer1.ChangeWatch {
+	afterRestart := func(want string, orders ...layer1.Order) *solvency.ChangeWatch {
 		t.Helper()
 		for _, o := range orders {
 			r.foreignTx(ownerKey, r.contract, o.Data)
 			r.mine(6)
 		}
-		w := layer1.OpenChangeWatch(c, path)
+		w := solvency.OpenChangeWatch(c, path)
 		w.Poll(t.Context())
 		changes, err := w.Recent(0)
 		got := ""

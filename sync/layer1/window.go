@@ -60,7 +60,7 @@ func (f *Follower) windowStart(ctx context.Context, cur *cursor.Cursor, head Blo
 		return idle, false, nil
 	}
 	// A recovery records no commit of a finalized batch.
-	from, err := f.contract.createdBlock(ctx, head)
+	from, err := f.contract.CreatedBlock(ctx, head)
 	if err == nil && last.Number != 0 {
 		commit, failed := f.contract.CommitOfBatch(ctx, last.Number)
 		if from = max(from, commit.Block); !expired(failed) && !errors.Is(failed, errUncommitted) {
@@ -119,7 +119,7 @@ func (f *Follower) keptWindow(ctx context.Context, from uint64, at cursor.BlockR
 	if older.Number > newer.Number {
 		older, newer = newer, older
 	}
-	_, err := f.client.blockOf(ctx, newer, older.Number, older.Hash)
+	_, err := f.client.BlockOf(ctx, newer, older.Number, older.Hash)
 	if refusal(err) {
 		return kept.between(from, older.Number).without(MaxReorg), nil
 	}
@@ -131,14 +131,14 @@ func (f *Follower) keptWindow(ctx context.Context, from uint64, at cursor.BlockR
 func (f *Follower) extend(ctx context.Context, was window, seen Inspection, hasCommit bool) (w window, err error) {
 	empty, allEmpty := fmt.Errorf("block %d: %w", was.from, ErrNoEvent), true
 	err = f.client.explained(func() (failed error) {
-		if w, failed = f.readOld(ctx, was.without(max(was.doubt, changeOverlap)), seen.Block.Number); failed == nil {
+		if w, failed = f.readOld(ctx, was.without(max(was.doubt, LogLag)), seen.Block.Number); failed == nil {
 			w, failed = f.readNew(ctx, w, seen)
 		}
 		if failed == nil {
 			failed = f.checkUnchanged(ctx, w.fold, was.to, seen)
 		}
 		if errors.Is(failed, ErrNoEvent) { // the gap may be in what was kept
-			was.doubt, allEmpty = min(2*max(was.doubt, changeOverlap), was.to.Number), false
+			was.doubt, allEmpty = min(2*max(was.doubt, LogLag), was.to.Number), false
 			f.window.Store(new(was))
 		}
 		if failed == nil && hasCommit && len(w.events) == 0 && was.to.Hash == ([32]byte{}) {
@@ -204,7 +204,7 @@ func (f *Follower) readNew(ctx context.Context, w window, seen Inspection) (wind
 	events, err := f.contract.events(ctx, w.to.Number+1, head.Number)
 	for i := 0; i < len(events) && err == nil; i++ { // logs are asked for by number, so they may be of another branch
 		if e := events[i]; e.Block+maxNewBlocks > head.Number {
-			_, err = f.client.blockOf(ctx, head, e.Block, e.BlockHash)
+			_, err = f.client.BlockOf(ctx, head, e.Block, e.BlockHash)
 		}
 	}
 	if errors.Is(err, ErrReorged) {

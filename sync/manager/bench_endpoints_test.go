@@ -36,7 +36,7 @@ func BenchmarkEndpoints(b *testing.B) {
 	client := clients[leader.id]
 	monitor := solvency.NewMonitor(solvency.Config{Rollup: leader.machine, Client: client, Contract: r.contract})
 	go monitor.Run(b.Context(), slot)
-	go layer1.OpenChangeWatch(layer1.NewContract(client, r.contract), "").Run(b.Context(), slot)
+	go solvency.OpenChangeWatch(layer1.NewContract(client, r.contract), "").Run(b.Context(), slot)
 	commit := func() float64 {
 		block, sealed := r.chain.Head().Number, r.heads().Sealed
 		r.eventually("a new block", func() bool { return r.chain.Head().Number > block })

@@ -1,5 +1,6 @@
 // Package solvency compares, for each asset, what the contract can pay with what the rollup owes, and the two
-// registries of assets with each other. Replicas and watchers run the same comparison.
+// registries of assets with each other. Replicas and watchers run the same comparison. A [ChangeWatch] reports each
+// change of the roles and programs that decide over that money.
 //
 //	monitor := solvency.NewMonitor(solvency.Config{Rollup: machine, Client: client, Contract: address})
 //	go monitor.Run(ctx, time.Second)

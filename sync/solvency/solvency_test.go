@@ -411,13 +411,13 @@ func TestRandomHistories(t *testing.T) {
 func TestChangesOfRolesAndPrograms(t *testing.T) {
 	w := newWorld(t, 2)
 	me, prover := w.owner.Address(), w.prover.Address()
-	restart := func() *layer1.ChangeWatch {
-		return layer1.OpenChangeWatch(layer1.NewContract(w.dial(w.endpoint.URL), w.bank.Address()), "")
+	restart := func() *solvency.ChangeWatch {
+		return solvency.OpenChangeWatch(layer1.NewContract(w.dial(w.endpoint.URL), w.bank.Address()), "")
 	}
 	running := restart()
 	expect := func(reviewed uint64, want string) {
 		t.Helper()
-		for _, watch := range []*layer1.ChangeWatch{running, restart()} {
+		for _, watch := range []*solvency.ChangeWatch{running, restart()} {
 			watch.Poll(t.Context())
 			changes, err := watch.Recent(reviewed)
 			var names []string
@@ -456,7 +456,7 @@ func TestChangesOfAnIdleContract(t *testing.T) {
 	}
 	w := newWorld(t, 2)
 	w.endpoint.With(quirk.Edited("eth_getBlockByNumber", twelveSecondsApart))
-	watch := layer1.OpenChangeWatch(layer1.NewContract(w.dial(w.endpoint.URL), w.bank.Address()), "")
+	watch := solvency.OpenChangeWatch(layer1.NewContract(w.dial(w.endpoint.URL), w.bank.Address()), "")
 	block := func(orders ...layer1.Order) (changes int) {
 		if time.Sleep((slot + 2) * time.Second); len(orders) > 0 {
 			w.send(orders[0])

@@ -51,7 +51,7 @@ func newMoney(
 	}
 	contract := layer1.NewContract(l1.Client, l1.Contract)
 	return &server.Money{
-		Contract: contract, Changes: layer1.OpenChangeWatch(contract, filepath.Join(dir, changesFile)),
+		Contract: contract, Changes: solvency.OpenChangeWatch(contract, filepath.Join(dir, changesFile)),
 		Solvency: solvency.NewMonitor(solvency.Config{
 			Rollup: machine, Client: l1.Client, Contract: l1.Contract, Unregistered: unregistered, Logger: log,
 			Followed: func() uint64 { return machine.Cursor().ReachedBlock() },

@@ -144,7 +144,7 @@ func (w *watcher) open(ctx context.Context) error {
 	if !w.StateOnly {
 		w.money = &server.Money{
 			Contract: c.Contract, Reviewed: w.ReviewedBlock,
-			Changes: layer1.OpenChangeWatch(c.Contract, filepath.Join(w.Dir, changesFile)),
+			Changes: solvency.OpenChangeWatch(c.Contract, filepath.Join(w.Dir, changesFile)),
 			Solvency: solvency.NewMonitor(solvency.Config{
 				Rollup: w.follower.Machine(), Client: client, Contract: address, At: w.followed, Logger: w.Logger,
 				LacksSymbols: true,

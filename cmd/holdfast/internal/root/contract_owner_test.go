@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/solvency"
 )
 
 // governed deploys a contract that account 0 owns and account 3 guards. by returns a command on it that an account signs.
@@ -65,7 +66,7 @@ func TestDelayedOwnerByCommand(t *testing.T) {
 	mustRefuse(t, exitcode.Usage, "must be submitter", by(0, "owner approve thief "+devAddress(5))...)
 	mustRun(t, by(0, "owner approve prover "+devAddress(5))...)
 	mustRefuse(t, exitcode.Failed, "cannot become prover before", by(0, "roles --prover "+devAddress(5))...)
-	watch := layer1.OpenChangeWatch(c, "")
+	watch := solvency.OpenChangeWatch(c, "")
 	watch.Poll(t.Context())
 	changes, err := watch.Recent(0)
 	if err != nil || !slices.ContainsFunc(changes, func(c layer1.Change) bool {

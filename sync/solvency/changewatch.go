@@ -1,4 +1,4 @@
-package layer1
+package solvency
 
 // A new watch looks back for a day, and for a scheduled program until it is active, by L1's own clock. A watch with a
 // file then keeps every change, and continues after a restart where it had stopped, so that no downtime hides one.
@@ -18,17 +18,14 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 const (
 	// changeAge is for how long a change is recent.
 	changeAge = 24 * time.Hour
-	// changeOverlap is how many blocks each poll reads again, because an endpoint's logs may trail its blocks.
-	changeOverlap = 4
 	// eventsEvery is after how many blocks the events are read on a chain with slots, if the state shows no change.
 	eventsEvery = 16
-	// MaxReorg is a number of blocks beyond which L1 is final: four of Ethereum's epochs.
-	MaxReorg = 128
 	// maxChanges bounds the list. The newest ones stay.
 	maxChanges = 256
 )
@@ -36,7 +33,7 @@ const (
 // ChangeWatch follows the recent changes of the contract's roles and programs. One goroutine calls Poll or Run, and any
 // may call Recent.
 type ChangeWatch struct {
-	contract *Contract
+	contract *layer1.Contract
 	result   atomic.Pointer[changeList]
 	path     string // of the file; empty for none
 
@@ -50,7 +47,7 @@ type ChangeWatch struct {
 // watched is what a watch knows, and the content of its file.
 type watched struct {
 	Contract string          // the chain, the address and the block of the deployment
-	Changes  []Change        // in the chain's order
+	Changes  []layer1.Change // in the chain's order
 	Head     cursor.BlockRef // the newest block that was read
 	Oldest   uint64          // the oldest block that was read
 	First    uint64          // the oldest block to read: the constructor's own events are no changes
@@ -60,14 +57,14 @@ type watched struct {
 }
 
 type changeList struct {
-	changes     []Change
+	changes     []layer1.Change
 	pausedSince uint64
 	err         error
 }
 
 // OpenChangeWatch returns a watch that keeps the changes in a file, however old they get. With an empty path it
 // forgets those that are no longer recent.
-func OpenChangeWatch(c *Contract, path string) *ChangeWatch {
+func OpenChangeWatch(c *layer1.Contract, path string) *ChangeWatch {
 	w := &ChangeWatch{contract: c, path: path}
 	w.result.Store(&changeList{})
 	return w
@@ -77,9 +74,9 @@ func OpenChangeWatch(c *Contract, path string) *ChangeWatch {
 func (w *ChangeWatch) PausedSince() uint64 { return w.result.Load().pausedSince }
 
 // Recent returns the recent changes in blocks after a reviewed one, oldest first, and the error of the last poll.
-func (w *ChangeWatch) Recent(reviewed uint64) ([]Change, error) {
+func (w *ChangeWatch) Recent(reviewed uint64) ([]layer1.Change, error) {
 	list := w.result.Load()
-	return slices.DeleteFunc(slices.Clone(list.changes), func(c Change) bool { return c.Block <= reviewed }), list.err
+	return slices.DeleteFunc(slices.Clone(list.changes), func(c layer1.Change) bool { return c.Block <= reviewed }), list.err
 }
 
 // Run polls at an interval until ctx ends.
@@ -114,26 +111,26 @@ func (w *ChangeWatch) Poll(ctx context.Context) {
 	if w.path == "" {
 		nowMs = k.Head.TimeMs
 	}
-	k.Changes = slices.DeleteFunc(k.Changes, func(c Change) bool {
+	k.Changes = slices.DeleteFunc(k.Changes, func(c layer1.Change) bool {
 		return nowMs > max(c.TimeMs+changeAge.Milliseconds(), c.EffectiveMs)
 	})
-	slices.SortStableFunc(k.Changes, func(a, b Change) int { return cmp.Compare(a.Block, b.Block) })
+	slices.SortStableFunc(k.Changes, func(a, b layer1.Change) int { return cmp.Compare(a.Block, b.Block) })
 	k.Changes = k.Changes[max(0, len(k.Changes)-maxChanges):]
 	w.result.Store(&changeList{slices.Clone(k.Changes), paused, errors.Join(err, w.save())})
 }
 
 // mayRest reports whether the newest events can wait for some blocks, because the state shows no change. On a chain with
 // slots, a bundle has all of that state.
-func (w *ChangeWatch) mayRest(ctx context.Context, seen Inspection) bool {
+func (w *ChangeWatch) mayRest(ctx context.Context, seen layer1.Inspection) bool {
 	k := &w.known
-	if !w.running || w.failed || w.contract.client.slot(seen.Block) == 0 || seen.Block.Number >= k.Head.Number+eventsEvery {
+	if !w.running || w.failed || w.contract.Client().Slot(seen.Block) == 0 || seen.Block.Number >= k.Head.Number+eventsEvery {
 		return false
 	}
-	if _, err := w.contract.client.blockOf(ctx, seen.Block.Ref(), k.Head.Number, k.Head.Hash); err != nil {
+	if _, err := w.contract.Client().BlockOf(ctx, seen.Block.Ref(), k.Head.Number, k.Head.Hash); err != nil {
 		return false
 	}
-	now, approvals, err := w.controls(ctx, seen, true)
-	approved := slices.ContainsFunc(approvals, func(a Change) bool { return a.Block > k.Head.Number })
+	now, approvals, err := w.contract.Controls(ctx, seen, w.version, true)
+	approved := slices.ContainsFunc(approvals, func(a layer1.Change) bool { return a.Block > k.Head.Number })
 	return err == nil && !approved && maps.EqualFunc(now, k.Controls, func(holders []string, c control) bool {
 		return slices.Equal(holders, c.Holders)
 	})
@@ -142,7 +139,7 @@ func (w *ChangeWatch) mayRest(ctx context.Context, seen Inspection) bool {
 // save writes the file if the changes are others, and now and then for the progress alone.
 func (w *ChangeWatch) save() error {
 	k, was := &w.known, &w.saved
-	same := was.Head.Number > 0 && k.Head.Number < was.Head.Number+MaxReorg && slices.Equal(k.Changes, was.Changes)
+	same := was.Head.Number > 0 && k.Head.Number < was.Head.Number+layer1.MaxReorg && slices.EqualFunc(k.Changes, was.Changes, layer1.Change.Same)
 	if w.path == "" || !w.running || same {
 		return nil
 	}
@@ -155,13 +152,13 @@ func (w *ChangeWatch) save() error {
 
 // begin continues from the file. Without one of this contract, it sets the watch at a block, with all blocks up to it
 // left to readOld.
-func (w *ChangeWatch) begin(ctx context.Context, head Block) error {
+func (w *ChangeWatch) begin(ctx context.Context, head layer1.Block) error {
 	c := w.contract
-	created, err := c.createdBlock(ctx, head)
+	created, err := c.CreatedBlock(ctx, head)
 	if err != nil {
 		return err
 	}
-	delay, err := read(ctx, c, head.View(), c.binding.PackProgramDelay(), c.binding.UnpackProgramDelay)
+	delay, err := c.ProgramDelay(ctx, head.View())
 	if err != nil {
 		return err
 	}
@@ -173,7 +170,7 @@ func (w *ChangeWatch) begin(ctx context.Context, head Block) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("read %s: %w; check the contract's roles and programs, then remove the file", w.path, err)
 	}
-	if name := fmt.Sprintf("%d %#x %d", c.client.ChainID(), c.address, created); k.Contract != name || k.Controls == nil {
+	if name := fmt.Sprintf("%d %#x %d", c.Client().ChainID(), c.Address(), created); k.Contract != name || k.Controls == nil {
 		k = watched{
 			Contract: name, Head: head.Ref(), Oldest: head.Number + 1, First: created + 1, BeganMs: head.TimeMs,
 			WindowMs: max(changeAge.Milliseconds(), int64(min(delay, uint64(head.TimeMs/1000)))*1000),
@@ -185,33 +182,35 @@ func (w *ChangeWatch) begin(ctx context.Context, head Block) error {
 }
 
 // readNew reads the events up to head. After a long downtime that takes several polls.
-func (w *ChangeWatch) readNew(ctx context.Context, head Block) error {
+func (w *ChangeWatch) readNew(ctx context.Context, head layer1.Block) error {
 	c, k := w.contract, &w.known
 	if head.Hash == k.Head.Hash {
 		return nil
 	}
-	again := uint64(changeOverlap)
-	_, err := c.client.blockOf(ctx, head.Ref(), k.Head.Number, k.Head.Hash)
-	if errors.Is(err, ErrReorged) {
-		again, err = MaxReorg, nil
+	again := uint64(layer1.LogLag)
+	_, err := c.Client().BlockOf(ctx, head.Ref(), k.Head.Number, k.Head.Hash)
+	if errors.Is(err, layer1.ErrReorged) {
+		again, err = layer1.MaxReorg, nil
 	}
-	if to := k.Head.Number + maxLanes*c.client.router.logSpan(); err == nil && to < head.Number {
-		head, err = c.client.Ancestor(ctx, head.Ref(), to)
+	if _, round := c.Client().LogSpans(); err == nil && k.Head.Number+round < head.Number {
+		head, err = c.Client().Ancestor(ctx, head.Ref(), k.Head.Number+round)
 	}
 	if err != nil {
 		return err
 	}
 	from := max(k.Oldest, k.Head.Number+1-min(again, k.Head.Number))
-	found, err := c.changes(ctx, from, head.Number)
+	found, err := c.Changes(ctx, from, head.Number)
 	if err != nil {
 		return err
 	}
 	// Without a reorganization, a change that was seen stays, even if this answer has left it out. After one, the
 	// controls go back too, so that the next comparison finds what the new branch has kept.
-	stale := func(old Change) bool { return old.Block >= from && (again == MaxReorg || slices.Contains(found, old)) }
+	stale := func(old layer1.Change) bool {
+		return old.Block >= from && (again == layer1.MaxReorg || slices.ContainsFunc(found, old.Same))
+	}
 	k.Changes, k.Head = append(slices.DeleteFunc(k.Changes, stale), found...), head.Ref()
 	for name, x := range k.Controls {
-		if again == MaxReorg {
+		if again == layer1.MaxReorg {
 			if x.Compared = min(x.Compared, from-1); x.Changed >= from {
 				x.Holders, x.Compared = x.Before, min(x.Compared, x.BeforeAt)
 			}
@@ -226,12 +225,13 @@ func (w *ChangeWatch) readOld(ctx context.Context) error {
 	if k.Oldest <= k.First {
 		return nil
 	}
-	from := k.Oldest - min(c.client.router.logSpan(), k.Oldest-k.First)
-	block, err := c.client.Block(ctx, AtNumber(from))
+	query, _ := c.Client().LogSpans()
+	from := k.Oldest - min(query, k.Oldest-k.First)
+	block, err := c.Client().Block(ctx, layer1.AtNumber(from))
 	if err != nil {
 		return err
 	}
-	found, err := c.changes(ctx, from, k.Oldest-1)
+	found, err := c.Changes(ctx, from, k.Oldest-1)
 	if err != nil {
 		return err
 	}
