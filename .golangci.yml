@@ -163,6 +163,7 @@ linters:
           deny:
             - {pkg: github.com/holdfast-rollup/holdfast/fsm/state/internal/flow, desc: only for tests}
             - {pkg: github.com/holdfast-rollup/holdfast/jepsen, desc: only for tests}
+            - {pkg: github.com/holdfast-rollup/holdfast/sync/internal/membucket, desc: only for tests}
             - {pkg: github.com/holdfast-rollup/holdfast/sync/layer1/contract/testdata, desc: only for tests}
             - {pkg: github.com/holdfast-rollup/holdfast/sync/layer1/counterpart, desc: only for tests}
             - {pkg: github.com/holdfast-rollup/holdfast/sync/layer1/quirk, desc: only for tests}

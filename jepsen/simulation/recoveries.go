@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/volume"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 )
 
 // A recovery follows its runbook. loss.go checks what it keeps.
@@ -233,6 +233,6 @@ func (s *simulation) failBeforeMark() *process {
 }
 
 // lastMark returns the high-water mark that the leader has written last.
-func (s *simulation) lastMark() recovery.Mark {
+func (s *simulation) lastMark() archive.Mark {
 	return s.leaderFirst()[0].current().manager.Keeper.RecoveryStatus().Mark
 }

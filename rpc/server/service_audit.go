@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 )
 
 // auditService serves the audit trail.
@@ -59,7 +59,7 @@ func (a *auditService) Audit(ctx context.Context, req *pb.AuditRequest) (*pb.Aud
 	if req.GetArchived() && a.cfg.History != nil && req.GetAfter() < max(resp.GetOldest(), 1)-1 {
 		reading, cancel := context.WithTimeout(ctx, beforeDeadline(ctx, a.cfg.CallTimeout))
 		defer cancel()
-		older, err := recovery.ReadAudit(reading, a.cfg.History, cur.Epoch().Lineage, req.GetAfter())
+		older, err := archive.ReadAudit(reading, a.cfg.History, cur.Epoch().Lineage, req.GetAfter())
 		if err != nil {
 			return nil, fail(wire.ReasonRefused, "the audit trail before entry %d: %v", resp.GetOldest(), err)
 		}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // Pages lead from the oldest entry in the archive to the newest in the cursor. Only a request for the archive's entries
@@ -19,11 +19,11 @@ func TestAuditReadsTheArchive(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = d.cfg.History.Close() })
-	const count, first = 1000, recovery.AuditBlock + 1 // the first block is from before an upgrade
+	const count, first = 1000, archive.AuditBlock + 1 // the first block is from before an upgrade
 	for n := 2; n <= count && err == nil; n++ {
 		_, err = record(t.Context(), d.cfg.Cluster, d.cfg.Machine, cursor.OperatorAction{Who: "alice", Method: "Halt"})
-		if entries, _, _ := d.cfg.Machine.Cursor().Audit(); err == nil && n > first && n%recovery.AuditBlock == 0 {
-			err = recovery.WriteAudit(t.Context(), d.cfg.History, [16]byte{1}, entries[len(entries)-recovery.AuditBlock:])
+		if entries, _, _ := d.cfg.Machine.Cursor().Audit(); err == nil && n > first && n%archive.AuditBlock == 0 {
+			err = archive.WriteAudit(t.Context(), d.cfg.History, [16]byte{1}, entries[len(entries)-archive.AuditBlock:])
 		}
 	}
 	if err != nil {

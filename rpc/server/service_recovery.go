@@ -9,8 +9,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // Every replica holds the whole state, so each answers for itself, and no call here is
@@ -18,8 +18,8 @@ import (
 
 // Recovery makes and lists checkpoints; *manager.Keeper implements it.
 type Recovery interface {
-	CreateCheckpoint(ctx context.Context, progress func(done int64)) (*recovery.Manifest, recovery.Transfer, error)
-	Checkpoints(ctx context.Context) ([]recovery.Listed, error)
+	CreateCheckpoint(ctx context.Context, progress func(done int64)) (*archive.Manifest, archive.Transfer, error)
+	Checkpoints(ctx context.Context) ([]archive.Listed, error)
 	RecoveryStatus() manager.RecoveryStatus
 }
 
@@ -57,7 +57,7 @@ func (r *recoveryService) CreateCheckpoint(
 		return refused(err)
 	}
 	return stream.Send(&pb.CreateCheckpointResponse{
-		DoneBytes: moved.Bytes, MovedBytes: moved.Moved, Checkpoint: checkpointOf(recovery.Listed{Name: made.Name(), Manifest: made}),
+		DoneBytes: moved.Bytes, MovedBytes: moved.Moved, Checkpoint: checkpointOf(archive.Listed{Name: made.Name(), Manifest: made}),
 	})
 }
 
@@ -89,12 +89,12 @@ func (r *recoveryService) CheckpointStatus(context.Context, *pb.CheckpointStatus
 	s := keeper.RecoveryStatus()
 	out := &pb.CheckpointStatusResponse{Id: r.cfg.NodeID, MarkSequence: s.Mark.Sequence, MarkMs: s.Mark.TimeMs, DamagedSnapshots: s.Damaged}
 	if s.Newest != nil {
-		out.Newest = checkpointOf(recovery.Listed{Name: s.Newest.Name(), Manifest: s.Newest})
+		out.Newest = checkpointOf(archive.Listed{Name: s.Newest.Name(), Manifest: s.Newest})
 	}
 	return out, nil
 }
 
-func checkpointOf(l recovery.Listed) *pb.Checkpoint {
+func checkpointOf(l archive.Listed) *pb.Checkpoint {
 	m := l.Manifest
 	if m == nil {
 		return &pb.Checkpoint{Name: l.Name, Error: l.Err.Error()}

@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
 
@@ -120,9 +120,9 @@ func TestAuditTrailOutlastsTheArchive(t *testing.T) {
 	if len(kept) != cursor.MaxAudit {
 		t.Errorf("the cursor still keeps %d entries", len(kept))
 	}
-	for after := uint64(0); after+recovery.AuditBlock <= count; after += recovery.AuditBlock {
-		block, err := recovery.ReadAudit(t.Context(), m.parts.DA.Archive(), l.m.Status().Lineage, after)
-		if err != nil || len(block) != recovery.AuditBlock || block[0].Number != after+1 || block[1].Subject != "alice" {
+	for after := uint64(0); after+archive.AuditBlock <= count; after += archive.AuditBlock {
+		block, err := archive.ReadAudit(t.Context(), m.parts.DA.Archive(), l.m.Status().Lineage, after)
+		if err != nil || len(block) != archive.AuditBlock || block[0].Number != after+1 || block[1].Subject != "alice" {
 			t.Fatalf("%d entries after %d: %v", len(block), after, err)
 		}
 	}

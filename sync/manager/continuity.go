@@ -24,11 +24,11 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/oldercopy"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 const (
@@ -41,7 +41,7 @@ const (
 
 // traces are the signs of how far the history had come.
 type traces struct {
-	mark    recovery.Mark // the last one that a leader wrote
+	mark    archive.Mark // the last one that a leader wrote
 	markErr error
 	l1Batch uint64 // the newest that L1 holds; 0 if it did not answer
 }
@@ -134,12 +134,12 @@ func (c *continuity) lookAgain(ctx context.Context) (*traces, error) {
 	return found, nil
 }
 
-func (c *continuity) lastMark(ctx context.Context, timeout time.Duration) (recovery.Mark, error) {
+func (c *continuity) lastMark(ctx context.Context, timeout time.Duration) (archive.Mark, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	by := recovery.Authority{ChainID: c.l1.config.Client.ChainID(), Contract: c.l1.config.Contract}
+	by := archive.Authority{ChainID: c.l1.config.Client.ChainID(), Contract: c.l1.config.Contract}
 	lineage := c.parts.Machine.Status().Lineage
-	marks, err := recovery.ReadMarks(ctx, c.parts.DA.Archive(), lineage, by, c.l1.config.Submitter.Address())
+	marks, err := archive.ReadMarks(ctx, c.parts.DA.Archive(), lineage, by, c.l1.config.Submitter.Address())
 	return marks.Latest, err
 }
 

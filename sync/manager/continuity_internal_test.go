@@ -10,17 +10,17 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/oldercopy"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // accept applies one transition at a time of the log, and returns the mark that a leader would then write.
-func (l *loneLeader) accept(atMs int64) recovery.Mark {
+func (l *loneLeader) accept(atMs int64) archive.Mark {
 	l.t.Helper()
 	n := l.m.Status().Heads.Applied + 1
 	asset := command.Transition{
@@ -30,7 +30,7 @@ func (l *loneLeader) accept(atMs int64) recovery.Mark {
 		TimeMs: atMs, Submissions: []command.Submission{{Session: l.session, Sequence: n, Transition: asset}},
 	}))
 	s := l.m.Status()
-	return recovery.Mark{Index: s.Index, Sequence: s.Heads.Applied, Batch: s.Open.Number - 1, TimeMs: atMs}
+	return archive.Mark{Index: s.Index, Sequence: s.Heads.Applied, Batch: s.Open.Number - 1, TimeMs: atMs}
 }
 
 // restarted returns the manager of a new process on the same state, after its first look.
@@ -47,7 +47,7 @@ func restarted(t *testing.T, m *Manager, found traces) *Manager {
 func TestAnOlderCopyThatPassedTheMarkIsFound(t *testing.T) {
 	l, m := newLoneLeader(t, Config{}, da.Config{Primary: da.ProviderArchive, ArchiveURL: "mem://"})
 	l.seal(1)
-	own := []recovery.Mark{l.accept(1000)}
+	own := []archive.Mark{l.accept(1000)}
 	l.aheadMs = 10_000 - l.TimeMs()
 	m = restarted(t, m, traces{markErr: da.ErrUnreachable})
 	if m.IntakeRefusal() == "" {
@@ -67,7 +67,7 @@ func TestAnOlderCopyThatPassedTheMarkIsFound(t *testing.T) {
 	own = append(own, l.accept(60_000), l.accept(61_000), l.accept(70_000))
 	index := own[1].Index
 	for _, stage := range []string{"open", "sealed"} {
-		for name, mark := range map[string]recovery.Mark{
+		for name, mark := range map[string]archive.Mark{
 			"earlier":         {Sequence: 3, Batch: 1, Index: index, TimeMs: 2000},
 			"of a longer log": {Sequence: 3, Batch: 2, Index: index + 100, TimeMs: 90_000},
 		} {
@@ -85,7 +85,7 @@ func TestAnOlderCopyThatPassedTheMarkIsFound(t *testing.T) {
 			l.apply(command.TypeSeal, command.Seal{Number: 3, ProgramVersion: 1}.Append(nil))
 		}
 	}
-	other := recovery.Mark{Sequence: 3, Batch: 3, Index: index, TimeMs: 90_000}
+	other := archive.Mark{Sequence: 3, Batch: 3, Index: index, TimeMs: 90_000}
 	if m.continuity.gather(&traces{mark: other}).MarkSign() == oldercopy.None {
 		t.Error("a mark with other batches passes")
 	}
@@ -151,12 +151,12 @@ func TestOrdersAreRefusedWhileTheHaltForL1IsRetried(t *testing.T) {
 }
 
 // writeMark leaves a mark in the archive, as an earlier leader has.
-func writeMark(t *testing.T, m *Manager, mark recovery.Mark) {
+func writeMark(t *testing.T, m *Manager, mark archive.Mark) {
 	t.Helper()
 	l1 := m.l1.config
 	mark.Lineage, mark.Term = m.parts.Machine.Status().Lineage, 1
-	by := recovery.Authority{ChainID: l1.Client.ChainID(), Contract: l1.Contract}
-	if err := recovery.WriteMark(t.Context(), m.parts.DA.Archive(), l1.Submitter, by, mark); err != nil {
+	by := archive.Authority{ChainID: l1.Client.ChainID(), Contract: l1.Contract}
+	if err := archive.WriteMark(t.Context(), m.parts.DA.Archive(), l1.Submitter, by, mark); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -175,7 +175,7 @@ func TestARollbackDoesNotHideAnOlderCopy(t *testing.T) {
 		away := traces{markErr: da.ErrUnreachable}
 		l, m := leaderOfTwoBatches(t, away)
 		s := l.m.Status()
-		mark := recovery.Mark{Index: s.Index + min(c.lost, 1), Sequence: s.Heads.Applied + c.lost, Batch: 2, TimeMs: 1}
+		mark := archive.Mark{Index: s.Index + min(c.lost, 1), Sequence: s.Heads.Applied + c.lost, Batch: 2, TimeMs: 1}
 		m.continuity.begin(t.Context())
 		for range c.taken {
 			l.accept(60_000)
@@ -202,7 +202,7 @@ func TestARollbackDoesNotHideAnOlderCopy(t *testing.T) {
 func TestL1IsAskedAfterTheArchive(t *testing.T) {
 	_, m := leaderOfTwoBatches(t, traces{markErr: da.ErrUnreachable})
 	m.continuity.askL1 = func(context.Context) uint64 {
-		writeMark(t, m, recovery.Mark{Sequence: 1, TimeMs: 1})
+		writeMark(t, m, archive.Mark{Sequence: 1, TimeMs: 1})
 		return 0
 	}
 	m.continuity.begin(t.Context())

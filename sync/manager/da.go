@@ -15,9 +15,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // maxRefs is how many references of a batch are noted as published; the cursor has room for more.
@@ -192,7 +192,7 @@ func (r *replica) ensureArchived(
 // pruned returns the batch up to which `holdfast batch da prune` may have removed payloads of the history that L1
 // holds; 0 for none.
 func (r *replica) pruned(ctx context.Context) (uint64, error) {
-	marks, err := recovery.PruneMarks(ctx, r.parts.DA.Archive())
+	marks, err := archive.PruneMarks(ctx, r.parts.DA.Archive())
 	if err != nil {
 		return 0, err
 	}

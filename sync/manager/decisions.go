@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 const decisionsCheckInterval = 100 * time.Millisecond
@@ -31,8 +31,8 @@ type decisionsRecorder struct {
 // every halt makes. Otherwise it does so as often as a mark is written, because the outflow changes with each
 // withdrawal.
 func (r *decisionsRecorder) step(ctx context.Context) (bool, error) {
-	archive, cur, interval := r.parts.DA.Archive(), r.parts.Machine.Cursor(), bucketMarkInterval
-	if archive.IsDirectory() {
+	store, cur, interval := r.parts.DA.Archive(), r.parts.Machine.Cursor(), bucketMarkInterval
+	if store.IsDirectory() {
 		interval = markInterval
 	}
 	unused := cur.Heads().Applied == 0 && len(cur.Rollbacks()) == 0 // there is nothing to recover
@@ -50,7 +50,7 @@ func (r *decisionsRecorder) step(ctx context.Context) (bool, error) {
 		if r.l1 != nil {
 			signer = r.l1.config.Submitter
 		}
-		if err := recovery.WriteDecisions(ctx, archive, signer, r.term.Load(), d); err != nil {
+		if err := archive.WriteDecisions(ctx, store, signer, r.term.Load(), d); err != nil {
 			return false, err
 		}
 		r.written = digest
@@ -59,5 +59,5 @@ func (r *decisionsRecorder) step(ctx context.Context) (bool, error) {
 	if !first {
 		return false, nil
 	}
-	return false, recovery.RemoveOldDecisions(ctx, archive, d.Genesis.Lineage, r.term.Load())
+	return false, archive.RemoveOldDecisions(ctx, store, d.Genesis.Lineage, r.term.Load())
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 )
 
 // A leader records the decisions when it begins and when they change. Only the last two terms keep their records.
@@ -44,7 +44,7 @@ func TestLeaderLearnsOfABackup(t *testing.T) {
 	made, _, err := m.Keeper.CreateCheckpoint(t.Context(), nil)
 	if err == nil {
 		made.MadeMs = 77
-		err = (&recovery.Backup{Manifest: made}).Announce(t.Context(), m.parts.DA.Archive())
+		err = (&archive.Backup{Manifest: made}).Announce(t.Context(), m.parts.DA.Archive())
 	}
 	if err == nil {
 		_, err = m.Keeper.backupStep(t.Context())

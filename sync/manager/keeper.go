@@ -16,9 +16,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // Snapshots takes snapshots of this replica: *cluster.Node.
@@ -36,7 +36,7 @@ type CheckpointPolicy struct {
 
 // Due reports whether the policy wants a checkpoint of a state whose newest batch is batch. newest is nil if the
 // lineage has no checkpoint.
-func (p CheckpointPolicy) Due(newest *recovery.Manifest, batch uint64, nowMs int64) bool {
+func (p CheckpointPolicy) Due(newest *archive.Manifest, batch uint64, nowMs int64) bool {
 	if batch == 0 || p.Interval == 0 && p.Batches == 0 {
 		return false
 	}
@@ -67,9 +67,9 @@ type Keeper struct {
 	*replica
 	continuity *continuity
 	making     chan struct{} // has a token while a checkpoint is made, or some are pruned
-	newest     atomic.Pointer[recovery.Manifest]
-	marked     atomic.Pointer[recovery.Mark] // never nil
-	backupMs   atomic.Int64                  // of the last backup, or else the genesis; 0 until it is read
+	newest     atomic.Pointer[archive.Manifest]
+	marked     atomic.Pointer[archive.Mark] // never nil
+	backupMs   atomic.Int64                 // of the last backup, or else the genesis; 0 until it is read
 
 	// The checkpoint duty sets these, and the duty that writes the object again clears them.
 	lostMark, lostDecisions atomic.Bool
@@ -90,15 +90,15 @@ type keptSnapshots interface {
 
 func newKeeper(r *replica) *Keeper {
 	k := &Keeper{replica: r, making: make(chan struct{}, 1)}
-	k.marked.Store(&recovery.Mark{})
+	k.marked.Store(&archive.Mark{})
 	return k
 }
 
 // RecoveryStatus is the state of this replica's checkpoints, marks and snapshots.
 type RecoveryStatus struct {
-	Newest  *recovery.Manifest // checkpoint that this replica made or saw last; nil for none
-	Mark    recovery.Mark      // that this replica wrote last; zero for none
-	Damaged []string           // snapshots that were quarantined when it started
+	Newest  *archive.Manifest // checkpoint that this replica made or saw last; nil for none
+	Mark    archive.Mark      // that this replica wrote last; zero for none
+	Damaged []string          // snapshots that were quarantined when it started
 }
 
 // RecoveryStatus returns the state of this replica's checkpoints, marks and snapshots.
@@ -132,7 +132,7 @@ func (k *Keeper) BackupAge() (age time.Duration, known bool) {
 // backupStep reads when the last backup was made. Other duties report an archive that fails.
 func (k *Keeper) backupStep(ctx context.Context) (bool, error) {
 	genesis := k.parts.Machine.Status().Genesis
-	if ms, err := recovery.LastBackup(ctx, k.parts.DA.Archive(), genesis.Lineage); err == nil {
+	if ms, err := archive.LastBackup(ctx, k.parts.DA.Archive(), genesis.Lineage); err == nil {
 		k.backupMs.Store(cmp.Or(ms, genesis.TimeMs))
 	}
 	return false, nil
@@ -169,24 +169,24 @@ func (k *Keeper) markStep(ctx context.Context) (bool, error) {
 		return false, err // a new mark would hide that the state is behind
 	}
 	if k.lostMark.Swap(false) {
-		k.marked.Store(&recovery.Mark{})
+		k.marked.Store(&archive.Mark{})
 	}
 	s, last := k.parts.Machine.Status(), k.marked.Load()
-	mark := recovery.Mark{
+	mark := archive.Mark{
 		Lineage: s.Lineage, Term: k.term.Load(), Index: s.Index, Sequence: s.Heads.Applied, Batch: s.Open.Number - 1,
 		TimeMs: k.parts.Cluster.TimeMs(), Node: k.config.NodeID,
 	}
 	if s.Heads.Applied == 0 || last.Term == mark.Term && last.Sequence == mark.Sequence && last.Batch == mark.Batch {
 		return false, nil // the last mark already says so
 	}
-	archive := k.parts.DA.Archive()
-	if last.Term == mark.Term && !archive.IsDirectory() && time.Since(k.markedAt) < bucketMarkInterval {
+	store := k.parts.DA.Archive()
+	if last.Term == mark.Term && !store.IsDirectory() && time.Since(k.markedAt) < bucketMarkInterval {
 		return false, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, markTimeout)
 	defer cancel()
-	by := recovery.Authority{ChainID: k.l1.config.Client.ChainID(), Contract: k.l1.config.Contract}
-	if err := recovery.WriteMark(ctx, archive, k.l1.config.Submitter, by, mark); err != nil {
+	by := archive.Authority{ChainID: k.l1.config.Client.ChainID(), Contract: k.l1.config.Contract}
+	if err := archive.WriteMark(ctx, store, k.l1.config.Submitter, by, mark); err != nil {
 		return false, err
 	}
 	k.marked.Store(&mark)
@@ -194,7 +194,7 @@ func (k *Keeper) markStep(ctx context.Context) (bool, error) {
 	if last.Term == mark.Term {
 		return false, nil
 	}
-	return false, recovery.RemoveOldMarks(ctx, archive, by, k.l1.config.Submitter.Address(), mark)
+	return false, archive.RemoveOldMarks(ctx, store, by, k.l1.config.Submitter.Address(), mark)
 }
 
 // checkpointStep makes a checkpoint when one is due, and removes those beyond the retention.
@@ -209,7 +209,7 @@ func (k *Keeper) checkpointStep(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	made, _, err := k.create(ctx, k.scheduledSnapshot, nil)
-	if err == nil || errors.Is(err, recovery.ErrDamaged) {
+	if err == nil || errors.Is(err, archive.ErrDamaged) {
 		k.taken = time.Time{}
 	}
 	if err != nil || p.Keep == 0 {
@@ -222,9 +222,9 @@ func (k *Keeper) checkpointStep(ctx context.Context) (bool, error) {
 	}
 	defer func() { <-k.making }()
 	// A trial restore shares the archive with the live cluster, whose checkpoints it must leave alone.
-	retention := recovery.Retention{Keep: p.Keep, Grace: checkpointGrace, Lineage: made.Lineage}
+	retention := archive.Retention{Keep: p.Keep, Grace: checkpointGrace, Lineage: made.Lineage}
 	now := time.UnixMilli(k.parts.Cluster.TimeMs())
-	_, err = recovery.NewCheckpoints(k.parts.DA.Archive()).Prune(ctx, retention, now, false)
+	_, err = archive.NewCheckpoints(k.parts.DA.Archive()).Prune(ctx, retention, now, false)
 	if errors.Is(err, da.ErrInUse) {
 		return false, nil // a reader holds one; the surplus goes after the next checkpoint
 	}
@@ -233,12 +233,12 @@ func (k *Keeper) checkpointStep(ctx context.Context) (bool, error) {
 
 // forgetLost looks whether the archive still has what this leader has written, so that the duties write it again.
 func (k *Keeper) forgetLost(ctx context.Context) {
-	archive, term, newest := k.parts.DA.Archive(), k.term.Load(), k.newest.Load()
-	if k.looked != term || !archive.IsDirectory() && time.Since(k.counted) < bucketMarkInterval {
+	store, term, newest := k.parts.DA.Archive(), k.term.Load(), k.newest.Load()
+	if k.looked != term || !store.IsDirectory() && time.Since(k.counted) < bucketMarkInterval {
 		return
 	}
 	k.counted = time.Now()
-	lacking := recovery.FindLacking(ctx, archive, k.parts.Machine.Status().Lineage, term, newest)
+	lacking := archive.FindLacking(ctx, store, k.parts.Machine.Status().Lineage, term, newest)
 	k.lostMark.Store(lacking.Mark)
 	k.lostDecisions.Store(lacking.Decisions)
 	if lacking.Checkpoint {
@@ -247,7 +247,7 @@ func (k *Keeper) forgetLost(ctx context.Context) {
 }
 
 // newestCheckpoint returns this lineage's newest checkpoint. It looks into the archive once in each term.
-func (k *Keeper) newestCheckpoint(ctx context.Context) (*recovery.Manifest, error) {
+func (k *Keeper) newestCheckpoint(ctx context.Context) (*archive.Manifest, error) {
 	term, lineage := k.term.Load(), k.parts.Machine.Status().Lineage
 	if k.looked == term {
 		return k.newest.Load(), nil
@@ -257,7 +257,7 @@ func (k *Keeper) newestCheckpoint(ctx context.Context) (*recovery.Manifest, erro
 	if err != nil {
 		return nil, err
 	}
-	var newest *recovery.Manifest
+	var newest *archive.Manifest
 	for _, l := range list {
 		if l.Manifest != nil && l.Manifest.Lineage == hex.EncodeToString(lineage[:]) {
 			newest = l.Manifest
@@ -271,9 +271,9 @@ func (k *Keeper) newestCheckpoint(ctx context.Context) (*recovery.Manifest, erro
 
 // CreateCheckpoint takes a snapshot of this replica and puts it into the archive; progress, if not nil, is told how many
 // bytes are done. One is made at a time.
-func (k *Keeper) CreateCheckpoint(ctx context.Context, progress func(done int64)) (*recovery.Manifest, recovery.Transfer, error) {
+func (k *Keeper) CreateCheckpoint(ctx context.Context, progress func(done int64)) (*archive.Manifest, archive.Transfer, error) {
 	if k.parts.Snapshots == nil {
-		return nil, recovery.Transfer{}, ErrNoCheckpoints
+		return nil, archive.Transfer{}, ErrNoCheckpoints
 	}
 	return k.create(ctx, k.newSnapshot, progress)
 }
@@ -308,18 +308,18 @@ func (k *Keeper) scheduledSnapshot(ctx context.Context) (snapshot, error) {
 
 func (k *Keeper) create(
 	ctx context.Context, open func(context.Context) (snapshot, error), progress func(done int64),
-) (*recovery.Manifest, recovery.Transfer, error) {
+) (*archive.Manifest, archive.Transfer, error) {
 	select {
 	case k.making <- struct{}{}:
 		defer func() { <-k.making }()
 	case <-ctx.Done():
-		return nil, recovery.Transfer{}, fmt.Errorf("wait for the checkpoint in flight: %w", context.Cause(ctx))
+		return nil, archive.Transfer{}, fmt.Errorf("wait for the checkpoint in flight: %w", context.Cause(ctx))
 	}
 	s, err := open(ctx)
 	if err != nil {
-		return nil, recovery.Transfer{}, err
+		return nil, archive.Transfer{}, err
 	}
-	manifest, moved, err := recovery.NewCheckpoints(k.parts.DA.Archive()).Create(ctx, recovery.Source{
+	manifest, moved, err := archive.NewCheckpoints(k.parts.DA.Archive()).Create(ctx, archive.Source{
 		Snapshot: s.content, Term: s.meta.Term, Node: k.config.NodeID, NowMs: s.takenMs,
 		Anchor: k.anchorOf, Progress: progress,
 	})
@@ -333,15 +333,15 @@ func (k *Keeper) create(
 }
 
 // Checkpoints lists the checkpoints in the archive, newest first.
-func (k *Keeper) Checkpoints(ctx context.Context) ([]recovery.Listed, error) {
-	return recovery.NewCheckpoints(k.parts.DA.Archive()).List(ctx)
+func (k *Keeper) Checkpoints(ctx context.Context) ([]archive.Listed, error) {
+	return archive.NewCheckpoints(k.parts.DA.Archive()).List(ctx)
 }
 
 // anchorOf returns where a batch stands on L1, as far as the cursor knows.
-func (k *Keeper) anchorOf(n uint64, headerHash [32]byte) *recovery.Anchor {
+func (k *Keeper) anchorOf(n uint64, headerHash [32]byte) *archive.Anchor {
 	b, ok := k.parts.Machine.Cursor().Batch(n)
 	if !ok || b.HeaderHash != headerHash || b.Commit == nil {
 		return nil
 	}
-	return &recovery.Anchor{Transaction: recovery.Digest(b.Commit.TxHash), Block: b.Commit.Block.Number, BlockHash: recovery.Digest(b.Commit.Block.Hash)}
+	return &archive.Anchor{Transaction: archive.Digest(b.Commit.TxHash), Block: b.Commit.Block.Number, BlockHash: archive.Digest(b.Commit.Block.Hash)}
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/oldercopy"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // snapshotSource is a machine without Raft that the test applies commands to.
@@ -82,7 +82,7 @@ func TestTheScheduleLeavesCheckpointsThatAreRead(t *testing.T) {
 	s.apply(command.TypeGenesis, command.Genesis{Lineage: [16]byte{1}, ChainID: 1337, ProgramVersion: 1, PayloadKind: 1, Limits: command.DefaultLimits(), TimeMs: 1}.Append(nil))
 	m := managerOf(t, Config{NodeID: "a", Checkpoints: CheckpointPolicy{Batches: 1, Keep: 1}},
 		Parts{Machine: s.m, Cluster: &fakeReplica{}, DA: set, Snapshots: s})
-	step := func(n uint64, want int) []recovery.Listed {
+	step := func(n uint64, want int) []archive.Listed {
 		t.Helper()
 		s.seal(n)
 		if _, serr := m.Keeper.checkpointStep(t.Context()); serr != nil {
@@ -100,7 +100,7 @@ func TestTheScheduleLeavesCheckpointsThatAreRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = other.Close() })
-	content, err := recovery.NewCheckpoints(other).Open(t.Context(), first.Manifest)
+	content, err := archive.NewCheckpoints(other).Open(t.Context(), first.Manifest)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,7 +122,7 @@ func TestARollbackExplainsAMarkThatIsAhead(t *testing.T) {
 	if _, err := a.cursor.RollbackTo(1, 1, "test", nil, cursor.Context{Index: 50}); err != nil {
 		t.Fatal(err)
 	}
-	for mark, ahead := range map[recovery.Mark]bool{
+	for mark, ahead := range map[archive.Mark]bool{
 		{Sequence: 2, Index: 49}: false, {Sequence: 2, Index: 51}: true, {Sequence: 1, Index: 51}: false,
 	} {
 		f := m.continuity.gather(&traces{mark: mark})

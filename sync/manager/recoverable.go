@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
@@ -61,7 +62,7 @@ func (m *Manager) RecoverStatus(ctx context.Context, progress Progress) (Recover
 	out.Expected = found.Expected(found.Transitions, time.Since(began))
 	out.Alone, err = m.alone(ctx, heads.Committed)
 	if err == nil && m.l1 != nil {
-		out.Unprovable, err = recovery.NewClaims(m.l1.contract, m.parts.DA.Archive()).Unprovable(ctx, m.parts.Machine)
+		out.Unprovable, err = archive.NewClaims(m.l1.contract, m.parts.DA.Archive()).Unprovable(ctx, m.parts.Machine)
 		out.Unprovable = out.Unprovable[:min(len(out.Unprovable), maxMissing)]
 		out.FromL1 = recovery.NewPublished(m.l1.contract, m.parts.DA.Beacon()).Describe(ctx)
 	}

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/internal/notice"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/oldercopy"
@@ -63,9 +63,9 @@ func newSuccessorFence(r *replica) *successorFence {
 	return f
 }
 
-func (f *successorFence) board() notice.Board {
+func (f *successorFence) board() archive.Board {
 	c := &f.l1.config
-	return notice.Board{Archive: f.parts.DA.Archive(), ChainID: c.Client.ChainID(), Contract: c.Contract}
+	return archive.Board{Archive: f.parts.DA.Archive(), ChainID: c.Client.ChainID(), Contract: c.Contract}
 }
 
 func (f *successorFence) l1Interval() time.Duration {

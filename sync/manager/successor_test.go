@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
-	"github.com/holdfast-rollup/holdfast/sync/internal/notice"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
@@ -22,14 +22,14 @@ import (
 type fencedRig struct {
 	*rig
 	l1    *quirk.Endpoint
-	board notice.Board
+	board archive.Board
 }
 
 func newFencedRig(t *testing.T) fencedRig {
 	t.Helper()
 	r := fencedRig{rig: &rig{t: t, marks: true, proofs: true, strategy: consistency.L1Wins}}
 	r.l1 = r.startBehindOneEndpoint()
-	r.board = notice.Board{Archive: r.da.Archive(), ChainID: r.chain.ChainID(), Contract: r.contract}
+	r.board = archive.Board{Archive: r.da.Archive(), ChainID: r.chain.ChainID(), Contract: r.contract}
 	r.submitAndCommit(20)
 	r.awaitOwnNotice(0)
 	return r
@@ -52,7 +52,7 @@ func (r fencedRig) awaitOwnNotice(fromBlock uint64) {
 	own := r.cursor().Epoch().Lineage
 	r.eventually("the cluster's notice", func() bool {
 		all, _ := r.board.Read(r.t.Context())
-		return slices.ContainsFunc(all, func(n notice.Notice) bool { return n.Lineage == own && n.Block >= fromBlock })
+		return slices.ContainsFunc(all, func(n archive.Notice) bool { return n.Lineage == own && n.Block >= fromBlock })
 	})
 }
 
@@ -97,7 +97,7 @@ func TestAReplacedClusterRefusesOrdersWithoutL1(t *testing.T) {
 	r := newFencedRig(t)
 	r.cutL1()
 	r.wantAtStart(false, "in an outage of L1")
-	by := recovery.Authority{ChainID: r.chain.ChainID(), Contract: r.contract}
+	by := archive.Authority{ChainID: r.chain.ChainID(), Contract: r.contract}
 	r.check(recovery.NoteTakeOver(t.Context(), r.da.Archive(), r.signer(strangerKey), by, r.l1Contract(), r.handOn()))
 	r.eventually("a refusal without a restart", func() bool { return r.refuses(true) })
 	r.awaitDutyError("lineages/")

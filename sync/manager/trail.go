@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 )
 
 // trail is the duty of one leadership that copies the audit trail to the archive.
@@ -19,7 +19,7 @@ type trail struct {
 func (t *trail) step(ctx context.Context) (bool, error) {
 	cur, status := t.parts.Machine.Cursor(), t.parts.Machine.Status()
 	first := max(t.next, cur.AuditHeld(), 1)
-	if first > cur.AuditHeld() && cur.AuditCount() >= recovery.AuditBlock {
+	if first > cur.AuditHeld() && cur.AuditCount() >= archive.AuditBlock {
 		return true, t.record(ctx, cursor.AuditHeld{From: first})
 	}
 	if blockEnd(first) > cur.AuditCount() {
@@ -29,7 +29,7 @@ func (t *trail) step(ctx context.Context) (bool, error) {
 	oldest := entries[0].Number
 	first = max(first, oldest)
 	last := blockEnd(first)
-	if err := recovery.WriteAudit(ctx, t.parts.DA.Archive(), status.Lineage, entries[first-oldest:last-oldest+1]); err != nil {
+	if err := archive.WriteAudit(ctx, t.parts.DA.Archive(), status.Lineage, entries[first-oldest:last-oldest+1]); err != nil {
 		return false, fmt.Errorf("archive the audit trail from entry %d: %w", first, err)
 	}
 	t.next = last + 1
@@ -38,5 +38,5 @@ func (t *trail) step(ctx context.Context) (bool, error) {
 
 // blockEnd returns the number of the last entry in the block of entry n.
 func blockEnd(n uint64) uint64 {
-	return (n + recovery.AuditBlock - 1) / recovery.AuditBlock * recovery.AuditBlock
+	return (n + archive.AuditBlock - 1) / archive.AuditBlock * archive.AuditBlock
 }

@@ -28,7 +28,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/internal/membucket"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
@@ -43,7 +45,7 @@ const (
 
 // aged is the L1 and the bucket of an exchange whose only checkpoint is an hour old.
 type aged struct {
-	*store
+	*membucket.Bucket
 	tb       testing.TB
 	earlier  uint64 // batches up to the checkpoint
 	commits  map[uint64]layer1.CommitEvent
@@ -73,12 +75,12 @@ func (a *aged) request() {
 
 func (a *aged) NewRangeReader(ctx context.Context, name string, from, n int64, o *driver.ReaderOptions) (driver.Reader, error) {
 	a.request()
-	return a.store.NewRangeReader(ctx, name, from, n, o)
+	return a.Bucket.NewRangeReader(ctx, name, from, n, o)
 }
 
 func (a *aged) ListPaged(ctx context.Context, o *driver.ListOptions) (*driver.ListPage, error) {
 	a.request()
-	page, err := a.store.ListPaged(ctx, o)
+	page, err := a.Bucket.ListPaged(ctx, o)
 	if err == nil {
 		for _, object := range page.Objects {
 			object.ModTime = time.Now() // all were written within the hour
@@ -117,7 +119,7 @@ func (a *aged) open() *da.Set {
 // newAged seals a flow's setup, gives that batch the number earlier, and seals an hour of batches after its checkpoint.
 func newAged(tb testing.TB, earlier uint64, accounts, size int) *aged {
 	tb.Helper()
-	a := &aged{store: &store{objects: map[string][]byte{}}, tb: tb, earlier: earlier, commits: map[uint64]layer1.CommitEvent{}}
+	a := &aged{Bucket: &membucket.Bucket{Objects: map[string][]byte{}}, tb: tb, earlier: earlier, commits: map[uint64]layer1.CommitEvent{}}
 	flow, err := workload.Generator(1, workload.Options{Accounts: accounts, Markets: 4, Live: 2 * accounts})
 	a.check(err)
 	s := &sealer{tb: tb, m: fsm.New(fastConfig()), ms: 1}
@@ -144,7 +146,7 @@ func newAged(tb testing.TB, earlier uint64, accounts, size int) *aged {
 		Lineage: firstLineage, Committed: earlier, HeaderHash: header.Hash(), Proven: earlier, Finalized: earlier, FirstSession: 100,
 	}}))
 	set := a.open()
-	_, _, err = recovery.NewCheckpoints(set.Archive()).Create(tb.Context(), recovery.Source{Snapshot: bytes.NewReader(snapshot.Bytes()), Term: 1, NowMs: 1})
+	_, _, err = archive.NewCheckpoints(set.Archive()).Create(tb.Context(), archive.Source{Snapshot: bytes.NewReader(snapshot.Bytes()), Term: 1, NowMs: 1})
 	a.check(err)
 	a.commits[earlier] = layer1.CommitEvent{HeaderHash: header.Hash(), PostRoot: header.PostRoot}
 
@@ -334,9 +336,9 @@ func (a *aged) restore(delay time.Duration) cost {
 	store, err := da.OpenArchive(ctx, "file://"+a.tb.TempDir(), da.ArchiveOptions{})
 	a.check(err)
 	defer func() { a.check(store.Close()) }()
-	list, err := recovery.NewCheckpoints(config.Set.Archive()).List(ctx)
+	list, err := archive.NewCheckpoints(config.Set.Archive()).List(ctx)
 	a.check(err)
-	backup, _, err := recovery.MakeBackup(ctx, config.Set.Archive(), store, list[0].Manifest, fastConfig(), nil, false)
+	backup, _, err := archive.MakeBackup(ctx, config.Set.Archive(), store, list[0].Manifest, fastConfig(), nil, false)
 	a.check(err)
 	return a.measure(delay, func() string {
 		plan, err := recovery.NewPlan(ctx, config, restoreOf(backup))

@@ -9,12 +9,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
-	"sync"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
@@ -25,16 +22,16 @@ var ErrNoRoot = errors.New("recovery: the archive holds no batch that ends at th
 func (p *Plan) planArchived(ctx context.Context) error {
 	c, root, r := p.config, p.request.Target.Root, &p.Report
 	p.config.Progress(Progress{Stage: StageAnchors})
-	all, unread, err := archivedHeaders(ctx, c.Set.Archive(), nil)
+	all, unread, err := archive.Headers(ctx, c.Set.Archive(), nil)
 	if err != nil {
 		return err
 	}
 	tips := endingAt(all, root)
-	if len(tips) == 0 && unread.count > 0 {
-		return fmt.Errorf("recovery: no readable batch ends at root %x, and %w", root, unread.err())
+	if len(tips) == 0 && unread.Count > 0 {
+		return fmt.Errorf("recovery: no readable batch ends at root %x, and %w", root, unread.Err())
 	}
-	if unread.count > 0 {
-		r.refuse("objects of the archive", unread.err())
+	if unread.Count > 0 {
+		r.refuse("objects of the archive", unread.Err())
 	}
 	if len(tips) == 0 {
 		return fmt.Errorf("%w: %x", ErrNoRoot, root)
@@ -86,76 +83,6 @@ func (p *Plan) planFromArchive(ctx context.Context, all map[[32]byte]batch.Heade
 		"or run `holdfast recover l1`, which asks the other providers", broken)
 }
 
-// headerConcurrency is how many headers are read concurrently, because an object store needs a round trip for each.
-const headerConcurrency = 64
-
-// archivedHeaders reads the header of every batch in the archive, without payloads, and returns them by hash. They may belong to
-// several clusters and lineages. It leaves out objects that cannot be read, such as those in an archive tier, because
-// the caller may not need them. It fails if the store does not answer for many.
-// It reads only the wanted objects, or with nil all.
-func archivedHeaders(
-	ctx context.Context, archive *da.Archive, wanted func(headerHash [32]byte, e da.Entry) bool,
-) (map[[32]byte]batch.Header, unreadObjects, error) {
-	var mu sync.Mutex // guards all and unread
-	var unread unreadObjects
-	all := map[[32]byte]batch.Header{}
-	reads, ctx := errgroup.WithContext(ctx)
-	reads.SetLimit(headerConcurrency)
-	err := archive.Entries(ctx, "", func(e da.Entry) error {
-		if hash, ok := headerHashOf(e.Name); !ok || wanted != nil && !wanted(hash, e) {
-			return nil
-		}
-		reads.Go(func() error {
-			head, err := archive.Head(ctx, e.Name, int64(da.ObjectHead))
-			if err != nil {
-				mu.Lock()
-				defer mu.Unlock()
-				return unread.add(ctx, err)
-			}
-			h, err := da.DecodeObjectHead(head)
-			if err != nil {
-				return nil // a damaged object is left out
-			}
-			if hash := h.Hash(); strings.HasPrefix(e.Name, hexOf(hash[:])) {
-				mu.Lock()
-				defer mu.Unlock()
-				all[hash] = h // several copies of a batch have the same hash
-			}
-			return nil
-		})
-		return nil
-	})
-	if failed := reads.Wait(); failed != nil { // it has ended the listing too
-		err = failed
-	}
-	return all, unread, err
-}
-
-// unreadObjects counts the objects whose headers could not be read.
-type unreadObjects struct {
-	count, unanswered int
-	first             error
-}
-
-// add counts a failed read. It returns an error if further reads are pointless.
-func (u *unreadObjects) add(ctx context.Context, err error) error {
-	if errors.Is(err, da.ErrAbsent) { // removed meanwhile
-		return nil
-	}
-	u.count, u.first = u.count+1, cmp.Or(u.first, err)
-	if errors.Is(err, da.ErrUnreachable) {
-		u.unanswered++
-	}
-	if u.unanswered >= headerConcurrency || ctx.Err() != nil {
-		return err
-	}
-	return nil
-}
-
-func (u *unreadObjects) err() error {
-	return fmt.Errorf("%d objects cannot be read; the first: %w", u.count, u.first)
-}
-
 // endingAt returns the batches that end at a root, the newest first. The caller takes the first whose history can be replayed.
 func endingAt(all map[[32]byte]batch.Header, root [32]byte) (found []batch.Header) {
 	for _, h := range all {
@@ -171,7 +98,7 @@ func endingAt(all map[[32]byte]batch.Header, root [32]byte) (found []batch.Heade
 // the number that the header states. genesis is the root that the first batch follows. If a parent cannot be read, wanted begins
 // with it.
 func walkParents(
-	ctx context.Context, archive *da.Archive, all map[[32]byte]batch.Header, tip batch.Header,
+	ctx context.Context, store *da.Archive, all map[[32]byte]batch.Header, tip batch.Header,
 ) (wanted []Wanted, genesis [32]byte, err error) {
 	for h := tip; ; {
 		wanted = append(wanted, Wanted{Number: h.Number, HeaderHash: h.Hash()})
@@ -181,7 +108,7 @@ func walkParents(
 		}
 		parent, ok := all[h.ParentHash]
 		if !ok { // its object may be damaged, and another copy intact
-			parent, err = archive.Header(ctx, h.ParentHash)
+			parent, err = store.Header(ctx, h.ParentHash)
 		}
 		if err != nil {
 			wanted = append(wanted, Wanted{Number: h.Number - 1, HeaderHash: h.ParentHash})
@@ -189,7 +116,7 @@ func walkParents(
 			return wanted, genesis, fmt.Errorf("batch %d, which batch %d names: %w", h.Number-1, h.Number, err)
 		}
 		if parent.Number != h.Number-1 {
-			return nil, genesis, fmt.Errorf("%w: batch %d names batch %d as its parent", ErrDamaged, h.Number, parent.Number)
+			return nil, genesis, fmt.Errorf("%w: batch %d names batch %d as its parent", archive.ErrDamaged, h.Number, parent.Number)
 		}
 		h = parent
 	}

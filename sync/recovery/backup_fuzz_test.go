@@ -11,8 +11,9 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/internal/membucket"
 )
 
 // Whatever replaces one object of a backup, the backup is either refused as damaged, or still has its state and its payload.
@@ -25,24 +26,24 @@ func FuzzBackup(f *testing.F) {
 		}
 	}
 	open := func(objects map[string][]byte) *da.Archive {
-		return da.NewArchive(blob.NewBucket(&store{objects: objects}), da.ArchiveOptions{})
+		return da.NewArchive(blob.NewBucket(&membucket.Bucket{Objects: objects}), da.ArchiveOptions{})
 	}
 	s := &sealer{tb: f, m: fsm.New(fastConfig()), ms: 1}
 	defer s.m.Close()
 	s.apply(command.TypeGenesis, new(aged).genesis().Append(nil))
 	s.openSession()
 	sealed := s.seal(setup())
-	archive, whole := open(map[string][]byte{}), map[string][]byte{}
-	_, err := archive.Publish(ctx, sealed.Header, sealed.Content())
+	store, whole := open(map[string][]byte{}), map[string][]byte{}
+	_, err := store.Publish(ctx, sealed.Header, sealed.Content())
 	check(err)
 	var content buffer
 	snapshot, err := s.m.Snapshot()
 	check(err)
 	check(snapshot.Persist(&content))
 	snapshot.Release()
-	made, _, err := recovery.NewCheckpoints(archive).Create(ctx, recovery.Source{Snapshot: &content, Term: 1, NowMs: 1})
+	made, _, err := archive.NewCheckpoints(store).Create(ctx, archive.Source{Snapshot: &content, Term: 1, NowMs: 1})
 	check(err)
-	_, _, err = recovery.MakeBackup(ctx, archive, open(whole), made, fastConfig(), nil, false)
+	_, _, err = archive.MakeBackup(ctx, store, open(whole), made, fastConfig(), nil, false)
 	check(err)
 	names := slices.Sorted(maps.Keys(whole))
 	for i, name := range names {
@@ -52,12 +53,12 @@ func FuzzBackup(f *testing.F) {
 	f.Fuzz(func(t *testing.T, i uint, content []byte) {
 		name, objects := names[i%uint(len(names))], maps.Clone(whole)
 		objects[name] = content
-		b, err := recovery.OpenBackup(t.Context(), open(objects))
+		b, err := archive.OpenBackup(t.Context(), open(objects))
 		if err == nil {
 			err = b.Verify(t.Context(), fastConfig())
 		}
 		if err != nil {
-			if !errors.Is(err, recovery.ErrDamaged) && !errors.Is(err, recovery.ErrNoBackup) || bytes.Equal(content, whole[name]) {
+			if !errors.Is(err, archive.ErrDamaged) && !errors.Is(err, archive.ErrNoBackup) || bytes.Equal(content, whole[name]) {
 				t.Fatalf("%s: %v", name, err)
 			}
 			return

@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // A backup replaces that of an earlier lineage of its history, and never that of another history.
@@ -38,19 +38,19 @@ func TestABackupReplacesOnlyItsOwnHistory(t *testing.T) {
 		want          error
 	}{
 		"its successor":            {anchored, successor, l1, nil},
-		"its successor without L1": {anchored, successor, nil, recovery.ErrOtherHistory},
+		"its successor without L1": {anchored, successor, nil, archive.ErrOtherHistory},
 		"the same one without L1":  {successor, successor, nil, nil},
-		"the replaced one":         {successor, anchored, l1, recovery.ErrOtherHistory},
-		"the test of a restore":    {successor, history(8, 1, 1), l1, recovery.ErrOtherHistory},
-		"another contract":         {anchored, history(4, 2, 1), l1, recovery.ErrOtherHistory},
-		"another chain":            {anchored, history(5, 1, 2), l1, recovery.ErrOtherHistory},
-		"another one without L1":   {unanchored, history(6, 0, 1), nil, recovery.ErrOtherHistory},
+		"the replaced one":         {successor, anchored, l1, archive.ErrOtherHistory},
+		"the test of a restore":    {successor, history(8, 1, 1), l1, archive.ErrOtherHistory},
+		"another contract":         {anchored, history(4, 2, 1), l1, archive.ErrOtherHistory},
+		"another chain":            {anchored, history(5, 1, 2), l1, archive.ErrOtherHistory},
+		"another one without L1":   {unanchored, history(6, 0, 1), nil, archive.ErrOtherHistory},
 	} {
 		dir, w := t.TempDir(), c.second
 		before, _ := c.first.backUp(dir, false)
 		made := w.checkpoint()
-		_, _, err = recovery.MakeBackup(t.Context(), w.set.Archive(), w.store(dir), made, fsm.Config{}, c.l1, false)
-		after, failed := recovery.OpenBackup(t.Context(), w.store(dir))
+		_, _, err = archive.MakeBackup(t.Context(), w.set.Archive(), w.store(dir), made, fsm.Config{}, c.l1, false)
+		after, failed := archive.OpenBackup(t.Context(), w.store(dir))
 		w.check(failed)
 		if c.want != nil {
 			made = before.Manifest

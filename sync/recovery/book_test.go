@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/book"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
@@ -66,7 +67,7 @@ func newWorldOf(t *testing.T, text []byte, primary da.ProviderID, kind batch.Pay
 	w.check(w.m.Restore(io.NopCloser(bytes.NewReader(snapshot.Bytes()))))
 	w.index = 1
 	w.openSession()
-	_, _, err = recovery.NewCheckpoints(w.set.Archive()).Create(t.Context(), recovery.Source{Snapshot: &snapshot, Term: 1, Node: "init", NowMs: w.ms})
+	_, _, err = archive.NewCheckpoints(w.set.Archive()).Create(t.Context(), archive.Source{Snapshot: &snapshot, Term: 1, Node: "init", NowMs: w.ms})
 	w.check(err)
 	return w, what
 }
@@ -163,16 +164,16 @@ func TestTheBookIsNeeded(t *testing.T) {
 	w, what := newBookWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(20)
 	w.anchor(1)
-	c := recovery.NewCheckpoints(w.set.Archive())
+	c := archive.NewCheckpoints(w.set.Archive())
 	w.checkpoint()
 	w.batch(20)
 	w.checkpoint()
-	if _, err := c.Prune(t.Context(), recovery.Retention{Keep: 1}, time.Now().Add(time.Hour), false); err != nil {
+	if _, err := c.Prune(t.Context(), archive.Retention{Keep: 1}, time.Now().Add(time.Hour), false); err != nil {
 		t.Fatal(err)
 	}
 	list, err := c.List(t.Context())
 	w.check(err)
-	if len(list) != 2 || list[1].Manifest.Batch != 0 || list[1].Manifest.Root != recovery.Digest(what.Root) {
+	if len(list) != 2 || list[1].Manifest.Batch != 0 || list[1].Manifest.Root != archive.Digest(what.Root) {
 		t.Fatalf("after pruning: %+v", list)
 	}
 	if _, err = c.Verify(t.Context(), list[1].Manifest, fsm.Config{}); err != nil {
@@ -185,7 +186,7 @@ func TestTheBookIsNeeded(t *testing.T) {
 	genesis := w.genesis()
 	genesis.Lineage, genesis.PayloadKind = [16]byte{5}, 1
 	w.check(other.WriteGenesis(&snapshot, genesis))
-	_, _, err = c.Create(t.Context(), recovery.Source{Snapshot: &snapshot, Term: 1, Node: "init", NowMs: w.ms})
+	_, _, err = c.Create(t.Context(), archive.Source{Snapshot: &snapshot, Term: 1, Node: "init", NowMs: w.ms})
 	w.check(err)
 	_, _, err = w.run("latest", "genesis", nil)
 	if !errors.Is(err, recovery.ErrNoBook) || !strings.Contains(err.Error(), "holdfast market book archive") {
@@ -200,7 +201,7 @@ func TestTheEmptyBookNeedsNoCheckpoint(t *testing.T) {
 	w.submit(setup()[:3]...) // the assets and the market
 	sealed := w.batch(0)
 	w.anchor(1)
-	list, err := recovery.NewCheckpoints(w.set.Archive()).List(t.Context())
+	list, err := archive.NewCheckpoints(w.set.Archive()).List(t.Context())
 	w.check(err)
 	w.check(w.set.Archive().Remove(t.Context(), "checkpoints/"+list[0].Name+".json"))
 	probed, err := recovery.Probe{

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
@@ -50,7 +51,7 @@ func directoryCandidate(dir string) *candidate {
 	return &candidate{name: "directory " + dir, kind: decide.Directory, start: start{directory: dir}}
 }
 
-func checkpointCandidate(name string, in *Checkpoints, m *Manifest) *candidate {
+func checkpointCandidate(name string, in *archive.Checkpoints, m *archive.Manifest) *candidate {
 	return &candidate{name: name, kind: decide.Copy, start: start{manifest: m, in: in}}
 }
 
@@ -63,7 +64,7 @@ func (p *Plan) load(ctx context.Context, c *candidate) (m *fsm.Machine, err erro
 	p.config.Progress(Progress{Stage: StageCheckpoint})
 	if at := c.start; at.manifest == nil {
 		m, c.held, err = loadNode(ctx, at.directory, p.config.Machine)
-	} else if m, err = at.in.machine(ctx, at.manifest, p.config.Machine); err == nil {
+	} else if m, err = at.in.Machine(ctx, at.manifest, p.config.Machine); err == nil {
 		c.held = Held{Term: at.manifest.Term, entryTerm: at.manifest.Term}
 	}
 	if err != nil {
@@ -120,7 +121,7 @@ func (p *Plan) add(ctx context.Context, c *candidate) error {
 func (p *Plan) addIfIntact(ctx context.Context, c *candidate) error {
 	err := p.add(ctx, c)
 	lasting := []error{
-		errNoHistory, ErrDamaged, ErrNoCheckpoint,
+		errNoHistory, archive.ErrDamaged, archive.ErrNoCheckpoint,
 		storage.ErrChecksum, storage.ErrDamagedLog, storage.ErrDamagedSnapshot, storage.ErrVersionFile,
 	}
 	is := func(target error) bool { return errors.Is(err, target) }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 )
 
 // headerChain lists the batches that lead to a recovery's target, by their header hashes. The hashes come from L1, or without
@@ -25,7 +26,7 @@ func (c *headerChain) after(n uint64) []Wanted { return c.wanted[n-c.unknown:] }
 func (c *headerChain) hashOf(n uint64) [32]byte { return c.after(n - 1)[0].HeaderHash }
 
 // checkStart returns an error if the replay cannot begin at a checkpoint: its batch must be one of the chain's.
-func (c *headerChain) checkStart(l Listed) error {
+func (c *headerChain) checkStart(l archive.Listed) error {
 	switch m := l.Manifest; {
 	case m == nil:
 		return l.Err

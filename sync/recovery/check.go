@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
@@ -126,7 +127,7 @@ func (p *Plan) waysBack(ctx context.Context, gaps []Gap) (ways []string) {
 
 // checkpointAfter finds the newest checkpoint that L1 anchors at batch n or later, and that the plan has not found damaged.
 func (p *Plan) checkpointAfter(ctx context.Context, n uint64) (name string, ok bool) {
-	list, _ := NewCheckpoints(p.config.Set.Archive()).List(ctx) // an error leaves fewer to offer
+	list, _ := archive.NewCheckpoints(p.config.Set.Archive()).List(ctx) // an error leaves fewer to offer
 	for _, l := range list {
 		m := l.Manifest
 		if m == nil || m.Batch < n || m.Batch > p.history.State.LastCommitted ||

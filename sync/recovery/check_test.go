@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
@@ -67,7 +68,7 @@ func TestDryRunFindsLostPayloads(t *testing.T) {
 	}
 
 	// A checkpoint after the gaps is offered, and goes before the state that the failed run saved.
-	m, _, err := recovery.NewCheckpoints(w.set.Archive()).Create(t.Context(), recovery.Source{Snapshot: bytes.NewReader(snapshot), Term: 1, Node: "old", NowMs: w.ms})
+	m, _, err := archive.NewCheckpoints(w.set.Archive()).Create(t.Context(), archive.Source{Snapshot: bytes.NewReader(snapshot), Term: 1, Node: "old", NowMs: w.ms})
 	w.check(err)
 	if _, text, _ = w.checked(dir, "genesis"); !strings.Contains(text, "`holdfast recover checkpoint "+m.Name()+"`") {
 		t.Errorf("the checkpoint is not offered:\n%s", text)
@@ -157,13 +158,13 @@ func TestPrunedPayloadsAreNotMissed(t *testing.T) {
 		t.Fatalf("all that may go: %v, left %v", err, there())
 	}
 	w.check(os.Remove(filepath.Join(w.archive, pin))) // it must still be there
-	marks, err := recovery.PruneMarks(t.Context(), w.set.Archive())
-	if err != nil || len(marks) != 1 || marks[0] != (recovery.PruneMark{Number: 3, HeaderHash: sealed[3].Hash}) {
+	marks, err := archive.PruneMarks(t.Context(), w.set.Archive())
+	if err != nil || len(marks) != 1 || marks[0] != (archive.PruneMark{Number: 3, HeaderHash: sealed[3].Hash}) {
 		t.Errorf("marks after batches 1 and 3 were pruned: %+v, %v", marks, err)
 	}
 	seal(command.Place)
 	w.checkpoint()
-	_, err = recovery.NewCheckpoints(w.set.Archive()).Prune(t.Context(), recovery.Retention{Keep: 1}, time.Now().Add(time.Hour), false)
+	_, err = archive.NewCheckpoints(w.set.Archive()).Prune(t.Context(), archive.Retention{Keep: 1}, time.Now().Add(time.Hour), false)
 	w.check(err)
 	if plan, text, failed := w.checked(filepath.Join(t.TempDir(), "data"), ""); failed != nil || plan.Report.FromBatch != 5 {
 		t.Errorf("a recovery afterwards: %v\n%s", failed, text)
@@ -171,8 +172,8 @@ func TestPrunedPayloadsAreNotMissed(t *testing.T) {
 
 	old := time.Now().Add(-25 * time.Hour)
 	w.check(os.Chtimes(w.objectOf(sealed[2]), old, old))
-	s, err := recovery.MeasureSpace(t.Context(), w.set.Archive(), 4096, time.Now())
-	if err != nil || s.Payloads != (recovery.Usage{Objects: 4, Bytes: 4 * 4096}) || s.LastDay.Objects != 3 || !s.WholeDay || s.Checkpoints.Objects < 6 {
+	s, err := archive.MeasureSpace(t.Context(), w.set.Archive(), 4096, time.Now())
+	if err != nil || s.Payloads != (archive.Usage{Objects: 4, Bytes: 4 * 4096}) || s.LastDay.Objects != 3 || !s.WholeDay || s.Checkpoints.Objects < 6 {
 		t.Errorf("space: %+v, %v", s, err)
 	}
 }

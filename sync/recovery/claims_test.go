@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
@@ -29,7 +30,7 @@ func TestAWithdrawalOffL1IsProvable(t *testing.T) {
 	w.withdraw("")
 	b := w.batch(0)
 	for _, want := range []int{0, 1} {
-		got, err := recovery.NewClaims(w.contract, w.set.Archive()).Unprovable(t.Context(), withoutPayloads{w.m})
+		got, err := archive.NewClaims(w.contract, w.set.Archive()).Unprovable(t.Context(), withoutPayloads{w.m})
 		if len(got) != want || err != nil {
 			t.Errorf("unprovable: %v, %v; want %d", got, err, want)
 		}
@@ -65,10 +66,10 @@ func TestClaimsFindEveryWithdrawal(t *testing.T) {
 	view, err := w.m.View(6)
 	w.check(err)
 	defer view.Close()
-	claims := recovery.NewClaims(w.contract, w.set.Archive())
+	claims := archive.NewClaims(w.contract, w.set.Archive())
 	for index, n := range want {
 		got, failed := claims.BatchOf(t.Context(), view, uint64(index))
-		if n == 3 && !errors.Is(failed, recovery.ErrUnprovable) || n != 3 && got != n {
+		if n == 3 && !errors.Is(failed, archive.ErrUnprovable) || n != 3 && got != n {
 			t.Errorf("withdrawal %d of batch %d: %d, %v", index, n, got, failed)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
@@ -165,7 +166,7 @@ func (p *Plan) shared(ctx context.Context, batches []batch.Header) (uint64, erro
 		// Without the header this batch's keys are lost, so its last source must have answered.
 		recovered, err := p.reader().Header(ctx, w.commit())
 		_, silent := errors.AsType[*layer1.TransportError](err)
-		if _, few := errors.AsType[*layer1.QuorumError](err); silent || few || !w.onL1() && mayPass(err) {
+		if _, few := errors.AsType[*layer1.QuorumError](err); silent || few || !w.onL1() && archive.MayPass(err) {
 			return 0, fmt.Errorf("recovery: read the header of batch %d: %w", h.Number, err)
 		}
 		if last := decide.Shared(h, recovered); last > 0 {

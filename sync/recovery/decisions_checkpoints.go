@@ -8,15 +8,16 @@ import (
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
 
 // listCheckpoints returns the checkpoints, including those whose manifests cannot be read.
-func (p *Plan) listCheckpoints(ctx context.Context, known *learned) []Listed {
-	list, err := reread(ctx, p, known, func() ([]Listed, error) {
-		all, failed := NewCheckpoints(p.config.Set.Archive()).List(ctx)
+func (p *Plan) listCheckpoints(ctx context.Context, known *learned) []archive.Listed {
+	list, err := reread(ctx, p, known, func() ([]archive.Listed, error) {
+		all, failed := archive.NewCheckpoints(p.config.Set.Archive()).List(ctx)
 		for _, l := range all {
-			if mayPass(l.Err) {
+			if archive.MayPass(l.Err) {
 				failed = l.Err
 			}
 		}
@@ -29,14 +30,14 @@ func (p *Plan) listCheckpoints(ctx context.Context, known *learned) []Listed {
 }
 
 // noteUnreadManifests reports each checkpoint without a readable manifest that, by its name, is newer than all states.
-func (p *Plan) noteUnreadManifests(list []Listed, states []origin, lineages [][16]byte) {
+func (p *Plan) noteUnreadManifests(list []archive.Listed, states []origin, lineages [][16]byte) {
 	if newest := newestOrigin(states, lineages).Decisions; newest != nil {
 		lineages = lineages[:slices.Index(lineages, newest.Genesis.Lineage)+1] // without its predecessors
 	}
 	for _, l := range list {
-		n, ok := parseCheckpointName(l.Name)
-		if ok && l.Err != nil && slices.Contains(lineages, n.lineage) &&
-			!anyAsNew(states, decide.Source{Lineage: n.lineage, Index: n.index}) {
+		n, ok := archive.ParseName(l.Name)
+		if ok && l.Err != nil && slices.Contains(lineages, n.Lineage) &&
+			!anyAsNew(states, decide.Source{Lineage: n.Lineage, Index: n.Index}) {
 			p.noteUnreadCheckpoint("checkpoint "+l.Name, l.Err)
 		}
 	}
@@ -58,12 +59,12 @@ func anyAsNew(states []origin, s decide.Source) bool {
 // withNewestCheckpoint adds the newest intact checkpoint to the states, unless one of them is as new. It need not be
 // one that the book can start from.
 func (p *Plan) withNewestCheckpoint(
-	ctx context.Context, list []Listed, states []origin, lineages [][16]byte, known *learned,
+	ctx context.Context, list []archive.Listed, states []origin, lineages [][16]byte, known *learned,
 ) []origin {
-	checkpoints := NewCheckpoints(p.config.Set.Archive())
+	checkpoints := archive.NewCheckpoints(p.config.Set.Archive())
 	sources := make([]decide.Source, len(list))
 	for i, l := range list {
-		if m := l.Manifest; m != nil && (!m.isBook() || m.Index > 1) {
+		if m := l.Manifest; m != nil && (!m.IsBook() || m.Index > 1) {
 			lineage, _ := hex.DecodeString(m.Lineage) // a malformed one matches none
 			sources[i] = decide.Source{ClockMs: m.MadeMs, Index: m.Index}
 			copy(sources[i].Lineage[:], lineage)
@@ -76,7 +77,7 @@ func (p *Plan) withNewestCheckpoint(
 		}
 		name := "checkpoint " + list[i].Name
 		machine, err := reread(ctx, p, known, func() (*fsm.Machine, error) {
-			return checkpoints.machine(ctx, list[i].Manifest, p.config.Machine)
+			return checkpoints.Machine(ctx, list[i].Manifest, p.config.Machine)
 		})
 		if err == nil {
 			remains := machine.Remains()
@@ -86,18 +87,4 @@ func (p *Plan) withNewestCheckpoint(
 		p.noteUnreadCheckpoint(name, err)
 		sources[i] = decide.Source{}
 	}
-}
-
-// machine builds a checkpoint's state. The caller closes it.
-func (c *Checkpoints) machine(ctx context.Context, m *Manifest, config fsm.Config) (*fsm.Machine, error) {
-	content, err := c.Open(ctx, m)
-	if err != nil {
-		return nil, err
-	}
-	machine := fsm.New(config)
-	if err = machine.Restore(content); err != nil {
-		machine.Close()
-		return nil, err
-	}
-	return machine, nil
 }

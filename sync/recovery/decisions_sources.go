@@ -7,10 +7,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
@@ -45,7 +47,7 @@ type learned struct {
 // reread repeats a failed read of the archive, but only once if it keeps reaching its deadline.
 func reread[T any](ctx context.Context, p *Plan, l *learned, read func() (T, error)) (T, error) {
 	value, err := repeat(ctx, read, func(repeats int, err error) bool {
-		if l.down = l.down || repeats > 0 && errors.Is(err, context.DeadlineExceeded); l.down || !mayPass(err) {
+		if l.down = l.down || repeats > 0 && errors.Is(err, context.DeadlineExceeded); l.down || !archive.MayPass(err) {
 			return false
 		}
 		p.config.Logger.WarnContext(ctx, "a source of decisions failed; reading it again", "error", err)
@@ -170,7 +172,7 @@ func (p *Plan) lineagesOf(ctx context.Context, loaded origin) (lineages [][16]by
 // if the cluster ran a later release.
 func (p *Plan) readRecords(ctx context.Context, lineage [16]byte, l *learned) (records []origin, _ error) {
 	names, err := reread(ctx, p, l, func() ([]string, error) {
-		return decisionsNames(ctx, p.config.Set.Archive(), lineage)
+		return archive.DecisionsNames(ctx, p.config.Set.Archive(), lineage)
 	})
 	if err != nil {
 		p.Report.refuse("the records of decisions", err)
@@ -183,7 +185,7 @@ func (p *Plan) readRecords(ctx context.Context, lineage [16]byte, l *learned) (r
 		case err == nil:
 			l.recorded = i == len(names)-1
 			records = append(records,
-				origin{"the leader's record " + name, decide.Record, termOf(name), fsm.Remains{Decisions: d}})
+				origin{"the leader's record " + name, decide.Record, archive.TermOf(name), fsm.Remains{Decisions: d}})
 		default:
 			if p.Report.refuse(name, err); i == len(names)-1 {
 				l.alleged = cmp.Or(l.alleged, d)
@@ -191,4 +193,18 @@ func (p *Plan) readRecords(ctx context.Context, lineage [16]byte, l *learned) (r
 		}
 	}
 	return records, nil
+}
+
+// readDecisions reads a record. If the plan has read L1, the contract's submitter must have signed it. An intact
+// record of another signer is returned together with the error.
+func (p *Plan) readDecisions(ctx context.Context, name string, l *learned) (*fsm.Decisions, error) {
+	record, err := reread(ctx, p, l, func() ([]byte, error) { return archive.LoadDecisions(ctx, p.config.Set.Archive(), name) })
+	if err != nil {
+		return nil, err
+	}
+	d, who, err := archive.OpenDecisions(record, archive.Authority{ChainID: p.config.Genesis.ChainID, Contract: p.config.Genesis.Contract})
+	if err == nil && p.config.Contract != nil && who != p.history.State.Submitter {
+		err = fmt.Errorf("%x signed it, which is not the contract's submitter", who)
+	}
+	return d, err
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
@@ -46,7 +47,7 @@ func (w *world) halt(scope command.Scope) {
 // record writes the decisions as a leader does.
 func (w *world) record(account int) {
 	w.t.Helper()
-	w.check(recovery.WriteDecisions(w.t.Context(), w.set.Archive(), w.signer(account), 1, w.m.Decisions()))
+	w.check(archive.WriteDecisions(w.t.Context(), w.set.Archive(), w.signer(account), 1, w.m.Decisions()))
 }
 
 // withdraw withdraws 10 units under an idempotency key.
@@ -67,7 +68,7 @@ func (w *world) submitOnce(key string, t command.Transition) session.Receipt {
 
 // copies are a backup and a data directory of one moment.
 type copies struct {
-	backup   *recovery.Backup
+	backup   *archive.Backup
 	survivor string
 }
 
@@ -335,7 +336,7 @@ func TestAnUnreadableCheckpointIsReported(t *testing.T) {
 		for _, file := range files {
 			w.check(os.Truncate(file, 9))
 		}
-		for backup, want := range map[*recovery.Backup]bool{before.backup: damaged != "nothing", after.backup: false} {
+		for backup, want := range map[*archive.Backup]bool{before.backup: damaged != "nothing", after.backup: false} {
 			plan, err := recovery.NewPlan(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), restoreOf(backup))
 			w.check(err)
 			w.check(plan.Check(t.Context()))

@@ -1,7 +1,6 @@
 // Package recovery brings back the state of a lost cluster. Every recovery is a [Request] to [NewPlan]: a goal, and the
 // sources that it may use. [PlanNewest] asks for every source, [PlanL1] for L1 and the DA providers, and [PlanDA] for
-// the archive alone. The package also makes the checkpoints that shorten a recovery, and reads and proves a span of
-// time without touching the cluster ([PlanSpan]).
+// the archive alone. The package also reads and proves a span of time without touching the cluster ([PlanSpan]).
 //
 //	config := recovery.Config{Set: providers, Genesis: genesis, Directory: dir, Cluster: voters}
 //	plan, err := recovery.PlanDA(ctx, config, root) // with an L1: PlanNewest
@@ -19,7 +18,7 @@
 //     cluster landed, the guardian reverted batches, or another recovery took the contract over.
 //   - Name the voters that still run ([Config].Running). The other guards need nothing from the caller (guards.go).
 //   - For a dry run, call [Plan.Check] and [Plan.DryRun]. They read all sources, and execute nothing.
-//   - Use a Plan from one goroutine. [Checkpoints] may be used concurrently.
+//   - Use a Plan from one goroutine.
 //
 // # How a recovery runs
 //
@@ -40,7 +39,7 @@
 //     newest batch, and waits until that is final (takeover.go). A second run keeps the lineage if it has the contract.
 //  5. The run writes the data directory or the offer (offer.go), and removes the work directory (run.go).
 //
-// The report gives a lower bound of the loss (loss.go), by an old node's directory or by the newest signed [Mark],
+// The report gives a lower bound of the loss (loss.go), by an old node's directory or by the newest signed [archive.Mark],
 // whichever is further ahead. Without either, the loss is unknown. It is the loss of the last cluster that ran, whose
 // lineage need not be the contract's (holders.go). The report also names every state that has more than the result.
 //
@@ -57,7 +56,7 @@
 //
 // [PlanNewest] does not stop at L1's newest batch. It continues through the archived batches that L1 lacks, or keeps a
 // whole state if nothing is newer (newest.go). That may be a data directory, a checkpoint, or a backup, which
-// [MakeBackup] copies from the archive into another store. L1 proves the batches that it holds. For the later ones the
+// [archive.MakeBackup] copies from the archive into another store. L1 proves the batches that it holds. For the later ones the
 // recovery trusts its sources. While a recovered cluster is closed, a longer history of its predecessor replaces
 // its own.
 //
@@ -67,45 +66,17 @@
 // (follower.go), copies each payload into an archive of its own (follower_batches.go), and saves its state there as
 // checkpoints (follower_checkpoints.go). It draws no lineage and sends nothing to L1.
 //
-// # Checkpoints
-//
-// A checkpoint is a Raft snapshot in the archive: chunks named by their SHA-256, and a manifest in JSON, written last. The
-// content decides where chunks are cut (after Muthitacharoen et al., LBFS, 2001, with the gear hash of Xia et al.).
-//
-//	checkpoints/<lineage>-<batch, 16 hex digits>-<index, 16 hex digits>.json
-//	chunks/<first byte>/<SHA-256>
-//	audit/<lineage>/<number of the last entry, 20 digits>.jsonl
-//	backups/<lineage>
-//	claims/<batch, 20 digits>-<SHA-256>
-//	decisions/<lineage>/<term, 16 hex digits>
-//	lineages/<chain id>-<contract>/<lineage>
-//	marks/<lineage>/<term, 16 hex digits>
-//	offers/<lineage>/offer
-//	offers/<lineage>/taken-<name of a voter in hex digits>
-//	pins/<name of a checkpoint>
-//	pruned/<batch, 20 digits>-<header hash>
-//	recovered/<name as of a checkpoint>.json
-//
-// So an interrupted transfer resumes where it stopped, and a checkpoint writes only the chunks that the archive lacks. It reads
-// those that are there, and writes damaged ones again.
-//
-// Any number of processes may make and read checkpoints of an archive at the same time, for example a node and a command next to
-// it. None of them can prune meanwhile (da.Archive.Hold). An object store has no such lock. There a checkpoint that is made
-// during pruning may lack a chunk in the end. Then the writer or the pruner, whichever finishes last, removes it, and the next
-// checkpoint replaces it. A reader of a checkpoint that is pruned finds a chunk missing. Clusters may share a bucket, because
-// names are unique there. Pruning keeps the same number of checkpoints for each lineage.
-//
 // # Published checkpoints
 //
 // [PackFinalized] packs the state of a finalized batch for L1, together with the header and the indices of each batch
-// that has unclaimed withdrawals (claims_spans.go). [Published] finds and checks such checkpoints, and says what a rebuild
+// that has unclaimed withdrawals. [Published] finds and checks such checkpoints, and says what a rebuild
 // from L1 alone needs (needs.go). They have no decisions, sessions or symbols, because no root covers those.
 //
 // # Retention of payloads
 //
 // Only [PrunePayloads] removes payloads: those of final batches before two intact checkpoints, unless they hold withdrawals. It
-// pins these checkpoints, so that [Checkpoints.Prune] keeps them even if all newer ones are ahead of L1. It also leaves a
-// [PruneMark], by which the replicas tell a pruned payload from a lost one.
+// pins these checkpoints, so that [archive.Checkpoints.Prune] keeps them even if all newer ones are ahead of L1. It also leaves a
+// [archive.PruneMark], by which the replicas tell a pruned payload from a lost one.
 //
 // # Why not restore a checkpoint and continue
 //

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 )
 
 // Evidence is an old node's data directory. It is opened under its lock, read, and never changed.
@@ -69,7 +70,7 @@ func loadNode(ctx context.Context, dir string, config fsm.Config) (_ *fsm.Machin
 		}
 		if machine.Apply(record); machine.Fatal() != nil {
 			machine.Close()
-			return nil, Held{}, fmt.Errorf("%w: record %d: %w", ErrDamaged, index, machine.Fatal())
+			return nil, Held{}, fmt.Errorf("%w: record %d: %w", archive.ErrDamaged, index, machine.Fatal())
 		}
 	}
 	vote, s := o.Vote(), machine.Status()
@@ -92,7 +93,7 @@ func restoreNewest(o *storage.Offline, config fsm.Config, first uint64) (*fsm.Ma
 		}
 		machine := fsm.New(config)
 		if err := restoreOne(o, meta.ID, machine); err != nil {
-			failed = errors.Join(failed, fmt.Errorf("%w: snapshot %s: %w", ErrDamaged, meta.ID, err))
+			failed = errors.Join(failed, fmt.Errorf("%w: snapshot %s: %w", archive.ErrDamaged, meta.ID, err))
 			continue
 		}
 		return machine, meta, nil
@@ -101,7 +102,7 @@ func restoreNewest(o *storage.Offline, config fsm.Config, first uint64) (*fsm.Ma
 		return nil, nil, failed
 	}
 	if first > 1 {
-		return nil, nil, fmt.Errorf("%w: the log begins at %d and there is no snapshot", ErrDamaged, first)
+		return nil, nil, fmt.Errorf("%w: the log begins at %d and there is no snapshot", archive.ErrDamaged, first)
 	}
 	return fsm.New(config), &raft.SnapshotMeta{}, nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
@@ -75,8 +76,8 @@ func (p *Plan) findFirstCluster(ctx context.Context) error {
 	if p.holders[last] != [16]byte{} {
 		return nil
 	}
-	lineages, err := markedLineages(ctx, p.config.Set.Archive())
-	var newest Mark
+	lineages, err := archive.MarkedLineages(ctx, p.config.Set.Archive())
+	var newest archive.Mark
 	for _, lineage := range lineages {
 		marks, failed := p.readMarks(ctx, lineage)
 		if marks.Latest.TimeMs > newest.TimeMs && !slices.Contains(p.holders, lineage) {
@@ -103,7 +104,7 @@ func (p *Plan) gather(ctx context.Context) (f decide.Facts, err error) {
 		return f, err
 	}
 	if p.request.UsesEverySource() {
-		if p.recoveredStates, err = newestManifests(ctx, recoveredStates(p.config.Set.Archive())); err != nil {
+		if p.recoveredStates, err = archive.NewestManifests(ctx, archive.RecoveredStates(p.config.Set.Archive())); err != nil {
 			return f, err
 		}
 	}
@@ -197,7 +198,7 @@ func (p *Plan) onlyCancelled(ctx context.Context, lineage [16]byte, after uint64
 			continue
 		}
 		transitions, err := p.transitionsOf(ctx, h)
-		if mayPass(err) {
+		if archive.MayPass(err) {
 			return false, err
 		}
 		if err != nil || lastTrade(transitions, h.LastSequence) > after {
@@ -321,9 +322,9 @@ func (p *Plan) addHeaders(
 		for _, w := range p.chain.wanted {
 			known[w.HeaderHash] = true
 		}
-		headers, unread, err := archivedHeaders(ctx, store, wanted)
-		if maps.Copy(found, headers); err == nil && unread.count > 0 {
-			return unread.err()
+		headers, unread, err := archive.Headers(ctx, store, wanted)
+		if maps.Copy(found, headers); err == nil && unread.Count > 0 {
+			return unread.Err()
 		}
 		return err
 	}
@@ -358,8 +359,8 @@ func archived(h batch.Header) Wanted {
 
 // addArchivedStates adds those of the holders' newest checkpoints and recovered states that may change a plan.
 func (p *Plan) addArchivedStates(ctx context.Context, planned decide.Planned, f decide.Facts) error {
-	in := NewCheckpoints(p.config.Set.Archive())
-	checkpoints, err := newestManifests(ctx, in)
+	in := archive.NewCheckpoints(p.config.Set.Archive())
+	checkpoints, err := archive.NewestManifests(ctx, in)
 	for _, lineage := range p.holders {
 		m := checkpoints[lineage]
 		deposed := m != nil && planned.Replay == "" && m.Term > p.candidates[planned.State].term
@@ -375,11 +376,11 @@ func (p *Plan) addArchivedStates(ctx context.Context, planned decide.Planned, f 
 
 // addRecovered adds the state that a lineage began with if it is longer, or has halts or rollbacks of which that
 // lineage has left no record. Otherwise the predecessor's record is the better source.
-func (p *Plan) addRecovered(ctx context.Context, m *Manifest, longer bool, lineage [16]byte) error {
+func (p *Plan) addRecovered(ctx context.Context, m *archive.Manifest, longer bool, lineage [16]byte) error {
 	if !longer && !slices.Contains(p.learned.silent, lineage) {
 		return nil
 	}
-	c := checkpointCandidate("the recovery of "+timeText(m.MadeMs), recoveredStates(p.config.Set.Archive()), m)
+	c := checkpointCandidate("the recovery of "+timeText(m.MadeMs), archive.RecoveredStates(p.config.Set.Archive()), m)
 	err := p.addIfIntact(ctx, c)
 	if i := slices.Index(p.candidates, c); i >= 0 && !longer && !objects(c.Decisions, p.learned.newest.Decisions) {
 		p.candidates = p.candidates[:i]
@@ -393,23 +394,4 @@ func objects(d, others *fsm.Decisions) bool {
 		slices.ContainsFunc(d.Cursor.Halts(), func(h cursor.HaltRecord) bool {
 			return h.Kind != cursor.HaltRecovered && others.Cursor.HaltedFor(h.Kind)&h.Scope == 0
 		})
-}
-
-// newestManifests returns the manifest of each lineage that was made last.
-func newestManifests(ctx context.Context, in *Checkpoints) (map[[16]byte]*Manifest, error) {
-	list, err := in.List(ctx)
-	newest := map[[16]byte]*Manifest{}
-	for _, l := range list {
-		n, _ := parseCheckpointName(l.Name)
-		if was := newest[n.lineage]; l.Manifest != nil && (was == nil || l.Manifest.MadeMs > was.MadeMs) {
-			newest[n.lineage] = l.Manifest
-		}
-		if errors.Is(l.Err, da.ErrUnreachable) {
-			err = l.Err
-		}
-	}
-	if err != nil {
-		return nil, fmt.Errorf("recovery: list the checkpoints: %w", err)
-	}
-	return newest, nil
 }

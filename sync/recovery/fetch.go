@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
+	"github.com/holdfast-rollup/holdfast/sync/internal/ahead"
 	"github.com/holdfast-rollup/holdfast/sync/internal/batches"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -49,22 +49,12 @@ type Fetched struct {
 	bytes      int64  // read for this batch and those before it
 }
 
-// prefetch is how many batches or chunks are fetched before they are needed: enough to keep a slow store busy, and few enough for the
-// memory.
-const prefetch = 8
-
 // errUnfetched marks the error of a batch that no source gave.
 var errUnfetched = errors.New("a payload cannot be read")
 
 // errOnlyArchived marks the error of a batch that no provider gives, while an archive cannot be read.
 var errOnlyArchived = errors.New("only a store that cannot be read may have it " +
 	"(leave out a lost backup, and replace a lost archive by an empty one)")
-
-// mayPass reports whether an error may be the store's, and not one of what it holds.
-func mayPass(err error) bool {
-	lasting := []error{ErrDamaged, ErrNoCheckpoint, da.ErrAbsent, da.ErrNoProvider, da.ErrTooLarge, fsm.ErrMinVersion}
-	return err != nil && !slices.ContainsFunc(lasting, func(e error) bool { return errors.Is(err, e) })
-}
 
 // repeat reads again after an error, up to three times and for as long as again agrees.
 func repeat[T any](ctx context.Context, read func() (T, error), again func(repeats int, err error) bool) (T, error) {
@@ -90,9 +80,9 @@ func persistently(read fetchFunc) fetchFunc {
 			causes = []error{b.Unarchived, failed}
 			return b, failed
 		}, func(int, error) bool {
-			return slices.ContainsFunc(causes, mayPass) && !slices.ContainsFunc(causes, timedOut)
+			return slices.ContainsFunc(causes, archive.MayPass) && !slices.ContainsFunc(causes, timedOut)
 		})
-		if !unanswered(err) && mayPass(got.Unarchived) {
+		if !unanswered(err) && archive.MayPass(got.Unarchived) {
 			err = fmt.Errorf("%s; %w: %w", err.Error(), errOnlyArchived, got.Unarchived)
 		}
 		return got, err
@@ -108,7 +98,7 @@ func (p *Plan) payload(ctx context.Context, commit layer1.CommitEvent) (batches.
 func fetchEach(ctx context.Context, fetch fetchFunc, wanted []Wanted, fn func(Fetched) error) error {
 	get := func(ctx context.Context, i int) (batches.Batch, error) { return fetch(ctx, wanted[i].commit()) }
 	var read int64
-	for b, err := range readAhead(ctx, len(wanted), prefetch, get).all() {
+	for b, err := range ahead.Read(ctx, len(wanted), ahead.Width, get).All() {
 		if ctx.Err() != nil {
 			break
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/internal/batches"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -21,7 +22,7 @@ func TestWhichReadsAreRepeated(t *testing.T) {
 		"the provider has it":       {io.EOF, nil, 1, nil},
 		"nobody has it":             {da.ErrAbsent, da.ErrAbsent, 1, da.ErrAbsent},
 		"no provider is configured": {da.ErrAbsent, da.ErrNoProvider, 1, da.ErrNoProvider},
-		"the commit is damaged":     {da.ErrAbsent, ErrDamaged, 1, ErrDamaged},
+		"the commit is damaged":     {da.ErrAbsent, archive.ErrDamaged, 1, archive.ErrDamaged},
 		"the provider fails":        {da.ErrAbsent, io.EOF, 4, io.EOF},
 		"the archive fails":         {io.EOF, da.ErrAbsent, 4, io.EOF},
 		"only the archive can tell": {io.EOF, da.ErrNoProvider, 4, io.EOF},

@@ -21,15 +21,17 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/da/altserver"
+	"github.com/holdfast-rollup/holdfast/sync/internal/membucket"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // flaky is a bucket that drops the connections of some reads in a row.
 type flaky struct {
-	*store
+	*membucket.Bucket
 	left  atomic.Int64 // reads up to and including the first of those
 	burst atomic.Int64 // how many fail
 	// bumpy also fails every second read of each whole batch, and counts those reads by name.
@@ -49,7 +51,7 @@ func (f *flaky) NewRangeReader(
 	if f.always != nil {
 		return nil, f.always
 	}
-	whole := n < 0 && f.objects[name] != nil && strings.HasSuffix(name, ".batch")
+	whole := n < 0 && f.Objects[name] != nil && strings.HasSuffix(name, ".batch")
 	fails := whole && f.withholds
 	if whole && f.bumpy != nil {
 		reads, _ := f.bumpy.LoadOrStore(name, new(atomic.Int64))
@@ -58,11 +60,11 @@ func (f *flaky) NewRangeReader(
 	if left := f.left.Add(-1); fails || left <= 0 && -left < f.burst.Load() {
 		return nil, &url.Error{Op: "Get", URL: name, Err: io.EOF}
 	}
-	return f.store.NewRangeReader(ctx, name, from, n, o)
+	return f.Bucket.NewRangeReader(ctx, name, from, n, o)
 }
 
 func (*flaky) ErrorCode(err error) gcerrors.ErrorCode {
-	if errors.Is(err, errNone) {
+	if errors.Is(err, membucket.ErrNone) {
 		return gcerrors.NotFound
 	}
 	return gcerrors.Unknown
@@ -71,10 +73,10 @@ func (*flaky) ErrorCode(err error) gcerrors.ErrorCode {
 // flakyCopy returns a copy of the archive, whose reads do not fail yet.
 func (w *world) flakyCopy(edits ...func(*da.Config)) (*flaky, *da.Set) {
 	w.t.Helper()
-	bucket, files := &flaky{store: &store{objects: map[string][]byte{}}}, os.DirFS(w.archive)
+	bucket, files := &flaky{Bucket: &membucket.Bucket{Objects: map[string][]byte{}}}, os.DirFS(w.archive)
 	w.check(fs.WalkDir(files, ".", func(name string, e fs.DirEntry, err error) error {
 		if err == nil && !e.IsDir() {
-			bucket.objects[name], err = fs.ReadFile(files, name)
+			bucket.Objects[name], err = fs.ReadFile(files, name)
 		}
 		return err
 	}))
@@ -102,7 +104,7 @@ func (w *world) failEachRead(operation func(*da.Set) (string, error)) {
 	if reads == 0 {
 		w.t.Fatal("the operation reads nothing")
 	}
-	lasting := []error{da.ErrAbsent, recovery.ErrDamaged, recovery.ErrNoBook, recovery.ErrNoCheckpoint}
+	lasting := []error{da.ErrAbsent, archive.ErrDamaged, recovery.ErrNoBook, archive.ErrNoCheckpoint}
 	for i := range 3 * reads {
 		n, burst := 1+i/3, []int64{1, 3, 1000}[i%3]
 		bucket.left.Store(n)
@@ -181,7 +183,7 @@ func TestAFailedReadLosesNoPayload(t *testing.T) {
 	if w.check(err); !strings.HasPrefix(report.From, "published") {
 		t.Fatalf("the recovery began at %s", report.From)
 	}
-	if marks, failed := recovery.PruneMarks(t.Context(), set.Archive()); len(marks) != 0 || failed != nil {
+	if marks, failed := archive.PruneMarks(t.Context(), set.Archive()); len(marks) != 0 || failed != nil {
 		t.Errorf("marks of lost payloads: %v, %v", marks, failed)
 	}
 
@@ -206,14 +208,14 @@ func TestAFailedReadLosesNoCheckpoint(t *testing.T) {
 	newest, ctx := w.checkpoint(), t.Context()
 	w.failEachRead(func(set *da.Set) (string, error) { // a backup has the book
 		to := w.store(t.TempDir())
-		if _, _, err := recovery.MakeBackup(ctx, set.Archive(), to, newest, fsm.Config{}, nil, false); err != nil {
+		if _, _, err := archive.MakeBackup(ctx, set.Archive(), to, newest, fsm.Config{}, nil, false); err != nil {
 			return "", err
 		}
-		list, err := recovery.NewCheckpoints(to).List(ctx)
+		list, err := archive.NewCheckpoints(to).List(ctx)
 		return fmt.Sprint(len(list), " checkpoints"), err
 	})
 	w.failEachRead(func(set *da.Set) (string, error) {
-		v, err := recovery.NewCheckpoints(set.Archive()).Verify(ctx, newest, fsm.Config{})
+		v, err := archive.NewCheckpoints(set.Archive()).Verify(ctx, newest, fsm.Config{})
 		return fmt.Sprint("damaged: ", v.Damaged), err
 	})
 	for _, from := range []string{"", "genesis", newest.Name()} {

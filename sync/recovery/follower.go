@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -306,4 +307,13 @@ func (f *Follower) dropReplaced(ctx context.Context) error {
 	}
 	f.pending = nil
 	return f.mirror.RollBack(first-1, fmt.Sprintf("a reorg, a revert or the freeze has voided batch %d", first))
+}
+
+// Claims returns a finder in the follower's archive and in its source. A follower that began at a borrowed checkpoint
+// has not copied the batches before that.
+func (f *Follower) Claims() *archive.Claims {
+	if f.config.Source == nil {
+		return archive.NewClaims(f.config.Contract, f.Archive())
+	}
+	return archive.NewClaims(f.config.Contract, f.Archive(), f.config.Source)
 }

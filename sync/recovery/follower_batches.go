@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/internal/batches"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -177,7 +178,7 @@ func (b *pendingBatch) verdict(failed Fetched) *cursor.Verdict {
 		v.Detail = fmt.Sprintf("it has program version %d, which needs a newer release", failed.Header.ProgramVersion)
 	case refused:
 		v.Pair, v.Finding, v.Cause = cursor.LocalL1, cursor.Divergent, cursor.CauseContradiction
-	case unanswered(failed.err) && !errors.Is(failed.err, ErrDamaged):
+	case unanswered(failed.err) && !errors.Is(failed.err, archive.ErrDamaged):
 		v.Finding, v.Cause = cursor.Unknown, cursor.CauseUnreachable
 	default:
 		v.Finding, v.Cause = cursor.Missing, cursor.CauseAbsent

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
 
@@ -32,7 +33,7 @@ func (f *Follower) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	list, err := NewCheckpoints(f.Archive()).List(ctx)
+	list, err := archive.NewCheckpoints(f.Archive()).List(ctx)
 	if err != nil {
 		return err
 	}
@@ -88,7 +89,7 @@ func (f *Follower) loadPublished(ctx context.Context, s decide.Start) error {
 	}
 	state, err := found.load(f.config.Machine)
 	if err == nil {
-		err = keepSpans(ctx, f.Archive(), found.Header.Number, found.Spans)
+		err = archive.KeepSpans(ctx, f.Archive(), found.Header.Number, found.Spans)
 	}
 	if err != nil {
 		return err
@@ -106,9 +107,9 @@ func (f *Follower) loadPublished(ctx context.Context, s decide.Start) error {
 	return err
 }
 
-// pin keeps a checkpoint for ever, because the payloads before it are not in the archive.
-func (f *Follower) pin(ctx context.Context, m *Manifest) error {
-	return f.Archive().Put(ctx, pinPrefix+m.Name(), []byte("earlier payloads are missing\n"))
+// pin keeps a checkpoint for ever.
+func (f *Follower) pin(ctx context.Context, m *archive.Manifest) error {
+	return archive.NewCheckpoints(f.Archive()).Pin(ctx, m.Name(), "earlier payloads are missing")
 }
 
 func (f *Follower) begin(ctx context.Context, state *fsm.Replayer, from string) {
@@ -127,7 +128,7 @@ func (f *Follower) newestHash() (hash [32]byte) {
 }
 
 // chainAt returns a chain that ends with the batch of a checkpoint, as L1 holds it.
-func (f *Follower) chainAt(ctx context.Context, l Listed) (chain headerChain, err error) {
+func (f *Follower) chainAt(ctx context.Context, l archive.Listed) (chain headerChain, err error) {
 	if l.Manifest == nil || l.Manifest.Batch == 0 {
 		chain.genesis, err = f.config.Contract.GenesisRoot(ctx, f.seen.Block)
 		return chain, err
@@ -138,7 +139,7 @@ func (f *Follower) chainAt(ctx context.Context, l Listed) (chain headerChain, er
 }
 
 // loadCheckpoint loads one of the follower's checkpoints, if it is intact and L1 confirms it.
-func (f *Follower) loadCheckpoint(ctx context.Context, l Listed) error {
+func (f *Follower) loadCheckpoint(ctx context.Context, l archive.Listed) error {
 	chain, err := f.chainAt(ctx, l)
 	if err != nil {
 		return abort(err)
@@ -178,7 +179,7 @@ func (f *Follower) loadCheckpoint(ctx context.Context, l Listed) error {
 // borrowCheckpoint copies and loads the source's oldest checkpoint that a start admits. An unreadable manifest must not
 // keep the follower from other starts, because a user cannot repair the source.
 func (f *Follower) borrowCheckpoint(ctx context.Context, s decide.Start) error {
-	theirs := NewCheckpoints(f.config.Source)
+	theirs := archive.NewCheckpoints(f.config.Source)
 	list, err := theirs.List(ctx)
 	if err != nil {
 		return abort(err)
@@ -195,10 +196,10 @@ func (f *Follower) borrowCheckpoint(ctx context.Context, s decide.Start) error {
 		}
 		f.unusable[l.Name] = time.Now()
 	}
-	return cmp.Or(Unread(list, s.First, s.Last), errNoStart)
+	return cmp.Or(archive.Unread(list, s.First, s.Last), errNoStart)
 }
 
-func (f *Follower) borrow(ctx context.Context, theirs *Checkpoints, l Listed) error {
+func (f *Follower) borrow(ctx context.Context, theirs *archive.Checkpoints, l archive.Listed) error {
 	chain, err := f.chainAt(ctx, l)
 	if err != nil || chain.checkStart(l) != nil {
 		return cmp.Or(err, errNoStart)
@@ -207,15 +208,15 @@ func (f *Follower) borrow(ctx context.Context, theirs *Checkpoints, l Listed) er
 	if err != nil {
 		return err
 	}
-	m, _, err := NewCheckpoints(f.Archive()).Create(ctx,
-		Source{Snapshot: in, Node: l.Manifest.Node, NowMs: l.Manifest.MadeMs})
-	if err = errors.Join(err, in.Close()); errors.Is(err, ErrDamaged) {
+	m, _, err := archive.NewCheckpoints(f.Archive()).Create(ctx,
+		archive.Source{Snapshot: in, Node: l.Manifest.Node, NowMs: l.Manifest.MadeMs})
+	if err = errors.Join(err, in.Close()); errors.Is(err, archive.ErrDamaged) {
 		return errNoStart
 	}
 	if err != nil {
 		return err
 	}
-	if err = f.loadCheckpoint(ctx, Listed{Name: m.Name(), Manifest: m}); err != nil || m.isBook() {
+	if err = f.loadCheckpoint(ctx, archive.Listed{Name: m.Name(), Manifest: m}); err != nil || m.IsBook() {
 		return err
 	}
 	f.log.WarnContext(ctx, "payloads are missing, so the watcher continues at a checkpoint", "batch", m.Batch)
@@ -247,10 +248,10 @@ func (f *Follower) beginAtBook(ctx context.Context, state *fsm.Replayer, from st
 }
 
 // create makes a checkpoint of the snapshot that write writes.
-func (f *Follower) create(ctx context.Context, write func(io.Writer) error) (*Manifest, error) {
+func (f *Follower) create(ctx context.Context, write func(io.Writer) error) (*archive.Manifest, error) {
 	content := piped(write)
-	m, _, err := NewCheckpoints(f.Archive()).Create(ctx,
-		Source{Snapshot: content, Node: "watcher", NowMs: time.Now().UnixMilli()})
+	m, _, err := archive.NewCheckpoints(f.Archive()).Create(ctx,
+		archive.Source{Snapshot: content, Node: "watcher", NowMs: time.Now().UnixMilli()})
 	return m, errors.Join(err, content.Close())
 }
 
@@ -265,15 +266,15 @@ func (f *Follower) Save(ctx context.Context) error {
 		return fmt.Errorf("save batch %d: %w", f.newest(), err)
 	}
 	f.saved = hash
-	own := NewCheckpoints(f.Archive())
+	own := archive.NewCheckpoints(f.Archive())
 	list, err := own.List(ctx)
 	for _, l := range list {
 		if l.Manifest != nil && l.Manifest.Batch > f.newest() { // L1 dropped it, and Prune would take it for the newest
-			err = errors.Join(err, f.Archive().Remove(ctx, own.manifestName(l.Name)))
+			err = errors.Join(err, own.Remove(ctx, l.Name))
 		}
 	}
 	if err == nil {
-		_, err = own.Prune(ctx, Retention{Keep: savesKept}, time.Now(), false)
+		_, err = own.Prune(ctx, archive.Retention{Keep: savesKept}, time.Now(), false)
 	}
 	return err
 }

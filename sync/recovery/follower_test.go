@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
@@ -195,7 +196,7 @@ func TestFollowerRestartsAndFeedsOthers(t *testing.T) {
 	third := w.follow(dir, "")
 	third.reaches(20, 5)
 	w.check(third.Save(t.Context()))
-	if list, err := recovery.NewCheckpoints(third.Archive()).List(t.Context()); err != nil || len(list) != 1 ||
+	if list, err := archive.NewCheckpoints(third.Archive()).List(t.Context()); err != nil || len(list) != 1 ||
 		list[0].Manifest.Batch != 20 {
 		t.Errorf("checkpoints %+v: %v", list, err)
 	}

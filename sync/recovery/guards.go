@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
@@ -229,24 +230,24 @@ func undamaged(dir string) bool {
 // offered reports whether the contract's lineage has an intact offer that nobody has taken, and to which the plan's
 // sources add nothing.
 func (p *Plan) offered(ctx context.Context) (bool, error) {
-	archive, s := p.config.Set.Archive(), p.history.State
+	store, s := p.config.Set.Archive(), p.history.State
 	m, files := p.recoveredStates[s.Lineage], 0
 	if m == nil || m.Sequence < p.sequence {
 		return false, nil
 	}
-	err := archive.Entries(ctx, offerDirectory(s.Lineage), func(da.Entry) error {
+	err := store.Entries(ctx, offerDirectory(s.Lineage), func(da.Entry) error {
 		files++
 		return nil
 	})
 	if err != nil || files != 1 {
 		return false, err
 	}
-	o, err := readOffer(ctx, archive, offerDirectory(s.Lineage)+offerFile, p.authority())
-	state := checkpointCandidate("the offered state", recoveredStates(archive), m)
+	o, err := readOffer(ctx, store, offerDirectory(s.Lineage)+offerFile, p.authority())
+	state := checkpointCandidate("the offered state", archive.RecoveredStates(store), m)
 	if err == nil {
 		_, err = p.load(ctx, state)
 	}
-	if mayPass(err) {
+	if archive.MayPass(err) {
 		return false, err
 	}
 	same := func(v voter, p storage.Peer) bool { return v.ID == p.ID && v.Address == p.Addr }
@@ -264,21 +265,21 @@ var errTrades = errors.New("the archive shows that the cluster still takes order
 // show a cluster that trades out of the caller's reach. If the last mark is recent, it waits until the next one is due.
 // c needs Contract, Set and Genesis.
 func CheckStopped(ctx context.Context, c Config) error {
-	archive, wait := c.Set.Archive(), bucketMarkWait
-	if archive.IsDirectory() {
+	store, wait := c.Set.Archive(), bucketMarkWait
+	if store.IsDirectory() {
 		wait = directoryMarkWait
 	}
-	var first, next Marks
-	by := Authority{ChainID: c.Genesis.ChainID, Contract: c.Genesis.Contract}
+	var first, next archive.Marks
+	by := archive.Authority{ChainID: c.Genesis.ChainID, Contract: c.Genesis.Contract}
 	seen, err := c.Contract.Inspect(ctx, 0, layer1.Latest)
 	if err == nil {
-		first, err = ReadMarks(ctx, archive, seen.State.Lineage, by, seen.State.Submitter)
+		first, err = archive.ReadMarks(ctx, store, seen.State.Lineage, by, seen.State.Submitter)
 	}
 	if err == nil {
 		err = pause(ctx, wait-max(0, time.Since(time.UnixMilli(first.Latest.TimeMs))))
 	}
 	if err == nil {
-		next, err = ReadMarks(ctx, archive, seen.State.Lineage, by, seen.State.Submitter)
+		next, err = archive.ReadMarks(ctx, store, seen.State.Lineage, by, seen.State.Submitter)
 	}
 	if err != nil {
 		return fmt.Errorf("nothing shows that the old cluster has stopped taking orders (%w)", err)

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
@@ -79,11 +80,11 @@ func (w *world) quarantine(dir string) {
 // tradeUnseen has a leader write a further mark after each read of the marks.
 func (w *world) tradeUnseen(c *recovery.Config) {
 	bucket, set := w.flakyCopy()
-	mark := recovery.Mark{Lineage: firstLineage, Term: 1, Sequence: w.applied(), Batch: 2, TimeMs: w.ms}
-	by := recovery.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
+	mark := archive.Mark{Lineage: firstLineage, Term: 1, Sequence: w.applied(), Batch: 2, TimeMs: w.ms}
+	by := archive.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
 	bucket.onRead = func(name string) {
 		if mark.Sequence++; strings.HasPrefix(name, "marks/") {
-			w.check(recovery.WriteMark(w.t.Context(), set.Archive(), w.signer(submitter), by, mark))
+			w.check(archive.WriteMark(w.t.Context(), set.Archive(), w.signer(submitter), by, mark))
 		}
 	}
 	bucket.onRead("marks/")
@@ -376,7 +377,7 @@ func TestARecoveryIsCorrectedWhileItsClusterIsClosed(t *testing.T) {
 			if c.corrected {
 				config := w.guarded()
 				config.Own = from.Directories[0]
-				_, err = w.attempt(config, recovery.Request{Backups: []*recovery.Backup{backup}, Restore: true})
+				_, err = w.attempt(config, recovery.Request{Backups: []*archive.Backup{backup}, Restore: true})
 				if !strings.Contains(fmt.Sprint(err), "more can be recovered") {
 					t.Errorf("a restore that the cancels make look complete: %v", err)
 				}

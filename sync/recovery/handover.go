@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/internal/ahead"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
@@ -145,7 +146,7 @@ func (p *Plan) readStanding(ctx context.Context, s *fsm.Standing) error {
 	block := func(ctx context.Context, i int) (layer1.Block, error) {
 		return p.config.Client.Block(ctx, layer1.AtNumber(numbers[i]))
 	}
-	for b, failed := range readAhead(ctx, len(numbers), 2*prefetch, block).all() {
+	for b, failed := range ahead.Read(ctx, len(numbers), 2*ahead.Width, block).All() {
 		if failed != nil {
 			return fmt.Errorf("recovery: block of a commit: %w", failed)
 		}

@@ -8,6 +8,8 @@ import (
 	"context"
 	"errors"
 	"slices"
+
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 )
 
 // readHolders finds the lineages that have had the contract since its last commit, once.
@@ -40,7 +42,7 @@ func (p *Plan) readHolders(ctx context.Context) error {
 
 // lastToRun returns the lineage whose loss counts, and its marks: the newest that has left a mark or the evidence, or
 // else the oldest. evidence is the lineage of that directory, or zero.
-func (p *Plan) lastToRun(ctx context.Context, evidence [16]byte) (lineage [16]byte, marks Marks, err error) {
+func (p *Plan) lastToRun(ctx context.Context, evidence [16]byte) (lineage [16]byte, marks archive.Marks, err error) {
 	lineages := p.holders
 	switch began := p.recoveredStates[p.lineage]; {
 	case began != nil && began.Sequence == p.sequence && slices.Contains(lineages, p.lineage): // it may never have run

@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -115,7 +116,7 @@ func (j Joiner) offers(ctx context.Context, own storage.Examination) (offers []*
 }
 
 func (j Joiner) readOffers(ctx context.Context, own storage.Examination, names []string) (offers []*offer, _ error) {
-	by := Authority{ChainID: j.Contract.Client().ChainID(), Contract: j.Contract.Address()}
+	by := archive.Authority{ChainID: j.Contract.Client().ChainID(), Contract: j.Contract.Address()}
 	isSelf := func(v voter) bool { return v.ID == j.Storage.NodeID && v.Address == j.Address }
 	for _, name := range names {
 		dir, file := path.Split(name)
@@ -124,7 +125,7 @@ func (j Joiner) readOffers(ctx context.Context, own storage.Examination, names [
 			continue
 		}
 		o, err := readOffer(ctx, j.Archive, name, by)
-		if mayPass(err) {
+		if archive.MayPass(err) {
 			return nil, err
 		}
 		if err == nil && o.Cluster == j.Storage.Cluster && slices.ContainsFunc(o.Voters, isSelf) &&
@@ -166,13 +167,13 @@ func (j Joiner) take(ctx context.Context, o *offer, late bool) error {
 	taken := func() error {
 		return j.Archive.Put(ctx, offerDirectory(lineage)+takenFile(j.Storage.NodeID), []byte(j.Storage.NodeID+"\n"))
 	}
-	records, err := decisionsNames(ctx, j.Archive, lineage)
+	records, err := archive.DecisionsNames(ctx, j.Archive, lineage)
 	if late = late || len(records) > 0; err == nil {
 		err = storage.SetAside(dir, SetAsideFor(lineage), j.Derived...)
 	}
 	if err == nil && !late {
 		err = o.seed(ctx, j.Archive, j.Storage, taken)
-		if late = errors.Is(err, ErrDamaged) || errors.Is(err, ErrNoCheckpoint); late {
+		if late = errors.Is(err, archive.ErrDamaged) || errors.Is(err, archive.ErrNoCheckpoint); late {
 			j.Logger.WarnContext(ctx, "the recovered state is damaged, so the replica starts empty", "error", err)
 			err = nil
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
@@ -318,7 +319,7 @@ func TestRecoverFromCheckpoint(t *testing.T) {
 	w.check(os.WriteFile(filepath.Join(w.archive, "checkpoints", newer.Name()+".json"), raw, 0o600))
 
 	path := filepath.Join(w.archive, "chunks")
-	chunk := func(m *recovery.Manifest) string {
+	chunk := func(m *archive.Manifest) string {
 		name := hex.EncodeToString(m.Chunks[0].SHA256[:])
 		return filepath.Join(path, name[:2], name)
 	}
@@ -339,11 +340,11 @@ func TestRecoverFromCheckpoint(t *testing.T) {
 		t.Fatalf("from %s, refused %+v", r.From, r.Refused)
 	}
 	// If the caller names a checkpoint, no other start is tried.
-	if _, _, err = w.run("latest", newer.Name(), nil); !errors.Is(err, recovery.ErrDamaged) {
+	if _, _, err = w.run("latest", newer.Name(), nil); !errors.Is(err, archive.ErrDamaged) {
 		t.Errorf("a damaged checkpoint by name: %v", err)
 	}
 	_, _, err = w.run("batch 1", newer.Name(), nil)
-	if !errors.Is(err, recovery.ErrNoCheckpoint) || !strings.Contains(err.Error(), "is above the target") {
+	if !errors.Is(err, archive.ErrNoCheckpoint) || !strings.Contains(err.Error(), "is above the target") {
 		t.Errorf("a checkpoint that does not lead to the target: %v", err)
 	}
 }
@@ -441,13 +442,13 @@ func TestLossIsStated(t *testing.T) {
 	standing := w.m.Status().Heads.Applied
 	w.batch(25)
 	w.trade(9)
-	by := recovery.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
+	by := archive.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
 	s := w.m.Status()
-	mark := recovery.Mark{Lineage: s.Lineage, Term: 3, Index: s.Index, Sequence: s.Heads.Applied, Batch: s.Batch, TimeMs: w.ms, Node: "old"}
-	w.check(recovery.WriteMark(t.Context(), w.set.Archive(), w.signer(submitter), by, mark))
+	mark := archive.Mark{Lineage: s.Lineage, Term: 3, Index: s.Index, Sequence: s.Heads.Applied, Batch: s.Batch, TimeMs: w.ms, Node: "old"}
+	w.check(archive.WriteMark(t.Context(), w.set.Archive(), w.signer(submitter), by, mark))
 	forged := mark
 	forged.Term, forged.Sequence = 4, mark.Sequence*2
-	w.check(recovery.WriteMark(t.Context(), w.set.Archive(), w.signer(prover), by, forged))
+	w.check(archive.WriteMark(t.Context(), w.set.Archive(), w.signer(prover), by, forged))
 	r, _, err := w.run("latest", "", func(c *recovery.Config) { c.TakeOver = nil })
 	w.check(err)
 	if l := r.Lost; l.Basis != "mark" || l.Batches != 1 || l.FirstSequence != standing+1 || l.LastSequence != mark.Sequence || l.Transitions != mark.Sequence-standing {
@@ -475,7 +476,7 @@ func TestLossIsStated(t *testing.T) {
 func TestOlderStartsAreComparedWhenNeeded(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
-	var made []*recovery.Manifest
+	var made []*archive.Manifest
 	for range 4 {
 		w.batch(30)
 		w.batch(30)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
 
@@ -72,13 +73,13 @@ func (p *Plan) estimateLoss(ctx context.Context) {
 // Their losses cannot be counted, because a mark does not say where its lineage began. Any signer is accepted,
 // because the reorg may have removed a change of the submitter too.
 func (p *Plan) nameLaterLineages(ctx context.Context, afterMs int64) {
-	archive := p.config.Set.Archive()
-	lineages, err := markedLineages(ctx, archive)
+	store := p.config.Set.Archive()
+	lineages, err := archive.MarkedLineages(ctx, store)
 	for _, lineage := range lineages {
 		if hexOf(lineage[:]) == p.Report.OldLineage {
 			continue
 		}
-		marks, failed := ReadMarks(ctx, archive, lineage, p.authority(), [20]byte{})
+		marks, failed := archive.ReadMarks(ctx, store, lineage, p.authority(), [20]byte{})
 		if failed != nil {
 			err = failed
 			break
@@ -96,12 +97,12 @@ func (p *Plan) nameLaterLineages(ctx context.Context, afterMs int64) {
 }
 
 // readMarks reads the marks that the contract's submitter has signed for a lineage.
-func (p *Plan) readMarks(ctx context.Context, lineage [16]byte) (Marks, error) {
-	return ReadMarks(ctx, p.config.Set.Archive(), lineage, p.authority(), p.history.State.Submitter)
+func (p *Plan) readMarks(ctx context.Context, lineage [16]byte) (archive.Marks, error) {
+	return archive.ReadMarks(ctx, p.config.Set.Archive(), lineage, p.authority(), p.history.State.Submitter)
 }
 
-func (p *Plan) authority() Authority {
-	return Authority{ChainID: p.config.Genesis.ChainID, Contract: p.config.Genesis.Contract}
+func (p *Plan) authority() archive.Authority {
+	return archive.Authority{ChainID: p.config.Genesis.ChainID, Contract: p.config.Genesis.Contract}
 }
 
 // settleLoss counts the loss once the recovered state's newest transition is known.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
@@ -21,21 +22,21 @@ func TestLossNamesLaterLineages(t *testing.T) {
 	w.batch(0)
 	w.batch(10)
 	w.anchor(2)
-	by := recovery.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
-	s, archive := w.m.Status(), w.set.Archive()
+	by := archive.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
+	s, store := w.m.Status(), w.set.Archive()
 	earlier, later, rekeyed := [16]byte{0xe1}, [16]byte{0xe2}, [16]byte{0xe3}
-	for _, m := range []recovery.Mark{
+	for _, m := range []archive.Mark{
 		{Lineage: earlier, Term: 1, Sequence: 9000, TimeMs: w.ms - 1},
 		{Lineage: s.Lineage, Term: 2, Sequence: s.Heads.Applied, Batch: s.Batch, TimeMs: w.ms},
 		{Lineage: later, Term: 3, Sequence: 3, TimeMs: w.ms + 1},
 		{Lineage: later, Term: 4, Sequence: 7, TimeMs: w.ms + 2}, // it began below L1's last batch
 	} {
-		w.check(recovery.WriteMark(t.Context(), archive, w.signer(submitter), by, m))
+		w.check(archive.WriteMark(t.Context(), store, w.signer(submitter), by, m))
 	}
-	w.check(recovery.WriteMark(t.Context(), archive, w.signer(prover), by,
-		recovery.Mark{Lineage: rekeyed, Term: 5, Sequence: 9000, TimeMs: w.ms + 3}))
+	w.check(archive.WriteMark(t.Context(), store, w.signer(prover), by,
+		archive.Mark{Lineage: rekeyed, Term: 5, Sequence: 9000, TimeMs: w.ms + 3}))
 	for _, stray := range []string{"marks/notes", "marks/00/00"} {
-		w.check(archive.Put(t.Context(), stray, []byte{1}))
+		w.check(store.Put(t.Context(), stray, []byte{1}))
 	}
 	r, _, err := w.run("latest", "", func(c *recovery.Config) { c.TakeOver = nil })
 	w.check(err)
@@ -55,9 +56,9 @@ func TestLossBeforeTheFirstCommit(t *testing.T) {
 	w, _ := newBookWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.trade(5)
 	dir := w.survivor(0)
-	by := recovery.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
-	mark := recovery.Mark{Lineage: firstLineage, Term: 3, Sequence: w.m.Status().Heads.Applied + 8, TimeMs: w.now()}
-	w.check(recovery.WriteMark(t.Context(), w.set.Archive(), w.signer(submitter), by, mark))
+	by := archive.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
+	mark := archive.Mark{Lineage: firstLineage, Term: 3, Sequence: w.m.Status().Heads.Applied + 8, TimeMs: w.now()}
+	w.check(archive.WriteMark(t.Context(), w.set.Archive(), w.signer(submitter), by, mark))
 	r, _, err := w.run("latest", "", func(c *recovery.Config) { c.TakeOver, c.Evidence = nil, dir })
 	w.check(err)
 	if r.Lost.Basis != "mark" || r.Lost.LastSequence != mark.Sequence || len(r.Refused) != 0 {
@@ -74,9 +75,9 @@ func TestLossWithoutAMarkNamesLaterLineages(t *testing.T) {
 	gap, err := w.m.Sealed(2)
 	w.check(err)
 	w.check(os.Remove(batchFile(w.archive, gap.Header.Hash())))
-	by := recovery.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
-	later := recovery.Mark{Lineage: [16]byte{0xe2}, Term: 3, Sequence: 3, TimeMs: w.now() + 1}
-	w.check(recovery.WriteMark(t.Context(), w.set.Archive(), w.signer(submitter), by, later))
+	by := archive.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
+	later := archive.Mark{Lineage: [16]byte{0xe2}, Term: 3, Sequence: 3, TimeMs: w.now() + 1}
+	w.check(archive.WriteMark(t.Context(), w.set.Archive(), w.signer(submitter), by, later))
 	plan, err := recovery.PlanNewest(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), recovery.Sources{})
 	w.check(err)
 	defer plan.Close()
@@ -93,11 +94,11 @@ func TestAnUncountedLossNamesLaterLineages(t *testing.T) {
 	w.batches(2)
 	w.anchor(2)
 	dir := w.survivor(0)
-	by := recovery.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
-	earlier := recovery.Mark{Lineage: [16]byte{0xe1}, Term: 1, Sequence: 3, TimeMs: 1}
-	later := recovery.Mark{Lineage: [16]byte{0xe2}, Term: 3, Sequence: 3, TimeMs: w.now() + 1}
-	for _, m := range []recovery.Mark{earlier, later} {
-		w.check(recovery.WriteMark(t.Context(), w.set.Archive(), w.signer(submitter), by, m))
+	by := archive.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
+	earlier := archive.Mark{Lineage: [16]byte{0xe1}, Term: 1, Sequence: 3, TimeMs: 1}
+	later := archive.Mark{Lineage: [16]byte{0xe2}, Term: 3, Sequence: 3, TimeMs: w.now() + 1}
+	for _, m := range []archive.Mark{earlier, later} {
+		w.check(archive.WriteMark(t.Context(), w.set.Archive(), w.signer(submitter), by, m))
 	}
 	plan, err := recovery.PlanNewest(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), recovery.Sources{Directories: []string{dir}})
 	w.check(err)

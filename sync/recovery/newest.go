@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
@@ -116,7 +117,7 @@ func (p *Plan) transitionsOf(ctx context.Context, h batch.Header) ([]command.Tra
 	}
 	transitions, err := batch.DecodePayload(got.Content, batch.DefaultLimits())
 	if err != nil {
-		return nil, fmt.Errorf("%w: batch %d: %w", ErrDamaged, h.Number, err)
+		return nil, fmt.Errorf("%w: batch %d: %w", archive.ErrDamaged, h.Number, err)
 	}
 	return transitions, nil
 }
@@ -161,7 +162,7 @@ func (p *Plan) planReplay(ctx context.Context) error {
 	}
 	for _, c := range p.candidates {
 		s := &c.status
-		err := p.checkLazily(Listed{Manifest: &Manifest{Batch: s.Batch, Root: s.Root, HeaderHash: c.hash}})
+		err := p.checkLazily(archive.Listed{Manifest: &archive.Manifest{Batch: s.Batch, Root: s.Root, HeaderHash: c.hash}})
 		switch {
 		case s.Batch == 0 && s.Root == [32]byte{} && p.chain.genesis == s.Root:
 			p.starts = append(p.starts, start{name: "genesis"})

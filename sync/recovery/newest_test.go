@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
@@ -56,7 +57,7 @@ func (c copies) sources(mask int) (s recovery.Sources) {
 		s.Directories = []string{c.survivor}
 	}
 	if mask&2 != 0 {
-		s.Backups = []*recovery.Backup{c.backup}
+		s.Backups = []*archive.Backup{c.backup}
 	}
 	return s
 }
@@ -363,7 +364,7 @@ func TestPruningKeepsAnOfferedState(t *testing.T) {
 	t.Parallel()
 	w := newDecidingWorld(t, fsm.Version)
 	lineage := w.offer(w.signer(guardian))
-	_, err := recovery.NewCheckpoints(w.set.Archive()).Prune(t.Context(), recovery.Retention{}, time.Now().Add(time.Hour), false)
+	_, err := archive.NewCheckpoints(w.set.Archive()).Prune(t.Context(), archive.Retention{}, time.Now().Add(time.Hour), false)
 	if got := w.join("a", "127.0.0.1:1", t.TempDir()); err != nil || got != lineage {
 		t.Errorf("the voter has %s, %v", got, err)
 	}

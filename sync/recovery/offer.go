@@ -1,7 +1,7 @@
 package recovery
 
 // A recovery without a directory offers its state to the voters through the archive, and each takes it when it starts
-// (join.go). The state is stored like a checkpoint, but apart from those, because its cluster may never run.
+// (join.go).
 //
 //	signed statement bytes ("HFOF" | SHA-256 of the rest) | offer in JSON
 
@@ -15,55 +15,34 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 const (
-	recoveredPrefix = "recovered/"
-	offerPrefix     = "offers/"
-	offerFile       = "offer"
-	offerMagic      = "HFOF"
-	maxOffer        = 1 << 20
+	offerPrefix = "offers/"
+	offerFile   = "offer"
+	offerMagic  = "HFOF"
+	maxOffer    = 1 << 20
 )
-
-// recoveredStates returns the states that lineages began with.
-func recoveredStates(archive *da.Archive) *Checkpoints {
-	return &Checkpoints{archive: archive, prefix: recoveredPrefix}
-}
-
-// awaitedChunks returns the names of the chunks of each recovered state whose lineage has no checkpoint yet. Its voters
-// may still have to take it, and a second recovery may need it. Pruning removes the chunks of the other states.
-func awaitedChunks(ctx context.Context, archive *da.Archive, checkpoints []Listed) (map[string]bool, error) {
-	states, err := newestManifests(ctx, recoveredStates(archive))
-	names := map[string]bool{}
-	for _, m := range states {
-		if !slices.ContainsFunc(checkpoints, func(l Listed) bool { return strings.HasPrefix(l.Name, m.Lineage) }) {
-			for _, chunk := range m.Chunks {
-				names[chunkName(chunk.SHA256)] = true
-			}
-		}
-	}
-	return names, err
-}
 
 // offer says which replicas begin with a recovered state.
 type offer struct {
-	State    string   `json:"state"`  // its name, which begins with the lineage
-	SHA256   Digest   `json:"sha256"` // of its snapshot
-	Term     uint64   `json:"term"`
-	Cluster  string   `json:"cluster"`
-	Voters   []voter  `json:"voters"`
-	Replaces []string `json:"replaces"` // the lineages whose directories are set aside
-	L1Block  uint64   `json:"l1_block"` // that the recovery read last
-	LastHash Digest   `json:"last_hash"`
-	Holder   string   `json:"holder"` // the contract's lineage when the recovery was planned
-	Report   string   `json:"report"`
+	State    string         `json:"state"`  // its name, which begins with the lineage
+	SHA256   archive.Digest `json:"sha256"` // of its snapshot
+	Term     uint64         `json:"term"`
+	Cluster  string         `json:"cluster"`
+	Voters   []voter        `json:"voters"`
+	Replaces []string       `json:"replaces"` // the lineages whose directories are set aside
+	L1Block  uint64         `json:"l1_block"` // that the recovery read last
+	LastHash archive.Digest `json:"last_hash"`
+	Holder   string         `json:"holder"` // the contract's lineage when the recovery was planned
+	Report   string         `json:"report"`
 
 	signer [20]byte
 }
@@ -75,8 +54,8 @@ type voter struct {
 }
 
 func (o *offer) lineage() [16]byte {
-	name, _ := parseCheckpointName(o.State)
-	return name.lineage
+	name, _ := archive.ParseName(o.State)
+	return name.Lineage
 }
 
 func offerDirectory(lineage [16]byte) string { return fmt.Sprintf("%s%x/", offerPrefix, lineage) }
@@ -100,10 +79,10 @@ func (p *Plan) offerSigner() (layer1.Signer, error) {
 }
 
 // keepState writes a recovered state to the archive.
-func (p *Plan) keepState(ctx context.Context, s *renewed) (*Manifest, error) {
+func (p *Plan) keepState(ctx context.Context, s *renewed) (*archive.Manifest, error) {
 	content := piped(s.write)
-	m, _, err := recoveredStates(p.config.Set.Archive()).Create(ctx,
-		Source{Snapshot: content, Term: s.term, Node: "recovery", NowMs: time.Now().UnixMilli()})
+	m, _, err := archive.RecoveredStates(p.config.Set.Archive()).Create(ctx,
+		archive.Source{Snapshot: content, Term: s.term, Node: "recovery", NowMs: time.Now().UnixMilli()})
 	if err = errors.Join(err, content.Close()); err != nil {
 		return nil, fmt.Errorf("recovery: write the state to the archive: %w", err)
 	}
@@ -111,7 +90,7 @@ func (p *Plan) keepState(ctx context.Context, s *renewed) (*Manifest, error) {
 }
 
 // offer signs and writes the offer of a state that is in the archive.
-func (p *Plan) offer(ctx context.Context, s *renewed, m *Manifest) error {
+func (p *Plan) offer(ctx context.Context, s *renewed, m *archive.Manifest) error {
 	signer, err := p.offerSigner()
 	if err != nil {
 		return err
@@ -134,7 +113,7 @@ func (p *Plan) offer(ctx context.Context, s *renewed, m *Manifest) error {
 		return err
 	}
 	by := p.authority()
-	signed, err := layer1.SignStatement(ctx, signer, by.ChainID, by.Contract, hashStatement(offerMagic, encoded))
+	signed, err := layer1.SignStatement(ctx, signer, by.ChainID, by.Contract, archive.HashStatement(offerMagic, encoded))
 	if err != nil {
 		return fmt.Errorf("recovery: sign the state: %w", err)
 	}
@@ -142,13 +121,13 @@ func (p *Plan) offer(ctx context.Context, s *renewed, m *Manifest) error {
 		return err
 	}
 	var w command.Writer
-	w.Bytes(signed, maxMark)
+	w.Bytes(signed, archive.MaxSigned)
 	return p.config.Set.Archive().Put(ctx, offerDirectory(s.lineage)+offerFile, append(w.Buf, encoded...))
 }
 
 // replaced returns every lineage that is known to be older than the recovery.
 func (p *Plan) replaced(ctx context.Context) (names []string, _ error) {
-	marked, err := markedLineages(ctx, p.config.Set.Archive())
+	marked, err := archive.MarkedLineages(ctx, p.config.Set.Archive())
 	for _, lineage := range slices.Concat(p.knownLineages(), marked, slices.Collect(maps.Keys(p.recoveredStates))) {
 		names = append(names, hexOf(lineage[:]))
 	}
@@ -157,30 +136,30 @@ func (p *Plan) replaced(ctx context.Context) (names []string, _ error) {
 }
 
 // readOffer reads an offer, whoever has signed it.
-func readOffer(ctx context.Context, archive *da.Archive, name string, by Authority) (*offer, error) {
-	raw, err := archive.Get(ctx, name, maxOffer)
+func readOffer(ctx context.Context, store *da.Archive, name string, by archive.Authority) (*offer, error) {
+	raw, err := store.Get(ctx, name, maxOffer)
 	if err != nil {
 		return nil, err
 	}
 	in := command.NewReader(raw)
-	statement, signer, err := layer1.OpenStatement(in.Bytes(maxMark), by.ChainID, by.Contract)
+	statement, signer, err := layer1.OpenStatement(in.Bytes(archive.MaxSigned), by.ChainID, by.Contract)
 	o, encoded := &offer{signer: signer}, raw[len(raw)-in.Remaining():]
-	if err != nil || !bytes.Equal(statement, hashStatement(offerMagic, encoded)) || json.Unmarshal(encoded, o) != nil ||
+	if err != nil || !bytes.Equal(statement, archive.HashStatement(offerMagic, encoded)) || json.Unmarshal(encoded, o) != nil ||
 		name != offerDirectory(o.lineage())+offerFile {
-		return nil, fmt.Errorf("%w: %s is no signed offer for this contract", ErrDamaged, name)
+		return nil, fmt.Errorf("%w: %s is no signed offer for this contract", archive.ErrDamaged, name)
 	}
 	return o, nil
 }
 
 // seed writes the offered state to a directory. taken is called when all of it is read, before a replica can use it.
-func (o *offer) seed(ctx context.Context, archive *da.Archive, to storage.Config, taken func() error) error {
-	states := recoveredStates(archive)
+func (o *offer) seed(ctx context.Context, store *da.Archive, to storage.Config, taken func() error) error {
+	states := archive.RecoveredStates(store)
 	m, err := states.Load(ctx, o.State)
 	if err != nil {
 		return err
 	}
 	if m.SHA256 != o.SHA256 {
-		return fmt.Errorf("%w: %s is not the state that was signed", ErrDamaged, o.State)
+		return fmt.Errorf("%w: %s is not the state that was signed", archive.ErrDamaged, o.State)
 	}
 	c := storage.SeedConfig{
 		Cluster: o.Cluster, LogStore: to.LogStore, Lineage: o.lineage(), Index: m.Index, Term: o.Term,

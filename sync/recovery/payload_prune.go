@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
@@ -32,8 +33,8 @@ type PrunedPayloads struct {
 // PrunePayloads removes from the archive the payloads of batches that were sealed before a time, as far as checkpoints stand in
 // for them. It leaves objects of other histories alone. A dry run changes nothing. c needs Contract, Set and Machine.
 func PrunePayloads(ctx context.Context, c Config, before time.Time, dryRun bool) (out PrunedPayloads, err error) {
-	archive := c.Set.Archive()
-	release, err := archive.Hold(ctx) // no checkpoint is pruned before it is pinned
+	store := c.Set.Archive()
+	release, err := store.Hold(ctx) // no checkpoint is pruned before it is pinned
 	if err != nil {
 		return out, err
 	}
@@ -53,32 +54,33 @@ func PrunePayloads(ctx context.Context, c Config, before time.Time, dryRun bool)
 		out.Checkpoints = append(out.Checkpoints, s.manifest.Name())
 	}
 	oldest := bases[standIns-1].batch
-	names, err := oldPayloads(ctx, archive, p.chain.wanted[:oldest-1], before, &out)
+	names, err := oldPayloads(ctx, store, p.chain.wanted[:oldest-1], before, &out)
 	if err != nil || dryRun || len(names) == 0 {
 		return out, err
 	}
+	checkpoints := archive.NewCheckpoints(store)
 	for _, name := range out.Checkpoints {
-		if err = archive.Put(ctx, pinPrefix+name, []byte("earlier payloads are pruned\n")); err == nil {
-			_, err = NewCheckpoints(archive).Load(ctx, name) // an object store has no hold
+		if err = checkpoints.Pin(ctx, name, "earlier payloads are pruned"); err == nil {
+			_, err = checkpoints.Load(ctx, name) // an object store has no hold
 		}
 		if err != nil {
 			return out, fmt.Errorf("recovery: pin checkpoint %s: %w", name, err)
 		}
 	}
 	// The mark comes first, so that no replica takes a pruned payload for a lost one.
-	if err = markPruned(ctx, archive, p.chain.wanted, out.Last); err != nil {
+	if err = archive.MarkPruned(ctx, store, out.Last, p.chain.hashOf); err != nil {
 		return out, err
 	}
-	if err = archive.RemoveBatches(ctx, names...); err != nil {
+	if err = store.RemoveBatches(ctx, names...); err != nil {
 		return out, err
 	}
 	var unpinned []string
 	for _, s := range p.starts {
-		if s.manifest != nil && s.batch < oldest && p.chain.checkStart(Listed{Manifest: s.manifest}) == nil { // not another history's
-			unpinned = append(unpinned, pinPrefix+s.manifest.Name())
+		if s.manifest != nil && s.batch < oldest && p.chain.checkStart(archive.Listed{Manifest: s.manifest}) == nil { // not another history's
+			unpinned = append(unpinned, s.manifest.Name())
 		}
 	}
-	return out, archive.Remove(ctx, unpinned...)
+	return out, checkpoints.Unpin(ctx, unpinned)
 }
 
 // bases returns the newest checkpoints of finalized batches whose states can be loaded, the newest first.
@@ -103,8 +105,8 @@ func (p *Plan) bases(ctx context.Context) (found []start, err error) {
 }
 
 // oldPayloads returns the names of those objects of some batches that may be removed, and counts them in out.
-func oldPayloads(ctx context.Context, archive *da.Archive, of []Wanted, before time.Time, out *PrunedPayloads) ([]string, error) {
-	all, _, err := archivedHeaders(ctx, archive, nil) // an object that cannot be read stays
+func oldPayloads(ctx context.Context, store *da.Archive, of []Wanted, before time.Time, out *PrunedPayloads) ([]string, error) {
+	all, _, err := archive.Headers(ctx, store, nil) // an object that cannot be read stays
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +122,7 @@ func oldPayloads(ctx context.Context, archive *da.Archive, of []Wanted, before t
 		}
 	}
 	var names []string
-	err = archive.Entries(ctx, "", func(e da.Entry) error {
+	err = store.Entries(ctx, "", func(e da.Entry) error {
 		if hash, _, _ := strings.Cut(e.Name, "."); old[hash] && da.IsBatch(e.Name) {
 			names, out.Bytes = append(names, e.Name), out.Bytes+e.Bytes
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -121,9 +122,9 @@ type Plan struct {
 	inherits   fsm.Inheritance
 
 	candidates      []*candidate
-	recoveredStates map[[16]byte]*Manifest // that earlier recoveries have left
-	whole           *candidate             // that continues without a replay; nil for none
-	loaded          *candidate             // whose state machine has
+	recoveredStates map[[16]byte]*archive.Manifest // that earlier recoveries have left
+	whole           *candidate                     // that continues without a replay; nil for none
+	loaded          *candidate                     // whose state machine has
 	machine         *fsm.Machine
 }
 

@@ -4,12 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
@@ -94,7 +93,7 @@ func (p Probe) Check(ctx context.Context, progress func(w Wanted, done, needed u
 // probeRun is what one call of a probe has read.
 type probeRun struct {
 	Probe
-	list      []Listed
+	list      []archive.Listed
 	published *Published // nil if the checkpoints on L1 are not read
 	keep      uint64     // a recovered cluster needs all batches from this one on; 0 without an L1
 	opened    ProbedStart
@@ -103,7 +102,7 @@ type probeRun struct {
 
 // begin opens the first usable start, if there is one.
 func (r *probeRun) begin(ctx context.Context) (t starter, err error) {
-	if r.list, err = NewCheckpoints(r.Set.Archive()).List(ctx); err != nil {
+	if r.list, err = archive.NewCheckpoints(r.Set.Archive()).List(ctx); err != nil {
 		return t, fmt.Errorf("recovery: list the checkpoints: %w", err)
 	}
 	var final uint64
@@ -139,9 +138,9 @@ func (r *probeRun) begin(ctx context.Context) (t starter, err error) {
 // unreadFrom returns an error if a checkpoint of batch n or later may exist, so that an outage does not pass for a loss.
 func (r *probeRun) unreadFrom(n uint64, facts decide.StartFacts) error {
 	if r.outage != nil && n <= facts.Finalized {
-		return fmt.Errorf("%w: %w", errUnread, r.outage)
+		return fmt.Errorf("%w: %w", archive.ErrUnread, r.outage)
 	}
-	return Unread(r.list, n, r.Last)
+	return archive.Unread(r.list, n, r.Last)
 }
 
 func (r *probeRun) beginAt(name string, number uint64, size int64) error {
@@ -171,7 +170,7 @@ func (r *probeRun) openPublished(ctx context.Context, place decide.Start) error 
 }
 
 // openCheckpoint checks a checkpoint of the archive.
-func (r *probeRun) openCheckpoint(ctx context.Context, l Listed) (err error) {
+func (r *probeRun) openCheckpoint(ctx context.Context, l archive.Listed) (err error) {
 	s := &r.opened
 	damaged := func(cause error) error {
 		s.Damaged = append(s.Damaged, fmt.Sprintf("%s: %v", l.Name, cause))
@@ -179,7 +178,7 @@ func (r *probeRun) openCheckpoint(ctx context.Context, l Listed) (err error) {
 	}
 	m := l.Manifest
 	switch {
-	case mayPass(l.Err): // unreadFrom reports it, if the verdict depends on it
+	case archive.MayPass(l.Err): // unreadFrom reports it, if the verdict depends on it
 		return errNoStart
 	case m == nil:
 		return damaged(l.Err)
@@ -193,10 +192,10 @@ func (r *probeRun) openCheckpoint(ctx context.Context, l Listed) (err error) {
 	if chain.checkStart(l) != nil {
 		return errNoStart // of another history
 	}
-	switch content, failed := NewCheckpoints(r.Set.Archive()).inspect(ctx, m); {
-	case errors.Is(failed, ErrDamaged):
+	switch content, failed := archive.NewCheckpoints(r.Set.Archive()).Inspect(ctx, m); {
+	case errors.Is(failed, archive.ErrDamaged):
 		return damaged(failed)
-	case errors.Is(failed, ErrNoCheckpoint): // it was pruned meanwhile
+	case errors.Is(failed, archive.ErrNoCheckpoint): // it was pruned meanwhile
 		return errNoStart
 	case failed != nil:
 		return abort(failed)
@@ -205,19 +204,6 @@ func (r *probeRun) openCheckpoint(ctx context.Context, l Listed) (err error) {
 	}
 	s.Name, s.Needed, s.Bytes = "checkpoint "+l.Name, chain.after(m.Batch), m.Bytes
 	return nil
-}
-
-// inspect checks every chunk of a checkpoint against its hash, and describes the content without building its state.
-func (c *Checkpoints) inspect(ctx context.Context, m *Manifest) (fsm.SnapshotSummary, error) {
-	in, err := c.Open(ctx, m)
-	if err != nil {
-		return fsm.SnapshotSummary{}, err
-	}
-	summary, malformed := fsm.InspectSnapshot(in)
-	if _, err = io.Copy(io.Discard, in); err == nil && malformed != nil { // the reader repeats its own error
-		err = fmt.Errorf("%w: %w", ErrDamaged, malformed)
-	}
-	return summary, errors.Join(err, in.Close())
 }
 
 // Fetch fetches batches as a recovery does, and calls fn for each in turn. The header is nil if every source answered

@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
-	"github.com/holdfast-rollup/holdfast/fsm/tree"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
+	"github.com/holdfast-rollup/holdfast/sync/internal/published"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/published"
 )
 
 // ErrNothingToPublish says that every build knows the newest finalized state.
@@ -32,14 +32,14 @@ func PackFinalized(ctx context.Context, c Config) (_ *layer1.Posting, unprovable
 	if err = p.chooseStarts(ctx, ""); err != nil {
 		return nil, nil, err
 	}
-	claims := NewClaims(c.Contract, c.Set.Archive())
+	claims := archive.NewClaims(c.Contract, c.Set.Archive())
 	rebuilt, err := p.fromIntact(ctx, func(s start, state *fsm.Replayer) (uint64, error) {
 		spans := s.spans
 		failed := p.execute(ctx, state, s.batch, func(got Fetched) (unread error) {
 			spans, unread = appendSpan(spans, state, got.Header)
 			return unread
 		})
-		claims.list(spans)
+		claims.Learn(spans)
 		reached, _ := state.Newest()
 		return reached, failed
 	})
@@ -55,22 +55,7 @@ func PackFinalized(ctx context.Context, c Config) (_ *layer1.Posting, unprovable
 		return nil, nil, fmt.Errorf("recovery: %w", err)
 	}
 	defer view.Close()
-	return claims.pack(ctx, newest.Header, view)
-}
-
-// pack packs the state after a batch, whose header is empty for batch 0, with the batches of its unclaimed withdrawals.
-func (c *Claims) pack(
-	ctx context.Context, header batch.Header, view *tree.View,
-) (_ *layer1.Posting, unprovable []uint64, err error) {
-	head := published.Head{Header: header}
-	if head.Spans, unprovable, err = c.unpaidSpans(ctx, view); err != nil {
-		return nil, nil, fmt.Errorf("recovery: find the unclaimed withdrawals: %w", err)
-	}
-	data, err := published.Pack(head, view)
-	if err != nil {
-		return nil, nil, fmt.Errorf("recovery: %w", err)
-	}
-	return &layer1.Posting{Batch: header.Number, Data: data}, unprovable, nil
+	return claims.Pack(ctx, newest.Header, view)
 }
 
 // appendSpan appends the span of the batch that was just executed, if it has withdrawals.

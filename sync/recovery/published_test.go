@@ -14,11 +14,12 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/internal/published"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
-	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/published"
 )
 
 const stranger = 5
@@ -61,7 +62,7 @@ func (w *world) needs() recovery.Needs {
 }
 
 // provesAll checks that every withdrawal up to batch n is found in its own batch.
-func (w *world) provesAll(claims *recovery.Claims, m *fsm.Machine, n uint64) {
+func (w *world) provesAll(claims *archive.Claims, m *fsm.Machine, n uint64) {
 	w.t.Helper()
 	view, err := m.View(m.Position().Batch)
 	w.check(err)
@@ -116,8 +117,8 @@ func TestPublishedCheckpointReplacesTheArchive(t *testing.T) {
 	if report.FromBatch != 4 || m.Status().Root != w.m.Status().Root {
 		t.Errorf("recovered from %s to root %x", report.From, m.Status().Root)
 	}
-	w.provesAll(recovery.NewClaims(w.contract, w.set.Archive()), m, 4)
-	if marks, failed := recovery.PruneMarks(t.Context(), w.set.Archive()); len(marks) != 1 || marks[0].Number != 4 {
+	w.provesAll(archive.NewClaims(w.contract, w.set.Archive()), m, 4)
+	if marks, failed := archive.PruneMarks(t.Context(), w.set.Archive()); len(marks) != 1 || marks[0].Number != 4 {
 		t.Errorf("marks of the lost payloads: %v, %v", marks, failed)
 	}
 }
@@ -363,7 +364,7 @@ func TestLostPayloadsOfAMixedHistoryAreMarked(t *testing.T) {
 	w.emptyArchive()
 	_, _, err := w.run("latest", "", nil)
 	w.check(err)
-	if marks, failed := recovery.PruneMarks(t.Context(), w.set.Archive()); len(marks) != 1 || marks[0].Number != 4 {
+	if marks, failed := archive.PruneMarks(t.Context(), w.set.Archive()); len(marks) != 1 || marks[0].Number != 4 {
 		t.Errorf("marks of the lost payloads: %v, %v", marks, failed)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
@@ -35,7 +36,7 @@ type Publisher struct {
 	Contract *layer1.Contract
 	Set      *da.Set
 	// Machine has the state. Unlike [PackFinalized], the publisher builds no second one, which might not fit in memory.
-	Machine SealedStates
+	Machine archive.SealedStates
 	// Within and Spacing are usually [PublishWithin] and [PublishSpacing].
 	Within, Spacing time.Duration
 	// Caps returns the highest prices at which a checkpoint is begun or continued.
@@ -171,7 +172,7 @@ func (p *Publisher) pack(ctx context.Context, n uint64, seen layer1.Inspection) 
 	if own != anchored {
 		return nil, nil, fmt.Errorf("this replica's batch %d is not the contract's", n)
 	}
-	return NewClaims(p.Contract, p.Set.Archive()).pack(ctx, header, view)
+	return archive.NewClaims(p.Contract, p.Set.Archive()).Pack(ctx, header, view)
 }
 
 // checkPrice refuses a checkpoint above the caps, or one that the account cannot pay for in full.

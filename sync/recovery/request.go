@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -32,7 +33,7 @@ const (
 // Sources are what is left of a cluster besides L1, the DA providers and the archive.
 type Sources struct {
 	Directories []string // of stopped replicas; they are only read
-	Backups     []*Backup
+	Backups     []*archive.Backup
 	// OnlySealed leaves out the transitions that are in no batch. [Plan.Restore] needs that.
 	OnlySealed bool
 }
@@ -153,7 +154,7 @@ func (p *Plan) addStates(ctx context.Context) (err error) {
 		if !r.Restore {
 			name += " of " + timeText(b.Manifest.MadeMs)
 		}
-		if err = add(ctx, checkpointCandidate(name, NewCheckpoints(b.store), b.Manifest)); err != nil {
+		if err = add(ctx, checkpointCandidate(name, archive.NewCheckpoints(b.Store), b.Manifest)); err != nil {
 			return err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
@@ -23,12 +24,12 @@ func (w *world) store(dir string) *da.Archive {
 	return store
 }
 
-func (w *world) backUp(dir string, repair bool) (*recovery.Backup, recovery.Copied) {
+func (w *world) backUp(dir string, repair bool) (*archive.Backup, archive.Copied) {
 	w.t.Helper()
 	m := w.checkpoint()
-	_, copied, err := recovery.MakeBackup(w.t.Context(), w.set.Archive(), w.store(dir), m, fsm.Config{}, w.contract, repair)
+	_, copied, err := archive.MakeBackup(w.t.Context(), w.set.Archive(), w.store(dir), m, fsm.Config{}, w.contract, repair)
 	w.check(err)
-	b, err := recovery.OpenBackup(w.t.Context(), w.store(dir))
+	b, err := archive.OpenBackup(w.t.Context(), w.store(dir))
 	w.check(err)
 	return b, copied
 }
@@ -38,8 +39,8 @@ func (w *world) mark() {
 	w.t.Helper()
 	s := w.m.Status()
 	w.ms += 10_000
-	by := recovery.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
-	w.check(recovery.WriteMark(w.t.Context(), w.set.Archive(), w.signer(submitter), by, recovery.Mark{
+	by := archive.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
+	w.check(archive.WriteMark(w.t.Context(), w.set.Archive(), w.signer(submitter), by, archive.Mark{
 		Lineage: s.Lineage, Term: 1, Index: s.Index, Sequence: s.Heads.Applied, Batch: s.Batch, TimeMs: w.ms,
 	}))
 }
@@ -213,15 +214,15 @@ func TestBackup(t *testing.T) {
 		damage(t, path)
 		flipped := b.Verify(t.Context(), fsm.Config{})
 		w.check(os.Remove(path))
-		if gone := b.Verify(t.Context(), fsm.Config{}); !errors.Is(flipped, recovery.ErrDamaged) ||
-			!errors.Is(gone, recovery.ErrDamaged) {
+		if gone := b.Verify(t.Context(), fsm.Config{}); !errors.Is(flipped, archive.ErrDamaged) ||
+			!errors.Is(gone, archive.ErrDamaged) {
 			t.Errorf("%s: with a flipped bit: %v; removed: %v", path, flipped, gone)
 		}
 		w.check(os.WriteFile(path, intact, 0o600))
 	}
 	m := w.checkpoint()
-	_, _, err := recovery.MakeBackup(t.Context(), w.set.Archive(), w.store(w.archive), m, fsm.Config{}, nil, false)
-	if !errors.Is(err, recovery.ErrOwnArchive) {
+	_, _, err := archive.MakeBackup(t.Context(), w.set.Archive(), w.store(w.archive), m, fsm.Config{}, nil, false)
+	if !errors.Is(err, archive.ErrOwnArchive) {
 		t.Errorf("a backup into the archive: %v", err)
 	}
 }

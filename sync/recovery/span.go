@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/exactjson"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -119,16 +120,16 @@ func (s *SpanPlan) DryRun() *SpanReport {
 
 // proof has the facts that bind a batch of the span to L1.
 type proof struct {
-	Batch       uint64 `json:"batch"`
-	Header      string `json:"header"` // 274 bytes in hexadecimal; the contract holds their SHA-256
-	HeaderHash  Digest `json:"header_hash"`
-	PreRoot     Digest `json:"pre_root"`
-	PostRoot    Digest `json:"post_root"`
-	PayloadHash Digest `json:"payload_hash"`
-	Transaction Digest `json:"transaction"` // commit on L1
-	Block       uint64 `json:"block"`
-	BlockHash   Digest `json:"block_hash"`
-	BlockTimeMs int64  `json:"block_time_ms"`
+	Batch       uint64         `json:"batch"`
+	Header      string         `json:"header"` // 274 bytes in hexadecimal; the contract holds their SHA-256
+	HeaderHash  archive.Digest `json:"header_hash"`
+	PreRoot     archive.Digest `json:"pre_root"`
+	PostRoot    archive.Digest `json:"post_root"`
+	PayloadHash archive.Digest `json:"payload_hash"`
+	Transaction archive.Digest `json:"transaction"` // commit on L1
+	Block       uint64         `json:"block"`
+	BlockHash   archive.Digest `json:"block_hash"`
+	BlockTimeMs int64          `json:"block_time_ms"`
 }
 
 // Run reads and proves the span and writes
@@ -300,8 +301,8 @@ func (w *spanWriter) batch(ctx context.Context, got Fetched) error {
 		return err
 	}
 	err = w.line("proofs.jsonl", proof{
-		Batch: h.Number, Header: hexOf(h.Append(nil)), HeaderHash: e.HeaderHash, PreRoot: Digest(h.PreRoot), PostRoot: Digest(h.PostRoot),
-		PayloadHash: Digest(h.PayloadHash), Transaction: e.TxHash, Block: e.Block, BlockHash: block.Hash, BlockTimeMs: block.TimeMs,
+		Batch: h.Number, Header: hexOf(h.Append(nil)), HeaderHash: e.HeaderHash, PreRoot: archive.Digest(h.PreRoot), PostRoot: archive.Digest(h.PostRoot),
+		PayloadHash: archive.Digest(h.PayloadHash), Transaction: e.TxHash, Block: e.Block, BlockHash: block.Hash, BlockTimeMs: block.TimeMs,
 	})
 	if err != nil {
 		return err

@@ -10,19 +10,20 @@ import (
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
+	"github.com/holdfast-rollup/holdfast/sync/internal/published"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
-	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/published"
 )
 
 // start is where a replay can begin.
 type start struct {
 	name      string
 	batch     uint64
-	manifest  *Manifest    // nil for a saved state and for the empty one
-	path      string       // file of a saved state
-	in        *Checkpoints // that have the manifest; nil for the cluster's
-	directory string       // of a replica
+	manifest  *archive.Manifest    // nil for a saved state and for the empty one
+	path      string               // file of a saved state
+	in        *archive.Checkpoints // that have the manifest; nil for the cluster's
+	directory string               // of a replica
 
 	place decide.Start     // for one on L1, batch is only what its publisher says, until it is loaded
 	spans []published.Span // of a checkpoint on L1
@@ -35,7 +36,7 @@ func (s start) published() bool {
 // open streams the start's snapshot.
 func (s start) open(ctx context.Context, c Config) (io.ReadCloser, error) {
 	if s.manifest != nil {
-		return cmp.Or(s.in, NewCheckpoints(c.Set.Archive())).Open(ctx, s.manifest)
+		return cmp.Or(s.in, archive.NewCheckpoints(c.Set.Archive())).Open(ctx, s.manifest)
 	}
 	if s.directory != "" {
 		return piped(func(w io.Writer) error {
@@ -77,7 +78,7 @@ func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 	case len(p.starts) > 0:
 		return p.reach(ctx, p.starts[0].batch)
 	case named && p.hidden == nil:
-		return fmt.Errorf("%w: %s", ErrNoCheckpoint, from)
+		return fmt.Errorf("%w: %s", archive.ErrNoCheckpoint, from)
 	default:
 		return p.noStart()
 	}
@@ -85,12 +86,12 @@ func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 
 // addCheckpoints adds the archive's checkpoints that lie on the chain to the starts: the named one, the books, or all.
 func (p *Plan) addCheckpoints(ctx context.Context, from string, named bool) error {
-	list, unlisted := NewCheckpoints(p.config.Set.Archive()).List(ctx)
-	list = slices.DeleteFunc(list, func(l Listed) bool {
-		n, _ := parseCheckpointName(l.Name)
-		return named && l.Name != from || from == "genesis" && n.batch != 0
+	list, unlisted := archive.NewCheckpoints(p.config.Set.Archive()).List(ctx)
+	list = slices.DeleteFunc(list, func(l archive.Listed) bool {
+		n, _ := archive.ParseName(l.Name)
+		return named && l.Name != from || from == "genesis" && n.Batch != 0
 	})
-	p.hidden = Unread(list, 0, p.chain.last())
+	p.hidden = archive.Unread(list, 0, p.chain.last())
 	p.noteUnlisted("checkpoints", unlisted)
 	for _, l := range list {
 		if len(p.starts) == 0 && l.Manifest != nil && l.Manifest.Batch > 0 {
@@ -101,9 +102,9 @@ func (p *Plan) addCheckpoints(ctx context.Context, from string, named bool) erro
 		switch err := p.checkLazily(l); {
 		case err == nil:
 			p.starts = append(p.starts, start{name: "checkpoint " + l.Name, batch: l.Manifest.Batch, manifest: l.Manifest})
-		case named && !mayPass(l.Err):
+		case named && !archive.MayPass(l.Err):
 			return fmt.Errorf("%w on the way to batch %d: %s: %v; without a name, `holdfast recover l1` "+
-				"takes the nearest checkpoint that fits", ErrNoCheckpoint, p.chain.last(), from, err)
+				"takes the nearest checkpoint that fits", archive.ErrNoCheckpoint, p.chain.last(), from, err)
 		default:
 			p.Report.refuse("checkpoint "+l.Name, err)
 		}
@@ -115,7 +116,7 @@ func (p *Plan) addCheckpoints(ctx context.Context, from string, named bool) erro
 func (p *Plan) noteUnlisted(what string, err error) {
 	if err != nil {
 		p.Report.refuse(what, err)
-		p.hidden = fmt.Errorf("%w: %w", errUnread, err)
+		p.hidden = fmt.Errorf("%w: %w", archive.ErrUnread, err)
 	}
 }
 
@@ -154,7 +155,7 @@ func (p *Plan) orderStarts(ctx context.Context, empty bool) {
 
 // checkLazily is checkStart, but passes a state from before the commits that were read. That is compared with L1 if it
 // is needed.
-func (p *Plan) checkLazily(l Listed) error {
+func (p *Plan) checkLazily(l archive.Listed) error {
 	if m := l.Manifest; m != nil && m.Batch > 0 && m.Batch <= p.history.After {
 		return nil
 	}
@@ -244,7 +245,7 @@ func (c *headerChain) load(ctx context.Context, config Config, s start, keep uin
 	}
 	n, root := state.Newest()
 	if n != s.batch {
-		return nil, fmt.Errorf("%w: it ends at batch %d, and its description says %d", ErrDamaged, n, s.batch)
+		return nil, fmt.Errorf("%w: it ends at batch %d, and its description says %d", archive.ErrDamaged, n, s.batch)
 	}
 	if n == 0 {
 		if root != c.genesis {

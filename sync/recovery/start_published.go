@@ -7,6 +7,7 @@ import (
 	"sort"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
@@ -44,7 +45,7 @@ func (p *Plan) loadPublished(ctx context.Context, place decide.Start) (start, *f
 // of the earlier payloads that no source has. Blobs expire in order, so a bisection finds those. It leaves out call
 // data, which never expires and would hide the losses after it. The leader refills the payloads after the mark.
 func (p *Plan) adoptPublished(ctx context.Context, s start) error {
-	archive := p.config.Set.Archive()
+	store := p.config.Set.Archive()
 	perishable := slices.DeleteFunc(slices.Clone(p.chain.wanted[:s.batch]), func(w Wanted) bool {
 		return da.ProviderID(w.Ref.Provider) == da.ProviderCalldata
 	})
@@ -59,7 +60,7 @@ func (p *Plan) adoptPublished(ctx context.Context, s start) error {
 	if unknown != nil {
 		return unknown
 	}
-	err := keepSpans(ctx, archive, s.batch, s.spans)
+	err := archive.KeepSpans(ctx, store, s.batch, s.spans)
 	if err != nil && lost == 0 { // as in a replay, the cluster can do without an archive that it can refill
 		p.Report.refuse("the archive, for the batches of unclaimed withdrawals", err)
 		return nil
@@ -67,5 +68,5 @@ func (p *Plan) adoptPublished(ctx context.Context, s start) error {
 	if err != nil || lost == 0 {
 		return err
 	}
-	return markPruned(ctx, archive, p.chain.wanted, perishable[lost-1].Number)
+	return archive.MarkPruned(ctx, store, perishable[lost-1].Number, p.chain.hashOf)
 }

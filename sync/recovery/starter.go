@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
 
@@ -65,11 +66,11 @@ func (t starter) replay(ctx context.Context, run func() (reached uint64, _ error
 }
 
 // batchesOf returns the batch of each checkpoint, by its name, because its manifest may be unreadable.
-func batchesOf(list []Listed) []uint64 {
+func batchesOf(list []archive.Listed) []uint64 {
 	batches := make([]uint64, len(list))
 	for i, l := range list {
-		name, _ := parseCheckpointName(l.Name)
-		batches[i] = name.batch
+		name, _ := archive.ParseName(l.Name)
+		batches[i] = name.Batch
 	}
 	return batches
 }

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
-	"github.com/holdfast-rollup/holdfast/sync/internal/notice"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -17,7 +17,7 @@ const noticeTimeout = 30 * time.Second // of reading L1, the signature and the w
 // NoteTakeOver writes to the archive that a lineage has the contract, if L1 shows that. The cluster that it replaces
 // then refuses orders even if it cannot read L1. A recovery that takes the contract over calls this itself.
 func NoteTakeOver(
-	ctx context.Context, archive *da.Archive, signer layer1.Signer, by Authority, c *layer1.Contract, lineage [16]byte,
+	ctx context.Context, store *da.Archive, signer layer1.Signer, by archive.Authority, c *layer1.Contract, lineage [16]byte,
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, noticeTimeout)
 	defer cancel()
@@ -28,7 +28,7 @@ func NoteTakeOver(
 	if now.State.Lineage != lineage {
 		return fmt.Errorf("L1 shows lineage %x at block %d", now.State.Lineage, now.Block.Number)
 	}
-	board := notice.Board{Archive: archive, ChainID: by.ChainID, Contract: by.Contract}
+	board := archive.Board{Archive: store, ChainID: by.ChainID, Contract: by.Contract}
 	return board.Write(ctx, signer, lineage, now.Block)
 }
 
@@ -83,7 +83,7 @@ func (t *takeOver) run(ctx context.Context) error {
 // archive may be lost or read-only. The new cluster's leader writes a notice that is missing.
 func (t *takeOver) note(ctx context.Context) bool {
 	c := t.config
-	by := Authority{ChainID: c.Client.ChainID(), Contract: c.Contract.Address()}
+	by := archive.Authority{ChainID: c.Client.ChainID(), Contract: c.Contract.Address()}
 	err := NoteTakeOver(ctx, c.Set.Archive(), c.TakeOver, by, c.Contract, t.lineage)
 	if err != nil {
 		c.Logger.Warn("the take-over is not noted in the archive: keep the old cluster stopped", "error", err)

@@ -7,14 +7,14 @@ import (
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
-	"github.com/holdfast-rollup/holdfast/sync/internal/notice"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
-func (w *world) board() notice.Board {
-	return notice.Board{Archive: w.set.Archive(), ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
+func (w *world) board() archive.Board {
+	return archive.Board{Archive: w.set.Archive(), ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
 }
 
 func (w *world) wantNotices(count int, when string) {
@@ -72,7 +72,7 @@ func TestOtherObjectsAreNoNotices(t *testing.T) {
 	t.Parallel()
 	w := newContract(t, da.ProviderArchive, [32]byte{})
 	ctx, board, lineage := t.Context(), w.board(), [16]byte{7}
-	signed := func(b notice.Board, of [16]byte) []byte {
+	signed := func(b archive.Board, of [16]byte) []byte {
 		w.check(b.Write(ctx, w.signer(guardian), of, layer1.Block{Number: 9}))
 		raw, err := b.Archive.Get(ctx, b.Name(of), 1<<20)
 		w.check(err)

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -32,7 +31,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/jepsen/inprocess"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/internal/membucket"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 	"github.com/holdfast-rollup/holdfast/sync/remedy"
@@ -113,15 +114,11 @@ func TestRecoverFromL1AfterTheArchiveAlone(t *testing.T) {
 }
 
 // distant is a slow bucket with the URL distant://.
-var distant = sync.OnceValue(func() *store { //nolint:gochecknoglobals // registered once
-	s := &store{objects: map[string][]byte{}, takes: 30 * time.Millisecond}
+var distant = sync.OnceValue(func() *membucket.Bucket { //nolint:gochecknoglobals // registered once
+	s := &membucket.Bucket{Objects: map[string][]byte{}, Takes: 30 * time.Millisecond}
 	blob.DefaultURLMux().RegisterBucket("distant", s)
 	return s
 })
-
-func (s *store) OpenBucketURL(context.Context, *url.URL) (*blob.Bucket, error) {
-	return blob.NewBucket(s), nil
-}
 
 // An object store takes as long for one header as for many at a time: 300,000 batches are found in minutes, not in hours.
 func TestHeadersAreReadSideBySide(t *testing.T) {
@@ -137,7 +134,7 @@ func TestHeadersAreReadSideBySide(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.objects[da.ObjectName(h.Hash())] = object
+		s.Objects[da.ObjectName(h.Hash())] = object
 	}
 	synctest.Test(t, func(t *testing.T) {
 		set, err := da.Open(t.Context(), da.Config{Primary: da.ProviderArchive, Codec: da.CodecRaw, ArchiveURL: "distant://"}, nil, nil)
@@ -151,8 +148,8 @@ func TestHeadersAreReadSideBySide(t *testing.T) {
 			t.Fatalf("%+v, %v", plan, err)
 		}
 		t.Logf("%d headers in %s", batches, time.Since(began))
-		if took := time.Since(began); took > batches*s.takes/10 {
-			t.Errorf("%d headers took %s, each takes %s", batches, took, s.takes)
+		if took := time.Since(began); took > batches*s.Takes/10 {
+			t.Errorf("%d headers took %s, each takes %s", batches, took, s.Takes)
 		}
 	})
 }
@@ -328,9 +325,9 @@ func TestEvidenceAndDamagedRecord(t *testing.T) {
 		t.Errorf("lost %+v, held up to %d", l, held)
 	}
 	// The evidence of a node that was behind does not show the later transitions. The mark does.
-	by := recovery.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
-	mark := recovery.Mark{Lineage: firstLineage, Term: 3, Sequence: held + 8, Batch: 2, TimeMs: w.ms, Node: "old"}
-	w.check(recovery.WriteMark(t.Context(), w.set.Archive(), w.signer(submitter), by, mark))
+	by := archive.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
+	mark := archive.Mark{Lineage: firstLineage, Term: 3, Sequence: held + 8, Batch: 2, TimeMs: w.ms, Node: "old"}
+	w.check(archive.WriteMark(t.Context(), w.set.Archive(), w.signer(submitter), by, mark))
 	r, _, err = w.run("latest", "", func(c *recovery.Config) { c.TakeOver, c.Evidence = nil, dir })
 	w.check(err)
 	if l := r.Lost; l.Basis != "mark" || l.LastSequence != mark.Sequence {

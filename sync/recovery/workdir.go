@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 )
 
 // workDir is the directory in which a recovery keeps its progress, so that a second run can go on from there.
@@ -90,8 +91,8 @@ func (w workDir) save(state *fsm.Replayer, chain *headerChain) error {
 }
 
 type savedState struct {
-	Batch      uint64 `json:"batch"`
-	HeaderHash Digest `json:"header_hash"`
+	Batch      uint64         `json:"batch"`
+	HeaderHash archive.Digest `json:"header_hash"`
 }
 
 // saved finds the state that an interrupted run has saved, and the header hash of its batch. Plan.loadStart checks its

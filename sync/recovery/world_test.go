@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/da/altserver"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -289,9 +290,9 @@ func (*buffer) Cancel() error { return nil }
 func (*buffer) Close() error  { return nil }
 
 // checkpoint puts the machine's snapshot into the archive.
-func (w *world) checkpoint() *recovery.Manifest {
+func (w *world) checkpoint() *archive.Manifest {
 	w.t.Helper()
-	m, _, err := recovery.NewCheckpoints(w.set.Archive()).Create(w.t.Context(), recovery.Source{
+	m, _, err := archive.NewCheckpoints(w.set.Archive()).Create(w.t.Context(), archive.Source{
 		Snapshot: bytes.NewReader(w.snapshot()), Term: 1, Node: "old", NowMs: w.ms,
 	})
 	w.check(err)
@@ -309,8 +310,8 @@ func (w *world) config(dir string) recovery.Config {
 	}
 }
 
-func restoreOf(b *recovery.Backup) recovery.Request {
-	return recovery.Request{Backups: []*recovery.Backup{b}, Restore: true}
+func restoreOf(b *archive.Backup) recovery.Request {
+	return recovery.Request{Backups: []*archive.Backup{b}, Restore: true}
 }
 
 func stateOf(survivor string) recovery.Request {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
@@ -42,8 +43,8 @@ func (x *examination) recovery(ctx context.Context) (out []Finding) {
 		return append(out, note(checkpointsKey, "not examined: this needs an archive that answers"))
 	}
 	of := hex.EncodeToString(lineage(newest))
-	var m *recovery.Manifest
-	if i := slices.IndexFunc(list, func(l recovery.Listed) bool {
+	var m *archive.Manifest
+	if i := slices.IndexFunc(list, func(l archive.Listed) bool {
 		return l.Manifest != nil && (of == "" || l.Manifest.Lineage == of)
 	}); i >= 0 {
 		m = list[i].Manifest
@@ -94,7 +95,7 @@ func (x *examination) rebuild(ctx context.Context) []Finding {
 	}
 }
 
-func (x *examination) listCheckpoints(ctx context.Context) ([]recovery.Listed, error) {
+func (x *examination) listCheckpoints(ctx context.Context) ([]archive.Listed, error) {
 	cfg, err := node.DAConfig(x.cfg)
 	if dir := x.cfg.ArchiveDirectory(); err == nil && dir != "" {
 		_, err = da.InDirectory(ctx, dir, os.Stat) // opening the default archive would create it
@@ -107,11 +108,11 @@ func (x *examination) listCheckpoints(ctx context.Context) ([]recovery.Listed, e
 		return nil, err
 	}
 	defer a.Close() //nolint:errcheck // read only
-	return recovery.NewCheckpoints(a).List(ctx)
+	return archive.NewCheckpoints(a).List(ctx)
 }
 
 // checkpointAge judges the newest checkpoint, nil if there is none, by the status of the replica that is furthest.
-func checkpointAge(m *recovery.Manifest, policy manager.CheckpointPolicy, s *pb.StatusResponse, now time.Time) Finding {
+func checkpointAge(m *archive.Manifest, policy manager.CheckpointPolicy, s *pb.StatusResponse, now time.Time) Finding {
 	if m == nil {
 		return note(checkpointsKey, "there is none, so a recovery executes every batch; "+
 			"`holdfast backup checkpoint create` makes one")

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // An old checkpoint is overdue only if batches were sealed since.
@@ -22,7 +22,7 @@ func TestCheckpointAge(t *testing.T) {
 		"the newest is 48h0m0s old, of batch 7":             {48 * time.Hour, 7, Good},
 		"the newest is 2h0m0s old and 2 batches behind, an": {2 * time.Hour, 9, Note},
 	} {
-		m := &recovery.Manifest{Batch: 7, MadeMs: now.Add(-c.age).UnixMilli()}
+		m := &archive.Manifest{Batch: 7, MadeMs: now.Add(-c.age).UnixMilli()}
 		status := &pb.StatusResponse{Heads: &pb.Heads{Sealed: c.sealed}}
 		got := checkpointAge(m, manager.CheckpointPolicy{Interval: time.Hour}, status, now)
 		if got.State != c.state || !strings.HasPrefix(got.Found, want) {

@@ -9,10 +9,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/rpc/server"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // The cluster, the manager and the API each have a configuration of their own. This file fills them from the replica's.
@@ -118,7 +118,7 @@ func (p *parts) newServer(o Options) (*server.Server, error) {
 	if l.l1 != nil {
 		contract = layer1.NewContract(l.l1.Client, l.l1.Contract)
 	}
-	sc.Archive, sc.History = recovery.NewClaims(contract, l.da.Archive()), l.da.Archive()
+	sc.Archive, sc.History = archive.NewClaims(contract, l.da.Archive()), l.da.Archive()
 	if l.anchors != nil {
 		sc.L1, sc.Anchors = l.anchors, anchorControl{p.manager.Anchorer}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 )
 
 // missingError says that a batch cannot be served. Batch 0 stands for the records of an imported book.
@@ -99,9 +99,9 @@ func (r *reader) newestRemoved(ctx context.Context) (uint64, error) {
 	if r.Archive == nil || r.archivesDiffs() {
 		return released, nil
 	}
-	var marks []recovery.PruneMark
+	var marks []archive.PruneMark
 	err := r.Pace.Fetch(ctx, func() (failed error) {
-		marks, failed = recovery.PruneMarks(ctx, r.Archive)
+		marks, failed = archive.PruneMarks(ctx, r.Archive)
 		return archiveError(released, failed)
 	})
 	for _, m := range slices.Backward(marks) { // histories may share an archive

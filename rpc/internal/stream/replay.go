@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 )
 
 // A replica keeps no receipts for readers. A reader that asks for them executes the stream on a copy of the state,
@@ -120,7 +120,7 @@ func (r *reader) loadReplay(ctx context.Context) error {
 	}
 	first, err := r.batchAfter(ctx, 0)
 	if _, missing := errors.AsType[*missingError](err); missing || err == nil && first.start.sequence != 0 {
-		if err = recovery.Unread(checkpoints, 0, r.at.batch); err != nil {
+		if err = archive.Unread(checkpoints, 0, r.at.batch); err != nil {
 			return archiveError(r.at.batch+1, err)
 		}
 		return &missingError{batch: r.at.batch + 1, noState: true}
@@ -153,12 +153,12 @@ func (r *reader) loadVersion(ctx context.Context, n uint64, version *pin) error 
 }
 
 // checkpoints lists those of the archive, the newest batch first. Some may be unreadable, or of other histories.
-func (r *reader) checkpoints(ctx context.Context) (list []recovery.Listed, err error) {
+func (r *reader) checkpoints(ctx context.Context) (list []archive.Listed, err error) {
 	if r.Archive == nil {
 		return nil, nil
 	}
 	err = r.Pace.Fetch(ctx, func() (failed error) {
-		list, failed = recovery.NewCheckpoints(r.Archive).List(ctx)
+		list, failed = archive.NewCheckpoints(r.Archive).List(ctx)
 		return archiveError(r.at.batch+1, failed)
 	})
 	return list, err
@@ -167,7 +167,7 @@ func (r *reader) checkpoints(ctx context.Context) (list []recovery.Listed, err e
 var errUnusable = errors.New("the checkpoint is damaged, or not on the part of this history that can be read")
 
 // checkCheckpoint compares the root that a manifest states with the history's.
-func (r *reader) checkCheckpoint(ctx context.Context, c *recovery.Manifest) error {
+func (r *reader) checkCheckpoint(ctx context.Context, c *archive.Manifest) error {
 	next, err := r.batchAfter(ctx, c.Batch)
 	if _, missing := errors.AsType[*missingError](err); missing || err == nil && next.root != c.Root {
 		return errUnusable
@@ -175,14 +175,14 @@ func (r *reader) checkCheckpoint(ctx context.Context, c *recovery.Manifest) erro
 	return err
 }
 
-func (r *reader) loadCheckpoint(ctx context.Context, c *recovery.Manifest) error {
+func (r *reader) loadCheckpoint(ctx context.Context, c *archive.Manifest) error {
 	if err := r.checkCheckpoint(ctx, c); err != nil {
 		return err
 	}
 	var view *tree.View
 	err := r.Pace.Fetch(ctx, func() (failed error) {
 		view, failed = r.openCheckpoint(ctx, c)
-		if errors.Is(failed, recovery.ErrDamaged) || errors.Is(failed, recovery.ErrNoCheckpoint) {
+		if errors.Is(failed, archive.ErrDamaged) || errors.Is(failed, archive.ErrNoCheckpoint) {
 			return errUnusable
 		}
 		return archiveError(c.Batch, failed) // an outage is no reason to replay from much further back
@@ -194,8 +194,8 @@ func (r *reader) loadCheckpoint(ctx context.Context, c *recovery.Manifest) error
 }
 
 // openCheckpoint returns the state of a checkpoint, after it has recomputed the root that the manifest states.
-func (r *reader) openCheckpoint(ctx context.Context, c *recovery.Manifest) (*tree.View, error) {
-	in, err := recovery.NewCheckpoints(r.Archive).Open(ctx, c)
+func (r *reader) openCheckpoint(ctx context.Context, c *archive.Manifest) (*tree.View, error) {
+	in, err := archive.NewCheckpoints(r.Archive).Open(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -205,7 +205,7 @@ func (r *reader) openCheckpoint(ctx context.Context, c *recovery.Manifest) (*tre
 		return nil, err
 	}
 	if _, root := loaded.Newest(); root != c.Root {
-		return nil, recovery.ErrDamaged
+		return nil, archive.ErrDamaged
 	}
 	return loaded.View()
 }
@@ -232,5 +232,5 @@ func (r *reader) oldestStart(ctx context.Context, n uint64) (uint64, error) {
 	if oldest <= n {
 		return oldest, nil
 	}
-	return oldest, archiveError(n, recovery.Unread(checkpoints, n, oldest-1))
+	return oldest, archiveError(n, archive.Unread(checkpoints, n, oldest-1))
 }

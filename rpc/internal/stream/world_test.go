@@ -24,8 +24,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/internal/stream"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // world drives a real state machine as Raft and the leader's duties would, next to a real archive.
@@ -268,9 +268,9 @@ func (w *world) snapshot() io.ReadCloser {
 	return sink
 }
 
-func (w *world) checkpoint() *recovery.Manifest {
+func (w *world) checkpoint() *archive.Manifest {
 	w.Helper()
-	m, _, err := recovery.NewCheckpoints(w.archive).Create(w.Context(), recovery.Source{Snapshot: w.snapshot()})
+	m, _, err := archive.NewCheckpoints(w.archive).Create(w.Context(), archive.Source{Snapshot: w.snapshot()})
 	w.check(err)
 	return m
 }

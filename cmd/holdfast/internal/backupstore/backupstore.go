@@ -16,16 +16,16 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/tarstore"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // WithStatus gives an error about a backup its exit status.
 func WithStatus(err error) error {
-	if errors.Is(err, recovery.ErrNoBackup) || errors.Is(err, tarstore.ErrMalformed) {
+	if errors.Is(err, archive.ErrNoBackup) || errors.Is(err, tarstore.ErrMalformed) {
 		return &exitcode.Error{Code: exitcode.Inconsistent, Err: err}
 	}
-	if errors.Is(err, recovery.ErrOwnArchive) || errors.Is(err, recovery.ErrOtherHistory) {
+	if errors.Is(err, archive.ErrOwnArchive) || errors.Is(err, archive.ErrOtherHistory) {
 		return &exitcode.Error{Code: exitcode.Usage, Err: err}
 	}
 	return exitcode.WrapRecovery(err)
@@ -71,7 +71,7 @@ func Write(ctx context.Context, place string, fill func(*da.Archive) error) (err
 }
 
 // Read runs fn on the backup in a file, a directory or a bucket.
-func Read(ctx context.Context, place string, fn func(*recovery.Backup) error) (err error) {
+func Read(ctx context.Context, place string, fn func(*archive.Backup) error) (err error) {
 	store, err := readBackupStore(ctx, place)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, da.ErrNoDirectory) {
 		return exitcode.NotFoundf("the backup: %w", err)
@@ -80,7 +80,7 @@ func Read(ctx context.Context, place string, fn func(*recovery.Backup) error) (e
 		return WithStatus(err)
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
-	b, err := recovery.OpenBackup(ctx, store)
+	b, err := archive.OpenBackup(ctx, store)
 	if err == nil {
 		err = fn(b)
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
@@ -12,10 +13,10 @@ func WrapRecovery(err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, recovery.ErrNotOnL1), errors.Is(err, recovery.ErrNoCheckpoint), errors.Is(err, recovery.ErrNoRoot),
+	case errors.Is(err, recovery.ErrNotOnL1), errors.Is(err, archive.ErrNoCheckpoint), errors.Is(err, recovery.ErrNoRoot),
 		errors.Is(err, recovery.ErrEmptySpan), errors.Is(err, recovery.ErrNothing), errors.Is(err, recovery.ErrNoBook):
 		return &Error{NotFound, err}
-	case errors.Is(err, recovery.ErrUnanchored), errors.Is(err, recovery.ErrDamaged),
+	case errors.Is(err, recovery.ErrUnanchored), errors.Is(err, archive.ErrDamaged),
 		errors.Is(err, storage.ErrChecksum), errors.Is(err, storage.ErrDamagedLog),
 		errors.Is(err, storage.ErrDamagedSnapshot):
 		return &Error{Inconsistent, err}

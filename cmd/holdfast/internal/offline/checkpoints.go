@@ -7,13 +7,13 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/app"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // WithCheckpoints runs fn on the archive of a configuration.
 func WithCheckpoints(
-	ctx context.Context, a *app.App, file string, fn func(*config.Config, *recovery.Checkpoints) error,
+	ctx context.Context, a *app.App, file string, fn func(*config.Config, *archive.Checkpoints) error,
 ) (err error) {
 	if file == "" {
 		return exitcode.Usagef("--config must name a replica's configuration: its section da names the archive")
@@ -27,5 +27,5 @@ func WithCheckpoints(
 		return err
 	}
 	defer func() { err = errors.Join(err, set.Close()) }()
-	return exitcode.WrapRecovery(fn(cfg, recovery.NewCheckpoints(set.Archive())))
+	return exitcode.WrapRecovery(fn(cfg, archive.NewCheckpoints(set.Archive())))
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/backupstore"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 	"github.com/holdfast-rollup/holdfast/sync/usercache"
@@ -44,7 +45,7 @@ func (n *Newest) Run(ctx context.Context, a *app.App) error {
 			return exitcode.Usagef("--survivor: %s is no replica's data directory", dir)
 		}
 	}
-	err := withBackups(ctx, n.backups, nil, func(backups []*recovery.Backup) error {
+	err := withBackups(ctx, n.backups, nil, func(backups []*archive.Backup) error {
 		return n.Recover(ctx, a, recovery.Request{Directories: n.survivors, Backups: backups})
 	})
 	if _, down := errors.AsType[*layer1.TransportError](err); down {
@@ -53,11 +54,11 @@ func (n *Newest) Run(ctx context.Context, a *app.App) error {
 	return err
 }
 
-func withBackups(ctx context.Context, places []string, open []*recovery.Backup, fn func([]*recovery.Backup) error) error {
+func withBackups(ctx context.Context, places []string, open []*archive.Backup, fn func([]*archive.Backup) error) error {
 	if len(places) == 0 {
 		return fn(open)
 	}
-	return backupstore.Read(ctx, places[0], func(b *recovery.Backup) error {
+	return backupstore.Read(ctx, places[0], func(b *archive.Backup) error {
 		return withBackups(ctx, places[1:], append(open, b), fn)
 	})
 }

@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	"github.com/holdfast-rollup/holdfast/rpc/server"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 )
 
 // completionTimeout bounds the requests of completion to replicas or an archive.
@@ -162,7 +162,7 @@ func completeCheckpoints(
 	}
 	ctx, cancel := context.WithTimeout(c.Context(), completionTimeout)
 	defer cancel()
-	_ = offline.WithCheckpoints(ctx, a, file, func(_ *config.Config, cs *recovery.Checkpoints) error {
+	_ = offline.WithCheckpoints(ctx, a, file, func(_ *config.Config, cs *archive.Checkpoints) error {
 		list, err := cs.List(ctx)
 		for _, m := range list {
 			if textfile.Printable(m.Name) == m.Name {

@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // NewGenesis returns the genesis of a configuration, with a new random lineage.
@@ -33,11 +33,11 @@ func NewGenesis(cfg *config.Config) command.Genesis {
 type Book struct{ State *fsm.Replayer }
 
 // Archive makes the checkpoint of batch 0.
-func (b Book) Archive(ctx context.Context, to *da.Archive, genesis command.Genesis) (*recovery.Manifest, error) {
+func (b Book) Archive(ctx context.Context, to *da.Archive, genesis command.Genesis) (*archive.Manifest, error) {
 	r, w := io.Pipe()
 	go func() { _ = w.CloseWithError(b.State.WriteGenesis(w, genesis)) }() // the reader gets the error
-	m, _, err := recovery.NewCheckpoints(to).Create(ctx,
-		recovery.Source{Snapshot: r, Term: 1, Node: "init", NowMs: genesis.TimeMs})
+	m, _, err := archive.NewCheckpoints(to).Create(ctx,
+		archive.Source{Snapshot: r, Term: 1, Node: "init", NowMs: genesis.TimeMs})
 	return m, errors.Join(err, r.Close())
 }
 

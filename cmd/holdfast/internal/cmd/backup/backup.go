@@ -22,9 +22,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/remote"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // checkpointTimeout is how long a backup waits at least for the leader's checkpoint.
@@ -87,16 +87,16 @@ func runBackup(ctx context.Context, a *app.App, file, to string, repair bool) (e
 	if _, failed := os.Stat(to); failed != nil { // a new tar file
 		a.WillWrite(to)
 	}
-	var made *recovery.Backup
-	var copied recovery.Copied
-	var claims recovery.BackupClaims
+	var made *archive.Backup
+	var copied archive.Copied
+	var claims archive.BackupClaims
 	err = backupstore.Write(ctx, to, func(store *da.Archive) error {
 		m, failed := leaderCheckpoint(ctx, a, set.Archive())
 		if failed != nil {
 			return failed
 		}
 		a.Progress("checkpoint %s is made; copying it and the payloads", m.Name())
-		made, copied, failed = recovery.MakeBackup(ctx, set.Archive(), store, m, offline.MachineConfig(), contract, repair)
+		made, copied, failed = archive.MakeBackup(ctx, set.Archive(), store, m, offline.MachineConfig(), contract, repair)
 		if failed == nil {
 			claims, failed = checkClaims(ctx, a, contract, made)
 		}
@@ -123,8 +123,8 @@ func runBackup(ctx context.Context, a *app.App, file, to string, repair bool) (e
 // checkClaims looks for the batches of a new backup's withdrawals. Without L1, it looks for those of the paid ones
 // too.
 func checkClaims(
-	ctx context.Context, a *app.App, contract *layer1.Contract, b *recovery.Backup,
-) (recovery.BackupClaims, error) {
+	ctx context.Context, a *app.App, contract *layer1.Contract, b *archive.Backup,
+) (archive.BackupClaims, error) {
 	if contract != nil {
 		claims, err := b.CheckClaims(ctx, offline.MachineConfig(), contract)
 		if err == nil {
@@ -135,7 +135,7 @@ func checkClaims(
 	return b.CheckClaims(ctx, offline.MachineConfig(), nil)
 }
 
-func claimsError(claims recovery.BackupClaims) error {
+func claimsError(claims archive.BackupClaims) error {
 	if claims.Unprovable == 0 {
 		return nil
 	}
@@ -148,7 +148,7 @@ func claimsError(claims recovery.BackupClaims) error {
 }
 
 // leaderCheckpoint has the leader make a checkpoint. A follower's could lack transitions that were acknowledged.
-func leaderCheckpoint(ctx context.Context, a *app.App, archive *da.Archive) (*recovery.Manifest, error) {
+func leaderCheckpoint(ctx context.Context, a *app.App, store *da.Archive) (*archive.Manifest, error) {
 	address, err := remote.Obtain(ctx, a.Cluster, func(ctx context.Context, c *client.Client) (string, error) {
 		_, at, failed := c.FindLeader(ctx)
 		return at, failed
@@ -168,8 +168,8 @@ func leaderCheckpoint(ctx context.Context, a *app.App, archive *da.Archive) (*re
 	if err != nil {
 		return nil, err
 	}
-	m, err := recovery.NewCheckpoints(archive).Load(ctx, name)
-	if errors.Is(err, recovery.ErrNoCheckpoint) {
+	m, err := archive.NewCheckpoints(store).Load(ctx, name)
+	if errors.Is(err, archive.ErrNoCheckpoint) {
 		return nil, exitcode.Usagef("the leader at %s made checkpoint %s, which is not in the archive of --config: "+
 			"name the configuration of the cluster of --endpoints, on a host that reaches its archive", address, name)
 	}
@@ -186,7 +186,7 @@ configuration and no L1, and exits with status 5 if the backup is damaged, or la
 batch of a withdrawal that was unclaimed when it was made. If that was unknown then, the
 status is 1.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return backupstore.Read(cmd.Context(), args[0], func(b *recovery.Backup) error {
+			return backupstore.Read(cmd.Context(), args[0], func(b *archive.Backup) error {
 				if err := b.Verify(cmd.Context(), offline.MachineConfig()); err != nil {
 					return err
 				}
@@ -201,7 +201,7 @@ status is 1.`,
 }
 
 // printBackup describes a backup. copied is nil unless it was just made.
-func printBackup(a *app.App, b *recovery.Backup, copied *recovery.Copied, claims recovery.BackupClaims) error {
+func printBackup(a *app.App, b *archive.Backup, copied *archive.Copied, claims archive.BackupClaims) error {
 	m := b.Manifest
 	doc := map[string]any{
 		"checkpoint": m.Name(), "lineage": m.Lineage, "made_ms": m.MadeMs, "sequence": m.Sequence, "batch": m.Batch,

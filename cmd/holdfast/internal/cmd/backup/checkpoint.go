@@ -18,8 +18,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // All of these commands but create read the archive themselves, so they work while no replica runs.
@@ -69,12 +69,12 @@ batch now, and is "unknown" if L1 does not answer. The command then exits with s
 as it does if a manifest cannot be read.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return offline.WithCheckpoints(cmd.Context(), a, file,
-				func(cfg *config.Config, cs *recovery.Checkpoints) error {
+				func(cfg *config.Config, cs *archive.Checkpoints) error {
 					list, err := cs.List(cmd.Context())
 					if err != nil {
 						return err
 					}
-					var manifests []*recovery.Manifest
+					var manifests []*archive.Manifest
 					for _, l := range list {
 						if l.Err == nil {
 							manifests = append(manifests, l.Manifest)
@@ -118,7 +118,7 @@ as it does if a manifest cannot be read.`,
 
 // whyUnlisted tells a damaged manifest from one that the store did not give.
 func whyUnlisted(err error) string {
-	if errors.Is(err, recovery.ErrDamaged) {
+	if errors.Is(err, archive.ErrDamaged) {
 		return "damaged"
 	}
 	return "unreadable"
@@ -130,9 +130,9 @@ const onL1Timeout = 10 * time.Second
 // checkpointsOnL1 says of each checkpoint whether the contract holds its batch now: "yes", "no" or "unknown". A
 // manifest knows only what was so when it was written.
 func checkpointsOnL1(
-	ctx context.Context, a *app.App, file string, anchoring bool, manifests []*recovery.Manifest,
-) (map[*recovery.Manifest]string, error) {
-	onL1, unasked := map[*recovery.Manifest]string{}, "no"
+	ctx context.Context, a *app.App, file string, anchoring bool, manifests []*archive.Manifest,
+) (map[*archive.Manifest]string, error) {
+	onL1, unasked := map[*archive.Manifest]string{}, "no"
 	if anchoring {
 		unasked = "unknown"
 	}
@@ -159,7 +159,7 @@ func checkpointsOnL1(
 	return onL1, nil
 }
 
-func holdsCheckpoint(ctx context.Context, c *layer1.Contract, m *recovery.Manifest) (bool, error) {
+func holdsCheckpoint(ctx context.Context, c *layer1.Contract, m *archive.Manifest) (bool, error) {
 	seen, err := c.Inspect(ctx, m.Batch, layer1.Latest)
 	if err != nil || m.Batch > 0 {
 		return seen.Committed() && seen.HeaderHash == m.HeaderHash, err
@@ -175,7 +175,7 @@ func newCheckpointInspect(a *app.App) *cobra.Command {
 		Annotations: cli.Traits(cli.OnlyReads),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return offline.WithCheckpoints(cmd.Context(), a, file,
-				func(_ *config.Config, cs *recovery.Checkpoints) error {
+				func(_ *config.Config, cs *archive.Checkpoints) error {
 					m, err := cs.Load(cmd.Context(), args[0])
 					if err != nil {
 						return err
@@ -188,7 +188,7 @@ func newCheckpointInspect(a *app.App) *cobra.Command {
 	return c
 }
 
-func manifestRows(w io.Writer, m *recovery.Manifest) {
+func manifestRows(w io.Writer, m *archive.Manifest) {
 	output.Row(w, "checkpoint", m.Name())
 	output.Row(w, "batch", fmt.Sprintf("%d, root %x", m.Batch, m.Root[:]))
 	output.Row(w, "header", fmt.Sprintf("%x", m.HeaderHash[:]))
@@ -213,7 +213,7 @@ every root and digest, and compares the batch's header hash with the contract's
 (--no-l1 leaves that out).`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return offline.WithCheckpoints(cmd.Context(), a, file,
-				func(cfg *config.Config, cs *recovery.Checkpoints) error {
+				func(cfg *config.Config, cs *archive.Checkpoints) error {
 					return verifyCheckpoint(cmd.Context(), a, cs, args[0], file, cfg.Anchoring() && !noL1)
 				})
 		},
@@ -223,7 +223,7 @@ every root and digest, and compares the batch's header hash with the contract's
 	return c
 }
 
-func verifyCheckpoint(ctx context.Context, a *app.App, cs *recovery.Checkpoints, name, file string, askL1 bool) error {
+func verifyCheckpoint(ctx context.Context, a *app.App, cs *archive.Checkpoints, name, file string, askL1 bool) error {
 	m, err := cs.Load(ctx, name)
 	if err != nil {
 		return err
@@ -278,7 +278,7 @@ interrupted export resumes after the last whole chunk when it is run again.`,
 				return exitcode.Usagef("--out must name a file")
 			}
 			return offline.WithCheckpoints(cmd.Context(), a, file,
-				func(_ *config.Config, cs *recovery.Checkpoints) error {
+				func(_ *config.Config, cs *archive.Checkpoints) error {
 					m, err := cs.Load(cmd.Context(), args[0])
 					if err != nil {
 						return err
@@ -301,7 +301,7 @@ interrupted export resumes after the last whole chunk when it is run again.`,
 
 func newCheckpointPrune(a *app.App) *cobra.Command {
 	var file string
-	var r recovery.Retention
+	var r archive.Retention
 	var dry bool
 	c := &cobra.Command{
 		Use: "prune", Short: "Remove old checkpoints, and chunks that none names", Args: cli.NoArgs,
@@ -310,7 +310,7 @@ func newCheckpointPrune(a *app.App) *cobra.Command {
 				return exitcode.Usagef("--keep must be at least 1")
 			}
 			return offline.WithCheckpoints(cmd.Context(), a, file,
-				func(_ *config.Config, cs *recovery.Checkpoints) error {
+				func(_ *config.Config, cs *archive.Checkpoints) error {
 					p, err := cs.Prune(cmd.Context(), r, time.Now(), dry)
 					if err != nil {
 						return err

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/backupstore"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/recoverplan"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
@@ -28,8 +29,8 @@ Stop the replicas first. Their sessions end.
 				return err
 			}
 			ctx := cmd.Context()
-			return backupstore.Read(ctx, args[0], func(b *recovery.Backup) error {
-				return f.Recover(ctx, a, recovery.Request{Backups: []*recovery.Backup{b}, Restore: true})
+			return backupstore.Read(ctx, args[0], func(b *archive.Backup) error {
+				return f.Recover(ctx, a, recovery.Request{Backups: []*archive.Backup{b}, Restore: true})
 			})
 		},
 	}

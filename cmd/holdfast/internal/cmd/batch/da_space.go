@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/offline"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // blockBytes is the least space that a file takes on the usual file systems. Most payloads of a quiet market are smaller.
@@ -25,7 +25,7 @@ const blockBytes = 4096
 
 // spaceReport has the size of an archive. For a directory it also says how long the disk lasts.
 type spaceReport struct {
-	recovery.Space
+	archive.Space
 
 	FreeBytes  *uint64 `json:"free_bytes,omitempty"`
 	FreeInodes *uint64 `json:"free_inodes,omitempty"`
@@ -68,10 +68,10 @@ func archiveSpace(ctx context.Context, a *app.App, file string) (_ *spaceReport,
 	defer func() { err = errors.Join(err, set.Close()) }()
 	r, dir := &spaceReport{}, cfg.ArchiveDirectory()
 	if dir == "" {
-		r.Space, err = recovery.MeasureSpace(ctx, set.Archive(), 1, time.Now())
+		r.Space, err = archive.MeasureSpace(ctx, set.Archive(), 1, time.Now())
 		return r, err
 	}
-	if r.Space, err = recovery.MeasureSpace(ctx, set.Archive(), blockBytes, time.Now()); err != nil {
+	if r.Space, err = archive.MeasureSpace(ctx, set.Archive(), blockBytes, time.Now()); err != nil {
 		return nil, err
 	}
 	disk, err := da.InDirectory(ctx, dir, storage.FileSystemOf)

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/offline"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/recoverplan"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
@@ -48,6 +49,6 @@ func noteTakeOver(ctx context.Context, a *app.App, configFile string, x *onchain
 	if err != nil {
 		return err
 	}
-	by := recovery.Authority{ChainID: x.Client.ChainID(), Contract: x.Contract.Address()}
+	by := archive.Authority{ChainID: x.Client.ChainID(), Contract: x.Contract.Address()}
 	return errors.Join(recovery.NoteTakeOver(ctx, set.Archive(), x.Signer, by, x.Contract, lineage), set.Close())
 }

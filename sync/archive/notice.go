@@ -1,6 +1,8 @@
-// Package notice keeps the archive's record of which lineage has a contract, for clusters that cannot read L1.
+package archive
+
+// A notice is the archive's record of which lineage has a contract, for clusters that cannot read L1.
 //
-//	board := notice.Board{Archive: archive, ChainID: chainID, Contract: contract}
+//	board := archive.Board{Archive: store, ChainID: chainID, Contract: contract}
 //	err := board.Write(ctx, signer, lineage, block) // only after L1 has shown the lineage at that block
 //	notices, err := board.Read(ctx)
 //
@@ -9,7 +11,6 @@
 //
 // The signature ties a notice to its contract and names its writer. It gives no authority: a successor may have only
 // new keys, and a reader without L1 cannot check them. So a notice must never outweigh L1.
-package notice
 
 import (
 	"context"
@@ -22,8 +23,8 @@ import (
 )
 
 const (
-	magic    = "HFLN"
-	maxBytes = 1 << 10 // of a signed notice
+	noticeMagic = "HFLN"
+	maxNotice   = 1 << 10 // of a signed notice
 )
 
 // Notice says that a lineage had the contract at a block of L1. Its signed statement is, with integers big-endian:
@@ -51,7 +52,7 @@ func (b Board) Name(lineage [16]byte) string { return fmt.Sprintf("%s%x", b.dire
 // Write has a notice signed, and puts it in place of the lineage's last one.
 func (b Board) Write(ctx context.Context, signer layer1.Signer, lineage [16]byte, at layer1.Block) error {
 	var w command.Writer
-	w.Fixed([]byte(magic))
+	w.Fixed([]byte(noticeMagic))
 	w.Fixed(lineage[:])
 	w.U64(at.Number)
 	w.I64(at.TimeMs)
@@ -66,7 +67,7 @@ func (b Board) Write(ctx context.Context, signer layer1.Signer, lineage [16]byte
 func (b Board) Read(ctx context.Context) (notices []Notice, _ error) {
 	var unread error
 	err := b.Archive.Entries(ctx, b.directory(), func(e da.Entry) error {
-		raw, failed := b.Archive.Get(ctx, e.Name, maxBytes)
+		raw, failed := b.Archive.Get(ctx, e.Name, maxNotice)
 		if failed != nil && !errors.Is(failed, da.ErrAbsent) && !errors.Is(failed, da.ErrTooLarge) {
 			unread = failed
 		} else if n, valid := b.open(raw); valid && e.Name == b.Name(n.Lineage) {
@@ -79,9 +80,9 @@ func (b Board) Read(ctx context.Context) (notices []Notice, _ error) {
 
 func (b Board) open(raw []byte) (n Notice, valid bool) {
 	statement, signer, err := layer1.OpenStatement(raw, b.ChainID, b.Contract)
-	r, kind := command.NewReader(statement), make([]byte, len(magic))
+	r, kind := command.NewReader(statement), make([]byte, len(noticeMagic))
 	r.Fixed(kind)
 	r.Fixed(n.Lineage[:])
 	n.Block, n.TimeMs, n.Signer = r.U64(), r.I64(), signer
-	return n, err == nil && r.Done() == nil && string(kind) == magic
+	return n, err == nil && r.Done() == nil && string(kind) == noticeMagic
 }

@@ -1,4 +1,4 @@
-package recovery
+package archive
 
 // A claim needs the batch of its withdrawal. The state keeps every withdrawal, but not its batch, and neither a header
 // nor a payload has the indices of withdrawals. But a payload's withdrawals have the header's root only under the right
@@ -22,12 +22,12 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/internal/batches"
+	"github.com/holdfast-rollup/holdfast/sync/internal/published"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/published"
 )
 
 // ErrUnprovable says that no archive has the batch of a withdrawal.
-var ErrUnprovable = errors.New("recovery: the archive lacks the batch of the withdrawal")
+var ErrUnprovable = errors.New("archive: the archive lacks the batch of the withdrawal")
 
 // Claims finds the batches of withdrawals in archives. It may be used concurrently.
 type Claims struct {
@@ -73,15 +73,6 @@ func NewClaims(contract *layer1.Contract, archives ...*da.Archive) *Claims {
 	}
 }
 
-// Claims returns a finder in the follower's archive and in its source. A follower that began at a borrowed checkpoint
-// has not copied the batches before that.
-func (f *Follower) Claims() *Claims {
-	if f.config.Source == nil {
-		return NewClaims(f.config.Contract, f.Archive())
-	}
-	return NewClaims(f.config.Contract, f.Archive(), f.config.Source)
-}
-
 // Archived returns the batch with a header hash from the first archive that has it intact.
 func (c *Claims) Archived(ctx context.Context, headerHash [32]byte) (_ batch.Header, _ []byte, err error) {
 	for _, archive := range c.archives {
@@ -121,10 +112,10 @@ func (c *Claims) scan(ctx context.Context) error {
 			return nil, nil
 		}
 		for _, archive := range c.archives {
-			found, unread, failed := archivedHeaders(context.WithoutCancel(ctx), archive,
+			found, unread, failed := Headers(context.WithoutCancel(ctx), archive,
 				func(hash [32]byte, _ da.Entry) bool { return !c.seen[hash] })
-			if failed == nil && unread.count > 0 {
-				failed = unread.err()
+			if failed == nil && unread.Count > 0 {
+				failed = unread.Err()
 			}
 			c.add(found)
 			err = errors.Join(err, failed, c.scanSpans(context.WithoutCancel(ctx), archive))
@@ -153,7 +144,7 @@ func (c *Claims) add(found map[[32]byte]batch.Header) {
 		}
 	}
 	slices.SortFunc(all, func(a, b claimedBatch) int {
-		return cmp.Or(cmp.Compare(a.number, b.number), compareHashes(a.hash, b.hash))
+		return cmp.Or(cmp.Compare(a.number, b.number), slices.Compare(a.hash[:], b.hash[:]))
 	})
 	c.batches = slices.Compact(all)
 }

@@ -1,4 +1,4 @@
-package recovery
+package archive
 
 // The content of a stream alone decides where it is cut. So two streams that differ in a few places share the chunks between
 // these. A transfer then moves only the chunks that changed, and an interrupted one goes on where it was.

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
-	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/published"
+	"github.com/holdfast-rollup/holdfast/sync/internal/published"
 )
 
 const magic = "HFCP\x00\x01"

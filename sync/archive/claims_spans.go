@@ -1,4 +1,4 @@
-package recovery
+package archive
 
 // A state that began at a published checkpoint lacks the earlier payloads. The checkpoint's spans stand in for those
 // that have unclaimed withdrawals, and the archive keeps them.
@@ -16,7 +16,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/sync/da"
-	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/published"
+	"github.com/holdfast-rollup/holdfast/sync/internal/published"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 const (
@@ -25,9 +26,9 @@ const (
 	maxSpansObject = 128 << 20
 )
 
-// keepSpans puts the spans of a published checkpoint into an archive. The content is part of the name, so that another
+// KeepSpans puts the spans of a published checkpoint into an archive. The content is part of the name, so that another
 // checkpoint of the batch does not replace them.
-func keepSpans(ctx context.Context, archive *da.Archive, n uint64, spans []published.Span) error {
+func KeepSpans(ctx context.Context, archive *da.Archive, n uint64, spans []published.Span) error {
 	if len(spans) == 0 {
 		return nil
 	}
@@ -53,14 +54,14 @@ func (c *Claims) scanSpans(ctx context.Context, archive *da.Archive) error {
 		if c.seenSpans[e.Name] = err == nil; err != nil {
 			damaged = fmt.Errorf("%w: %s: %w", ErrDamaged, e.Name, err)
 		}
-		c.list(spans)
+		c.Learn(spans)
 		return nil
 	})
 	return errors.Join(err, damaged)
 }
 
-// list makes spans known. No scan of another goroutine may be in flight.
-func (c *Claims) list(spans []published.Span) {
+// Learn makes spans known. No scan of another goroutine may be in flight.
+func (c *Claims) Learn(spans []published.Span) {
 	headers := map[[32]byte]batch.Header{}
 	c.mu.Lock()
 	for _, s := range spans {
@@ -109,4 +110,19 @@ func (c *Claims) unpaidSpans(ctx context.Context, of *tree.View) (spans []publis
 		spans = append(spans, s)
 	}
 	return spans, lost, err
+}
+
+// Pack packs the state after a batch, whose header is empty for batch 0, with the batches of its unclaimed withdrawals.
+func (c *Claims) Pack(
+	ctx context.Context, header batch.Header, view *tree.View,
+) (_ *layer1.Posting, unprovable []uint64, err error) {
+	head := published.Head{Header: header}
+	if head.Spans, unprovable, err = c.unpaidSpans(ctx, view); err != nil {
+		return nil, nil, fmt.Errorf("archive: find the unclaimed withdrawals: %w", err)
+	}
+	data, err := published.Pack(head, view)
+	if err != nil {
+		return nil, nil, fmt.Errorf("archive: %w", err)
+	}
+	return &layer1.Posting{Batch: header.Number, Data: data}, unprovable, nil
 }

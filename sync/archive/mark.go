@@ -1,4 +1,4 @@
-package recovery
+package archive
 
 // A mark states how far a history had come, signed by its leader. The transitions between the recovered state and the newest mark
 // are lost, and those of about a second after it (30 s in a bucket). A mark only measures the loss: no state can be
@@ -34,12 +34,12 @@ const (
 	markMagic   = "HFHW"
 	markVersion = 1
 	markPrefix  = "marks/"
-	maxMark     = 8 << 10 // bytes of a signed mark
+	MaxSigned   = 8 << 10 // bytes of a signed mark
 	maxNode     = 255
 )
 
 // ErrMark is wrapped by every error about a mark's content.
-var ErrMark = errors.New("recovery: not a high-water mark")
+var ErrMark = errors.New("archive: not a high-water mark")
 
 // Append appends the encoding, integers big-endian:
 //
@@ -91,7 +91,7 @@ type Authority struct {
 func WriteMark(ctx context.Context, archive *da.Archive, signer layer1.Signer, by Authority, m Mark) error {
 	signed, err := layer1.SignStatement(ctx, signer, by.ChainID, by.Contract, m.Append(nil))
 	if err != nil {
-		return fmt.Errorf("recovery: high-water mark: %w", err)
+		return fmt.Errorf("archive: high-water mark: %w", err)
 	}
 	return archive.Put(ctx, markName(m.Lineage, m.Term), signed)
 }
@@ -161,8 +161,8 @@ func ReadMarks(ctx context.Context, archive *da.Archive, lineage [16]byte, by Au
 	return out, err
 }
 
-// markedLineages returns the lineages that have marks in an archive.
-func markedLineages(ctx context.Context, archive *da.Archive) (lineages [][16]byte, _ error) {
+// MarkedLineages returns the lineages that have marks in an archive.
+func MarkedLineages(ctx context.Context, archive *da.Archive) (lineages [][16]byte, _ error) {
 	err := archive.Entries(ctx, markPrefix, func(e da.Entry) error {
 		if id, err := hex.DecodeString(path.Base(path.Dir(e.Name))); err == nil && len(id) == 16 {
 			lineages = append(lineages, [16]byte(id))
@@ -173,7 +173,7 @@ func markedLineages(ctx context.Context, archive *da.Archive) (lineages [][16]by
 }
 
 func readMark(ctx context.Context, archive *da.Archive, name string, by Authority) (Mark, [20]byte, error) {
-	raw, err := archive.Get(ctx, name, maxMark)
+	raw, err := archive.Get(ctx, name, MaxSigned)
 	if err != nil {
 		return Mark{}, [20]byte{}, err
 	}

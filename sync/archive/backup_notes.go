@@ -1,9 +1,10 @@
-package recovery
+package archive
 
 // A backup leaves two notes: in itself, which withdrawals it cannot prove, and in the cluster's archive, its time.
 
 import (
 	"context"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -31,10 +32,10 @@ type BackupClaims struct {
 func (b *Backup) CheckClaims(ctx context.Context, config fsm.Config, contract *layer1.Contract) (BackupClaims, error) {
 	var noted BackupClaims
 	out := BackupClaims{Checkpoint: b.Manifest.Name(), Unpaid: contract != nil}
-	if contract == nil && readNote(ctx, b.store, claimsName, &noted) == nil && noted.Checkpoint == out.Checkpoint {
+	if contract == nil && readNote(ctx, b.Store, claimsName, &noted) == nil && noted.Checkpoint == out.Checkpoint {
 		return noted, nil
 	}
-	machine, err := NewCheckpoints(b.store).machine(ctx, b.Manifest, config)
+	machine, err := NewCheckpoints(b.Store).Machine(ctx, b.Manifest, config)
 	if err != nil {
 		return out, err
 	}
@@ -42,14 +43,14 @@ func (b *Backup) CheckClaims(ctx context.Context, config fsm.Config, contract *l
 	if machine.Status().Genesis.Contract == (command.Address{}) {
 		return out, nil // there is nothing to claim from
 	}
-	indices, err := NewClaims(contract, b.store).Unprovable(ctx, machine)
+	indices, err := NewClaims(contract, b.Store).Unprovable(ctx, machine)
 	if err != nil {
-		return out, fmt.Errorf("recovery: look for the batches of withdrawals: %w", err)
+		return out, fmt.Errorf("archive: look for the batches of withdrawals: %w", err)
 	}
 	if out.Unprovable = len(indices); contract == nil {
 		return out, nil
 	}
-	return out, writeNote(ctx, b.store, claimsName, out)
+	return out, writeNote(ctx, b.Store, claimsName, out)
 }
 
 type backupNote struct {
@@ -64,7 +65,7 @@ func (b *Backup) Announce(ctx context.Context, archive *da.Archive) error {
 // LastBackup returns the time of the last backup of a lineage that was announced; 0 if there is none.
 func LastBackup(ctx context.Context, archive *da.Archive, lineage [16]byte) (ms int64, _ error) {
 	var note backupNote
-	if err := readNote(ctx, archive, backupsPrefix+hexOf(lineage[:]), &note); !errors.Is(err, da.ErrAbsent) {
+	if err := readNote(ctx, archive, backupsPrefix+hex.EncodeToString(lineage[:]), &note); !errors.Is(err, da.ErrAbsent) {
 		return note.MadeMs, err
 	}
 	return 0, nil

@@ -1,4 +1,4 @@
-package recovery
+package archive
 
 import (
 	"context"
@@ -57,10 +57,10 @@ func (c *Checkpoints) Prune(ctx context.Context, r Retention, now time.Time, dry
 			continue
 		}
 		// A book always stays, because no payload holds it.
-		if !l.Manifest.isBook() && (r.Lineage == "" || r.Lineage == l.Manifest.Lineage) {
+		if !l.Manifest.IsBook() && (r.Lineage == "" || r.Lineage == l.Manifest.Lineage) {
 			kept[l.Manifest.Lineage]++
 		}
-		if !l.Manifest.isBook() && !pinned[l.Name] && kept[l.Manifest.Lineage] > max(r.Keep, 1) {
+		if !l.Manifest.IsBook() && !pinned[l.Name] && kept[l.Manifest.Lineage] > max(r.Keep, 1) {
 			p.Checkpoints = append(p.Checkpoints, l.Name)
 			manifests = append(manifests, c.manifestName(l.Name))
 			continue
@@ -119,4 +119,24 @@ func (c *Checkpoints) pinned(ctx context.Context) (map[string]bool, error) {
 		return nil
 	})
 	return names, err
+}
+
+// Pin keeps a checkpoint from being pruned, because the archive lacks the payloads before it. The note is for
+// people who look into the archive.
+func (c *Checkpoints) Pin(ctx context.Context, name, note string) error {
+	return c.archive.Put(ctx, pinPrefix+name, []byte(note+"\n"))
+}
+
+// Unpin lets checkpoints be pruned again.
+func (c *Checkpoints) Unpin(ctx context.Context, names []string) error {
+	pins := make([]string, len(names))
+	for i, name := range names {
+		pins[i] = pinPrefix + name
+	}
+	return c.archive.Remove(ctx, pins...)
+}
+
+// Remove removes a checkpoint's manifest, and leaves its chunks to [Checkpoints.Prune].
+func (c *Checkpoints) Remove(ctx context.Context, name string) error {
+	return c.archive.Remove(ctx, c.manifestName(name))
 }

@@ -1,4 +1,4 @@
-package recovery
+package archive
 
 // This file decides whether a store may take a backup.
 
@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"encoding/hex"
 	"errors"
 	"fmt"
 
@@ -77,7 +78,7 @@ func checkHolder(ctx context.Context, contract *layer1.Contract, ours, theirs st
 	switch holder := now.State.Lineage; {
 	case err != nil:
 		return fmt.Errorf(unknown+": %w", ErrOtherHistory, theirs, err)
-	case holder != [16]byte{} && hexOf(holder[:]) != ours:
+	case holder != [16]byte{} && hex.EncodeToString(holder[:]) != ours:
 		return fmt.Errorf("%w: they are of lineage %s, and the contract belongs to %x, not to this cluster's %s",
 			ErrOtherHistory, theirs, holder, ours)
 	}

@@ -1,4 +1,4 @@
-package recovery
+package archive
 
 import (
 	"context"
@@ -34,11 +34,12 @@ func PruneMarks(ctx context.Context, archive *da.Archive) (marks []PruneMark, er
 	return marks, err
 }
 
-// markPruned leaves a mark for a batch, and removes the lower marks of the same history. history begins with batch 1.
-func markPruned(ctx context.Context, archive *da.Archive, history []Wanted, number uint64) error {
-	markOf := func(n uint64) PruneMark { return PruneMark{n, history[n-1].HeaderHash} }
+// MarkPruned leaves a mark for a batch, and removes the lower marks of the same history. hashOf returns the
+// header hash of each batch up to that one.
+func MarkPruned(ctx context.Context, archive *da.Archive, number uint64, hashOf func(uint64) [32]byte) error {
+	markOf := func(n uint64) PruneMark { return PruneMark{n, hashOf(n)} }
 	if err := archive.Put(ctx, markOf(number).name(), []byte("payloads up to this batch may be pruned\n")); err != nil {
-		return fmt.Errorf("recovery: mark batch %d as pruned: %w", number, err)
+		return fmt.Errorf("archive: mark batch %d as pruned: %w", number, err)
 	}
 	marks, err := PruneMarks(ctx, archive)
 	if err != nil {

@@ -1,41 +1,37 @@
-package recovery_test
+package archive_test
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"io"
-	"maps"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"gocloud.dev/blob"
-	"gocloud.dev/blob/driver"
-	"gocloud.dev/gcerrors"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/internal/membucket"
 )
 
 // openCheckpoints opens the archive in a directory for itself, as another process would: the locks of two processes and of two
 // openers are the same.
-func openCheckpoints(t *testing.T, dir string) *recovery.Checkpoints {
+func openCheckpoints(t *testing.T, dir string) *archive.Checkpoints {
 	t.Helper()
-	archive, err := da.OpenArchive(t.Context(), "file://"+filepath.ToSlash(dir), da.ArchiveOptions{})
+	store, err := da.OpenArchive(t.Context(), "file://"+filepath.ToSlash(dir), da.ArchiveOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := archive.Close(); err != nil {
+		if err := store.Close(); err != nil {
 			t.Error(err)
 		}
 	})
-	return recovery.NewCheckpoints(archive)
+	return archive.NewCheckpoints(store)
 }
 
 // snapshots returns snapshots of growing states, so that each shares chunks with the next.
@@ -48,9 +44,9 @@ func snapshots(t *testing.T, n int) (out [][]byte) {
 }
 
 // prune removes all checkpoints but the newest, and every chunk that this one does not name, however new.
-func prune(t *testing.T, c *recovery.Checkpoints) (recovery.Pruned, error) {
+func prune(t *testing.T, c *archive.Checkpoints) (archive.Pruned, error) {
 	t.Helper()
-	return c.Prune(t.Context(), recovery.Retention{Keep: 1}, time.Now().Add(time.Hour), false)
+	return c.Prune(t.Context(), archive.Retention{Keep: 1}, time.Now().Add(time.Hour), false)
 }
 
 // One process prunes nothing while another one reads or writes a checkpoint.
@@ -65,7 +61,7 @@ func TestWhatIsInUseIsNotPruned(t *testing.T) {
 		if p, err := prune(t, theirs); !errors.Is(err, da.ErrInUse) {
 			t.Errorf("%s: %+v, %v", when, p, err)
 		}
-		if _, err := theirs.Prune(t.Context(), recovery.Retention{Keep: 1}, time.Now(), true); err != nil {
+		if _, err := theirs.Prune(t.Context(), archive.Retention{Keep: 1}, time.Now(), true); err != nil {
 			t.Errorf("%s: a dry run: %v", when, err)
 		}
 	}
@@ -89,10 +85,10 @@ func TestWhatIsInUseIsNotPruned(t *testing.T) {
 
 	// All its chunks are there already, old enough to go, and named by a checkpoint that is beyond the retention.
 	looked := 0
-	_, _, err = ours.Create(t.Context(), recovery.Source{
+	_, _, err = ours.Create(t.Context(), archive.Source{
 		Snapshot: bytes.NewReader(all[0]), Term: 1, Node: "a", NowMs: 3,
 		Progress: func(int64) { looked++; refused("while one is written") },
-		Anchor:   func(uint64, [32]byte) *recovery.Anchor { looked++; refused("before its manifest"); return nil },
+		Anchor:   func(uint64, [32]byte) *archive.Anchor { looked++; refused("before its manifest"); return nil },
 	})
 	if err != nil || looked < 2 {
 		t.Fatalf("%d looks, %v", looked, err)
@@ -104,10 +100,10 @@ func TestWhatIsInUseIsNotPruned(t *testing.T) {
 	if p, perr := prune(t, theirs); perr != nil || len(p.Checkpoints) != 1 || p.Checkpoints[0] != old.Name() {
 		t.Errorf("%+v, %v", p, perr)
 	}
-	if _, err = ours.Verify(t.Context(), old, fsm.Config{}); !errors.Is(err, recovery.ErrNoCheckpoint) || errors.Is(err, recovery.ErrDamaged) {
+	if _, err = ours.Verify(t.Context(), old, fsm.Config{}); !errors.Is(err, archive.ErrNoCheckpoint) || errors.Is(err, archive.ErrDamaged) {
 		t.Errorf("one that was pruned: %v", err)
 	}
-	if _, err = ours.Export(t.Context(), old, filepath.Join(t.TempDir(), "out")); !errors.Is(err, recovery.ErrNoCheckpoint) {
+	if _, err = ours.Export(t.Context(), old, filepath.Join(t.TempDir(), "out")); !errors.Is(err, archive.ErrNoCheckpoint) {
 		t.Errorf("one that was pruned: %v", err)
 	}
 }
@@ -123,7 +119,7 @@ func TestPruneAndCreateAtTheSameTime(t *testing.T) {
 		c := openCheckpoints(t, dir)
 		makers.Go(func() {
 			for i := range 6 {
-				if _, _, err := c.Create(t.Context(), recovery.Source{Snapshot: bytes.NewReader(all[i%len(all)]), Term: 1, Node: "a"}); err != nil {
+				if _, _, err := c.Create(t.Context(), archive.Source{Snapshot: bytes.NewReader(all[i%len(all)]), Term: 1, Node: "a"}); err != nil {
 					t.Error(err)
 				}
 				made <- struct{}{}
@@ -158,7 +154,7 @@ func TestPruneAndCreateAtTheSameTime(t *testing.T) {
 }
 
 // readListed reads every checkpoint that is listed.
-func readListed(t *testing.T, c *recovery.Checkpoints) {
+func readListed(t *testing.T, c *archive.Checkpoints) {
 	t.Helper()
 	list, err := c.List(t.Context())
 	if err != nil {
@@ -169,84 +165,19 @@ func readListed(t *testing.T, c *recovery.Checkpoints) {
 			t.Errorf("%s: %v", l.Name, l.Err)
 			continue
 		}
-		if _, err := readAll(t, c, l.Manifest); err != nil && !errors.Is(err, recovery.ErrNoCheckpoint) {
+		if _, err := readAll(t, c, l.Manifest); err != nil && !errors.Is(err, archive.ErrNoCheckpoint) {
 			t.Errorf("%s: %v", l.Name, err)
 		}
 	}
 }
 
-// store is an object store in memory, without locks. It calls removes before it removes an object.
-type store struct {
-	driver.Bucket
-
-	objects map[string][]byte
-	removes func(name string)
-	takes   time.Duration // to read one object
-}
-
-var errNone = errors.New("no such object")
-
-func (s *store) NewTypedWriter(_ context.Context, name, _ string, _ *driver.WriterOptions) (driver.Writer, error) {
-	return &storeWriter{store: s, name: name}, nil
-}
-
-type storeWriter struct {
-	bytes.Buffer
-	store *store
-	name  string
-}
-
-func (w *storeWriter) Close() error {
-	w.store.objects[w.name] = w.Bytes()
-	return nil
-}
-
-func (s *store) NewRangeReader(_ context.Context, name string, _, _ int64, _ *driver.ReaderOptions) (driver.Reader, error) {
-	time.Sleep(s.takes)
-	b, ok := s.objects[name]
-	if !ok {
-		return nil, errNone
-	}
-	return &storeReader{Reader: bytes.NewReader(b), attributes: driver.ReaderAttributes{Size: int64(len(b))}}, nil
-}
-
-type storeReader struct {
-	*bytes.Reader
-	attributes driver.ReaderAttributes
-}
-
-func (r *storeReader) Close() error                         { return nil }
-func (r *storeReader) As(any) bool                          { return false }
-func (r *storeReader) Attributes() *driver.ReaderAttributes { return &r.attributes }
-
-func (s *store) ListPaged(_ context.Context, o *driver.ListOptions) (*driver.ListPage, error) {
-	page := &driver.ListPage{}
-	for _, name := range slices.Sorted(maps.Keys(s.objects)) {
-		if strings.HasPrefix(name, o.Prefix) {
-			page.Objects = append(page.Objects, &driver.ListObject{Key: name, Size: int64(len(s.objects[name]))})
-		}
-	}
-	return page, nil
-}
-
-func (s *store) Delete(_ context.Context, name string, _ *driver.DeleteOptions) error {
-	if s.removes != nil {
-		s.removes(name)
-	}
-	delete(s.objects, name)
-	return nil
-}
-
-func (s *store) ErrorCode(error) gcerrors.ErrorCode { return gcerrors.NotFound }
-func (s *store) Close() error                       { return nil }
-
 // An object store has no locks. However making and pruning interleave there, no checkpoint is listed that lacks a chunk.
 func TestPruneAndCreateWithoutLocks(t *testing.T) {
 	all := snapshots(t, 2)
-	bucket := &store{objects: map[string][]byte{}}
-	archive := da.NewArchive(blob.NewBucket(bucket), da.ArchiveOptions{})
-	t.Cleanup(func() { _ = archive.Close() })
-	ours, theirs := recovery.NewCheckpoints(archive), recovery.NewCheckpoints(archive)
+	bucket := &membucket.Bucket{Objects: map[string][]byte{}}
+	store := da.NewArchive(blob.NewBucket(bucket), da.ArchiveOptions{})
+	t.Cleanup(func() { _ = store.Close() })
+	ours, theirs := archive.NewCheckpoints(store), archive.NewCheckpoints(store)
 	whole := func(when string, want int) {
 		t.Helper()
 		list, err := ours.List(t.Context())
@@ -263,9 +194,9 @@ func TestPruneAndCreateWithoutLocks(t *testing.T) {
 	create(t, ours, all[1], 2)
 
 	// The pruner has chosen its chunks when the writer makes a checkpoint of them, and finds them all in place.
-	bucket.removes = func(name string) {
+	bucket.Removes = func(name string) {
 		if strings.HasPrefix(name, "chunks/") {
-			bucket.removes = nil
+			bucket.Removes = nil
 			create(t, ours, all[0], 3)
 		}
 	}
@@ -275,16 +206,16 @@ func TestPruneAndCreateWithoutLocks(t *testing.T) {
 	whole("made while the chunks go", 1)
 
 	// The writer takes longer than the grace of the chunks that it has written already.
-	_, _, err := ours.Create(t.Context(), recovery.Source{
+	_, _, err := ours.Create(t.Context(), archive.Source{
 		Snapshot: bytes.NewReader(all[0]), Term: 1, Node: "a", NowMs: 4,
-		Anchor: func(uint64, [32]byte) *recovery.Anchor {
+		Anchor: func(uint64, [32]byte) *archive.Anchor {
 			if _, err := prune(t, theirs); err != nil {
 				t.Error(err)
 			}
 			return nil
 		},
 	})
-	if !errors.Is(err, recovery.ErrDamaged) {
+	if !errors.Is(err, archive.ErrDamaged) {
 		t.Errorf("a checkpoint whose new chunks were pruned: %v", err)
 	}
 	whole("pruned before the manifest", 1)

@@ -1,4 +1,4 @@
-package recovery
+package archive
 
 // A backup is an archive of its own: one checkpoint, the books and the payloads of the cluster's archive, and a
 // description, which is written last. It has no high-water mark: a mark as old as the backup would claim that nothing
@@ -6,7 +6,6 @@ package recovery
 
 import (
 	"context"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -34,11 +33,11 @@ var copiedPrefixes = []string{prunedPrefix, spansPrefix, "audit/"}
 // Errors about backups.
 var (
 	// ErrNoBackup says that a file or a bucket holds no complete backup.
-	ErrNoBackup = errors.New("recovery: no complete backup")
+	ErrNoBackup = errors.New("archive: no complete backup")
 	// ErrOwnArchive says that a backup would be written into the archive that it copies.
-	ErrOwnArchive = errors.New("recovery: this is the cluster's own archive, and a backup belongs somewhere else")
+	ErrOwnArchive = errors.New("archive: this is the cluster's own archive, and a backup belongs somewhere else")
 	// ErrOtherHistory says that a backup would replace that of another history.
-	ErrOtherHistory = errors.New("recovery: this place holds the backups of another history, so name a new one")
+	ErrOtherHistory = errors.New("archive: this place holds the backups of another history, so name a new one")
 )
 
 // backupDescription is the content of backupName.
@@ -52,15 +51,20 @@ type backupDescription struct {
 type Backup struct {
 	Manifest *Manifest // of its checkpoint
 	Payloads int       // how many it holds
-
-	store *da.Archive
+	Store    *da.Archive
 }
 
 // Copied says what a backup took from the archive.
 type Copied struct {
-	Payloads int       // that the backup did not hold yet, or held damaged
-	Unread   int       // that it held already, and that were not verified again
-	Damaged  []Refusal // payloads of which the archive has no intact copy
+	Payloads int              // that the backup did not hold yet, or held damaged
+	Unread   int              // that it held already, and that were not verified again
+	Damaged  []DamagedPayload // those of which the archive has no intact copy
+}
+
+// DamagedPayload names the object of a payload, and its damage.
+type DamagedPayload struct {
+	What string `json:"what"`
+	Why  string `json:"why"`
 }
 
 // OpenBackup reads the description of the newest backup in a store.
@@ -83,7 +87,7 @@ func OpenBackup(ctx context.Context, store *da.Archive) (*Backup, error) {
 	if errors.Is(err, ErrNoCheckpoint) {
 		err = fmt.Errorf("%w: the backup lacks its checkpoint %s", ErrDamaged, d.Checkpoint)
 	}
-	return &Backup{Manifest: m, Payloads: d.Payloads, store: store}, err
+	return &Backup{Manifest: m, Payloads: d.Payloads, Store: store}, err
 }
 
 // MakeBackup copies a checkpoint and the payloads of an archive into a store. It copies only what the store lacks, so
@@ -100,13 +104,13 @@ func MakeBackup(
 	if err := checkSameHistory(ctx, archive, store, m, contract); err != nil {
 		return nil, Copied{}, err
 	}
-	if err := copyCheckpoints(ctx, archive, store, m); err != nil {
+	if err := CopyCheckpoints(ctx, archive, store, m); err != nil {
 		return nil, Copied{}, err
 	}
 	if _, err := NewCheckpoints(store).Verify(ctx, m, config); err != nil {
 		return nil, Copied{}, err
 	}
-	held, copied, err := copyObjects(ctx, archive, store, repair)
+	held, copied, err := CopyObjects(ctx, archive, store, repair)
 	if err != nil {
 		return nil, copied, err
 	}
@@ -118,22 +122,22 @@ func MakeBackup(
 	if err == nil {
 		err = store.Put(ctx, backupName, append(raw, '\n'))
 	}
-	return &Backup{Manifest: m, Payloads: held, store: store}, copied, err
+	return &Backup{Manifest: m, Payloads: held, Store: store}, copied, err
 }
 
 // Verify reads the whole backup. It builds the checkpoint's state, and compares each payload with its header.
 func (b *Backup) Verify(ctx context.Context, config fsm.Config) error {
-	if _, err := NewCheckpoints(b.store).Verify(ctx, b.Manifest, config); err != nil {
+	if _, err := NewCheckpoints(b.Store).Verify(ctx, b.Manifest, config); err != nil {
 		return err
 	}
-	held, _, err := listObjects(ctx, b.store)
+	held, _, err := listObjects(ctx, b.Store)
 	if err != nil {
 		return err
 	}
 	if len(held) < b.Payloads {
 		return fmt.Errorf("%w: the backup holds %d of its %d payloads", ErrDamaged, len(held), b.Payloads)
 	}
-	damaged, err := eachPayload(ctx, b.store, held, func(context.Context, da.Object) error { return nil })
+	damaged, err := eachPayload(ctx, b.Store, held, func(context.Context, da.Object) error { return nil })
 	if err == nil && len(damaged) > 0 {
 		err = fmt.Errorf("%w: %d payloads of the backup, first %s: %s",
 			ErrDamaged, len(damaged), damaged[0].What, damaged[0].Why)
@@ -141,8 +145,8 @@ func (b *Backup) Verify(ctx context.Context, config fsm.Config) error {
 	return err
 }
 
-// copyCheckpoints copies a checkpoint, and the books that histories began with. With errUnread, a book may be left out.
-func copyCheckpoints(ctx context.Context, from, to *da.Archive, m *Manifest) error {
+// CopyCheckpoints copies a checkpoint, and the books that histories began with. With errUnread, a book may be left out.
+func CopyCheckpoints(ctx context.Context, from, to *da.Archive, m *Manifest) error {
 	source := NewCheckpoints(from)
 	list, err := source.List(ctx)
 	if err != nil {
@@ -150,7 +154,7 @@ func copyCheckpoints(ctx context.Context, from, to *da.Archive, m *Manifest) err
 	}
 	wanted := []*Manifest{m}
 	for _, l := range list {
-		if l.Manifest != nil && l.Manifest.isBook() && l.Name != m.Name() {
+		if l.Manifest != nil && l.Manifest.IsBook() && l.Name != m.Name() {
 			wanted = append(wanted, l.Manifest)
 		}
 	}
@@ -170,9 +174,9 @@ func copyCheckpoints(ctx context.Context, from, to *da.Archive, m *Manifest) err
 	return Unread(list, 0, 0)
 }
 
-// copyObjects copies the payloads and the other objects that the target lacks. held is how many payloads it has then.
+// CopyObjects copies the payloads and the other objects that the target lacks. held is how many payloads it has then.
 // With repair, a payload that the target cannot give back intact counts as lacking.
-func copyObjects(ctx context.Context, from, to *da.Archive, repair bool) (held int, copied Copied, err error) {
+func CopyObjects(ctx context.Context, from, to *da.Archive, repair bool) (held int, copied Copied, err error) {
 	have, haveOthers, err := listObjects(ctx, to)
 	if err != nil {
 		return 0, copied, err
@@ -244,20 +248,10 @@ func listObjects(ctx context.Context, store *da.Archive) (map[[32]byte]bool, map
 	return payloads, others, err
 }
 
-// headerHashOf returns the header hash in the name of a batch's object.
-func headerHashOf(name string) (hash [32]byte, ok bool) {
-	digits, _, _ := strings.Cut(name, ".")
-	if !da.IsBatch(name) || len(digits) != hex.EncodedLen(len(hash)) {
-		return hash, false
-	}
-	_, err := hex.Decode(hash[:], []byte(digits))
-	return hash, err == nil
-}
-
 // eachPayload loads payloads concurrently, and calls fn for the intact ones. It returns the others, sorted.
 func eachPayload(
 	ctx context.Context, store *da.Archive, hashes map[[32]byte]bool, fn func(context.Context, da.Object) error,
-) (damaged []Refusal, _ error) {
+) (damaged []DamagedPayload, _ error) {
 	var mu sync.Mutex // guards damaged
 	err := eachHash(ctx, hashes, func(ctx context.Context, hash [32]byte) error {
 		object, failed := store.Load(ctx, hash)
@@ -269,10 +263,10 @@ func eachPayload(
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		damaged = append(damaged, Refusal{What: da.ObjectName(hash), Why: failed.Error()})
+		damaged = append(damaged, DamagedPayload{What: da.ObjectName(hash), Why: failed.Error()})
 		return nil
 	})
-	slices.SortFunc(damaged, func(a, b Refusal) int { return strings.Compare(a.What, b.What) })
+	slices.SortFunc(damaged, func(a, b DamagedPayload) int { return strings.Compare(a.What, b.What) })
 	return damaged, err
 }
 

@@ -1,4 +1,4 @@
-package recovery
+package archive
 
 // A checkpoint is a manifest and the chunks that it names by their hashes. The manifest is written last and removed first, so a
 // reader that sees it finds every chunk. Writers and readers share a lock on the archive, and pruning needs that lock alone,
@@ -14,17 +14,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
-	"io/fs"
-	"os"
 	"slices"
 	"strings"
 
-	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/sync/aside"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/internal/ahead"
 	"github.com/holdfast-rollup/holdfast/sync/internal/batches"
 )
 
@@ -41,9 +38,9 @@ const (
 // Errors about checkpoints.
 var (
 	// ErrManifest is wrapped by every error about a manifest's content.
-	ErrManifest = errors.New("recovery: not a checkpoint's manifest")
+	ErrManifest = errors.New("archive: not a checkpoint's manifest")
 	// ErrNoCheckpoint: the archive has no such checkpoint.
-	ErrNoCheckpoint = errors.New("recovery: no such checkpoint")
+	ErrNoCheckpoint = errors.New("archive: no such checkpoint")
 	// ErrDamaged is wrapped by every error about stored bytes that differ from the written ones.
 	ErrDamaged = batches.ErrDamaged
 )
@@ -113,8 +110,8 @@ type Manifest struct {
 // Name is the checkpoint's name, unique in an archive.
 func (m *Manifest) Name() string { return fmt.Sprintf("%s-%016x-%016x", m.Lineage, m.Batch, m.Index) }
 
-// isBook says whether the checkpoint holds the order book that a history began with.
-func (m *Manifest) isBook() bool { return m.Batch == 0 && m.Root != Digest{} }
+// IsBook says whether the checkpoint holds the order book that a history began with.
+func (m *Manifest) IsBook() bool { return m.Batch == 0 && m.Root != Digest{} }
 
 func (c *Checkpoints) manifestName(name string) string { return c.prefix + name + manifestSuffix }
 
@@ -221,7 +218,7 @@ func (c *Checkpoints) Create(ctx context.Context, s Source) (_ *Manifest, t Tran
 	}
 	raw, err := json.MarshalIndent(m, "", " ")
 	if err != nil {
-		return nil, t, fmt.Errorf("recovery: encode manifest: %w", err)
+		return nil, t, fmt.Errorf("archive: encode manifest: %w", err)
 	}
 	if err = c.archive.Put(ctx, c.manifestName(m.Name()), raw); err != nil {
 		return nil, t, err
@@ -261,7 +258,7 @@ func (c *Checkpoints) store(ctx context.Context, m *Manifest, s Source, in io.Re
 			break
 		}
 		if err != nil {
-			return t, fmt.Errorf("recovery: read snapshot: %w", err)
+			return t, fmt.Errorf("archive: read snapshot: %w", err)
 		}
 		whole.Write(chunk)
 		sum := sha256.Sum256(chunk)
@@ -294,16 +291,17 @@ type Listed struct {
 	Err      error     // why it cannot be read
 }
 
-// checkpointName is what a checkpoint's name tells without its manifest.
-type checkpointName struct {
-	lineage      [16]byte
-	batch, index uint64
+// ParsedName is what a checkpoint's name tells without its manifest.
+type ParsedName struct {
+	Lineage      [16]byte
+	Batch, Index uint64
 }
 
-func parseCheckpointName(name string) (n checkpointName, ok bool) {
+// ParseName parses the result of [Manifest.Name].
+func ParseName(name string) (n ParsedName, ok bool) {
 	var lineage []byte
-	_, err := fmt.Sscanf(name, "%x-%x-%x", &lineage, &n.batch, &n.index)
-	copy(n.lineage[:], lineage)
+	_, err := fmt.Sscanf(name, "%x-%x-%x", &lineage, &n.Batch, &n.Index)
+	copy(n.Lineage[:], lineage)
 	return n, err == nil
 }
 
@@ -311,14 +309,15 @@ func parseCheckpointName(name string) (n checkpointName, ok bool) {
 // The caller must then not conclude that those batches have no checkpoint.
 func Unread(list []Listed, first, last uint64) error {
 	for _, l := range list {
-		if n, ok := parseCheckpointName(l.Name); ok && first <= n.batch && n.batch <= last && mayPass(l.Err) {
-			return fmt.Errorf("%w: %w", errUnread, l.Err)
+		if n, ok := ParseName(l.Name); ok && first <= n.Batch && n.Batch <= last && MayPass(l.Err) {
+			return fmt.Errorf("%w: %w", ErrUnread, l.Err)
 		}
 	}
 	return nil
 }
 
-var errUnread = errors.New("a checkpoint that may be needed cannot be read")
+// ErrUnread says that a conclusion about checkpoints would be premature.
+var ErrUnread = errors.New("a checkpoint that may be needed cannot be read")
 
 // List returns all checkpoints, newest first: by batch, then by index, over all lineages.
 func (c *Checkpoints) List(ctx context.Context) ([]Listed, error) {
@@ -334,7 +333,7 @@ func (c *Checkpoints) List(ctx context.Context) ([]Listed, error) {
 		m, failed := c.Load(ctx, names[i])
 		return Listed{Name: names[i], Manifest: m}, failed
 	}
-	for l, failed := range readAhead(ctx, len(names), prefetch, load).all() {
+	for l, failed := range ahead.Read(ctx, len(names), ahead.Width, load).All() {
 		if ctx.Err() != nil {
 			err = ctx.Err()
 			break
@@ -382,191 +381,8 @@ func (c *Checkpoints) Load(ctx context.Context, name string) (*Manifest, error) 
 	return m, nil
 }
 
-// Open streams a checkpoint's snapshot. It checks each chunk before it returns a byte of it; a damaged one is a [*ChunkError].
-// Nothing can be pruned until the stream is closed. The error is ErrNoCheckpoint if the checkpoint was pruned after the manifest
-// was read.
-func (c *Checkpoints) Open(ctx context.Context, m *Manifest) (io.ReadCloser, error) {
-	release, err := c.hold(ctx, m)
-	if err != nil {
-		return nil, err
-	}
-	chunks := readAhead(ctx, len(m.Chunks), prefetch, func(ctx context.Context, i int) ([]byte, error) {
-		return readChunk(ctx, c.archive, m, i)
-	})
-	return &checkpointReader{m: m, chunks: chunks, whole: sha256.New(), release: release}, nil
-}
-
-// hold holds the archive for a reader of a checkpoint that is still there.
-func (c *Checkpoints) hold(ctx context.Context, m *Manifest) (release func() error, err error) {
-	if release, err = c.archive.Hold(ctx); err != nil {
-		return nil, err
-	}
-	if _, err = c.Load(ctx, m.Name()); err != nil {
-		return nil, errors.Join(err, release())
-	}
-	return release, nil
-}
-
-type checkpointReader struct {
-	m       *Manifest
-	chunks  *ahead[[]byte]
-	rest    []byte
-	whole   hash.Hash
-	err     error
-	release func() error // nil once it is closed
-}
-
-// Close implements io.Closer.
-func (r *checkpointReader) Close() error {
-	release := r.release
-	if release == nil {
-		return nil
-	}
-	r.release = nil
-	r.chunks.stop()
-	return release()
-}
-
-func (r *checkpointReader) Read(p []byte) (int, error) {
-	for len(r.rest) == 0 && r.err == nil {
-		r.err = r.advance()
-	}
-	if len(r.rest) == 0 {
-		return 0, r.err
-	}
-	n := copy(p, r.rest)
-	r.rest = r.rest[n:]
-	return n, nil
-}
-
-func (r *checkpointReader) advance() error {
-	chunk, ok := r.chunks.next()
-	if !ok {
-		if Digest(r.whole.Sum(nil)) != r.m.SHA256 {
-			return fmt.Errorf("%w: checkpoint %s: its chunks do not give its digest", ErrDamaged, r.m.Name())
-		}
-		return io.EOF
-	}
-	r.whole.Write(chunk.value)
-	r.rest = chunk.value
-	return chunk.err
-}
-
-func readChunk(ctx context.Context, archive *da.Archive, m *Manifest, i int) ([]byte, error) {
-	c := m.Chunks[i]
-	fail := &ChunkError{Checkpoint: m.Name(), Number: i, Object: chunkName(c.SHA256)}
-	b, err := archive.Get(ctx, chunkName(c.SHA256), maxChunk)
-	switch {
-	case errors.Is(err, da.ErrAbsent), errors.Is(err, da.ErrTooLarge):
-		fail.Reason = err
-	case err != nil:
-		return nil, err // an error of the store does not mean that the chunk is damaged
-	case int64(len(b)) != c.Bytes:
-		fail.Reason = fmt.Errorf("%d bytes, want %d", len(b), c.Bytes)
-	case sha256.Sum256(b) != c.SHA256:
-		fail.Reason = fmt.Errorf("hashes to %x", sha256.Sum256(b))
-	default:
-		return b, nil
-	}
-	return nil, fail
-}
-
-// Verified is the result of verifying a checkpoint.
-type Verified struct {
-	Summary fsm.SnapshotSummary
-	Damaged []*ChunkError // every damaged chunk
-}
-
-// Verify reads every chunk and lists the damaged ones. If there are none, it builds the state and compares its roots and digests
-// with the manifest's.
-func (c *Checkpoints) Verify(ctx context.Context, m *Manifest, config fsm.Config) (v Verified, err error) {
-	content, err := c.Open(ctx, m)
-	if err != nil {
-		return v, err
-	}
-	defer func() { err = errors.Join(err, content.Close()) }()
-	for i := range m.Chunks {
-		_, cerr := readChunk(ctx, c.archive, m, i)
-		if bad, ok := errors.AsType[*ChunkError](cerr); ok {
-			v.Damaged = append(v.Damaged, bad)
-		} else if cerr != nil {
-			return v, cerr
-		}
-	}
-	if len(v.Damaged) > 0 {
-		return v, v.Damaged[0]
-	}
-	if v.Summary, err = fsm.VerifySnapshot(config, content); err != nil {
-		if _, unread := io.Copy(io.Discard, content); mayPass(unread) { // the reader repeats a store's error
-			return v, unread
-		}
-		return v, fmt.Errorf("%w: checkpoint %s: %w", ErrDamaged, m.Name(), err)
-	}
-	p := v.Summary.Position
-	if p.Batch != m.Batch || p.Root != m.Root || hex.EncodeToString(p.Lineage[:]) != m.Lineage || p.Index != m.Index ||
-		v.Summary.HeaderHash != m.HeaderHash {
-		return v, fmt.Errorf("%w: checkpoint %s holds batch %d with root %x at index %d", ErrDamaged, m.Name(), p.Batch, p.Root, p.Index)
-	}
-	return v, nil
-}
-
-// Export writes a checkpoint's snapshot into a new file; if the file exists, the error is fs.ErrExist. It goes on from the file
-// that an interrupted export left: it checks the chunks in it, and reads only the others from the archive.
-func (c *Checkpoints) Export(ctx context.Context, m *Manifest, path string) (t Transfer, err error) {
-	release, err := c.hold(ctx, m)
-	if err != nil {
-		return t, err
-	}
-	defer func() { err = errors.Join(err, release()) }()
-	if _, err = os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
-		return t, errors.Join(fmt.Errorf("recovery: export: %w: %s; name another file", fs.ErrExist, path), err)
-	}
-	part := path + ".part"
-	f, err := os.OpenFile(part, os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		return t, fmt.Errorf("recovery: export: %w", err)
-	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	have, chunks, err := m.intact(f)
-	if err != nil {
-		return t, fmt.Errorf("recovery: export: %w", err)
-	}
-	if err = f.Truncate(have); err == nil {
-		_, err = f.Seek(have, io.SeekStart)
-	}
-	if err != nil {
-		return t, fmt.Errorf("recovery: export: %w", err)
-	}
-	t = Transfer{Bytes: m.Bytes, Moved: m.Bytes - have, Chunks: len(m.Chunks), Fresh: len(m.Chunks) - chunks}
-	for i := chunks; i < len(m.Chunks); i++ {
-		b, rerr := readChunk(ctx, c.archive, m, i)
-		if rerr == nil {
-			_, rerr = f.Write(b)
-		}
-		if rerr != nil {
-			return t, rerr
-		}
-	}
-	if err = f.Sync(); err != nil {
-		return t, fmt.Errorf("recovery: export: %w", err)
-	}
-	if err = durable.Rename(part, path); err != nil {
-		return t, fmt.Errorf("recovery: export: %w", err)
-	}
-	return t, nil
-}
-
-// intact returns how many bytes at the beginning of a file are intact chunks of the checkpoint, and how many chunks these are.
-func (m *Manifest) intact(f io.Reader) (bytes int64, chunks int, err error) {
-	for _, c := range m.Chunks {
-		b := make([]byte, c.Bytes)
-		if _, err := io.ReadFull(f, b); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || err == nil && sha256.Sum256(b) != c.SHA256 {
-			return bytes, chunks, nil
-		} else if err != nil {
-			return bytes, chunks, err
-		}
-		bytes += c.Bytes
-		chunks++
-	}
-	return bytes, chunks, nil
+// MayPass reports whether an error may be the store's, and not one of what it holds.
+func MayPass(err error) bool {
+	lasting := []error{ErrDamaged, ErrNoCheckpoint, da.ErrAbsent, da.ErrNoProvider, da.ErrTooLarge, fsm.ErrMinVersion}
+	return err != nil && !slices.ContainsFunc(lasting, func(e error) bool { return errors.Is(err, e) })
 }

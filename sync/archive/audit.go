@@ -1,4 +1,4 @@
-package recovery
+package archive
 
 // The cursor keeps only the newest entries of the audit trail. The archive has the others, in blocks of JSON lines.
 // Entries are numbered without gaps, so every leader writes the same block under the same name.
@@ -55,7 +55,7 @@ func WriteAudit(ctx context.Context, archive *da.Archive, lineage [16]byte, bloc
 	lines := json.NewEncoder(&content)
 	for _, e := range block {
 		if err := lines.Encode(auditLine(e)); err != nil {
-			return fmt.Errorf("recovery: encode audit entry %d: %w", e.Number, err)
+			return fmt.Errorf("archive: encode audit entry %d: %w", e.Number, err)
 		}
 	}
 	return archive.Put(ctx, name, content.Bytes())
