@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract/testdata"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/develop"
 )
@@ -112,7 +112,7 @@ func deployBehindGateway(t *testing.T, chain *embedded.Chain, production bool) (
 		ProgramVersion: 2, ContractVersion: layer1.ContractVersion2, Verifier: routed.Adapter,
 	}
 	if production {
-		_, empty, failed := recovery.EmptyBook(fsm.Config{})
+		_, empty, failed := replay.EmptyBook(fsm.Config{})
 		must(t, failed)
 		params.Guardian, params.Spare = embedded.DevAddress(guardianKey), direct.Adapter
 		params.Rollup, params.GenesisRoot = true, empty.Root

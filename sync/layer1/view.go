@@ -251,3 +251,12 @@ func (c *Client) explained(search func() error) (err error) {
 
 // MaxReorg is a number of blocks beyond which L1 is final: four of Ethereum's epochs.
 const MaxReorg = 128
+
+// FinalityBlock reads the safe or the finalized block. The result is zero if the chain has none yet.
+func (c *Client) FinalityBlock(ctx context.Context, at Tag) (Block, error) {
+	b, err := c.Block(ctx, at)
+	if errors.Is(err, ErrNoFinality) {
+		err = nil
+	}
+	return b, err
+}

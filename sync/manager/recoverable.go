@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // Recoverable says whether a recovery would find all that it needs.
@@ -49,7 +50,7 @@ func (m *Manager) RecoverStatus(ctx context.Context, progress Progress) (Recover
 	}
 	progress.tell("recover_status", 0, 0, "reading the newest checkpoint")
 	began := time.Now()
-	found, err := probe.Check(ctx, func(w recovery.Wanted, done, needed uint64) {
+	found, err := probe.Check(ctx, func(w replay.Wanted, done, needed uint64) {
 		if needed-done < aloneWindow || done%aloneWindow == 0 {
 			progress.tell("recover_status", done, needed, "batch %d", w.Number)
 		}
@@ -64,7 +65,7 @@ func (m *Manager) RecoverStatus(ctx context.Context, progress Progress) (Recover
 	if err == nil && m.l1 != nil {
 		out.Unprovable, err = archive.NewClaims(m.l1.contract, m.parts.DA.Archive()).Unprovable(ctx, m.parts.Machine)
 		out.Unprovable = out.Unprovable[:min(len(out.Unprovable), maxMissing)]
-		out.FromL1 = recovery.NewPublished(m.l1.contract, m.parts.DA.Beacon()).Describe(ctx)
+		out.FromL1 = replay.NewPublished(m.l1.contract, m.parts.DA.Beacon()).Describe(ctx)
 	}
 	return out, err
 }
@@ -103,11 +104,11 @@ func (r *replica) newProbe(ctx context.Context, cur *cursor.Cursor) (recovery.Pr
 		return recovery.Probe{}, err
 	}
 	probe := recovery.Probe{Set: r.parts.DA, Contract: contract, Last: seen.State.LastCommitted}
-	probe.After = func(n uint64) ([]recovery.Wanted, error) {
+	probe.After = func(n uint64) ([]replay.Wanted, error) {
 		commits, failed := contract.CommitsAfter(ctx, seen, n, cur.Follow().Finalized.Number)
-		wanted := make([]recovery.Wanted, len(commits))
+		wanted := make([]replay.Wanted, len(commits))
 		for i, e := range commits {
-			wanted[i] = recovery.Wanted{
+			wanted[i] = replay.Wanted{
 				Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref, TxHash: e.TxHash, Block: e.Block,
 			}
 		}
@@ -126,8 +127,8 @@ func (r *replica) newLocalProbe(ctx context.Context, cur *cursor.Cursor) recover
 	} else if first, err := r.parts.Machine.SealedHeader(1); err == nil {
 		probe.Genesis = first.Header.PreRoot
 	}
-	probe.After = func(n uint64) ([]recovery.Wanted, error) {
-		wanted := make([]recovery.Wanted, probe.Last-n)
+	probe.After = func(n uint64) ([]replay.Wanted, error) {
+		wanted := make([]replay.Wanted, probe.Last-n)
 		var hash cursor.Hash
 		for k := probe.Last; k > n; k-- {
 			if record, ok := cur.Batch(k); ok {
@@ -139,7 +140,7 @@ func (r *replica) newLocalProbe(ctx context.Context, cur *cursor.Cursor) recover
 				}
 				hash = child.ParentHash
 			}
-			wanted[k-n-1] = recovery.Wanted{
+			wanted[k-n-1] = replay.Wanted{
 				Number: k, HeaderHash: hash, Ref: cursor.Ref{Provider: uint8(da.ProviderArchive)},
 			}
 		}

@@ -35,6 +35,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
+	"github.com/holdfast-rollup/holdfast/sync/watcher"
 )
 
 const (
@@ -353,7 +355,7 @@ func (a *aged) restore(delay time.Duration) cost {
 // watch runs a new watcher, whose archive is a copy of the exchange's, until it is ready.
 func (a *aged) watch(delay time.Duration) cost {
 	ctx, client := a.tb.Context(), a.dial()
-	f, err := recovery.OpenFollower(ctx, recovery.FollowerConfig{
+	f, err := watcher.Open(ctx, watcher.Config{
 		Client: client, Contract: layer1.NewContract(client, a.genesis().Contract), DA: a.bucket(), Machine: fastConfig(),
 	})
 	a.check(err)
@@ -370,9 +372,9 @@ func (a *aged) watch(delay time.Duration) cost {
 // probe returns the estimate of `verify recoverable`.
 func (a *aged) probe(c recovery.Config) time.Duration {
 	ctx, began := a.tb.Context(), time.Now()
-	probe := recovery.Probe{Set: c.Set, Contract: c.Contract, Last: a.earlier + anHour, After: func(n uint64) (all []recovery.Wanted, _ error) {
+	probe := recovery.Probe{Set: c.Set, Contract: c.Contract, Last: a.earlier + anHour, After: func(n uint64) (all []replay.Wanted, _ error) {
 		for n++; n <= a.earlier+anHour; n++ {
-			all = append(all, recovery.Wanted{Number: n, HeaderHash: a.commit(n).HeaderHash})
+			all = append(all, replay.Wanted{Number: n, HeaderHash: a.commit(n).HeaderHash})
 		}
 		return all, nil
 	}}

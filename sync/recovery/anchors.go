@@ -5,11 +5,11 @@ package recovery
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // readAnchors reads the commits from the last finalized batch on, at the latest block, and puts L1's position into the
@@ -28,7 +28,7 @@ func (p *Plan) readAnchors(ctx context.Context) (committed uint64, err error) {
 	if err != nil {
 		return 0, fmt.Errorf("recovery: read the anchors: %w", err)
 	}
-	p.history, p.chain.genesis = h, h.GenesisRoot
+	p.history, p.chain.Genesis = h, h.GenesisRoot
 	r.L1Block, r.L1Last, r.Verified, r.Finalized = h.Block.Number, h.State.LastCommitted, h.State.LastVerified, verified
 	r.L1HeaderHash, r.L1Warning = hexOf(h.State.LastHash[:]), layer1.AgeWarning(h.Block.TimeMs)
 	for committed = h.After; committed < r.L1Last && h.Commit(committed+1).Block <= final.Number; {
@@ -57,29 +57,20 @@ func (p *Plan) reach(ctx context.Context, n uint64) error {
 	}
 	earlier := now.Commits[:have-want]
 	p.history.Commits, p.history.After = slices.Concat(earlier, p.history.Commits), want
-	if p.chain.unknown == have { // it has a target
-		wanted := make([]Wanted, len(earlier))
+	if p.chain.Unknown == have { // it has a target
+		wanted := make([]replay.Wanted, len(earlier))
 		for i, e := range earlier {
-			wanted[i] = wantedOf(e)
+			wanted[i] = replay.WantedOf(e)
 		}
-		p.chain.wanted, p.chain.unknown = append(wanted, p.chain.wanted...), want
+		p.chain.Wanted, p.chain.Unknown = append(wanted, p.chain.Wanted...), want
 	}
 	return nil
 }
 
 // finalized returns the finalized block, and the last batch that was verified at it.
 func finalized(ctx context.Context, c *layer1.Contract, now layer1.Inspection) (b layer1.Block, n uint64, err error) {
-	if b, err = finalityBlock(ctx, c.Client(), layer1.Finalized); err == nil {
+	if b, err = c.Client().FinalityBlock(ctx, layer1.Finalized); err == nil {
 		n, err = c.VerifiedAt(ctx, b, now)
 	}
 	return b, n, err
-}
-
-// finalityBlock reads the safe or the finalized block. The result is zero if the chain has none yet.
-func finalityBlock(ctx context.Context, c *layer1.Client, at layer1.Tag) (layer1.Block, error) {
-	b, err := c.Block(ctx, at)
-	if errors.Is(err, layer1.ErrNoFinality) {
-		err = nil
-	}
-	return b, err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // ErrNoRoot says that the archive holds no batch that ends at the root.
@@ -64,11 +65,11 @@ func (p *Plan) planArchived(ctx context.Context) error {
 // replay needs a checkpoint of that batch or a later one.
 func (p *Plan) planFromArchive(ctx context.Context, all map[[32]byte]batch.Header, tip batch.Header) error {
 	var broken error
-	p.chain.wanted, p.chain.genesis, broken = walkParents(ctx, p.config.Set.Archive(), all, tip)
-	if len(p.chain.wanted) == 0 || errors.Is(broken, da.ErrUnreachable) || ctx.Err() != nil {
+	p.chain.Wanted, p.chain.Genesis, broken = walkParents(ctx, p.config.Set.Archive(), all, tip)
+	if len(p.chain.Wanted) == 0 || errors.Is(broken, da.ErrUnreachable) || ctx.Err() != nil {
 		return cmp.Or(broken, context.Cause(ctx))
 	}
-	p.chain.unknown, p.starts = p.chain.wanted[0].Number-1, nil
+	p.chain.Unknown, p.starts = p.chain.Wanted[0].Number-1, nil
 	err := p.chooseStarts(ctx, "")
 	if broken == nil {
 		return err
@@ -99,9 +100,9 @@ func endingAt(all map[[32]byte]batch.Header, root [32]byte) (found []batch.Heade
 // with it.
 func walkParents(
 	ctx context.Context, store *da.Archive, all map[[32]byte]batch.Header, tip batch.Header,
-) (wanted []Wanted, genesis [32]byte, err error) {
+) (wanted []replay.Wanted, genesis [32]byte, err error) {
 	for h := tip; ; {
-		wanted = append(wanted, Wanted{Number: h.Number, HeaderHash: h.Hash()})
+		wanted = append(wanted, replay.Wanted{Number: h.Number, HeaderHash: h.Hash()})
 		if h.Number == 1 {
 			slices.Reverse(wanted)
 			return wanted, h.PreRoot, nil
@@ -111,7 +112,7 @@ func walkParents(
 			parent, err = store.Header(ctx, h.ParentHash)
 		}
 		if err != nil {
-			wanted = append(wanted, Wanted{Number: h.Number - 1, HeaderHash: h.ParentHash})
+			wanted = append(wanted, replay.Wanted{Number: h.Number - 1, HeaderHash: h.ParentHash})
 			slices.Reverse(wanted)
 			return wanted, genesis, fmt.Errorf("batch %d, which batch %d names: %w", h.Number-1, h.Number, err)
 		}

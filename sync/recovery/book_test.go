@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // aBook returns a book with the records of setup and so many bids.
@@ -189,7 +190,7 @@ func TestTheBookIsNeeded(t *testing.T) {
 	_, _, err = c.Create(t.Context(), archive.Source{Snapshot: &snapshot, Term: 1, Node: "init", NowMs: w.ms})
 	w.check(err)
 	_, _, err = w.run("latest", "genesis", nil)
-	if !errors.Is(err, recovery.ErrNoBook) || !strings.Contains(err.Error(), "holdfast market book archive") {
+	if !errors.Is(err, replay.ErrNoBook) || !strings.Contains(err.Error(), "holdfast market book archive") {
 		t.Errorf("without the book: %v", err)
 	}
 }
@@ -206,7 +207,7 @@ func TestTheEmptyBookNeedsNoCheckpoint(t *testing.T) {
 	w.check(w.set.Archive().Remove(t.Context(), "checkpoints/"+list[0].Name+".json"))
 	probed, err := recovery.Probe{
 		Set: w.set, Last: 1, Genesis: sealed.Header.PreRoot,
-		After: func(uint64) ([]recovery.Wanted, error) { return []recovery.Wanted{{Number: 1}}, nil },
+		After: func(uint64) ([]replay.Wanted, error) { return []replay.Wanted{{Number: 1}}, nil },
 	}.Check(t.Context(), nil)
 	if err != nil || probed.Name != "genesis" || len(probed.Needed) != 1 {
 		t.Errorf("a probe starts at %+v, %v", probed, err)

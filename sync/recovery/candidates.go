@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // candidate is a whole state that a recovery may continue with.
@@ -111,7 +112,7 @@ func (p *Plan) add(ctx context.Context, c *candidate) error {
 	}
 	if of, want := c.status.Genesis, p.config.Genesis; decide.Foreign(of, want) != "" {
 		return fmt.Errorf("%w: %s is of contract %x on chain %d, the configuration names %x on chain %d",
-			ErrUnanchored, c.name, of.Contract, of.ChainID, want.Contract, want.ChainID)
+			replay.ErrUnanchored, c.name, of.Contract, of.ChainID, want.Contract, want.ChainID)
 	}
 	p.candidates = append(p.candidates, c)
 	return nil
@@ -164,25 +165,3 @@ type writerSink struct{ io.Writer }
 func (writerSink) ID() string    { return "" }
 func (writerSink) Cancel() error { return nil }
 func (writerSink) Close() error  { return nil }
-
-// piped streams what a function writes. Closing the stream waits until the function has returned.
-func piped(write func(io.Writer) error) io.ReadCloser {
-	r, w := io.Pipe()
-	written := make(chan struct{})
-	go func() {
-		defer close(written)
-		_ = w.CloseWithError(write(w)) // the reader gets the error
-	}()
-	return pipe{r, written}
-}
-
-type pipe struct {
-	*io.PipeReader
-	written <-chan struct{}
-}
-
-func (p pipe) Close() error {
-	err := p.PipeReader.Close()
-	<-p.written
-	return err
-}

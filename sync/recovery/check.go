@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // A dry run promises only what a run can do. So a check reads the same sources as a run, and compares them with the same hashes.
@@ -39,7 +40,7 @@ func (p *Plan) Check(ctx context.Context) error {
 
 // withWaysBack returns the error of a replay that could not fetch its next batch, with the ways back.
 func (p *Plan) withWaysBack(ctx context.Context, cause error, state *fsm.Replayer) error {
-	failed := fmt.Errorf("%w: %w", errUnfetched, cause)
+	failed := fmt.Errorf("%w: %w", replay.ErrUnfetched, cause)
 	after, _ := state.Newest()
 	gaps, err := p.gaps(ctx, after)
 	if err != nil || len(gaps) == 0 {
@@ -59,33 +60,28 @@ func describeGaps(gaps []Gap) string {
 	return fmt.Sprintf("%d payloads of %s are missing", count, Gap{First: gaps[0].First, Last: gaps[len(gaps)-1].Last})
 }
 
-// unanswered reports whether a source failed without saying that it lacks the payload.
-func unanswered(err error) bool {
-	return !errors.Is(err, da.ErrAbsent) && !errors.Is(err, da.ErrNoProvider)
-}
-
 // gaps fetches the payloads after a batch, and returns those that no source gives. It ends at a source that does not answer,
 // because each further request may take a whole timeout.
 func (p *Plan) gaps(ctx context.Context, after uint64) (gaps []Gap, err error) {
 	n := after
-	err = fetchEach(ctx, p.payload, p.chain.after(after), func(got Fetched) error {
+	err = replay.FetchEach(ctx, p.payload, p.chain.After(after), func(got replay.Fetched) error {
 		n++
 		p.config.Progress(Progress{
-			Stage: StagePayloads, Done: n - after, Total: p.chain.last() - after, Bytes: got.bytes,
+			Stage: StagePayloads, Done: n - after, Total: p.chain.Last() - after, Bytes: got.Bytes,
 		})
 		switch k := len(gaps) - 1; {
-		case got.err == nil:
-		case unanswered(got.err):
-			gaps = append(gaps, Gap{First: n, Last: n, Why: got.err.Error(), err: got.err})
-			return errUnfetched
+		case got.Err == nil:
+		case replay.Unanswered(got.Err):
+			gaps = append(gaps, Gap{First: n, Last: n, Why: got.Err.Error(), err: got.Err})
+			return replay.ErrUnfetched
 		case k >= 0 && gaps[k].Last == n-1:
 			gaps[k].Last = n
 		default:
-			gaps = append(gaps, Gap{First: n, Last: n, Why: got.err.Error(), err: got.err})
+			gaps = append(gaps, Gap{First: n, Last: n, Why: got.Err.Error(), err: got.Err})
 		}
 		return nil
 	})
-	if errors.Is(err, errUnfetched) {
+	if errors.Is(err, replay.ErrUnfetched) {
 		err = context.Cause(ctx)
 	}
 	return gaps, err
@@ -94,13 +90,13 @@ func (p *Plan) gaps(ctx context.Context, after uint64) (gaps []Gap, err error) {
 // waysBack returns what an operator can do about the gaps, those that lose nothing first.
 func (p *Plan) waysBack(ctx context.Context, gaps []Gap) (ways []string) {
 	first, last := gaps[0], gaps[len(gaps)-1]
-	if unanswered(last.err) {
+	if replay.Unanswered(last.err) {
 		return []string{fmt.Sprintf("a source of batch %d does not answer and may still have it: bring it back, and run this again; later batches were not examined", last.First)}
 	}
 	if name, ok := p.checkpointAfter(ctx, last.Last); ok && !p.span {
 		ways = append(ways, fmt.Sprintf("begin after the missing batches: `holdfast recover checkpoint %s`", name))
 	}
-	wanted := p.chain.after(first.First - 1)[0]
+	wanted := p.chain.After(first.First - 1)[0]
 	switch da.ProviderID(wanted.Ref.Provider) { //nolint:exhaustive // L1 names no other place for the rest
 	case da.ProviderBlob:
 		ways = append(ways, fmt.Sprintf("batch %d was published in blobs: add to da.beacon a consensus client or a blob archive that still has them", first.First))

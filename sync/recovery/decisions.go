@@ -70,7 +70,7 @@ func (p *Plan) inherit(ctx context.Context, whole *fsm.Remains) (err error) {
 
 // recovered returns the facts that need no further reads.
 func (p *Plan) recovered(whole *fsm.Remains) decide.Recovered {
-	r := decide.Recovered{Newest: p.chain.last()}
+	r := decide.Recovered{Newest: p.chain.Last()}
 	if d := p.learned.newest.Decisions; d != nil {
 		r.Decided = decidedBy(d, whole)
 		// A plan that uses every source has compared the state with L1, as the lost cluster's halts asked.
@@ -150,23 +150,23 @@ func rollbacksBetween(earlier, later *fsm.Decisions) []cursor.RollbackRecord {
 // shared returns the newest accepted sequence up to which the recovered history is that of some batches.
 func (p *Plan) shared(ctx context.Context, batches []batch.Header) (uint64, error) {
 	for _, h := range slices.Backward(batches) {
-		if h.Number > p.chain.last() {
+		if h.Number > p.chain.Last() {
 			continue
 		}
 		if err := p.reach(ctx, h.Number); err != nil {
 			return 0, err
 		}
-		if h.Number <= p.chain.unknown {
+		if h.Number <= p.chain.Unknown {
 			continue
 		}
-		w := p.chain.after(h.Number - 1)[0]
+		w := p.chain.After(h.Number - 1)[0]
 		if w.HeaderHash == h.Hash() {
 			return h.LastSequence, nil
 		}
 		// Without the header this batch's keys are lost, so its last source must have answered.
-		recovered, err := p.reader().Header(ctx, w.commit())
+		recovered, err := p.reader().Header(ctx, w.Commit())
 		_, silent := errors.AsType[*layer1.TransportError](err)
-		if _, few := errors.AsType[*layer1.QuorumError](err); silent || few || !w.onL1() && archive.MayPass(err) {
+		if _, few := errors.AsType[*layer1.QuorumError](err); silent || few || !w.OnL1() && archive.MayPass(err) {
 			return 0, fmt.Errorf("recovery: read the header of batch %d: %w", h.Number, err)
 		}
 		if last := decide.Shared(h, recovered); last > 0 {

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // origin is a source of decisions. A leader's record has no other remains.
@@ -46,7 +47,7 @@ type learned struct {
 
 // reread repeats a failed read of the archive, but only once if it keeps reaching its deadline.
 func reread[T any](ctx context.Context, p *Plan, l *learned, read func() (T, error)) (T, error) {
-	value, err := repeat(ctx, read, func(repeats int, err error) bool {
+	value, err := replay.Repeat(ctx, read, func(repeats int, err error) bool {
 		if l.down = l.down || repeats > 0 && errors.Is(err, context.DeadlineExceeded); l.down || !archive.MayPass(err) {
 			return false
 		}

@@ -1,4 +1,4 @@
-// Package recovery brings back the state of a lost cluster. Every recovery is a [Request] to [NewPlan]: a goal, and the
+// Package recovery is the recovery manager: it brings back the state of a lost cluster. Every recovery is a [Request] to [NewPlan]: a goal, and the
 // sources that it may use. [PlanNewest] asks for every source, [PlanL1] for L1 and the DA providers, and [PlanDA] for
 // the archive alone. The package also reads and proves a span of time without touching the cluster ([PlanSpan]).
 //
@@ -24,10 +24,8 @@
 //
 // A run keeps its progress in a work directory, which it locks, and may be interrupted in any step:
 //
-//  1. The plan lists the header hashes from the nearest start to the target (anchors.go, chain.go), and the states at
-//     which the replay may begin (start.go): checkpoints of the history, the newest first, and then batch 0. A [Probe]
-//     and a [Follower] choose their starts in the same way (starter.go).
-//     Only a checkpoint's newest sealed version is used,
+//  1. The plan lists the header hashes from the nearest start to the target (anchors.go), and the states at which
+//     the replay may begin (start.go), in the order of package replay. Only a checkpoint's newest sealed version is used,
 //     because L1 anchors its root; nothing proves its open batch and its sessions. The state at batch 0 is empty, or a book
 //     that the contract was created with. A book is a checkpoint of batch 0, and retention never removes it.
 //  2. The run loads the first intact start. The report names damaged sources, which are left as they are.
@@ -60,17 +58,11 @@
 // recovery trusts its sources. While a recovered cluster is closed, a longer history of its predecessor replaces
 // its own.
 //
-// # Following L1
-//
-// A [Follower] runs steps 1 to 3 without end, for a watcher. It keeps an [fsm.Mirror] at the newest batch that L1 holds
-// (follower.go), copies each payload into an archive of its own (follower_batches.go), and saves its state there as
-// checkpoints (follower_checkpoints.go). It draws no lineage and sends nothing to L1.
-//
 // # Published checkpoints
 //
 // [PackFinalized] packs the state of a finalized batch for L1, together with the header and the indices of each batch
-// that has unclaimed withdrawals. [Published] finds and checks such checkpoints, and says what a rebuild
-// from L1 alone needs (needs.go). They have no decisions, sessions or symbols, because no root covers those.
+// that has unclaimed withdrawals. [replay.Published] finds and checks such checkpoints, and says what a rebuild
+// from L1 alone needs. They have no decisions, sessions or symbols, because no root covers those.
 //
 // # Retention of payloads
 //

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // beginChain begins the chain with L1's batches, or without an L1 with the newest state's last batch.
@@ -63,8 +64,8 @@ func (p *Plan) beginWithoutL1() error {
 	}
 	p.candidates, p.lineage = []*candidate{c}, c.status.Lineage
 	n, root := c.status.Batch, c.status.Root
-	if p.chain.genesis = root; n > 0 {
-		p.chain = headerChain{unknown: n - 1, wanted: []Wanted{{Number: n, HeaderHash: c.hash}}}
+	if p.chain.Genesis = root; n > 0 {
+		p.chain = replay.Chain{Unknown: n - 1, Wanted: []replay.Wanted{{Number: n, HeaderHash: c.hash}}}
 	}
 	p.Report.Batch, p.Report.HeaderHash, p.Report.Root = n, hexOf(c.hash[:]), hexOf(root[:])
 	return nil
@@ -92,9 +93,9 @@ func (p *Plan) findFirstCluster(ctx context.Context) error {
 // gather returns the facts that do not depend on the candidates' content.
 func (p *Plan) gather(ctx context.Context) (f decide.Facts, err error) {
 	var end batch.Header
-	if n := p.chain.last(); n > 0 {
-		f.EndHash = p.chain.hashOf(n)
-		end, _ = p.reader().Header(ctx, p.chain.after(n - 1)[0].commit()) // Check reports a batch that is needed
+	if n := p.chain.Last(); n > 0 {
+		f.EndHash = p.chain.HashOf(n)
+		end, _ = p.reader().Header(ctx, p.chain.After(n - 1)[0].Commit()) // Check reports a batch that is needed
 	}
 	if f.EndSequence, f.AsItIs = end.LastSequence, p.request.Goal == SurvivorsState; f.AsItIs {
 		return f, nil
@@ -222,10 +223,10 @@ func lastTrade(transitions []command.Transition, end uint64) uint64 {
 func (p *Plan) stateOf(ctx context.Context, c *candidate) (decide.State, error) {
 	s := decide.State{
 		Source: c.source(), Batch: c.status.Batch, Hash: c.hash, Unfit: c.unfit,
-		OtherBook: c.status.Batch == 0 && c.status.Root != p.chain.genesis,
+		OtherBook: c.status.Batch == 0 && c.status.Root != p.chain.Genesis,
 	}
 	s.Sealed = slices.DeleteFunc(slices.Clone(c.Batches), func(h batch.Header) bool {
-		return h.Number <= p.chain.last() || h.Number > s.Batch
+		return h.Number <= p.chain.Last() || h.Number > s.Batch
 	})
 	if p.request.OnlySealed {
 		s.Unfit = decide.Unsealed
@@ -289,11 +290,11 @@ func (p *Plan) laterBatches(ctx context.Context, end batch.Header) (later []batc
 	lineages := p.knownLineages()
 	for _, hash := range slices.SortedFunc(maps.Keys(found), compareHashes) {
 		h := found[hash]
-		if h.Number <= p.chain.last() || h.PayloadKind != batch.PayloadTransitions ||
+		if h.Number <= p.chain.Last() || h.PayloadKind != batch.PayloadTransitions ||
 			!slices.Contains(lineages, h.Lineage) {
 			continue
 		}
-		if _, err := p.payload(ctx, archived(h).commit()); err == nil {
+		if _, err := p.payload(ctx, archived(h).Commit()); err == nil {
 			later = append(later, h)
 		} else if errors.Is(err, da.ErrAbsent) {
 			p.Report.refuse(fmt.Sprintf("batch %d", h.Number), err)
@@ -319,7 +320,7 @@ func (p *Plan) addHeaders(
 	known, since := map[[32]byte]bool{}, time.UnixMilli(end.SealTimeMs).Add(-storedSlack)
 	unknown := func(hash [32]byte, _ da.Entry) bool { return !known[hash] && found[hash].Number == 0 }
 	read := func(wanted func([32]byte, da.Entry) bool) error {
-		for _, w := range p.chain.wanted {
+		for _, w := range p.chain.Wanted {
 			known[w.HeaderHash] = true
 		}
 		headers, unread, err := archive.Headers(ctx, store, wanted)
@@ -353,8 +354,8 @@ func (p *Plan) addHeaders(
 
 func compareHashes(a, b [32]byte) int { return slices.Compare(a[:], b[:]) }
 
-func archived(h batch.Header) Wanted {
-	return Wanted{Number: h.Number, HeaderHash: h.Hash(), Ref: da.ArchiveRef(h)}
+func archived(h batch.Header) replay.Wanted {
+	return replay.Wanted{Number: h.Number, HeaderHash: h.Hash(), Ref: da.ArchiveRef(h)}
 }
 
 // addArchivedStates adds those of the holders' newest checkpoints and recovered states that may change a plan.

@@ -27,6 +27,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/internal/membucket"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
+	"github.com/holdfast-rollup/holdfast/sync/watcher"
 )
 
 // flaky is a bucket that drops the connections of some reads in a row.
@@ -104,7 +106,7 @@ func (w *world) failEachRead(operation func(*da.Set) (string, error)) {
 	if reads == 0 {
 		w.t.Fatal("the operation reads nothing")
 	}
-	lasting := []error{da.ErrAbsent, archive.ErrDamaged, recovery.ErrNoBook, archive.ErrNoCheckpoint}
+	lasting := []error{da.ErrAbsent, archive.ErrDamaged, replay.ErrNoBook, archive.ErrNoCheckpoint}
 	for i := range 3 * reads {
 		n, burst := 1+i/3, []int64{1, 3, 1000}[i%3]
 		bucket.left.Store(n)
@@ -193,8 +195,8 @@ func TestAFailedReadLosesNoPayload(t *testing.T) {
 	history, err := w.contract.HistoryAfter(t.Context(), seen, 0)
 	w.check(err)
 	first, probe := history.Commits[0], recovery.Probe{Set: set, Contract: w.contract}
-	err = probe.Fetch(t.Context(), []recovery.Wanted{{Number: 1, HeaderHash: first.HeaderHash, Ref: first.Ref, TxHash: first.TxHash}},
-		func(recovery.Wanted, *batch.Header) { t.Error("the probe gives a verdict") })
+	err = probe.Fetch(t.Context(), []replay.Wanted{{Number: 1, HeaderHash: first.HeaderHash, Ref: first.Ref, TxHash: first.TxHash}},
+		func(replay.Wanted, *batch.Header) { t.Error("the probe gives a verdict") })
 	if err == nil || errors.Is(err, da.ErrAbsent) {
 		t.Errorf("a probe of an archive that is down: %v", err)
 	}
@@ -231,7 +233,7 @@ func TestAFailedReadLosesNoCheckpoint(t *testing.T) {
 		})
 	}
 	w.failEachRead(func(set *da.Set) (string, error) { // a watcher finds the book
-		f, err := recovery.OpenFollower(ctx, recovery.FollowerConfig{
+		f, err := watcher.Open(ctx, watcher.Config{
 			Client: w.client, Contract: w.contract, Source: set.Archive(),
 			DA: da.Config{Primary: da.ProviderArchive, ArchiveURL: "file://" + t.TempDir()},
 		})

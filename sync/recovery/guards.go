@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/internal/deadline"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
@@ -276,7 +277,7 @@ func CheckStopped(ctx context.Context, c Config) error {
 		first, err = archive.ReadMarks(ctx, store, seen.State.Lineage, by, seen.State.Submitter)
 	}
 	if err == nil {
-		err = pause(ctx, wait-max(0, time.Since(time.UnixMilli(first.Latest.TimeMs))))
+		err = deadline.Sleep(ctx, wait-max(0, time.Since(time.UnixMilli(first.Latest.TimeMs))))
 	}
 	if err == nil {
 		next, err = archive.ReadMarks(ctx, store, seen.State.Lineage, by, seen.State.Submitter)

@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // requests returns one request of each kind, by the way of its report.
@@ -199,8 +200,8 @@ func TestARunFailsForNoReasonThatItsDryRunMissed(t *testing.T) {
 		request recovery.Request
 		want    error
 	}{
-		"a survivor behind L1":          {stateOf(behind), recovery.ErrUnanchored},
-		"a survivor with another batch": {stateOf(forked), recovery.ErrUnanchored},
+		"a survivor behind L1":          {stateOf(behind), replay.ErrUnanchored},
+		"a survivor with another batch": {stateOf(forked), replay.ErrUnanchored},
 		"a target below L1":             {first, recovery.ErrBelowL1},
 	} {
 		config := w.guarded()

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/internal/ahead"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // handover returns the facts that the new lineage begins with, among them L1's position. If there is a guardian, it takes the
@@ -94,7 +95,7 @@ func (p *Plan) renewWhole(ctx context.Context) (*renewed, error) {
 // can roll its batch back.
 func (p *Plan) releasedPayload(ctx context.Context) func(batch.Header) ([]byte, error) {
 	return func(h batch.Header) ([]byte, error) {
-		got, err := p.payload(ctx, archived(h).commit())
+		got, err := p.payload(ctx, archived(h).Commit())
 		if errors.Is(err, da.ErrAbsent) {
 			p.refusedPayload(fmt.Sprintf("batch %d in the archive", h.Number), err)
 			return nil, nil
@@ -125,7 +126,7 @@ func (p *Plan) readStanding(ctx context.Context, s *fsm.Standing) error {
 		return fmt.Errorf("recovery: read where L1 stands: %w", err)
 	}
 	if now.HeaderHash != s.HeaderHash {
-		return fmt.Errorf("%w: L1 now holds header %x of batch %d", ErrUnanchored, now.HeaderHash, s.Committed)
+		return fmt.Errorf("%w: L1 now holds header %x of batch %d", replay.ErrUnanchored, now.HeaderHash, s.Committed)
 	}
 	_, verified, err := finalized(ctx, c, now)
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/internal/deadline"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -71,20 +72,11 @@ func (j Joiner) Join(ctx context.Context) error {
 			said = wait.Error()
 			j.Logger.WarnContext(ctx, "the replica waits for L1 to confirm a recovered state", "error", wait)
 		}
-		if err = pause(ctx, takeOverPoll); err != nil {
+		if err = deadline.Sleep(ctx, takeOverPoll); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-time.After(d):
-		return nil
-	}
 }
 
 // SetAsideFor names the subdirectory to which a replica moves its history when it joins a lineage.
@@ -109,7 +101,7 @@ func (j Joiner) offers(ctx context.Context, own storage.Examination) (offers []*
 		if err == nil {
 			offers, err = j.readOffers(ctx, own, names)
 		}
-		if err == nil || pause(listing, joinPause) != nil {
+		if err == nil || deadline.Sleep(listing, joinPause) != nil {
 			return offers, err
 		}
 	}

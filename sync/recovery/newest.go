@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // planFromStates completes a plan that has the caller's candidates.
@@ -40,7 +41,7 @@ func (p *Plan) planFromStates(ctx context.Context) error {
 	if facts.AsItIs && planned.Replay != "" {
 		return fmt.Errorf("%w: %s cannot continue from L1's batch %d, because %s; continue from L1 with "+
 			"`holdfast recover --config FILE --survivor DIR`",
-			ErrUnanchored, p.candidates[0].name, p.Report.L1Last, planned.Replay)
+			replay.ErrUnanchored, p.candidates[0].name, p.Report.L1Last, planned.Replay)
 	}
 	p.follow(planned, facts)
 	if err = p.learnEarlier(ctx); err != nil {
@@ -111,7 +112,7 @@ func (p *Plan) holdsUnsealed(ctx context.Context, c *candidate, path []batch.Hea
 
 // transitionsOf reads the transitions of a batch that L1 lacks.
 func (p *Plan) transitionsOf(ctx context.Context, h batch.Header) ([]command.Transition, error) {
-	got, err := p.payload(ctx, archived(h).commit())
+	got, err := p.payload(ctx, archived(h).Commit())
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +128,7 @@ func (p *Plan) follow(planned decide.Planned, f decide.Facts) {
 	p.lineage, p.sequence, p.unanchored = planned.Lineage, planned.Sequence, planned.Path
 	for _, h := range planned.Path {
 		w := archived(h)
-		p.chain.wanted = append(p.chain.wanted, w)
+		p.chain.Wanted = append(p.chain.Wanted, w)
 		p.Report.Batch, p.Report.HeaderHash, p.Report.Root = h.Number, hexOf(w.HeaderHash[:]), hexOf(h.PostRoot[:])
 	}
 	for _, lineage := range f.Holders {
@@ -157,14 +158,14 @@ func (p *Plan) continueWhole(c *candidate) {
 // planReplay plans to rebuild the state from the nearest start.
 func (p *Plan) planReplay(ctx context.Context) error {
 	p.Close()
-	if p.request.UsesEverySource() && p.chain.last() == 0 && p.chain.genesis == [32]byte{} {
+	if p.request.UsesEverySource() && p.chain.Last() == 0 && p.chain.Genesis == [32]byte{} {
 		return fmt.Errorf("%w, and no other source has a history: begin a new cluster instead", ErrNothing)
 	}
 	for _, c := range p.candidates {
 		s := &c.status
 		err := p.checkLazily(archive.Listed{Manifest: &archive.Manifest{Batch: s.Batch, Root: s.Root, HeaderHash: c.hash}})
 		switch {
-		case s.Batch == 0 && s.Root == [32]byte{} && p.chain.genesis == s.Root:
+		case s.Batch == 0 && s.Root == [32]byte{} && p.chain.Genesis == s.Root:
 			p.starts = append(p.starts, start{name: "genesis"})
 		case err != nil:
 			p.Report.refuse(c.name, err)
@@ -173,7 +174,7 @@ func (p *Plan) planReplay(ctx context.Context) error {
 		}
 	}
 	if p.request.UsesEverySource() && p.config.Contract != nil {
-		p.published = NewPublished(p.config.Contract, p.config.Set.Beacon())
+		p.published = replay.NewPublished(p.config.Contract, p.config.Set.Beacon())
 	}
 	if p.config.Contract == nil {
 		p.orderStarts(ctx, false)

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 const (
@@ -80,7 +81,7 @@ func (p *Plan) offerSigner() (layer1.Signer, error) {
 
 // keepState writes a recovered state to the archive.
 func (p *Plan) keepState(ctx context.Context, s *renewed) (*archive.Manifest, error) {
-	content := piped(s.write)
+	content := replay.Piped(s.write)
 	m, _, err := archive.RecoveredStates(p.config.Set.Archive()).Create(ctx,
 		archive.Source{Snapshot: content, Term: s.term, Node: "recovery", NowMs: time.Now().UnixMilli()})
 	if err = errors.Join(err, content.Close()); err != nil {

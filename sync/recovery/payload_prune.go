@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // A payload leaves the archive only if no recovery of the newest state and no claim needs it. Its batch is final, holds no
@@ -54,7 +55,7 @@ func PrunePayloads(ctx context.Context, c Config, before time.Time, dryRun bool)
 		out.Checkpoints = append(out.Checkpoints, s.manifest.Name())
 	}
 	oldest := bases[standIns-1].batch
-	names, err := oldPayloads(ctx, store, p.chain.wanted[:oldest-1], before, &out)
+	names, err := oldPayloads(ctx, store, p.chain.Wanted[:oldest-1], before, &out)
 	if err != nil || dryRun || len(names) == 0 {
 		return out, err
 	}
@@ -68,7 +69,7 @@ func PrunePayloads(ctx context.Context, c Config, before time.Time, dryRun bool)
 		}
 	}
 	// The mark comes first, so that no replica takes a pruned payload for a lost one.
-	if err = archive.MarkPruned(ctx, store, out.Last, p.chain.hashOf); err != nil {
+	if err = archive.MarkPruned(ctx, store, out.Last, p.chain.HashOf); err != nil {
 		return out, err
 	}
 	if err = store.RemoveBatches(ctx, names...); err != nil {
@@ -76,7 +77,7 @@ func PrunePayloads(ctx context.Context, c Config, before time.Time, dryRun bool)
 	}
 	var unpinned []string
 	for _, s := range p.starts {
-		if s.manifest != nil && s.batch < oldest && p.chain.checkStart(archive.Listed{Manifest: s.manifest}) == nil { // not another history's
+		if s.manifest != nil && s.batch < oldest && p.chain.CheckStart(archive.Listed{Manifest: s.manifest}) == nil { // not another history's
 			unpinned = append(unpinned, s.manifest.Name())
 		}
 	}
@@ -105,7 +106,7 @@ func (p *Plan) bases(ctx context.Context) (found []start, err error) {
 }
 
 // oldPayloads returns the names of those objects of some batches that may be removed, and counts them in out.
-func oldPayloads(ctx context.Context, store *da.Archive, of []Wanted, before time.Time, out *PrunedPayloads) ([]string, error) {
+func oldPayloads(ctx context.Context, store *da.Archive, of []replay.Wanted, before time.Time, out *PrunedPayloads) ([]string, error) {
 	all, _, err := archive.Headers(ctx, store, nil) // an object that cannot be read stays
 	if err != nil {
 		return nil, err

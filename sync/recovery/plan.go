@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // Planning reads L1's events, manifests and headers. It reads no payload and no state, except the evidence that the caller names.
@@ -25,16 +26,12 @@ import (
 
 // Errors of recoveries.
 var (
-	// ErrUnanchored: the rebuilt state is not the one that L1 anchors.
-	ErrUnanchored = errors.New("recovery: not the state that L1 anchors")
 	// ErrBelowL1: L1 holds batches above the target, so a cluster cannot go on from the target.
 	ErrBelowL1 = errors.New("recovery: L1 holds batches above the target")
 	// ErrMoved: L1 has changed since the plan was made, so a new plan is needed.
 	ErrMoved = errors.New("recovery: L1 has moved on since the plan was made")
 	// ErrNothing: L1 holds no batch up to the target, and no book that the history began with.
 	ErrNothing = errors.New("recovery: nothing is anchored")
-	// ErrNoBook: the history began with a book, and the archive does not hold it.
-	ErrNoBook = errors.New("recovery: the archive does not hold the book that this history began with")
 	// ErrQuarantined: a named directory has a state that the other replicas did not share.
 	ErrQuarantined = errors.New("it is quarantined, because its replica computed another root than the majority")
 	// ErrBusy: another run uses the work directory.
@@ -103,7 +100,7 @@ type Plan struct {
 	refusal *RefusedError
 	span    bool           // it reads a span of time, so it inherits nothing, and archives nothing
 	history layer1.History // zero without an L1
-	chain   headerChain
+	chain   replay.Chain
 	starts  []start  // to be tried in order
 	hidden  error    // an outage that may hide a further start
 	keep    uint64   // from this batch on, the state keeps every batch's version
@@ -113,10 +110,10 @@ type Plan struct {
 	holders [][16]byte
 	warned  sync.Once
 
-	published  *Published     // nil unless the replay may begin at a checkpoint on L1
-	unanchored []batch.Header // the end of the chain that L1 lacks
-	sequence   uint64         // the newest transition that is recovered; 0 if only the replay will show it
-	corrected  [][16]byte     // the later holders, whose recoveries the plan corrects
+	published  *replay.Published // nil unless the replay may begin at a checkpoint on L1
+	unanchored []batch.Header    // the end of the chain that L1 lacks
+	sequence   uint64            // the newest transition that is recovered; 0 if only the replay will show it
+	corrected  [][16]byte        // the later holders, whose recoveries the plan corrects
 	learned    *learned
 	earlier    *learned // what the cluster of lineage had decided, if a successor has the newest decisions
 	inherits   fsm.Inheritance
@@ -139,10 +136,10 @@ func newPlan(c Config, r Request) *Plan {
 
 // want makes L1's batch n the target. The history must reach it.
 func (p *Plan) want(n uint64) {
-	e := layer1.CommitEvent{PostRoot: p.chain.genesis} // batch 0 has no commit
-	p.chain.unknown = p.history.After
+	e := layer1.CommitEvent{PostRoot: p.chain.Genesis} // batch 0 has no commit
+	p.chain.Unknown = p.history.After
 	for _, e = range p.history.Commits[:n-p.history.After] {
-		p.chain.wanted = append(p.chain.wanted, wantedOf(e))
+		p.chain.Wanted = append(p.chain.Wanted, replay.WantedOf(e))
 	}
 	p.Report.Batch, p.Report.HeaderHash, p.Report.Root = n, hexOf(e.HeaderHash[:]), hexOf(e.PostRoot[:])
 }
@@ -171,7 +168,7 @@ func (p *Plan) planAnchored(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if n == 0 && p.chain.genesis == ([32]byte{}) {
+	if n == 0 && p.chain.Genesis == ([32]byte{}) {
 		return fmt.Errorf("%w up to %s: begin a new cluster instead", ErrNothing, target)
 	}
 	p.want(n)
@@ -182,7 +179,7 @@ func (p *Plan) planAnchored(ctx context.Context) error {
 		}
 	}
 	if from == "" {
-		p.published = NewPublished(c.Contract, c.Set.Beacon())
+		p.published = replay.NewPublished(c.Contract, c.Set.Beacon())
 	}
 	if err := p.chooseStarts(ctx, from); err != nil {
 		return err
@@ -204,9 +201,9 @@ func (p *Plan) describe(ctx context.Context) {
 func (p *Plan) measure(s start) {
 	r := &p.Report
 	r.From, r.FromBatch = s.name, s.batch
-	r.Batches = p.chain.last() - s.batch
+	r.Batches = p.chain.Last() - s.batch
 	r.Bytes, r.Sources = 0, nil
-	for _, w := range p.chain.after(s.batch) {
+	for _, w := range p.chain.After(s.batch) {
 		r.Bytes += int64(w.Ref.Bytes)
 	}
 	payloads := r.Bytes

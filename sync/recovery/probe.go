@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // Probe reads what a recovery would read, and is meant for a running replica. Unlike [Plan.Check] it loads no state,
@@ -22,15 +22,15 @@ type Probe struct {
 	Last     uint64           // the batch to recover
 	Genesis  [32]byte         // the root before batch 1: zero, or a book's
 	// After returns the batches from n+1 to Last.
-	After func(n uint64) ([]Wanted, error)
+	After func(n uint64) ([]replay.Wanted, error)
 }
 
 // ProbedStart is the start that a recovery would choose.
 type ProbedStart struct {
-	Name    string   // as in [Report.From]; empty if the history needs its book and no checkpoint is intact
-	Needed  []Wanted // the batches after it
-	Damaged []string // the checkpoints that it would try first, each with the cause
-	Bytes   int64    // of the checkpoint; one on L1 is compressed
+	Name    string          // as in [Report.From]; empty if the history needs its book and no checkpoint is intact
+	Needed  []replay.Wanted // the batches after it
+	Damaged []string        // the checkpoints that it would try first, each with the cause
+	Bytes   int64           // of the checkpoint; one on L1 is compressed
 }
 
 // Expected estimates a recovery from this start, without its take-over. transitions are those of the needed batches, and
@@ -49,24 +49,24 @@ type ProbeVerdict struct {
 // Check finds the start, and fetches the batches after it. If one is missing, it continues at a later checkpoint on L1,
 // as a recovery does. It fails if the verdict depends on a source that does not answer. Unless progress is nil, it is
 // called after each batch, with how many of the needed ones are done.
-func (p Probe) Check(ctx context.Context, progress func(w Wanted, done, needed uint64)) (v ProbeVerdict, _ error) {
+func (p Probe) Check(ctx context.Context, progress func(w replay.Wanted, done, needed uint64)) (v ProbeVerdict, _ error) {
 	r := &probeRun{Probe: p}
 	if p.Contract != nil {
-		r.published = NewPublished(p.Contract, p.Set.Beacon())
-		r.published.discards = true
+		r.published = replay.NewPublished(p.Contract, p.Set.Beacon())
+		r.published.Discards = true
 	}
 	t, err := r.begin(ctx)
 	if err != nil {
 		return v, err
 	}
 	if r.opened.Name == "" {
-		return ProbeVerdict{ProbedStart: r.opened}, r.unreadFrom(0, t.facts)
+		return ProbeVerdict{ProbedStart: r.opened}, r.unreadFrom(0, t.Facts)
 	}
-	_ = t.replay(ctx, func() (uint64, error) { // v and err have the result
+	_ = t.Replay(ctx, func() (uint64, error) { // v and err have the result
 		v = ProbeVerdict{ProbedStart: r.opened}
 		from := p.Last - uint64(len(v.Needed))
 		reached := from
-		err = p.Fetch(ctx, v.Needed, func(w Wanted, header *batch.Header) {
+		err = p.Fetch(ctx, v.Needed, func(w replay.Wanted, header *batch.Header) {
 			if reached = w.Number; header == nil {
 				v.Missing = append(v.Missing, w.Number)
 			} else {
@@ -83,7 +83,7 @@ func (p Probe) Check(ctx context.Context, progress func(w Wanted, done, needed u
 	})
 	if err == nil && len(v.Missing) > 0 {
 		last := slices.Max(v.Missing)
-		if err = r.unreadFrom(last, t.facts); err != nil {
+		if err = r.unreadFrom(last, t.Facts); err != nil {
 			err = fmt.Errorf("recovery: no provider has batch %d, and %w", last, err)
 		}
 	}
@@ -94,14 +94,14 @@ func (p Probe) Check(ctx context.Context, progress func(w Wanted, done, needed u
 type probeRun struct {
 	Probe
 	list      []archive.Listed
-	published *Published // nil if the checkpoints on L1 are not read
-	keep      uint64     // a recovered cluster needs all batches from this one on; 0 without an L1
+	published *replay.Published // nil if the checkpoints on L1 are not read
+	keep      uint64            // a recovered cluster needs all batches from this one on; 0 without an L1
 	opened    ProbedStart
 	outage    error // that has ended the last search for a published checkpoint
 }
 
 // begin opens the first usable start, if there is one.
-func (r *probeRun) begin(ctx context.Context) (t starter, err error) {
+func (r *probeRun) begin(ctx context.Context) (t replay.Starter, err error) {
 	if r.list, err = archive.NewCheckpoints(r.Set.Archive()).List(ctx); err != nil {
 		return t, fmt.Errorf("recovery: list the checkpoints: %w", err)
 	}
@@ -116,27 +116,27 @@ func (r *probeRun) begin(ctx context.Context) (t starter, err error) {
 		}
 		r.keep = max(final, 1)
 	}
-	t.facts = publishedFacts(r.published, final, r.Last)
-	t.facts.Stored, t.facts.Empty = batchesOf(r.list), startsAtGenesis(r.Genesis, r.Last)
-	t.open = func(place decide.Start) error {
+	t.Facts = publishedFacts(r.published, final, r.Last)
+	t.Facts.Stored, t.Facts.Empty = replay.BatchesOf(r.list), replay.StartsAtGenesis(r.Genesis, r.Last)
+	t.Open = func(place replay.Start) error {
 		switch {
 		case place.Last > r.Last:
-			return errNoStart
-		case place.Kind == decide.Stored:
+			return replay.ErrNoStart
+		case place.Kind == replay.Stored:
 			return r.openCheckpoint(ctx, r.list[place.Index])
-		case place.Kind == decide.Empty:
-			return abort(r.beginAt("genesis", 0, 0))
+		case place.Kind == replay.Empty:
+			return replay.Abort(r.beginAt("genesis", 0, 0))
 		}
 		return r.openPublished(ctx, place)
 	}
-	if err = t.first(ctx, decide.Starts(t.facts)); errors.Is(err, errNoStart) {
+	if err = t.First(ctx, replay.Order(t.Facts)); errors.Is(err, replay.ErrNoStart) {
 		err = context.Cause(ctx)
 	}
 	return t, err
 }
 
 // unreadFrom returns an error if a checkpoint of batch n or later may exist, so that an outage does not pass for a loss.
-func (r *probeRun) unreadFrom(n uint64, facts decide.StartFacts) error {
+func (r *probeRun) unreadFrom(n uint64, facts replay.StartFacts) error {
 	if r.outage != nil && n <= facts.Finalized {
 		return fmt.Errorf("%w: %w", archive.ErrUnread, r.outage)
 	}
@@ -153,18 +153,18 @@ func (r *probeRun) beginAt(name string, number uint64, size int64) error {
 
 // openPublished checks the checkpoints on L1. A recovery from one also needs the event of every earlier commit
 // ([Plan.adoptPublished]). Nodes drop the oldest logs first, so the probe asks only for the first of those events.
-func (r *probeRun) openPublished(ctx context.Context, place decide.Start) error {
-	found, err := r.published.newest(ctx, place, func(string, error) {})
+func (r *probeRun) openPublished(ctx context.Context, place replay.Start) error {
+	found, err := r.published.Newest(ctx, place, func(string, error) {})
 	if err == nil {
 		if _, err = r.Contract.CommitOfBatch(ctx, 1); err != nil {
-			err = fmt.Errorf("%s needs the commits from batch 1 on: %w", found.name, err)
+			err = fmt.Errorf("%s needs the commits from batch 1 on: %w", found.Name, err)
 		}
 	}
 	if err == nil {
-		err = r.beginAt(found.name, found.Header.Number, int64(found.size))
+		err = r.beginAt(found.Name, found.Header.Number, int64(found.Size))
 	}
-	if r.outage = nil; err != nil && !errors.Is(err, errNoStart) {
-		r.outage, err = err, errNoStart
+	if r.outage = nil; err != nil && !errors.Is(err, replay.ErrNoStart) {
+		r.outage, err = err, replay.ErrNoStart
 	}
 	return err
 }
@@ -174,51 +174,51 @@ func (r *probeRun) openCheckpoint(ctx context.Context, l archive.Listed) (err er
 	s := &r.opened
 	damaged := func(cause error) error {
 		s.Damaged = append(s.Damaged, fmt.Sprintf("%s: %v", l.Name, cause))
-		return errNoStart
+		return replay.ErrNoStart
 	}
 	m := l.Manifest
 	switch {
 	case archive.MayPass(l.Err): // unreadFrom reports it, if the verdict depends on it
-		return errNoStart
+		return replay.ErrNoStart
 	case m == nil:
 		return damaged(l.Err)
 	case m.Batch > r.Last:
-		return errNoStart
+		return replay.ErrNoStart
 	}
-	chain := headerChain{unknown: max(m.Batch, 1) - 1, genesis: r.Genesis}
-	if chain.wanted, err = r.After(chain.unknown); err != nil {
-		return abort(err)
+	chain := replay.Chain{Unknown: max(m.Batch, 1) - 1, Genesis: r.Genesis}
+	if chain.Wanted, err = r.After(chain.Unknown); err != nil {
+		return replay.Abort(err)
 	}
-	if chain.checkStart(l) != nil {
-		return errNoStart // of another history
+	if chain.CheckStart(l) != nil {
+		return replay.ErrNoStart // of another history
 	}
 	switch content, failed := archive.NewCheckpoints(r.Set.Archive()).Inspect(ctx, m); {
 	case errors.Is(failed, archive.ErrDamaged):
 		return damaged(failed)
 	case errors.Is(failed, archive.ErrNoCheckpoint): // it was pruned meanwhile
-		return errNoStart
+		return replay.ErrNoStart
 	case failed != nil:
-		return abort(failed)
+		return replay.Abort(failed)
 	case checkKeeps(content.OldestBatch, r.keep, m.Batch) != nil:
-		return errNoStart
+		return replay.ErrNoStart
 	}
-	s.Name, s.Needed, s.Bytes = "checkpoint "+l.Name, chain.after(m.Batch), m.Bytes
+	s.Name, s.Needed, s.Bytes = "checkpoint "+l.Name, chain.After(m.Batch), m.Bytes
 	return nil
 }
 
 // Fetch fetches batches as a recovery does, and calls fn for each in turn. The header is nil if every source answered
 // that it lacks the batch. A source that does not answer is an error.
-func (p Probe) Fetch(ctx context.Context, needed []Wanted, fn func(Wanted, *batch.Header)) error {
+func (p Probe) Fetch(ctx context.Context, needed []replay.Wanted, fn func(replay.Wanted, *batch.Header)) error {
 	next := 0
-	fetch := persistently(BatchReader{Set: p.Set, Contract: p.Contract}.Payload)
-	return fetchEach(ctx, fetch, needed, func(got Fetched) error {
+	fetch := replay.Persistently(replay.BatchReader{Set: p.Set, Contract: p.Contract}.Payload)
+	return replay.FetchEach(ctx, fetch, needed, func(got replay.Fetched) error {
 		w := needed[next]
 		next++
 		switch {
-		case got.err == nil:
+		case got.Err == nil:
 			fn(w, &got.Header)
-		case unanswered(got.err):
-			return got.err
+		case replay.Unanswered(got.Err):
+			return got.Err
 		default:
 			fn(w, nil)
 		}

@@ -24,6 +24,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // probe returns a probe of the batches that L1 holds now.
@@ -33,9 +34,9 @@ func (w *world) probe() recovery.Probe {
 	w.check(err)
 	history, err := w.contract.HistoryAfter(w.t.Context(), seen, 0)
 	w.check(err)
-	after := func(n uint64) (all []recovery.Wanted, _ error) {
+	after := func(n uint64) (all []replay.Wanted, _ error) {
 		for _, e := range history.Commits[n:] {
-			all = append(all, recovery.Wanted{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref})
+			all = append(all, replay.Wanted{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref})
 		}
 		return all, nil
 	}
@@ -221,7 +222,7 @@ func TestAnEndpointHidesAPublishedCheckpoint(t *testing.T) {
 			_, ran = plan.Run(t.Context())
 		}
 		for _, err := range []error{probed, checked, ran} {
-			if err == nil || errors.Is(err, recovery.ErrNoBook) || !strings.Contains(err.Error(), "pruned history") {
+			if err == nil || errors.Is(err, replay.ErrNoBook) || !strings.Contains(err.Error(), "pruned history") {
 				t.Errorf("%s: the probe says %v; the dry run %v; the run %v", name, probed, checked, ran)
 				break
 			}

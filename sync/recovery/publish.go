@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/internal/published"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // ErrNothingToPublish says that every build knows the newest finalized state.
@@ -24,18 +25,18 @@ func PackFinalized(ctx context.Context, c Config) (_ *layer1.Posting, unprovable
 		return nil, nil, err
 	}
 	n := p.Report.Finalized
-	if n == 0 && !needsBook(p.chain.genesis) {
+	if n == 0 && !replay.NeedsBook(p.chain.Genesis) {
 		return nil, nil, ErrNothingToPublish
 	}
 	p.want(n)
-	p.keep, p.published = max(n, 1), NewPublished(c.Contract, c.Set.Beacon())
+	p.keep, p.published = max(n, 1), replay.NewPublished(c.Contract, c.Set.Beacon())
 	if err = p.chooseStarts(ctx, ""); err != nil {
 		return nil, nil, err
 	}
 	claims := archive.NewClaims(c.Contract, c.Set.Archive())
 	rebuilt, err := p.fromIntact(ctx, func(s start, state *fsm.Replayer) (uint64, error) {
 		spans := s.spans
-		failed := p.execute(ctx, state, s.batch, func(got Fetched) (unread error) {
+		failed := p.execute(ctx, state, s.batch, func(got replay.Fetched) (unread error) {
 			spans, unread = appendSpan(spans, state, got.Header)
 			return unread
 		})
@@ -46,7 +47,7 @@ func PackFinalized(ctx context.Context, c Config) (_ *layer1.Posting, unprovable
 	if err != nil {
 		return nil, nil, err
 	}
-	newest, err := p.chain.checkEnd(rebuilt)
+	newest, err := p.chain.CheckEnd(rebuilt)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -20,6 +20,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
+	"github.com/holdfast-rollup/holdfast/sync/watcher"
 )
 
 const stranger = 5
@@ -54,9 +56,9 @@ func (w *world) emptyArchive() {
 	w.open()
 }
 
-func (w *world) needs() recovery.Needs {
+func (w *world) needs() replay.Needs {
 	w.t.Helper()
-	needs, err := recovery.NewPublished(w.contract, w.set.Beacon()).Needs(w.t.Context())
+	needs, err := replay.NewPublished(w.contract, w.set.Beacon()).Needs(w.t.Context())
 	w.check(err)
 	return needs
 }
@@ -91,7 +93,7 @@ func TestPublishedCheckpointReplacesTheArchive(t *testing.T) {
 		t.Errorf("before: %+v", needs)
 	}
 	w.post(w.pack())
-	if needs := w.needs(); needs.From != 4 || needs.Left() != recovery.Forever {
+	if needs := w.needs(); needs.From != 4 || needs.Left() != replay.Forever {
 		t.Errorf("after: %+v", needs)
 	}
 	w.primary = da.ProviderCalldata
@@ -135,15 +137,15 @@ func TestPublishedBookInBlobs(t *testing.T) {
 	if needs := w.needs(); needs.Book || needs.Left() > retention || needs.Left() < retention-time.Hour {
 		t.Errorf("%+v", needs)
 	}
-	withBeacon := func(c *recovery.FollowerConfig) {
+	withBeacon := func(c *watcher.Config) {
 		c.DA.Beacon.Endpoints, c.Hash = []string{w.chain.BeaconURL()}, kzg.NewProver().Hash
 	}
 	w.follow(t.TempDir(), "", withBeacon).reaches(2, 2)
-	if _, err := w.follow(t.TempDir(), "").Step(t.Context()); !errors.Is(err, recovery.ErrNoBook) ||
+	if _, err := w.follow(t.TempDir(), "").Step(t.Context()); !errors.Is(err, replay.ErrNoBook) ||
 		!strings.Contains(err.Error(), "--beacon") {
 		t.Errorf("without a consensus client: %v", err)
 	}
-	if says := recovery.NewPublished(w.contract, nil).Describe(t.Context()); !strings.Contains(says, "--beacon") {
+	if says := replay.NewPublished(w.contract, nil).Describe(t.Context()); !strings.Contains(says, "--beacon") {
 		t.Errorf("without a consensus client, a rebuild needs %s", says)
 	}
 	w.check(w.chain.ExpireBlobs(w.chain.Head().Number))
@@ -261,7 +263,7 @@ func TestPartialPublicationIsNotListed(t *testing.T) {
 
 func TestNeedsInWords(t *testing.T) {
 	const now = 1e12
-	for says, needs := range map[string]recovery.Needs{
+	for says, needs := range map[string]replay.Needs{
 		"the book that":                  {Book: true, NowMs: now},
 		"an archive, because":            {OffChain: 1, NowMs: now},
 		"only L1":                        {NowMs: now},
@@ -337,7 +339,7 @@ func TestIncompletePublishedCheckpointIsTheLastResort(t *testing.T) {
 func TestNeedsOfAMixedHistory(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, da.ProviderCalldata, batch.PayloadTransitions)
-	reader := recovery.NewPublished(w.contract, nil)
+	reader := replay.NewPublished(w.contract, nil)
 	for i, provider := range []da.ProviderID{da.ProviderCalldata, da.ProviderArchive, da.ProviderCalldata} {
 		w.primary = provider
 		w.open()

@@ -12,12 +12,13 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 const (
 	// PublishWithin is the time left from which a checkpoint is due. It leaves three days for high fees and failures
 	// before [RebuildWarning].
-	PublishWithin = RebuildWarning + 3*24*time.Hour
+	PublishWithin = replay.RebuildWarning + 3*24*time.Hour
 	// PublishSpacing is the least time between two checkpoints of one account. It is shorter than their usual distance,
 	// and bounds the cost if a checkpoint stays due, for example because no consensus client returns its blobs.
 	PublishSpacing = 7 * 24 * time.Hour
@@ -42,9 +43,9 @@ type Publisher struct {
 	// Caps returns the highest prices at which a checkpoint is begun or continued.
 	Caps func() cost.Prices
 
-	onL1     *Published      // it remembers which checkpoints and commits it has read
-	blind    int             // failures in a row to read the needs
-	packed   *layer1.Posting // nil unless it is incomplete on L1
+	onL1     *replay.Published // it remembers which checkpoints and commits it has read
+	blind    int               // failures in a row to read the needs
+	packed   *layer1.Posting   // nil unless it is incomplete on L1
 	packedAt time.Time
 	paid     int      // bytes of it that are on L1
 	lacking  []uint64 // the unclaimed withdrawals whose batches it lacks
@@ -56,7 +57,7 @@ func (p *Publisher) PublishIfDue(
 	ctx context.Context, signer layer1.Signer, finalized uint64, sent func(c *layer1.Posting, part int),
 ) error {
 	if p.onL1 == nil {
-		p.onL1 = NewPublished(p.Contract, p.Set.Beacon())
+		p.onL1 = replay.NewPublished(p.Contract, p.Set.Beacon())
 	}
 	left, err := p.left(ctx)
 	if err != nil || left >= p.Within {
@@ -140,8 +141,8 @@ func (p *Publisher) packNewest(ctx context.Context, finalized uint64, left time.
 	if err != nil {
 		return nil, nil, err
 	}
-	after := Needs{From: n, NowMs: seen.Block.TimeMs}
-	if err = p.onL1.addPayloads(ctx, seen, &after); err != nil {
+	after := replay.Needs{From: n, NowMs: seen.Block.TimeMs}
+	if err = p.onL1.AddPayloads(ctx, seen, &after); err != nil {
 		return nil, nil, err
 	}
 	if after.Left() <= left {

@@ -9,6 +9,8 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/sync/internal/batches"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // rebuild replays from the first start that is intact.
@@ -21,7 +23,7 @@ func (p *Plan) rebuild(ctx context.Context) (*fsm.Replayer, error) {
 		if err != nil {
 			return s.batch, err
 		}
-		p.Report.From, p.Report.FromBatch, p.Report.Batches = s.name, s.batch, p.chain.last()-s.batch
+		p.Report.From, p.Report.FromBatch, p.Report.Batches = s.name, s.batch, p.chain.Last()-s.batch
 		err = p.replay(ctx, state, s.batch)
 		reached, _ := state.Newest()
 		return reached, err
@@ -46,7 +48,7 @@ func (p *Plan) prepare(ctx context.Context, s start, state *fsm.Replayer) error 
 // at intervals.
 func (p *Plan) replay(ctx context.Context, state *fsm.Replayer, after uint64) error {
 	saved, archiving := time.Now(), !p.span
-	err := p.execute(ctx, state, after, func(got Fetched) error {
+	err := p.execute(ctx, state, after, func(got replay.Fetched) error {
 		if source := "payloads came from " + got.Source; !slices.Contains(p.Report.Sources, source) {
 			p.Report.Sources = append(p.Report.Sources, source)
 		}
@@ -73,30 +75,30 @@ func (p *Plan) replay(ctx context.Context, state *fsm.Replayer, after uint64) er
 
 // execute fetches and executes every batch after the given one, and calls done after each. If a payload is missing, the error
 // names the ways back.
-func (p *Plan) execute(ctx context.Context, state *fsm.Replayer, after uint64, done func(Fetched) error) error {
+func (p *Plan) execute(ctx context.Context, state *fsm.Replayer, after uint64, done func(replay.Fetched) error) error {
 	next := after + 1
-	return fetchEach(ctx, p.payload, p.chain.after(after), func(got Fetched) error {
-		if p.Report.Bytes = got.bytes; got.unarchived != nil {
-			p.refusedPayload(fmt.Sprintf("batch %d in the archive", next), got.unarchived)
+	return replay.FetchEach(ctx, p.payload, p.chain.After(after), func(got replay.Fetched) error {
+		if p.Report.Bytes = got.Bytes; got.Unarchived != nil {
+			p.refusedPayload(fmt.Sprintf("batch %d in the archive", next), got.Unarchived)
 		}
 		next++
-		if got.err != nil {
-			return p.withWaysBack(ctx, got.err, state)
+		if got.Err != nil {
+			return p.withWaysBack(ctx, got.Err, state)
 		}
 		if _, err := state.Add(got.Header, got.Content); err != nil {
-			return fmt.Errorf("%w: batch %d: %w", ErrUnanchored, got.Header.Number, err)
+			return fmt.Errorf("%w: batch %d: %w", replay.ErrUnanchored, got.Header.Number, err)
 		}
 		p.Report.Transitions += uint64(got.Header.Transitions)
 		p.config.Progress(Progress{
-			Stage: StageReplay, Done: got.Header.Number - after, Total: p.chain.last() - after,
-			Bytes: got.bytes, Transitions: p.Report.Transitions,
+			Stage: StageReplay, Done: got.Header.Number - after, Total: p.chain.Last() - after,
+			Bytes: got.Bytes, Transitions: p.Report.Transitions,
 		})
 		return done(got)
 	})
 }
 
-func (p *Plan) reader() BatchReader {
-	r := BatchReader{Set: p.config.Set, Contract: p.config.Contract}
+func (p *Plan) reader() replay.BatchReader {
+	r := replay.BatchReader{Set: p.config.Set, Contract: p.config.Contract}
 	for _, c := range p.candidates {
 		r.Others = append(r.Others, c.payloads)
 	}
@@ -111,4 +113,9 @@ func (p *Plan) refusedPayload(what string, err error) {
 	p.warned.Do(func() {
 		p.config.Logger.Warn("a payload is not used, the next source is tried", "what", what, "error", err)
 	})
+}
+
+// payload reads a batch from any of the plan's sources.
+func (p *Plan) payload(ctx context.Context, commit layer1.CommitEvent) (batches.Batch, error) {
+	return replay.Persistently(p.reader().Payload)(ctx, commit)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // store opens an archive in a directory.
@@ -188,7 +189,7 @@ func TestRestoreRefuses(t *testing.T) {
 		t.Errorf("with a batch of L1 lost: %v", err)
 	}
 	config.Genesis.Contract[0]++
-	if _, err = recovery.NewPlan(t.Context(), config, restoreOf(b)); !errors.Is(err, recovery.ErrUnanchored) {
+	if _, err = recovery.NewPlan(t.Context(), config, restoreOf(b)); !errors.Is(err, replay.ErrUnanchored) {
 		t.Errorf("on another contract: %v", err)
 	}
 }

@@ -127,7 +127,7 @@ func (p *Plan) renew(ctx context.Context, index uint64) (*renewed, error) {
 	if err != nil {
 		return nil, err
 	}
-	newest, err := p.chain.checkEnd(state)
+	newest, err := p.chain.CheckEnd(state)
 	if err != nil {
 		return nil, err
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // A span of time is read and proved without touching a cluster. Beside the span's batches, only those between the nearest
@@ -92,10 +93,10 @@ func PlanSpan(ctx context.Context, c Config, fromMs, toMs int64, out string) (*S
 // start finds the nearest checkpoint at or below the batch before the span.
 func (s *SpanPlan) start(ctx context.Context) error {
 	p := s.plan
-	whole := p.chain.wanted
-	p.chain.wanted = whole[:s.Report.First-1]
+	whole := p.chain.Wanted
+	p.chain.Wanted = whole[:s.Report.First-1]
 	err := p.chooseStarts(ctx, "")
-	p.chain.wanted = whole
+	p.chain.Wanted = whole
 	if err != nil {
 		return err
 	}
@@ -160,20 +161,20 @@ func (s *SpanPlan) Run(ctx context.Context) (*SpanReport, error) {
 	if err := errors.Join(os.RemoveAll(s.out), os.Mkdir(s.out, 0o750)); err != nil {
 		return nil, fmt.Errorf("recovery: %w", err)
 	}
-	whole := p.chain.wanted
-	p.chain.wanted = whole[:s.Report.First-1]
+	whole := p.chain.Wanted
+	p.chain.Wanted = whole[:s.Report.First-1]
 	p.Report.Bytes = 0
 	before, err := p.rebuild(ctx)
 	if err != nil {
 		return nil, err
 	}
-	p.chain.wanted = whole
+	p.chain.Wanted = whole
 	read := p.Report.Bytes
 	if err = s.write(ctx, before); err != nil {
 		return nil, err
 	}
 	p.Report.Bytes += read
-	if _, err = p.chain.checkEnd(before); err != nil {
+	if _, err = p.chain.CheckEnd(before); err != nil {
 		return nil, err
 	}
 	for _, st := range p.starts {
@@ -196,14 +197,14 @@ func (s *SpanPlan) Run(ctx context.Context) (*SpanReport, error) {
 const spanDir = "range"
 
 // write executes the span's batches and writes their files.
-func (s *SpanPlan) write(ctx context.Context, replay *fsm.Replayer) (err error) {
+func (s *SpanPlan) write(ctx context.Context, rebuilt *fsm.Replayer) (err error) {
 	p := s.plan
-	if err = s.state(replay); err != nil {
+	if err = s.state(rebuilt); err != nil {
 		return err
 	}
 	w := &spanWriter{span: s, open: map[string]*bufio.Writer{}}
 	defer func() { err = errors.Join(err, w.close()) }()
-	view, err := replay.View()
+	view, err := rebuilt.View()
 	if err != nil {
 		return fmt.Errorf("recovery: %w", err)
 	}
@@ -212,10 +213,10 @@ func (s *SpanPlan) write(ctx context.Context, replay *fsm.Replayer) (err error) 
 	if err != nil {
 		return fmt.Errorf("recovery: %w", err)
 	}
-	if err = p.execute(ctx, replay, s.Report.First-1, func(got Fetched) error { return w.batch(ctx, got) }); err != nil {
+	if err = p.execute(ctx, rebuilt, s.Report.First-1, func(got replay.Fetched) error { return w.batch(ctx, got) }); err != nil {
 		return fmt.Errorf("recovery: read the span: %w", err)
 	}
-	return s.state(replay)
+	return s.state(rebuilt)
 }
 
 // state writes the newest state of the replay.
@@ -293,7 +294,7 @@ func (w *spanWriter) line(name string, v any) error {
 	return err
 }
 
-func (w *spanWriter) batch(ctx context.Context, got Fetched) error {
+func (w *spanWriter) batch(ctx context.Context, got replay.Fetched) error {
 	h := got.Header
 	e := w.span.plan.history.Commits[h.Number-1]
 	block, err := w.span.block(ctx, e.Block)
@@ -343,7 +344,7 @@ func (w *spanWriter) transitions(h batch.Header, payload []byte) error {
 		}
 	})
 	if err != nil {
-		return fmt.Errorf("%w: batch %d: %w", ErrUnanchored, h.Number, err)
+		return fmt.Errorf("%w: batch %d: %w", replay.ErrUnanchored, h.Number, err)
 	}
 	return failed
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/internal/published"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // start is where a replay can begin.
@@ -25,12 +26,12 @@ type start struct {
 	in        *archive.Checkpoints // that have the manifest; nil for the cluster's
 	directory string               // of a replica
 
-	place decide.Start     // for one on L1, batch is only what its publisher says, until it is loaded
+	place replay.Start     // for one on L1, batch is only what its publisher says, until it is loaded
 	spans []published.Span // of a checkpoint on L1
 }
 
 func (s start) published() bool {
-	return s.place.Kind == decide.Published || s.place.Kind == decide.AnyPublished
+	return s.place.Kind == replay.OnL1 || s.place.Kind == replay.AnyOnL1
 }
 
 // open streams the start's snapshot.
@@ -39,7 +40,7 @@ func (s start) open(ctx context.Context, c Config) (io.ReadCloser, error) {
 		return cmp.Or(s.in, archive.NewCheckpoints(c.Set.Archive())).Open(ctx, s.manifest)
 	}
 	if s.directory != "" {
-		return piped(func(w io.Writer) error {
+		return replay.Piped(func(w io.Writer) error {
 			m, _, err := loadNode(ctx, s.directory, c.Machine)
 			if err != nil {
 				return err
@@ -55,15 +56,27 @@ func (s start) open(ctx context.Context, c Config) (io.ReadCloser, error) {
 	return f, nil
 }
 
+// load loads the start, which must be on the chain.
+func (s start) load(ctx context.Context, c Config, chain *replay.Chain) (*fsm.Replayer, error) {
+	if s.batch == 0 && s.manifest == nil && s.directory == "" {
+		return replay.GenesisState(c.Machine, chain.Genesis)
+	}
+	in, err := s.open(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return chain.Load(c.Machine, in, s.batch)
+}
+
 // chooseStarts lists the states at which the replay may begin, the nearest first.
 func (p *Plan) chooseStarts(ctx context.Context, from string) error {
-	book, named := p.chain.genesis != ([32]byte{}), from != "" && from != "genesis"
+	book, named := p.chain.Genesis != ([32]byte{}), from != "" && from != "genesis"
 	if from == "" {
-		if s, hash, ok := p.work.saved(); ok && s.batch <= p.chain.last() {
+		if s, hash, ok := p.work.saved(); ok && s.batch <= p.chain.Last() {
 			if err := p.reach(ctx, s.batch); err != nil {
 				return err
 			}
-			if s.batch > p.chain.unknown && p.chain.hashOf(s.batch) == hash {
+			if s.batch > p.chain.Unknown && p.chain.HashOf(s.batch) == hash {
 				p.starts = append(p.starts, s)
 			}
 		}
@@ -73,7 +86,7 @@ func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 			return err
 		}
 	}
-	p.orderStarts(ctx, !named && startsAtGenesis(p.chain.genesis, p.chain.last()))
+	p.orderStarts(ctx, !named && replay.StartsAtGenesis(p.chain.Genesis, p.chain.Last()))
 	switch {
 	case len(p.starts) > 0:
 		return p.reach(ctx, p.starts[0].batch)
@@ -91,7 +104,7 @@ func (p *Plan) addCheckpoints(ctx context.Context, from string, named bool) erro
 		n, _ := archive.ParseName(l.Name)
 		return named && l.Name != from || from == "genesis" && n.Batch != 0
 	})
-	p.hidden = archive.Unread(list, 0, p.chain.last())
+	p.hidden = archive.Unread(list, 0, p.chain.Last())
 	p.noteUnlisted("checkpoints", unlisted)
 	for _, l := range list {
 		if len(p.starts) == 0 && l.Manifest != nil && l.Manifest.Batch > 0 {
@@ -104,7 +117,7 @@ func (p *Plan) addCheckpoints(ctx context.Context, from string, named bool) erro
 			p.starts = append(p.starts, start{name: "checkpoint " + l.Name, batch: l.Manifest.Batch, manifest: l.Manifest})
 		case named && !archive.MayPass(l.Err):
 			return fmt.Errorf("%w on the way to batch %d: %s: %v; without a name, `holdfast recover l1` "+
-				"takes the nearest checkpoint that fits", archive.ErrNoCheckpoint, p.chain.last(), from, err)
+				"takes the nearest checkpoint that fits", archive.ErrNoCheckpoint, p.chain.Last(), from, err)
 		default:
 			p.Report.refuse("checkpoint "+l.Name, err)
 		}
@@ -120,7 +133,7 @@ func (p *Plan) noteUnlisted(what string, err error) {
 	}
 }
 
-// orderStarts adds the empty state and the published checkpoints to the stored starts, in the order of package decide.
+// orderStarts adds the empty state and the published checkpoints to the stored starts, in the order of package replay.
 func (p *Plan) orderStarts(ctx context.Context, empty bool) {
 	stored, facts := p.starts, p.startFacts()
 	for _, s := range stored {
@@ -130,21 +143,21 @@ func (p *Plan) orderStarts(ctx context.Context, empty bool) {
 	var notices []layer1.Notice
 	if facts.Published {
 		var unlisted error
-		notices, unlisted = p.published.notices(ctx, 0, facts.Finalized)
+		notices, unlisted = p.published.Notices(ctx, 0, facts.Finalized)
 		p.noteUnlisted("published checkpoints", unlisted)
 	}
-	for _, place := range decide.Starts(facts) {
+	for _, place := range replay.Order(facts) {
 		i := slices.IndexFunc(notices, func(n layer1.Notice) bool {
 			return place.First <= n.Batch && n.Batch <= place.Last
 		})
 		var s start
 		switch {
-		case place.Kind == decide.Stored:
+		case place.Kind == replay.Stored:
 			s = stored[place.Index]
-		case place.Kind == decide.Empty:
+		case place.Kind == replay.Empty:
 			s.name = "genesis"
 		case i >= 0:
-			s.name, s.batch = nameOf(notices[i]), notices[i].Batch
+			s.name, s.batch = replay.NameOf(notices[i]), notices[i].Batch
 		default:
 			continue
 		}
@@ -159,7 +172,7 @@ func (p *Plan) checkLazily(l archive.Listed) error {
 	if m := l.Manifest; m != nil && m.Batch > 0 && m.Batch <= p.history.After {
 		return nil
 	}
-	return p.chain.checkStart(l)
+	return p.chain.CheckStart(l)
 }
 
 // noStart is the error of a plan without a usable start. The book counts as lost only if every source has answered.
@@ -168,7 +181,7 @@ func (p *Plan) noStart() error {
 		return fmt.Errorf("recovery: no usable checkpoint was found, and %w", p.hidden)
 	}
 	return fmt.Errorf("%w, of root %x: if you have its file, put it there with "+
-		"`holdfast market book archive FILE --config CONFIG`", ErrNoBook, p.chain.genesis)
+		"`holdfast market book archive FILE --config CONFIG`", replay.ErrNoBook, p.chain.Genesis)
 }
 
 // fromIntact calls run with the first start that is intact, and returns that state. If run fails, and a checkpoint is
@@ -176,12 +189,12 @@ func (p *Plan) noStart() error {
 func (p *Plan) fromIntact(
 	ctx context.Context, run func(start, *fsm.Replayer) (reached uint64, _ error),
 ) (state *fsm.Replayer, _ error) {
-	places := make([]decide.Start, len(p.starts))
+	places := make([]replay.Start, len(p.starts))
 	for i := range p.starts {
 		places[i] = p.starts[i].place
 	}
 	var opened start
-	t := starter{facts: p.startFacts(), open: func(place decide.Start) (err error) {
+	t := replay.Starter{Facts: p.startFacts(), Open: func(place replay.Start) (err error) {
 		planned := slices.Index(places, place)
 		if opened = (start{place: place}); opened.published() {
 			opened, state, err = p.loadPublished(ctx, place)
@@ -189,21 +202,21 @@ func (p *Plan) fromIntact(
 			opened = p.starts[planned]
 			state, err = p.loadStart(ctx, opened)
 		}
-		if err != nil && ctx.Err() == nil && !aborted(err) && (planned >= 0 || !errors.Is(err, errNoStart)) {
+		if err != nil && ctx.Err() == nil && !replay.Aborted(err) && (planned >= 0 || !errors.Is(err, replay.ErrNoStart)) {
 			p.Report.refuse(opened.name, err)
 			p.config.Logger.Warn("the replay cannot begin at this state, the next one is tried",
 				"start", opened.name, "error", err)
 		}
 		return err
 	}}
-	if err := t.first(ctx, places); errors.Is(err, errNoStart) {
+	if err := t.First(ctx, places); errors.Is(err, replay.ErrNoStart) {
 		return nil, p.noStart()
 	} else if err != nil {
 		return nil, err
 	}
 	var tried string
 	var failed error
-	err := t.replay(ctx, func() (reached uint64, _ error) {
+	err := t.Replay(ctx, func() (reached uint64, _ error) {
 		if failed != nil {
 			p.Report.refuse(tried, failed)
 		}
@@ -217,53 +230,19 @@ func (p *Plan) fromIntact(
 // loadStart loads the state at which a replay begins, and compares it with L1.
 func (p *Plan) loadStart(ctx context.Context, s start) (*fsm.Replayer, error) {
 	if err := p.reach(ctx, s.batch); err != nil {
-		return nil, abort(err)
+		return nil, replay.Abort(err)
 	}
 	if s.batch > 0 || s.manifest != nil || s.directory != "" {
 		p.config.Progress(Progress{Stage: StageCheckpoint})
 	}
-	state, err := p.chain.load(ctx, p.config, s, p.keep)
+	state, err := s.load(ctx, p.config, &p.chain)
+	if err == nil && s.batch > 0 {
+		err = checkKeeps(state.Remains().Batches[0].Number, p.keep, s.batch)
+	}
 	if err != nil {
 		return nil, err
 	}
 	return p.keeping(state), nil
-}
-
-// load loads a start, which must be on the chain, and must have the batches from keep on.
-func (c *headerChain) load(ctx context.Context, config Config, s start, keep uint64) (*fsm.Replayer, error) {
-	if s.batch == 0 && s.manifest == nil && s.directory == "" {
-		return genesisState(config.Machine, c.genesis)
-	}
-	in, err := s.open(ctx, config)
-	if err != nil {
-		return nil, err
-	}
-	defer in.Close() //nolint:errcheck // read only
-	state, err := fsm.ReplayFrom(config.Machine, in)
-	if err != nil {
-		return nil, err
-	}
-	n, root := state.Newest()
-	if n != s.batch {
-		return nil, fmt.Errorf("%w: it ends at batch %d, and its description says %d", archive.ErrDamaged, n, s.batch)
-	}
-	if n == 0 {
-		if root != c.genesis {
-			return nil, fmt.Errorf("%w: the book has root %x, the history began with %x", ErrUnanchored, root, c.genesis)
-		}
-		return state, nil
-	}
-	b, err := state.Sealed(s.batch)
-	if err != nil {
-		return nil, err
-	}
-	if want := c.hashOf(s.batch); b.Hash != want {
-		return nil, fmt.Errorf("%w: batch %d has header %x, want %x", ErrUnanchored, s.batch, b.Hash, want)
-	}
-	if err = checkKeeps(state.Remains().Batches[0].Number, keep, s.batch); err != nil {
-		return nil, err
-	}
-	return state, nil
 }
 
 // checkKeeps returns an error if a state with the batches from oldest to newest cannot be the start of a cluster that

@@ -9,31 +9,31 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
-	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // publishedFacts says which published checkpoints a recovery of batch last can use. reader may be nil. Without a batch,
 // only the archive's book says with which program the history began.
-func publishedFacts(reader *Published, finalized, last uint64) decide.StartFacts {
-	return decide.StartFacts{Published: reader != nil && last > 0, Finalized: min(finalized, last)}
+func publishedFacts(reader *replay.Published, finalized, last uint64) replay.StartFacts {
+	return replay.StartFacts{Published: reader != nil && last > 0, Finalized: min(finalized, last)}
 }
 
-func (p *Plan) startFacts() decide.StartFacts {
-	return publishedFacts(p.published, p.Report.Finalized, p.chain.last())
+func (p *Plan) startFacts() replay.StartFacts {
+	return publishedFacts(p.published, p.Report.Finalized, p.chain.Last())
 }
 
 // loadPublished loads the newest published checkpoint that a start admits.
-func (p *Plan) loadPublished(ctx context.Context, place decide.Start) (start, *fsm.Replayer, error) {
+func (p *Plan) loadPublished(ctx context.Context, place replay.Start) (start, *fsm.Replayer, error) {
 	s := start{name: "published checkpoints", place: place}
 	p.config.Progress(Progress{Stage: StageCheckpoint})
-	found, err := p.published.newest(ctx, place, p.Report.refuse)
+	found, err := p.published.Newest(ctx, place, p.Report.refuse)
 	if err != nil {
 		return s, nil, err
 	}
-	s.name, s.batch, s.spans = found.name, found.Header.Number, found.Spans
-	state, err := found.load(p.config.Machine)
+	s.name, s.batch, s.spans = found.Name, found.Header.Number, found.Spans
+	state, err := found.Load(p.config.Machine)
 	if err == nil {
-		err = abort(p.reach(ctx, s.batch))
+		err = replay.Abort(p.reach(ctx, s.batch))
 	}
 	if err != nil {
 		return s, nil, err
@@ -46,13 +46,13 @@ func (p *Plan) loadPublished(ctx context.Context, place decide.Start) (start, *f
 // data, which never expires and would hide the losses after it. The leader refills the payloads after the mark.
 func (p *Plan) adoptPublished(ctx context.Context, s start) error {
 	store := p.config.Set.Archive()
-	perishable := slices.DeleteFunc(slices.Clone(p.chain.wanted[:s.batch]), func(w Wanted) bool {
+	perishable := slices.DeleteFunc(slices.Clone(p.chain.Wanted[:s.batch]), func(w replay.Wanted) bool {
 		return da.ProviderID(w.Ref.Provider) == da.ProviderCalldata
 	})
 	var unknown error
 	lost := sort.Search(len(perishable), func(i int) bool {
-		_, err := p.payload(ctx, perishable[i].commit())
-		if errors.Is(err, errOnlyArchived) {
+		_, err := p.payload(ctx, perishable[i].Commit())
+		if errors.Is(err, replay.ErrOnlyArchived) {
 			unknown = err
 		}
 		return !errors.Is(err, da.ErrAbsent)
@@ -68,5 +68,5 @@ func (p *Plan) adoptPublished(ctx context.Context, s start) error {
 	if err != nil || lost == 0 {
 		return err
 	}
-	return archive.MarkPruned(ctx, store, perishable[lost-1].Number, p.chain.hashOf)
+	return archive.MarkPruned(ctx, store, perishable[lost-1].Number, p.chain.HashOf)
 }

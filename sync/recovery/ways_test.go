@@ -37,6 +37,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 	"github.com/holdfast-rollup/holdfast/sync/remedy"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // With L1 down, the archive's headers are walked by parent hash, and the cluster stays read-only until L1
@@ -246,7 +247,7 @@ func TestRecoverQuorum(t *testing.T) {
 
 	// A survivor behind L1 is no source.
 	_, err = recovery.NewPlan(t.Context(), w.config(t.TempDir()), stateOf(dir))
-	if !errors.Is(err, recovery.ErrUnanchored) {
+	if !errors.Is(err, replay.ErrUnanchored) {
 		t.Errorf("a survivor behind L1: %v", err)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/sync/archive"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // workDir is the directory in which a recovery keeps its progress, so that a second run can go on from there.
@@ -71,10 +72,10 @@ func (w workDir) checkFree() error {
 }
 
 // save writes the replay's state into the work directory.
-func (w workDir) save(state *fsm.Replayer, chain *headerChain) error {
+func (w workDir) save(state *fsm.Replayer, chain *replay.Chain) error {
 	number, _ := state.Newest()
 	path := w.path(stateFile)
-	raw, err := json.Marshal(savedState{Batch: number, HeaderHash: chain.hashOf(number)})
+	raw, err := json.Marshal(savedState{Batch: number, HeaderHash: chain.HashOf(number)})
 	if err == nil {
 		err = durable.Write(path+".new", 0o600, state.Save)
 	}

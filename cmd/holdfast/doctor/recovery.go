@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 const (
@@ -70,18 +70,18 @@ func (x *examination) rebuild(ctx context.Context) []Finding {
 	}
 	found := make(chan Finding, 1)
 	go func() { // the first use of KZG takes seconds, and cannot be interrupted
-		var needs recovery.Needs
+		var needs replay.Needs
 		beacon, err := node.OpenBeacon(x.cfg)
 		if err == nil {
-			needs, err = recovery.NewPublished(c, beacon).Needs(ctx)
+			needs, err = replay.NewPublished(c, beacon).Needs(ctx)
 		}
 		switch {
 		case err != nil:
 			found <- note(key, "not examined: %v", err)
-		case needs.Left() != recovery.Forever && !x.cfg.L1.PublisherKey.Given():
+		case needs.Left() != replay.Forever && !x.cfg.L1.PublisherKey.Given():
 			found <- wrong(key, "name the key of a third account that has ether in l1.publisher_key",
 				"without the operator it needs %s, and no account pays for a checkpoint on L1", needs)
-		case needs.Left() < recovery.RebuildWarning:
+		case needs.Left() < replay.RebuildWarning:
 			found <- note(key, "without the operator it needs %s; the leader publishes a checkpoint, or logs why not", needs)
 		default:
 			found <- good(key, "without the operator it needs %s", needs)

@@ -11,7 +11,7 @@ import (
 
 // collector returns a watcher's metrics. They are those of a replica that say something about L1 and the state, under
 // the same names, so that the same alert rules apply.
-func (w *watcher) collector() prometheus.Collector {
+func (w *watcherNode) collector() prometheus.Collector {
 	archive := newArchiveSpace(filepath.Join(w.Dir, "archive"), storage.FileSystemOf)
 	return scraper(func(out writer) {
 		machine := w.follower.Machine()

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // publishTimeout bounds one try at a checkpoint, each part of which waits for a block.
@@ -79,7 +80,7 @@ func (p *parts) publishCheckpoint(
 		}
 	})
 	if err == nil { // also if another account has published it
-		_, err = p.rebuild.read(ctx, recovery.NewPublished(p.money.Contract, p.layers.da.Beacon()))
+		_, err = p.rebuild.read(ctx, replay.NewPublished(p.money.Contract, p.layers.da.Beacon()))
 	}
 	return err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // A rebuild's needs are read after so many polls of the contract's money: about ten minutes in production while they
@@ -26,14 +27,14 @@ type rebuildWatch struct {
 }
 
 type rebuildReading struct {
-	needs recovery.Needs
+	needs replay.Needs
 	at    time.Time
 }
 
 // left returns for how long L1 alone is enough from now on, so that failing reads do not hide an expiry.
 func (r *rebuildReading) left() time.Duration {
-	if r.needs.Left() == recovery.Forever {
-		return recovery.Forever
+	if r.needs.Left() == replay.Forever {
+		return replay.Forever
 	}
 	return max(0, r.needs.Left()-time.Since(r.at))
 }
@@ -47,7 +48,7 @@ func (w *rebuildWatch) mayBeDue() bool {
 }
 
 // read reads the needs, and keeps them.
-func (w *rebuildWatch) read(ctx context.Context, published *recovery.Published) (recovery.Needs, error) {
+func (w *rebuildWatch) read(ctx context.Context, published *replay.Published) (replay.Needs, error) {
 	needs, err := published.Needs(ctx)
 	if err == nil {
 		w.last.Store(&rebuildReading{needs, time.Now()})
@@ -59,7 +60,7 @@ func (w *rebuildWatch) read(ctx context.Context, published *recovery.Published) 
 func (w *rebuildWatch) run(
 	ctx context.Context, c *layer1.Contract, beacon *da.Beacon, interval time.Duration, log *slog.Logger,
 ) {
-	published := recovery.NewPublished(c, beacon)
+	published := replay.NewPublished(c, beacon)
 	for polls := 1; ; {
 		select {
 		case <-ctx.Done():
@@ -70,11 +71,11 @@ func (w *rebuildWatch) run(
 		if err == nil && !terms.Rollup {
 			return
 		}
-		var needs recovery.Needs
+		var needs replay.Needs
 		if err == nil {
 			needs, err = w.read(ctx, published)
 		}
-		if polls = rebuildSoon; err == nil && needs.Left() >= recovery.RebuildWarning {
+		if polls = rebuildSoon; err == nil && needs.Left() >= replay.RebuildWarning {
 			polls = rebuildEvery
 		}
 		if err != nil && terms.Rollup && ctx.Err() == nil {
@@ -91,7 +92,7 @@ func (w writer) rebuild(watch *rebuildWatch) {
 		return
 	}
 	left := math.Inf(1)
-	if r.left() != recovery.Forever {
+	if r.left() != replay.Forever {
 		left = r.left().Seconds()
 	}
 	w.gauge("rebuild_left_seconds",

@@ -27,8 +27,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
 	"github.com/holdfast-rollup/holdfast/sync/solvency"
+	"github.com/holdfast-rollup/holdfast/sync/watcher"
 )
 
 // WatcherOptions configure a watcher.
@@ -55,21 +55,21 @@ type WatcherOptions struct {
 // watcherID is a watcher's name in its status.
 const watcherID = "watcher"
 
-// watcher has the parts of a running watcher.
-type watcher struct {
+// watcherNode has the parts of a running watcher.
+type watcherNode struct {
 	WatcherOptions
 	money    *server.Money // nil with StateOnly
 	client   *layer1.Client
 	symbols  atomic.Pointer[map[uint32]string] // by asset; nil until L1 was asked
 	anchors  *anchorReader
-	follower *recovery.Follower
+	follower *watcher.Watcher
 	rebuild  rebuildWatch
 	closers  []func() error
 }
 
 // RunWatcher runs a watcher until ctx ends (nil) or it cannot continue.
 func RunWatcher(ctx context.Context, o WatcherOptions) (err error) {
-	w := &watcher{WatcherOptions: o}
+	w := &watcherNode{WatcherOptions: o}
 	defer (&sockets{rpc: o.RPC, http: o.HTTP}).close()
 	defer func() {
 		for i := range w.closers {
@@ -86,7 +86,7 @@ func RunWatcher(ctx context.Context, o WatcherOptions) (err error) {
 }
 
 // lockDirectory takes the lock that a replica takes too, so that neither uses the other's directory while it runs.
-func (w *watcher) lockDirectory() error {
+func (w *watcherNode) lockDirectory() error {
 	if err := os.MkdirAll(w.Dir, 0o750); err != nil {
 		return fmt.Errorf("make the watcher's directory: %w", err)
 	}
@@ -103,7 +103,7 @@ func (w *watcher) lockDirectory() error {
 }
 
 // open opens L1, the DA providers and the follower. It sends no request, so that a watcher starts while L1 is down.
-func (w *watcher) open(ctx context.Context) error {
+func (w *watcherNode) open(ctx context.Context) error {
 	l1, err := L1ClientConfig(w.Config)
 	if err != nil {
 		return err
@@ -124,7 +124,7 @@ func (w *watcher) open(ctx context.Context) error {
 	}
 	w.closers = append(w.closers, func() error { reader.Close(); return nil })
 	w.anchors = &anchorReader{reader: reader}
-	c := recovery.FollowerConfig{
+	c := watcher.Config{
 		Client: client, Contract: layer1.NewContract(client, address), Hash: kzg.NewProver().Hash, Book: w.Book,
 		Machine: machineConfig(w.Logger), Logger: w.Logger,
 	}
@@ -137,7 +137,7 @@ func (w *watcher) open(ctx context.Context) error {
 		}
 		w.closers = append(w.closers, c.Source.Close)
 	}
-	if w.follower, err = recovery.OpenFollower(ctx, c); err != nil {
+	if w.follower, err = watcher.Open(ctx, c); err != nil {
 		return err
 	}
 	w.closers = append(w.closers, w.follower.Close)
@@ -155,7 +155,7 @@ func (w *watcher) open(ctx context.Context) error {
 }
 
 // followed returns the newest L1 block that the follower has read. A later one may have batches that the state lacks.
-func (w *watcher) followed() layer1.Tag {
+func (w *watcherNode) followed() layer1.Tag {
 	if b := w.follower.Machine().Cursor().Follow().Latest; b.Number > 0 {
 		return layer1.ViewOf(b)
 	}
@@ -163,7 +163,7 @@ func (w *watcher) followed() layer1.Tag {
 }
 
 // ownDA returns the configured providers, with the watcher's own archive in place of the configured one.
-func (w *watcher) ownDA() (da.Config, error) {
+func (w *watcherNode) ownDA() (da.Config, error) {
 	dir, err := filepath.Abs(w.Dir)
 	if err != nil {
 		return da.Config{}, fmt.Errorf("find the watcher's directory: %w", err)
@@ -175,7 +175,7 @@ func (w *watcher) ownDA() (da.Config, error) {
 }
 
 // serve follows L1, and serves the API and HTTP, until ctx ends or a part fails.
-func (w *watcher) serve(ctx context.Context) error {
+func (w *watcherNode) serve(ctx context.Context) error {
 	machine, metrics := w.follower.Machine(), newMetrics(w.Version)
 	api, err := server.New(server.Config{
 		NodeID: watcherID, Follower: w.follower, Machine: machine, L1: w.anchors, Archive: w.follower.Claims(),

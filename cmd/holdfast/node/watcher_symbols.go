@@ -14,7 +14,7 @@ import (
 const etherSymbol = "ETH"
 
 // watchSymbols keeps the assets' symbols up to date until ctx ends. Each token answers only once.
-func (w *watcher) watchSymbols(ctx context.Context) {
+func (w *watcherNode) watchSymbols(ctx context.Context) {
 	if w.money == nil {
 		return
 	}
@@ -33,7 +33,7 @@ func (w *watcher) watchSymbols(ctx context.Context) {
 }
 
 // askSymbols adds the listed tokens that stated lacks.
-func (w *watcher) askSymbols(ctx context.Context, assets []solvency.Asset, stated map[[20]byte]string) error {
+func (w *watcherNode) askSymbols(ctx context.Context, assets []solvency.Asset, stated map[[20]byte]string) error {
 	for i := range assets {
 		a := &assets[i]
 		if _, asked := stated[a.Token]; a.Listed && !asked {
@@ -67,7 +67,7 @@ func distinctSymbols(assets []solvency.Asset, stated map[[20]byte]string) map[ui
 }
 
 // tokenSymbol returns the symbol of an asset's token, or "" if it has none or the book gave it to something else.
-func (w *watcher) tokenSymbol(asset uint32) string {
+func (w *watcherNode) tokenSymbol(asset uint32) string {
 	symbols := w.symbols.Load()
 	if symbols == nil {
 		return ""

@@ -118,3 +118,13 @@ func (b *body) Close() error {
 	defer b.deadline.Stop()
 	return b.closer.Close()
 }
+
+// Sleep waits for a time. It returns the cause if ctx ends first.
+func Sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-time.After(d):
+		return nil
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // WrapRecovery gives an error of a recovery its exit status.
@@ -14,9 +15,9 @@ func WrapRecovery(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, recovery.ErrNotOnL1), errors.Is(err, archive.ErrNoCheckpoint), errors.Is(err, recovery.ErrNoRoot),
-		errors.Is(err, recovery.ErrEmptySpan), errors.Is(err, recovery.ErrNothing), errors.Is(err, recovery.ErrNoBook):
+		errors.Is(err, recovery.ErrEmptySpan), errors.Is(err, recovery.ErrNothing), errors.Is(err, replay.ErrNoBook):
 		return &Error{NotFound, err}
-	case errors.Is(err, recovery.ErrUnanchored), errors.Is(err, archive.ErrDamaged),
+	case errors.Is(err, replay.ErrUnanchored), errors.Is(err, archive.ErrDamaged),
 		errors.Is(err, storage.ErrChecksum), errors.Is(err, storage.ErrDamagedLog),
 		errors.Is(err, storage.ErrDamagedSnapshot):
 		return &Error{Inconsistent, err}

@@ -37,7 +37,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // Flags name the places of the rollup's data, in addition to those in the configuration of --config.
@@ -151,7 +151,7 @@ func (h *Flags) RebuildNeeds(ctx context.Context, a *app.App, chain *onchain.Fla
 	if err != nil {
 		return fmt.Sprintf("unknown: %v", err)
 	}
-	return recovery.NewPublished(c, beacon).Describe(ctx)
+	return replay.NewPublished(c, beacon).Describe(ctx)
 }
 
 // WatcherOptions returns the options of a watcher, without its listeners.

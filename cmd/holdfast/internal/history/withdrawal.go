@@ -20,7 +20,7 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/watcher"
 )
 
 // ProveWithdrawal returns the checked proof of a withdrawal. number is its batch, or 0 if that is not known.
@@ -102,7 +102,7 @@ func proveFromPayload(ctx context.Context, reader *offline.DAReader, index, numb
 			err = fmt.Errorf("%w; the archive: %w", err, got.Unarchived)
 		}
 		return claim, exitcode.NotFoundf("the payload of batch %d cannot be read: %s, or leave out --batch "+
-			"to use a published checkpoint: %w", number, recovery.SourceHint(commit.Ref), err)
+			"to use a published checkpoint: %w", number, watcher.SourceHint(commit.Ref), err)
 	}
 	all, err := fsm.WithdrawalsWith(&header, got.Content, index,
 		func(batch.Withdrawal) (bool, error) { return true, ctx.Err() })

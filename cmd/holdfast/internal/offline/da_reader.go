@@ -22,12 +22,12 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // DAReader reads batches from the L1 and the DA providers of a configuration.
 type DAReader struct {
-	recovery.BatchReader
+	replay.BatchReader
 	Client *layer1.Client
 	Final  uint64 // L1's finalized block
 }

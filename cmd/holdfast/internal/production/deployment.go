@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
@@ -76,7 +76,7 @@ func Planned(ctx context.Context, client *layer1.Client, cfg *config.Config, p l
 // NeedsPublisher reports whether a contract keeps the promise of a rollup only if the leader publishes checkpoints.
 func NeedsPublisher(p *layer1.DeployParams, cfg *config.Config) bool {
 	provider, _ := da.ParseProvider(cfg.DA.Primary) // an unknown one is refused elsewhere
-	return p.Rollup && recovery.ExpiresFromL1(p.GenesisRoot, provider)
+	return p.Rollup && replay.ExpiresFromL1(p.GenesisRoot, provider)
 }
 
 func lacksSpare(ctx context.Context, c *layer1.Contract) (bool, error) {

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/seed"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // Init ends successfully only when the book is on every replica's disk, in the archive and on L1, under one root.
@@ -38,7 +38,7 @@ func readInitialBook(out *output.Printer, f *Options, dir string, report *initRe
 		}
 	}
 	if f.Book == "" {
-		state, imported, err := recovery.EmptyBook(offline.MachineConfig())
+		state, imported, err := replay.EmptyBook(offline.MachineConfig())
 		return &InitialBook{state, imported}, err
 	}
 	state, imported, err := bookfile.Read(out, f.Book)

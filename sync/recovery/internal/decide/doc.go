@@ -2,7 +2,6 @@
 // and acts on the results.
 //
 //	planned := decide.Plan(facts)              // the longest safe history, by Continued and Restore
-//	starts := decide.Starts(available)         // where its replay begins, also for a probe and a watcher
 //	source := decide.Newest(sources, lineages) // whose decisions count
 //	begins := decide.Begin(recovered)          // the halts that end, and those that begin
 //

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 type publishFlags struct {
@@ -76,7 +77,7 @@ func (f *publishFlags) run(ctx context.Context, a *app.App, signer layer1.Signer
 	if err := f.publish(ctx, a, signer, r, &doc); err != nil {
 		return err
 	}
-	doc.Needs = recovery.NewPublished(r.Contract, r.Set.Beacon()).Describe(ctx)
+	doc.Needs = replay.NewPublished(r.Contract, r.Set.Beacon()).Describe(ctx)
 	if err := a.Print(doc, doc.write); err != nil || len(doc.Unprovable) == 0 {
 		return err
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/history"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/onchain"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 )
 
 // watcherFlags are the flags of `holdfast exit watcher`.
@@ -75,7 +75,7 @@ func runWatcher(ctx context.Context, a *app.App, f *watcherFlags) error {
 	o.Logger.InfoContext(ctx, "watcher serves", "rpc", o.RPC.Addr().String(),
 		"console", "http://"+o.HTTP.Addr().String())
 	node.LimitHeap()
-	if err = node.RunWatcher(ctx, o); errors.Is(err, recovery.ErrNoBook) {
+	if err = node.RunWatcher(ctx, o); errors.Is(err, replay.ErrNoBook) {
 		return exitcode.Usagef("%w", err)
 	}
 	return err

@@ -1,4 +1,4 @@
-package decide
+package replay
 
 import (
 	"fmt"
@@ -13,14 +13,14 @@ func TestStarts(t *testing.T) {
 		got  []Start
 		want string
 	}{
-		"no source": {Starts(StartFacts{Finalized: 5}), ""},
-		"every source": {Starts(all), "stored2:7-7 stored3:7-7 stored1:1-1 published:1-5 stored0:0-0 empty:0-0 " +
+		"no source": {Order(StartFacts{Finalized: 5}), ""},
+		"every source": {Order(all), "stored2:7-7 stored3:7-7 stored1:1-1 published:1-5 stored0:0-0 empty:0-0 " +
 			"published:0-0 borrowed:0-5 any:0-5"},
-		"a watcher's book":       {Starts(watcher), "stored1:3-3 stored0:0-0 published:1-5 published:0-0 any:0-5"},
-		"nothing is finalized":   {Starts(StartFacts{Published: true}), "published:0-0 any:0-0"},
-		"a lost payload":         {StartsFrom(all, 5, true), "borrowed:5-5 any:5-5"},
-		"a source that is down":  {StartsFrom(watcher, 2, false), "published:2-5"},
-		"an unfinalized payload": {StartsFrom(all, 6, true), ""},
+		"a watcher's book":       {Order(watcher), "stored1:3-3 stored0:0-0 published:1-5 published:0-0 any:0-5"},
+		"nothing is finalized":   {Order(StartFacts{Published: true}), "published:0-0 any:0-0"},
+		"a lost payload":         {OrderFrom(all, 5, true), "borrowed:5-5 any:5-5"},
+		"a source that is down":  {OrderFrom(watcher, 2, false), "published:2-5"},
+		"an unfinalized payload": {OrderFrom(all, 6, true), ""},
 	} {
 		var words []string
 		for _, s := range c.got {

@@ -1,4 +1,4 @@
-package recovery
+package replay
 
 import (
 	"strings"
@@ -21,17 +21,17 @@ var emptyBookRoot = sync.OnceValue(func() [32]byte {
 	return imported.Root
 })
 
-// needsBook reports whether only a book's file or checkpoint has the state with this genesis root.
-func needsBook(genesis [32]byte) bool { return genesis != [32]byte{} && genesis != emptyBookRoot() }
+// NeedsBook reports whether only a book's file or checkpoint has the state with this genesis root.
+func NeedsBook(genesis [32]byte) bool { return genesis != [32]byte{} && genesis != emptyBookRoot() }
 
-// startsAtGenesis reports whether a history of so many batches can be replayed without any checkpoint. Without a batch,
+// StartsAtGenesis reports whether a history of so many batches can be replayed without any checkpoint. Without a batch,
 // only the book's checkpoint says with which program the history began.
-func startsAtGenesis(genesis [32]byte, batches uint64) bool {
-	return genesis == [32]byte{} || !needsBook(genesis) && batches > 0
+func StartsAtGenesis(genesis [32]byte, batches uint64) bool {
+	return genesis == [32]byte{} || !NeedsBook(genesis) && batches > 0
 }
 
-// genesisState returns the state at batch 0 of a history that needs no book.
-func genesisState(config fsm.Config, genesis [32]byte) (*fsm.Replayer, error) {
+// GenesisState returns the state at batch 0 of a history that needs no book.
+func GenesisState(config fsm.Config, genesis [32]byte) (*fsm.Replayer, error) {
 	if genesis == [32]byte{} {
 		return fsm.NewReplayer(config), nil
 	}

@@ -1,6 +1,6 @@
-package recovery
+package watcher
 
-// A payload goes into the follower's archive before it is executed. While one batch is wrong or missing, the follower
+// A payload goes into the watcher's archive before it is executed. While one batch is wrong or missing, the watcher
 // still collects the payloads after it, because their blobs expire.
 
 import (
@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/internal/batches"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 )
 
@@ -27,7 +27,7 @@ const (
 	maxDoublings = 14
 )
 
-// pendingBatch is a batch that L1 holds and the follower has not executed.
+// pendingBatch is a batch that L1 holds and the watcher has not executed.
 type pendingBatch struct {
 	layer1.CommitEvent
 	archived bool
@@ -37,51 +37,51 @@ type pendingBatch struct {
 }
 
 // fetch gets the payloads of some batches, archives them, and calls fn for each in order, until fn fails.
-func (f *Follower) fetch(ctx context.Context, due []*pendingBatch, fn func(*pendingBatch, Fetched) error) error {
-	wanted := make([]Wanted, len(due))
+func (w *Watcher) fetch(ctx context.Context, due []*pendingBatch, fn func(*pendingBatch, replay.Fetched) error) error {
+	wanted := make([]replay.Wanted, len(due))
 	for i, b := range due {
-		wanted[i] = wantedOf(b.CommitEvent)
+		wanted[i] = replay.WantedOf(b.CommitEvent)
 	}
-	from := BatchReader{Set: f.set, Contract: f.config.Contract}
-	if f.config.Source != nil {
-		from.Others = append(from.Others, f.config.Source)
+	from := replay.BatchReader{Set: w.set, Contract: w.config.Contract}
+	if w.config.Source != nil {
+		from.Others = append(from.Others, w.config.Source)
 	}
-	return fetchEach(ctx, from.Payload, wanted, func(got Fetched) error {
+	return replay.FetchEach(ctx, from.Payload, wanted, func(got replay.Fetched) error {
 		b := due[0]
 		due = due[1:]
-		if got.err == nil && got.Source != batches.OwnArchive {
-			if _, err := f.Archive().Publish(ctx, got.Header, got.Content); err != nil {
+		if got.Err == nil && got.Source != batches.OwnArchive {
+			if _, err := w.Archive().Publish(ctx, got.Header, got.Content); err != nil {
 				return err
 			}
 		}
-		b.archived = got.err == nil
+		b.archived = got.Err == nil
 		return fn(b, got)
 	})
 }
 
 // advance executes pending batches, and states the verdicts.
-func (f *Follower) advance(ctx context.Context) (behind bool, err error) {
-	stop, err := f.execute(ctx)
+func (w *Watcher) advance(ctx context.Context) (behind bool, err error) {
+	stop, err := w.execute(ctx)
 	if err != nil {
 		return false, err
 	}
 	if stop != nil && stop.Finding == cursor.Missing {
-		t := f.othersStarts(ctx)
-		switch failed := t.first(ctx, decide.StartsFrom(t.facts, stop.Batch, true)); {
-		case failed == nil || aborted(failed):
+		t := w.othersStarts(ctx)
+		switch failed := t.First(ctx, replay.OrderFrom(t.Facts, stop.Batch, true)); {
+		case failed == nil || replay.Aborted(failed):
 			return failed == nil, failed
-		case !errors.Is(failed, errNoStart):
+		case !errors.Is(failed, replay.ErrNoStart):
 			stop.Detail += "; " + failed.Error()
 		}
 	}
-	n, last := f.newest(), f.seen.State.LastCommitted
+	n, last := w.newest(), w.seen.State.LastCommitted
 	roots := cursor.Verdict{Pair: cursor.LocalL1, Batch: n, Finding: cursor.Consistent, Cause: cursor.CauseNone}
 	data := cursor.Verdict{Pair: cursor.L1DA, Batch: n, Finding: cursor.Consistent, Cause: cursor.CauseNone}
 	if n < last {
 		roots.Finding, roots.Cause = cursor.Lagging, cursor.CauseLag
 		roots.Detail = fmt.Sprintf("L1 is at batch %d", last)
 	}
-	if err = f.readQueue(ctx); err != nil { // it must not hold up the batches
+	if err = w.readQueue(ctx); err != nil { // it must not hold up the batches
 		roots.Finding, roots.Cause, roots.Detail = cursor.Unknown, cursor.CauseUnreachable, err.Error()
 	}
 	if stop != nil && stop.Pair == roots.Pair {
@@ -89,51 +89,51 @@ func (f *Follower) advance(ctx context.Context) (behind bool, err error) {
 	} else if stop != nil {
 		data = *stop
 	}
-	if err = errors.Join(f.judge(ctx, roots), f.judge(ctx, data)); err != nil {
+	if err = errors.Join(w.judge(ctx, roots), w.judge(ctx, data)); err != nil {
 		return false, err
 	}
 	if stop == nil && n < last {
-		f.log.InfoContext(ctx, "the watcher catches up", "batch", n, "of", last)
+		w.log.InfoContext(ctx, "the watcher catches up", "batch", n, "of", last)
 		return true, nil
 	}
-	if !f.current.Swap(true) { // also if it cannot follow, because users need its state most when something has failed
-		f.log.InfoContext(ctx, "the watcher is ready", "batch", n, "committed", last, "verified", f.l1.Verified,
+	if !w.current.Swap(true) { // also if it cannot follow, because users need its state most when something has failed
+		w.log.InfoContext(ctx, "the watcher is ready", "batch", n, "committed", last, "verified", w.l1.Verified,
 			"follows_l1", roots.Finding == cursor.Consistent && data.Finding == cursor.Consistent)
 	}
-	return false, f.collect(ctx)
+	return false, w.collect(ctx)
 }
 
 // errStopped ends a fetch at a batch that cannot be executed.
-var errStopped = errors.New("recovery: a batch cannot be executed")
+var errStopped = errors.New("a batch cannot be executed")
 
 // execute executes the next pending batches. If one is wrong or missing, it returns the verdict about that batch.
-func (f *Follower) execute(ctx context.Context) (stop *cursor.Verdict, err error) {
-	if len(f.pending) == 0 {
+func (w *Watcher) execute(ctx context.Context) (stop *cursor.Verdict, err error) {
+	if len(w.pending) == 0 {
 		return nil, nil
 	}
-	if refusal := f.pending[0].refusal; refusal != nil {
+	if refusal := w.pending[0].refusal; refusal != nil {
 		return refusal, nil
 	}
-	var failed Fetched
-	err = f.fetch(ctx, f.pending[:min(len(f.pending), stepBatches)], func(b *pendingBatch, got Fetched) error {
-		if got.err == nil {
+	var failed replay.Fetched
+	err = w.fetch(ctx, w.pending[:min(len(w.pending), stepBatches)], func(b *pendingBatch, got replay.Fetched) error {
+		if got.Err == nil {
 			commit := cursor.Inclusion{TxHash: b.TxHash, Block: cursor.BlockRef{Number: b.Block}}
-			got.err = f.mirror.Add(got.Header, got.Content, b.Ref, commit)
+			got.Err = w.mirror.Add(got.Header, got.Content, b.Ref, commit)
 		}
-		if failed = got; got.err != nil {
+		if failed = got; got.Err != nil {
 			return errStopped
 		}
-		f.pending = f.pending[1:]
+		w.pending = w.pending[1:]
 		return nil
 	})
 	if !errors.Is(err, errStopped) {
 		return nil, err
 	}
-	if errors.Is(failed.err, fsm.ErrPoisoned) {
-		return nil, failed.err
+	if errors.Is(failed.Err, fsm.ErrPoisoned) {
+		return nil, failed.Err
 	}
-	b := f.pending[0]
-	if err = f.confirm(ctx, b); err != nil {
+	b := w.pending[0]
+	if err = w.confirm(ctx, b); err != nil {
 		return nil, err
 	}
 	if stop = b.verdict(failed); stop.Pair == cursor.LocalL1 {
@@ -144,25 +144,25 @@ func (f *Follower) execute(ctx context.Context) (stop *cursor.Verdict, err error
 
 // confirm checks that the next batch failed by itself, and not because L1 has changed or its logs were incomplete. In
 // those cases it corrects the pending batches and returns an error.
-func (f *Follower) confirm(ctx context.Context, b *pendingBatch) error {
+func (w *Watcher) confirm(ctx context.Context, b *pendingBatch) error {
 	for _, n := range []uint64{b.Number - 1, b.Number} {
-		gone, err := f.replaced(ctx, n)
+		gone, err := w.replaced(ctx, n)
 		if err != nil {
 			return err
 		}
 		if gone {
-			f.pending = nil
+			w.pending = nil
 			return fmt.Errorf("batch %d: %w", n, layer1.ErrNoEvent)
 		}
 	}
-	now, err := f.config.Contract.Inspect(ctx, b.Number, layer1.Latest)
+	now, err := w.config.Contract.Inspect(ctx, b.Number, layer1.Latest)
 	if err != nil {
 		return err
 	}
 	if now.HeaderHash != b.HeaderHash {
 		return layer1.ErrReorged
 	}
-	commit, err := f.config.Contract.CommitOf(ctx, now)
+	commit, err := w.config.Contract.CommitOf(ctx, now)
 	if err == nil && (commit.TxHash != b.TxHash || commit.Block != b.Block) { // the same batch came to L1 again
 		b.CommitEvent, err = commit, layer1.ErrReorged
 	}
@@ -170,15 +170,15 @@ func (f *Follower) confirm(ctx context.Context, b *pendingBatch) error {
 }
 
 // verdict says why a batch was not executed.
-func (b *pendingBatch) verdict(failed Fetched) *cursor.Verdict {
-	v := &cursor.Verdict{Pair: cursor.L1DA, Batch: b.Number, Detail: failed.err.Error()}
-	switch refused := errors.Is(failed.err, fsm.ErrNotDerived); {
+func (b *pendingBatch) verdict(failed replay.Fetched) *cursor.Verdict {
+	v := &cursor.Verdict{Pair: cursor.L1DA, Batch: b.Number, Detail: failed.Err.Error()}
+	switch refused := errors.Is(failed.Err, fsm.ErrNotDerived); {
 	case refused && failed.Header.ProgramVersion > guest.ProgramVersion:
 		v.Pair, v.Finding, v.Cause = cursor.LocalL1, cursor.Unknown, cursor.CauseBehind
 		v.Detail = fmt.Sprintf("it has program version %d, which needs a newer release", failed.Header.ProgramVersion)
 	case refused:
 		v.Pair, v.Finding, v.Cause = cursor.LocalL1, cursor.Divergent, cursor.CauseContradiction
-	case unanswered(failed.err) && !errors.Is(failed.err, archive.ErrDamaged):
+	case replay.Unanswered(failed.Err) && !errors.Is(failed.Err, archive.ErrDamaged):
 		v.Finding, v.Cause = cursor.Unknown, cursor.CauseUnreachable
 	default:
 		v.Finding, v.Cause = cursor.Missing, cursor.CauseAbsent
@@ -204,15 +204,15 @@ func SourceHint(ref cursor.Ref) string {
 
 // collect archives the payloads of the batches that wait behind one that is wrong or missing. The newest come first,
 // so that a long run of expired blobs does not delay those that can still be had.
-func (f *Follower) collect(ctx context.Context) error {
+func (w *Watcher) collect(ctx context.Context) error {
 	var due []*pendingBatch
 	now := time.Now()
-	for i, b := range slices.Backward(f.pending) {
+	for i, b := range slices.Backward(w.pending) {
 		if i > 0 && !b.archived && !now.Before(b.retryAt) && len(due) < stepBatches {
 			due = append(due, b)
 		}
 	}
-	return f.fetch(ctx, due, func(b *pendingBatch, _ Fetched) error {
+	return w.fetch(ctx, due, func(b *pendingBatch, _ replay.Fetched) error {
 		b.retryAt, b.tries = now.Add(time.Second<<b.tries), min(b.tries+1, maxDoublings)
 		return nil
 	})

@@ -1,4 +1,4 @@
-package recovery
+package replay
 
 import (
 	"context"
@@ -31,11 +31,11 @@ func TestWhichReadsAreRepeated(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			reads := 0
-			_, err := persistently(func(context.Context, layer1.CommitEvent) (batches.Batch, error) {
+			_, err := Persistently(func(context.Context, layer1.CommitEvent) (batches.Batch, error) {
 				reads++
 				return batches.Batch{Unarchived: c.archive}, c.provider
 			})(t.Context(), layer1.CommitEvent{})
-			if reads != c.reads || !errors.Is(err, c.want) || unanswered(err) != unanswered(c.want) {
+			if reads != c.reads || !errors.Is(err, c.want) || Unanswered(err) != Unanswered(c.want) {
 				t.Errorf("%s: %d reads, want %d: %v", name, reads, c.reads, err)
 			}
 		})

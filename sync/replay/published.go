@@ -1,4 +1,4 @@
-package recovery
+package replay
 
 // Anybody may publish a checkpoint on L1. A reader trusts one only because its headers are the contract's, and its
 // records have the root in them. It checks that before it builds any state.
@@ -21,7 +21,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/internal/published"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/recovery/internal/decide"
 )
 
 const (
@@ -32,7 +31,7 @@ const (
 )
 
 var (
-	errNonePublished = fmt.Errorf("%w is published on L1", errNoStart)
+	errNonePublished = fmt.Errorf("%w is published on L1", ErrNoStart)
 	errIncomplete    = errors.New("it leaves out unclaimed withdrawals")
 )
 
@@ -40,7 +39,7 @@ var (
 type Published struct {
 	contract *layer1.Contract
 	beacon   *da.Beacon // nil without one
-	discards bool       // it only checks states, which then cannot be loaded
+	Discards bool       // it only checks states, which then cannot be loaded
 	refused  map[layer1.Notice]refusedNotice
 	complete map[layer1.Notice]bool // those that were found true and complete
 	scanned  map[uint64]commitScan  // by the batch at which a rebuild begins
@@ -63,17 +62,17 @@ func NewPublished(contract *layer1.Contract, beacon *da.Beacon) *Published {
 // publishedState is a checkpoint that was found true.
 type publishedState struct {
 	published.Head
-	name   string
-	size   int
+	Name   string
+	Size   int
 	packed bytes.Buffer
 }
 
-func nameOf(n layer1.Notice) string {
+func NameOf(n layer1.Notice) string {
 	return fmt.Sprintf("published checkpoint of batch %d by 0x%x", n.Batch, n.Publisher)
 }
 
-// load builds the state.
-func (s *publishedState) load(config fsm.Config) (*fsm.Replayer, error) {
+// Load builds the state.
+func (s *publishedState) Load(config fsm.Config) (*fsm.Replayer, error) {
 	r, err := published.Open(&s.packed, s.Header.Number)
 	if err != nil {
 		return nil, err
@@ -81,9 +80,9 @@ func (s *publishedState) load(config fsm.Config) (*fsm.Replayer, error) {
 	return fsm.ReplayAt(config, s.Header, r.Records)
 }
 
-// notices lists the checkpoints of the batches first to last, the newest batch first. Here and below, every read is of
+// Notices lists the checkpoints of the batches first to last, the newest batch first. Here and below, every read is of
 // the latest block: verified batches do not change, and reading may take longer than a node keeps a block's state.
-func (p *Published) notices(ctx context.Context, first, last uint64) ([]layer1.Notice, error) {
+func (p *Published) Notices(ctx context.Context, first, last uint64) ([]layer1.Notice, error) {
 	at, err := p.contract.Client().Block(ctx, layer1.Latest)
 	if err != nil {
 		return nil, err
@@ -94,19 +93,19 @@ func (p *Published) notices(ctx context.Context, first, last uint64) ([]layer1.N
 	return all, err
 }
 
-// newest returns the newest true checkpoint that a start admits. Without one the error wraps errNonePublished, unless a
+// Newest returns the newest true checkpoint that a start admits. Without one the error wraps errNonePublished, unless a
 // source has failed that may answer later.
-func (p *Published) newest(ctx context.Context, q decide.Start, refuse func(string, error)) (*publishedState, error) {
-	notices, err := p.notices(ctx, q.First, q.Last)
+func (p *Published) Newest(ctx context.Context, q Start, refuse func(string, error)) (*publishedState, error) {
+	notices, err := p.Notices(ctx, q.First, q.Last)
 	if err != nil {
 		return nil, err
 	}
 	var incomplete *publishedState
 	err = errNonePublished
 	for _, n := range notices {
-		s := &publishedState{name: nameOf(n), size: n.Size}
+		s := &publishedState{Name: NameOf(n), Size: n.Size}
 		keep := io.Writer(&s.packed)
-		if p.discards {
+		if p.Discards {
 			keep = io.Discard
 		}
 		known := p.refused[n]
@@ -114,19 +113,19 @@ func (p *Published) newest(ctx context.Context, q decide.Start, refuse func(stri
 		switch s.Head, failed = p.check(ctx, n, keep); {
 		case failed == nil && p.complete[n]:
 			return s, nil
-		case failed == nil && q.Kind == decide.AnyPublished:
+		case failed == nil && q.Kind == AnyOnL1:
 			incomplete = cmp.Or(incomplete, s)
 		case failed == nil:
 			failed = errIncomplete
 		case ctx.Err() != nil:
 			return nil, context.Cause(ctx)
 		case mayAnswer(failed):
-			err = fmt.Errorf("%s: %w", s.name, failed)
+			err = fmt.Errorf("%s: %w", s.Name, failed)
 		case err == errNonePublished: //nolint:errorlint // the first reason is kept
-			err = fmt.Errorf("%w: %s: %s", err, s.name, failed.Error())
+			err = fmt.Errorf("%w: %s: %s", err, s.Name, failed.Error())
 		}
 		if failed != nil && known.err == nil {
-			refuse(s.name, failed)
+			refuse(s.Name, failed)
 		}
 	}
 	if incomplete != nil && errors.Is(err, errNonePublished) {
@@ -136,7 +135,7 @@ func (p *Published) newest(ctx context.Context, q decide.Start, refuse func(stri
 }
 
 // mayAnswer reports whether a checkpoint could not be read because a source failed.
-func mayAnswer(err error) bool { return unanswered(err) && !errors.Is(err, published.ErrFalse) }
+func mayAnswer(err error) bool { return Unanswered(err) && !errors.Is(err, published.ErrFalse) }
 
 // check reads a checkpoint, copies it to keep, and notes whether it is complete.
 func (p *Published) check(ctx context.Context, n layer1.Notice, keep io.Writer) (published.Head, error) {

@@ -1,4 +1,4 @@
-package recovery
+package replay
 
 // Payloads are fetched concurrently and delivered in order.
 
@@ -12,8 +12,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/archive"
+	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/internal/ahead"
 	"github.com/holdfast-rollup/holdfast/sync/internal/batches"
+	"github.com/holdfast-rollup/holdfast/sync/internal/deadline"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -29,13 +31,13 @@ type Wanted struct {
 	Block      uint64     // of its commit; 0 if it is unknown
 }
 
-func (w Wanted) onL1() bool { return w.TxHash != [32]byte{} }
+func (w Wanted) OnL1() bool { return w.TxHash != [32]byte{} }
 
-func wantedOf(e layer1.CommitEvent) Wanted {
+func WantedOf(e layer1.CommitEvent) Wanted {
 	return Wanted{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref, TxHash: e.TxHash, Block: e.Block}
 }
 
-func (w Wanted) commit() layer1.CommitEvent {
+func (w Wanted) Commit() layer1.CommitEvent {
 	return layer1.CommitEvent{Number: w.Number, HeaderHash: w.HeaderHash, Ref: w.Ref, TxHash: w.TxHash, Block: w.Block}
 }
 
@@ -44,22 +46,22 @@ type Fetched struct {
 	Header     batch.Header
 	Content    []byte
 	Source     string // provider that served it
-	err        error  // why no source gave it
-	unarchived error  // why no archive gave it
-	bytes      int64  // read for this batch and those before it
+	Err        error  // why no source gave it
+	Unarchived error  // why no archive gave it
+	Bytes      int64  // read for this batch and those before it
 }
 
-// errUnfetched marks the error of a batch that no source gave.
-var errUnfetched = errors.New("a payload cannot be read")
+// ErrUnfetched marks the error of a batch that no source gave.
+var ErrUnfetched = errors.New("a payload cannot be read")
 
-// errOnlyArchived marks the error of a batch that no provider gives, while an archive cannot be read.
-var errOnlyArchived = errors.New("only a store that cannot be read may have it " +
+// ErrOnlyArchived marks the error of a batch that no provider gives, while an archive cannot be read.
+var ErrOnlyArchived = errors.New("only a store that cannot be read may have it " +
 	"(leave out a lost backup, and replace a lost archive by an empty one)")
 
-// repeat reads again after an error, up to three times and for as long as again agrees.
-func repeat[T any](ctx context.Context, read func() (T, error), again func(repeats int, err error) bool) (T, error) {
+// Repeat reads again after an error, up to three times and for as long as again agrees.
+func Repeat[T any](ctx context.Context, read func() (T, error), again func(repeats int, err error) bool) (T, error) {
 	value, err := read()
-	for n := 0; n < 3 && err != nil && again(n, err) && pause(ctx, 100*time.Millisecond<<n) == nil; n++ {
+	for n := 0; n < 3 && err != nil && again(n, err) && deadline.Sleep(ctx, 100*time.Millisecond<<n) == nil; n++ {
 		value, err = read()
 	}
 	return value, err
@@ -68,35 +70,30 @@ func repeat[T any](ctx context.Context, read func() (T, error), again func(repea
 // fetchFunc reads a batch, as [BatchReader.Payload] does.
 type fetchFunc func(context.Context, layer1.CommitEvent) (batches.Batch, error)
 
-// persistently repeats a read in which the archive or the provider has failed, because a recovery begins anew after an
+// Persistently repeats a read in which the archive or the provider has failed, because a recovery begins anew after an
 // error, and among many reads one is likely to fail. It does not wait out a second timeout. A batch is absent only
 // if the archive has said so too.
-func persistently(read fetchFunc) fetchFunc {
+func Persistently(read fetchFunc) fetchFunc {
 	timedOut := func(err error) bool { return errors.Is(err, context.DeadlineExceeded) }
 	return func(ctx context.Context, commit layer1.CommitEvent) (batches.Batch, error) {
 		var causes []error
-		got, err := repeat(ctx, func() (batches.Batch, error) {
+		got, err := Repeat(ctx, func() (batches.Batch, error) {
 			b, failed := read(ctx, commit)
 			causes = []error{b.Unarchived, failed}
 			return b, failed
 		}, func(int, error) bool {
 			return slices.ContainsFunc(causes, archive.MayPass) && !slices.ContainsFunc(causes, timedOut)
 		})
-		if !unanswered(err) && archive.MayPass(got.Unarchived) {
-			err = fmt.Errorf("%s; %w: %w", err.Error(), errOnlyArchived, got.Unarchived)
+		if !Unanswered(err) && archive.MayPass(got.Unarchived) {
+			err = fmt.Errorf("%s; %w: %w", err.Error(), ErrOnlyArchived, got.Unarchived)
 		}
 		return got, err
 	}
 }
 
-// payload reads a batch from any of the plan's sources.
-func (p *Plan) payload(ctx context.Context, commit layer1.CommitEvent) (batches.Batch, error) {
-	return persistently(p.reader().Payload)(ctx, commit)
-}
-
-// fetchEach fetches the wanted batches and calls fn in their order, also for one that it cannot fetch, until fn fails.
-func fetchEach(ctx context.Context, fetch fetchFunc, wanted []Wanted, fn func(Fetched) error) error {
-	get := func(ctx context.Context, i int) (batches.Batch, error) { return fetch(ctx, wanted[i].commit()) }
+// FetchEach fetches the wanted batches and calls fn in their order, also for one that it cannot fetch, until fn fails.
+func FetchEach(ctx context.Context, fetch fetchFunc, wanted []Wanted, fn func(Fetched) error) error {
+	get := func(ctx context.Context, i int) (batches.Batch, error) { return fetch(ctx, wanted[i].Commit()) }
 	var read int64
 	for b, err := range ahead.Read(ctx, len(wanted), ahead.Width, get).All() {
 		if ctx.Err() != nil {
@@ -104,11 +101,16 @@ func fetchEach(ctx context.Context, fetch fetchFunc, wanted []Wanted, fn func(Fe
 		}
 		read += b.Bytes
 		got := Fetched{
-			Header: b.Header, Content: b.Content, Source: b.Source, err: err, unarchived: b.Unarchived, bytes: read,
+			Header: b.Header, Content: b.Content, Source: b.Source, Err: err, Unarchived: b.Unarchived, Bytes: read,
 		}
 		if err = fn(got); err != nil {
 			return err
 		}
 	}
 	return context.Cause(ctx)
+}
+
+// Unanswered reports whether a source failed without saying that it lacks the payload.
+func Unanswered(err error) bool {
+	return !errors.Is(err, da.ErrAbsent) && !errors.Is(err, da.ErrNoProvider)
 }

@@ -1,4 +1,4 @@
-package recovery
+package replay
 
 import (
 	"context"
@@ -45,7 +45,7 @@ type Needs struct {
 // ExpiresFromL1 reports whether L1 alone will not always be enough to rebuild a history that begins at a genesis root
 // and sends its batches to a provider.
 func ExpiresFromL1(genesis [32]byte, provider da.ProviderID) bool {
-	return needsBook(genesis) || provider == da.ProviderBlob
+	return NeedsBook(genesis) || provider == da.ProviderBlob
 }
 
 // add notes that the rebuild reads a batch that went to a provider at a time.
@@ -100,12 +100,12 @@ func (p *Published) Needs(ctx context.Context) (Needs, error) {
 	if err != nil {
 		return Needs{}, err
 	}
-	best := Needs{Book: needsBook(genesis), NowMs: seen.Block.TimeMs}
+	best := Needs{Book: NeedsBook(genesis), NowMs: seen.Block.TimeMs}
 	var unknown error // the needs without a checkpoint
 	if !best.Book {
-		unknown = p.addPayloads(ctx, seen, &best)
+		unknown = p.AddPayloads(ctx, seen, &best)
 	}
-	notices, unread := p.notices(ctx, 0, seen.State.LastVerified)
+	notices, unread := p.Notices(ctx, 0, seen.State.LastVerified)
 	for _, n := range notices {
 		beat := best.Left()
 		if best.Book || unknown != nil {
@@ -114,7 +114,7 @@ func (p *Published) Needs(ctx context.Context) (Needs, error) {
 		if from, better, failed := p.needsFrom(ctx, seen, n, beat); better {
 			best, unknown = from, nil
 		} else if failed != nil && unread == nil {
-			unread = fmt.Errorf("%s: %w", nameOf(n), failed)
+			unread = fmt.Errorf("%s: %w", NameOf(n), failed)
 		}
 	}
 	if best.Left() < RebuildWarning {
@@ -144,7 +144,7 @@ func (p *Published) needsFrom(
 		_, err = p.check(ctx, n, io.Discard)
 	}
 	if p.complete[n] {
-		err = p.addPayloads(ctx, seen, &from)
+		err = p.AddPayloads(ctx, seen, &from)
 		return from, err == nil && from.Left() > beat, err
 	}
 	if errors.Is(err, published.ErrFalse) || errors.Is(err, da.ErrAbsent) {
@@ -184,9 +184,9 @@ type commitScan struct {
 	next  uint64
 }
 
-// addPayloads adds the needs of the batches after the start. It reads their commits until no later one can matter: up to
+// AddPayloads adds the needs of the batches after the start. It reads their commits until no later one can matter: up to
 // one that is off chain, or in rollup mode up to the first blob. A later call reads only the newer blocks.
-func (p *Published) addPayloads(ctx context.Context, seen layer1.Inspection, n *Needs) error {
+func (p *Published) AddPayloads(ctx context.Context, seen layer1.Inspection, n *Needs) error {
 	if n.From >= seen.State.LastCommitted {
 		return nil
 	}

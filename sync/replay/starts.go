@@ -1,4 +1,4 @@
-package decide
+package replay
 
 import (
 	"cmp"
@@ -14,13 +14,13 @@ const (
 	Stored StartKind = iota
 	// Empty is the state at batch 0 of a history that needs no book.
 	Empty
-	// Published is a checkpoint on L1 that lists every unclaimed withdrawal.
-	Published
+	// OnL1 is a published checkpoint that lists every unclaimed withdrawal.
+	OnL1
 	// Borrowed is a checkpoint in somebody else's archive.
 	Borrowed
-	// AnyPublished also admits a checkpoint on L1 that leaves out an unclaimed withdrawal. A stranger could hide that
+	// AnyOnL1 also admits a checkpoint on L1 that leaves out an unclaimed withdrawal. A stranger could hide that
 	// withdrawal with it, so it is only for a reader that has no other way.
-	AnyPublished
+	AnyOnL1
 )
 
 // Start is one place to look for a state. Whether it has an intact one of this history shows only when it is read.
@@ -41,11 +41,11 @@ type StartFacts struct {
 	Audits bool
 }
 
-// Starts returns the starts in the order in which a recovery, its probe and a watcher try them.
+// Order returns the starts in the order in which a recovery, its probe and a watcher try them.
 //
 // The reader's own states come first, the nearest first, because they also have decisions and keys, and no stranger can
 // delay them. But a published checkpoint comes before batch 0, which needs every payload, also those that have expired.
-func Starts(f StartFacts) []Start {
+func Order(f StartFacts) []Start {
 	var starts, books []Start
 	for i, n := range f.Stored {
 		if s := (Start{Kind: Stored, Index: i, First: n, Last: n}); n > 0 || f.Audits {
@@ -57,20 +57,20 @@ func Starts(f StartFacts) []Start {
 	slices.SortStableFunc(starts, func(a, b Start) int { return cmp.Compare(b.Last, a.Last) })
 	return slices.Concat(
 		starts,
-		startIf(f.Published, Published, 1, f.Finalized),
+		startIf(f.Published, OnL1, 1, f.Finalized),
 		books,
 		startIf(f.Empty, Empty, 0, 0),
-		startIf(f.Published, Published, 0, 0),
-		StartsFrom(f, 0, true),
+		startIf(f.Published, OnL1, 0, 0),
+		OrderFrom(f, 0, true),
 	)
 }
 
-// StartsFrom returns the starts that remain for a reader which cannot get to batch n by itself. lost says that every
+// OrderFrom returns the starts that remain for a reader which cannot get to batch n by itself. lost says that every
 // source has answered, so that waiting will not help.
-func StartsFrom(f StartFacts, n uint64, lost bool) []Start {
-	published := Published
+func OrderFrom(f StartFacts, n uint64, lost bool) []Start {
+	published := OnL1
 	if lost {
-		published = AnyPublished
+		published = AnyOnL1
 	}
 	return append(startIf(f.Borrowed, Borrowed, n, f.Finalized), startIf(f.Published, published, n, f.Finalized)...)
 }

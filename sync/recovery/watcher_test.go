@@ -19,21 +19,22 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
-	"github.com/holdfast-rollup/holdfast/sync/recovery"
+	"github.com/holdfast-rollup/holdfast/sync/replay"
+	"github.com/holdfast-rollup/holdfast/sync/watcher"
 )
 
 // following is a follower of a world, with its log.
 type following struct {
-	*recovery.Follower
+	*watcher.Watcher
 	w   *world
 	log *bytes.Buffer
 }
 
 // follow opens a follower whose archive is in dir. It reads the archive in source too, unless that is "".
-func (w *world) follow(dir, source string, edit ...func(*recovery.FollowerConfig)) *following {
+func (w *world) follow(dir, source string, edit ...func(*watcher.Config)) *following {
 	w.t.Helper()
 	f := &following{w: w, log: &bytes.Buffer{}}
-	c := recovery.FollowerConfig{
+	c := watcher.Config{
 		Client: w.client, Contract: w.contract, Logger: slog.New(slog.NewTextHandler(f.log, nil)),
 		DA: da.Config{Primary: da.ProviderArchive, Codec: da.CodecZstd, ArchiveURL: "file://" + dir},
 	}
@@ -46,7 +47,7 @@ func (w *world) follow(dir, source string, edit ...func(*recovery.FollowerConfig
 	for _, e := range edit {
 		e(&c)
 	}
-	f.Follower, err = recovery.OpenFollower(w.t.Context(), c)
+	f.Watcher, err = watcher.Open(w.t.Context(), c)
 	w.check(err)
 	w.t.Cleanup(func() { w.check(f.Close()) })
 	return f
@@ -117,7 +118,7 @@ func (w *world) revert(n uint64) {
 	w.check(err)
 }
 
-func TestFollowerFollowsRevertsAndReorgs(t *testing.T) {
+func TestWatcherFollowsRevertsAndReorgs(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, da.ProviderCalldata, batch.PayloadTransitions)
 	f := w.follow(t.TempDir(), "")
@@ -170,7 +171,7 @@ func (w *world) whileMining(send func()) {
 
 // A follower continues from its checkpoint, or from an older state if L1 has dropped that. Its archive is enough for
 // another follower when the operator's is gone.
-func TestFollowerRestartsAndFeedsOthers(t *testing.T) {
+func TestWatcherRestartsAndFeedsOthers(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	dir := t.TempDir()
@@ -204,7 +205,7 @@ func TestFollowerRestartsAndFeedsOthers(t *testing.T) {
 }
 
 // A recovery continues the history under another lineage, and the follower with it.
-func TestFollowerFollowsATakeOver(t *testing.T) {
+func TestWatcherFollowsATakeOver(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, da.ProviderCalldata, batch.PayloadTransitions)
 	w.batches(2)
@@ -224,7 +225,7 @@ func TestFollowerFollowsATakeOver(t *testing.T) {
 	}
 }
 
-func TestFollowerReportsMissingDataAndOutages(t *testing.T) {
+func TestWatcherReportsMissingDataAndOutages(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batches(4)
@@ -269,7 +270,7 @@ func TestFollowerReportsMissingDataAndOutages(t *testing.T) {
 	}
 }
 
-func TestFollowerReportsAWrongRoot(t *testing.T) {
+func TestWatcherReportsAWrongRoot(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batches(2)
@@ -299,19 +300,19 @@ func TestFollowerReportsAWrongRoot(t *testing.T) {
 	f.finds(cursor.LocalL1, cursor.Consistent, 3, "")
 }
 
-func TestFollowerBeginsWithABook(t *testing.T) {
+func TestWatcherBeginsWithABook(t *testing.T) {
 	t.Parallel()
-	book := func(amount string) func(*recovery.FollowerConfig) {
+	book := func(amount string) func(*watcher.Config) {
 		text := "holdfast book 1\nasset,1,0,0x0100000000000000000000000000000000000000," + amount +
 			"\naccount,1,0x0200000000000000000000000000000000000000\nbalance,1,1," + amount + "\nend,3\n"
-		return func(c *recovery.FollowerConfig) {
+		return func(c *watcher.Config) {
 			c.Book = func() (*fsm.Replayer, error) {
 				state, _, err := fsm.ImportBook(fsm.Config{}, strings.NewReader(text))
 				return state, err
 			}
 		}
 	}
-	var right recovery.FollowerConfig
+	var right watcher.Config
 	book("7")(&right)
 	state, err := right.Book()
 	if err != nil {
@@ -323,7 +324,7 @@ func TestFollowerBeginsWithABook(t *testing.T) {
 	for says, f := range map[string]*following{
 		"--book": w.follow(dir, ""), "another book": w.follow(dir, "", book("8")),
 	} {
-		if err = f.Run(t.Context(), time.Millisecond); !errors.Is(err, recovery.ErrNoBook) ||
+		if err = f.Run(t.Context(), time.Millisecond); !errors.Is(err, replay.ErrNoBook) ||
 			!strings.Contains(err.Error(), says) {
 			t.Errorf("want %q: %v", says, err)
 		}
@@ -336,7 +337,7 @@ func TestFollowerBeginsWithABook(t *testing.T) {
 }
 
 // The source is a mirror that has got a checkpoint's manifest before its parts.
-func TestFollowerTriesACheckpointAgain(t *testing.T) {
+func TestWatcherTriesACheckpointAgain(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batches(2)
@@ -350,12 +351,9 @@ func TestFollowerTriesACheckpointAgain(t *testing.T) {
 	}
 	away := filepath.Join(t.TempDir(), "part")
 	w.check(os.Rename(parts[0], away))
-	f := w.follow(t.TempDir(), w.archive)
+	f := w.follow(t.TempDir(), w.archive, func(c *watcher.Config) { c.RetryAfter = time.Millisecond })
 	f.until(func(h cursor.Heads) bool { return h.Sealed == 1 })
 	f.finds(cursor.L1DA, cursor.Missing, 2, "")
 	w.check(os.Rename(away, parts[0]))
-	f.until(func(h cursor.Heads) bool {
-		f.AgeRefusalsForTest()
-		return h.Sealed == 2
-	})
+	f.until(func(h cursor.Heads) bool { return h.Sealed == 2 })
 }
