@@ -30,7 +30,7 @@
 //  7. The gRPC API and HTTP, and concurrently the consistency checker and the watchers of settings and certificates. Run logs
 //     "replica serves" and calls Options.Ready. There may be no leader yet.
 //
-// Two steps wait for an election. A leader that finds no history asks bootstrap.go how to begin: with a new genesis, with the
+// Two steps wait for an election. A leader that finds no history asks a recovery.Beginner how to begin: with a new genesis, with the
 // state restored from L1 and DA, or not at all (invariant 12). And once the genesis is applied, a replica whose configuration
 // names another contract stops with [ErrOtherAnchor].
 //

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"path/filepath"
@@ -122,7 +123,9 @@ func Run(ctx context.Context, o Options) (err error) {
 
 	// The log. From here on the replica votes and applies entries.
 	clusterCfg := clusterConfig(cfg, sockets, credentials, feed, fatal)
-	clusterCfg.Begin = (&bootstrapper{cfg: cfg, layers: layers, log: log}).begin
+	clusterCfg.Begin = func(ctx context.Context, of cluster.Beginning) (func(io.Writer) error, error) {
+		return layers.beginner(cfg, log).Begin(ctx, of) // made for each call, so that a recovery's memory is freed
+	}
 	alone := founderOf(&clusterCfg, layers.da.Archive(), log)
 	if err = alone.recall(ctx, &clusterCfg); err != nil {
 		return err

@@ -8,6 +8,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // On a real chain a new history begins only by the rules of package production. A cluster that has a history keeps
@@ -29,21 +31,16 @@ func checkExposure(cfg *config.Config) error {
 }
 
 // checkDeployment returns nil if a new history may begin with the configuration and its contract.
-func (b *bootstrapper) checkDeployment(ctx context.Context) error {
-	if !b.cfg.OnRealChain() {
+func checkDeployment(ctx context.Context, client *layer1.Client, cfg *config.Config) error {
+	if !cfg.OnRealChain() {
 		return nil
 	}
-	d, err := production.Read(ctx, b.layers.l1.Client, b.cfg)
+	d, err := production.Read(ctx, client, cfg)
 	if err != nil {
-		return waitForContract(err)
+		return recovery.WaitForContract(err)
 	}
 	if _, err = d.Check(); err != nil {
 		return fmt.Errorf("%w: %w", cluster.ErrUnsafeBeginning, err)
 	}
 	return nil
-}
-
-func waitForContract(cause error) error {
-	return fmt.Errorf("%w and for L1: on a real chain no history begins before the contract is checked: %w",
-		cluster.ErrWaitForVoters, cause)
 }
