@@ -95,7 +95,7 @@ linters:
             - {pkg: github.com/holdfast-rollup/holdfast/rpc, desc: imports go downward}
             - {pkg: github.com/holdfast-rollup/holdfast/cmd, desc: imports go downward}
             - {pkg: github.com/holdfast-rollup/holdfast/jepsen, desc: imports go downward}
-            - {pkg: github.com/ethereum, desc: only sync/layer1 speaks to L1}
+            - {pkg: github.com/ethereum, desc: only sync/layer1 and sync/anchoring speak to L1}
         cluster-parts:
           # The parts of a node meet only in package cluster. The compiler keeps them from importing that.
           list-mode: lax
@@ -125,14 +125,14 @@ linters:
           deny:
             - {pkg: github.com/holdfast-rollup/holdfast/cluster/internal, desc: imports go downward}
         sync:
-          files: ["**/sync/**/*.go", "!**/sync/layer1/*.go", "!**/sync/layer1/**/*.go", "!$test"]
+          files: ["**/sync/**/*.go", "!**/sync/layer1/*.go", "!**/sync/layer1/**/*.go", "!**/sync/anchoring/*.go", "!$test"]
           deny:
             - {pkg: github.com/holdfast-rollup/holdfast/rpc, desc: imports go downward}
             - {pkg: github.com/holdfast-rollup/holdfast/cmd, desc: imports go downward}
             - {pkg: github.com/holdfast-rollup/holdfast/jepsen, desc: imports go downward}
-            - {pkg: github.com/ethereum, desc: only sync/layer1 speaks to L1}
+            - {pkg: github.com/ethereum, desc: only sync/layer1 and sync/anchoring speak to L1}
         layer1:
-          files: ["**/sync/layer1/**/*.go", "!$test"]
+          files: ["**/sync/layer1/**/*.go", "**/sync/anchoring/*.go", "!$test"]
           deny:
             - {pkg: github.com/holdfast-rollup/holdfast/rpc, desc: imports go downward}
             - {pkg: github.com/holdfast-rollup/holdfast/cmd, desc: imports go downward}
@@ -142,7 +142,7 @@ linters:
           deny:
             - {pkg: github.com/holdfast-rollup/holdfast/cmd, desc: imports go downward}
             - {pkg: github.com/holdfast-rollup/holdfast/jepsen, desc: imports go downward}
-            - {pkg: github.com/ethereum, desc: only sync/layer1 speaks to L1}
+            - {pkg: github.com/ethereum, desc: only sync/layer1 and sync/anchoring speak to L1}
         test-only:
           # Production code imports no test support. The allowed packages of jepsen/ ship with devnet, drill and bench.
           list-mode: lax

@@ -35,7 +35,7 @@ func decisionMutants() []quarry {
 			"= Version, d.Genesis"),
 		named("lag-as-reorg", "behind a recovery|halts for finality_reorg", lagging,
 			"a recovered cluster follows an endpoint that is behind",
-			"sync/layer1/inherited.go", "head.Number >= reached", "true"),
+			"sync/anchoring/inherited.go", "head.Number >= reached", "true"),
 		named("lag-as-revert", "cause the verdict reverted", lagging, "it compares its batches with that endpoint's",
 			"sync/consistency/l1.go", "cur.ReachedBlock()", "cur.Follow().Latest.Number"),
 		named("lag-as-superseded", "cause the halt superseded", lagging, "it concludes that L1 has moved on",

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 )
 
@@ -22,7 +22,7 @@ func (p *process) failpoint(ctx context.Context, place string) error {
 
 // crashPlaces are the failpoints at which a leader dies in the middle of an anchor's life, or of a batch's.
 var crashPlaces = []string{
-	"intent" + manager.Unrecorded, "intent" + manager.Recorded, string(layer1.StepFenced), string(layer1.StepSent),
+	"intent" + manager.Unrecorded, "intent" + manager.Recorded, string(anchoring.StepFenced), string(anchoring.StepSent),
 	"included" + manager.Unrecorded, "published" + manager.Unrecorded, "executed" + manager.Unrecorded,
 	"cut" + manager.Recorded,
 }

@@ -28,7 +28,7 @@ func promiseMutants() []quarry {
 			`l := &r.Lost; if l.LastSequence > sequence { *l = Loss{Basis: "none", Text: "unknown"} }`),
 		named("recovery-forgets-lease", "lease", drawn("leased:true", "loseCluster"), "a recovery has an older lease",
 			"fsm/inherit.go", "r.lease = d.Lease", "if r.lease.Epoch == d.Lease.Epoch { r.lease = d.Lease }"),
-		named("fees-never-rise", "", drawn(), "an anchor is never replaced", "sync/layer1/maintain.go",
+		named("fees-never-rise", "", drawn(), "an anchor is never replaced", "sync/anchoring/maintain.go",
 			"return head-m.oldest.block >= m.cfg.ReplaceAfter", "return false"),
 	}
 }
@@ -51,7 +51,7 @@ func theftMutants() []quarry {
 		withoutOpenReverts(named("reorg-undoes-revert", "rule 5|l1_differs", plays(revertUndone),
 			"a revert's halt ends with the revert", "sync/reconcile/decide.go", "if !reverted {", "if true || !reverted {")),
 		named("revert-unseen", "rule 5|l1_differs", plays(revertBetweenPolls), "the events of reverts are ignored",
-			"sync/layer1/reverts.go", "if b.HeaderHash != r.HeaderHash ||", "if true ||"),
+			"sync/anchoring/reverts.go", "if b.HeaderHash != r.HeaderHash ||", "if true ||"),
 		named("recovery-begins-open", "does not begin closed", recoversAny, "a recovered cluster has no halt of its own",
 			"sync/recovery/internal/decide/begin.go", "return []cursor.Halting{cursor.Closed()}", "return nil"),
 		named("consent-not-needed", "rule 7", recoversAny, "doubtful batches are released without a consent",

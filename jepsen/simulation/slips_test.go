@@ -64,7 +64,7 @@ func layerSlips() []quarry {
 			"sync/manager/internal/oldercopy/oldercopy.go", "if f.Mark.Sequence == 0 {",
 			"if f.Mark.Sequence == 0 || len(f.Rollbacks) > 0 {"),
 		named("next-nonce-counts-as-used", "", drawn(), "the anchor at the next nonce is never sent again",
-			"sync/layer1/maintain.go", "if a.Nonce >= next {", "if a.Nonce > next {"),
+			"sync/anchoring/maintain.go", "if a.Nonce >= next {", "if a.Nonce > next {"),
 		named("l1-compared-only-to-committed", "l1_differs", plays(foreignCommit),
 			"L1 is compared only up to the committed head", "sync/consistency/l1.go",
 			"firstDifference(ctx, l1, cur, min(last, cur.Heads().Sealed))",

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
@@ -75,7 +76,7 @@ func serveAnchored() (endpoints []string, l1URL string, contract [20]byte, stop 
 		Submitter: key.Address(), Prover: embedded.DevAddress(1), Owner: embedded.DevAddress(2), Guardian: embedded.DevAddress(3), ProgramVersion: 1,
 	})
 	check(err)
-	sender, err := layer1.NewTxManager(layer1.TxConfig{Kind: cursor.Commit, Contract: deployed.Contract}, l1, key, g.leader().machine.Cursor,
+	sender, err := anchoring.NewTxManager(anchoring.TxConfig{Kind: cursor.Commit, Contract: deployed.Contract}, l1, key, g.leader().machine.Cursor,
 		func(context.Context, cursor.Event) error { return nil }, func(context.Context) error { return nil })
 	check(err)
 	check(sender.Commit(ctx, 1, []batch.Header{sealed.Header}, da.Cargo{Refs: []cursor.Ref{{Provider: 1}}}))

@@ -2,6 +2,8 @@
 // the leader's decisions, lineage notices ([Board]), the audit trail and backups ([MakeBackup]). It also finds the
 // batches of withdrawals there ([Claims]). The store itself is a da.Archive.
 //
+//	manifest, moved, err := archive.NewCheckpoints(store).Create(ctx, archive.Source{Snapshot: snapshot})
+//
 // The names of these objects, and of a recovery's offers, are:
 //
 //	checkpoints/<lineage>-<batch, 16 hex digits>-<index, 16 hex digits>.json

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
@@ -59,7 +60,7 @@ func TestNoFunds(t *testing.T) {
 		_, fee := attemptFees(t, first.Attempts[len(first.Attempts)-1])
 		t.Errorf("%d attempts, the last one bids %s", len(first.Attempts), fee)
 	}
-	if !errors.Is(errors.Join(r.alarms...), layer1.ErrNoFunds) {
+	if !errors.Is(errors.Join(r.alarms...), anchoring.ErrNoFunds) {
 		t.Error("no alarm names the want of funds")
 	}
 	r.pay(unfundedSigner(t).Address(), new(big.Int).Mul(decodeRaw(t, first.Attempts[0].RawTx).Cost(), big.NewInt(5)))
@@ -104,7 +105,7 @@ func TestRefusalsOfAnotherAccount(t *testing.T) {
 		r.submitBy(devSigner(t, old))
 		r.rep.seal(t, 2)
 		r.setFence(func() error { return errCrash })
-		if err := r.commit(1, 1); !errors.Is(err, layer1.ErrFenced) {
+		if err := r.commit(1, 1); !errors.Is(err, anchoring.ErrFenced) {
 			t.Fatal(err)
 		}
 		r.setFence(nil)
@@ -154,7 +155,7 @@ func TestFirstNonceLie(t *testing.T) {
 		}
 		return n
 	}))
-	var foreign *layer1.ForeignNonceError
+	var foreign *anchoring.ForeignNonceError
 	if err := r.commit(1, 1); !errors.As(err, &foreign) || r.rep.intents != 0 {
 		t.Errorf("commit: %v, %d intents", err, r.rep.intents)
 	}

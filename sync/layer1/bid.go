@@ -1,7 +1,7 @@
 package layer1
 
 // Anchors and single transactions choose their fees here. A bid pays the market's price, and enough to replace every
-// earlier attempt at its nonce, within the sender's caps and what nodes let a transaction cost.
+// Earlier attempt at its nonce, within the sender's caps and what nodes let a transaction cost.
 
 import (
 	"context"
@@ -13,86 +13,86 @@ import (
 	"github.com/ethereum/go-ethereum/params"
 )
 
-// auction is what a bid depends on.
-type auction struct {
-	call    content
-	earlier []*types.Transaction
-	market  fees // fee is the base fee
-	caps    fees
-	others  []*types.Transaction // of the account, whose costs pools add to this one's
-	rival   bool                 // a pool has an unknown transaction at the nonce
+// Auction is what a bid depends on.
+type Auction struct {
+	Call    Content
+	Earlier []*types.Transaction
+	Market  Bid // fee is the base fee
+	Caps    Bid
+	Others  []*types.Transaction // of the account, whose costs pools add to this one's
+	Rival   bool                 // a pool has an unknown transaction at the nonce
 }
 
-// bid returns the least fees that are likely to be mined.
-func (a auction) bid() (out fees, _ error) {
+// Bid returns the least fees that are likely to be mined.
+func (a Auction) bid() (out Bid, _ error) {
 	least := a.least(leastBump)
-	if a.call.blobs() {
-		if a.market.blob.Cmp(a.caps.blob) >= 0 || least.blob.Cmp(a.caps.blob) > 0 {
-			return fees{}, fmt.Errorf("blob base fee %s, smallest replacement %s, cap %s wei per blob gas: %w",
-				a.market.blob, least.blob, a.caps.blob, ErrFeeCap)
+	if a.Call.HasBlobs() {
+		if a.Market.Blob.Cmp(a.Caps.Blob) >= 0 || least.Blob.Cmp(a.Caps.Blob) > 0 {
+			return Bid{}, fmt.Errorf("blob base fee %s, smallest replacement %s, cap %s wei per blob gas: %w",
+				a.Market.Blob, least.Blob, a.Caps.Blob, ErrFeeCap)
 		}
-		out.blob = minBig(a.caps.blob, maxBig(times(a.market.blob, 2), least.blob))
+		out.Blob = minBig(a.Caps.Blob, maxBig(times(a.Market.Blob, 2), least.Blob))
 	}
-	limit := a.limit(out.blob)
-	if a.market.fee.Cmp(limit) >= 0 || least.fee.Cmp(limit) > 0 {
-		return fees{}, fmt.Errorf("base fee %s, smallest replacement %s, cap %s wei for each of %d gas: %w",
-			a.market.fee, least.fee, limit, a.call.gas, ErrFeeCap)
+	limit := a.limit(out.Blob)
+	if a.Market.Fee.Cmp(limit) >= 0 || least.Fee.Cmp(limit) > 0 {
+		return Bid{}, fmt.Errorf("base fee %s, smallest replacement %s, cap %s wei for each of %d gas: %w",
+			a.Market.Fee, least.Fee, limit, a.Call.Gas, ErrFeeCap)
 	}
-	if tips := minBig(limit, a.caps.tip); least.tip.Cmp(tips) > 0 {
-		return fees{}, fmt.Errorf("smallest replacement has a tip of %s, cap %s wei per gas: %w", least.tip, tips, ErrFeeCap)
+	if tips := minBig(limit, a.Caps.Tip); least.Tip.Cmp(tips) > 0 {
+		return Bid{}, fmt.Errorf("smallest replacement has a tip of %s, cap %s wei per gas: %w", least.Tip, tips, ErrFeeCap)
 	}
-	tip := minBig(maxBig(a.market.tip, a.least(tipBump(len(a.earlier))).tip), a.caps.tip)
-	if !a.call.blobs() && len(a.earlier) > 0 && bump(tip, leastBump).Cmp(a.caps.tip) > 0 {
-		tip = a.caps.tip // no later attempt could get there
+	tip := minBig(maxBig(a.Market.Tip, a.least(tipBump(len(a.Earlier))).Tip), a.Caps.Tip)
+	if !a.Call.HasBlobs() && len(a.Earlier) > 0 && bump(tip, leastBump).Cmp(a.Caps.Tip) > 0 {
+		tip = a.Caps.Tip // no later attempt could get there
 	}
-	out.fee = minBig(limit, maxBig(feeCap(a.market.fee, tip), least.fee))
-	if a.rival { // Its fees are unknown. A high fee cap costs nothing, but half of the limit is left for later attempts.
-		tip = maxBig(tip, minBig(usualTip, a.caps.tip))
-		out.fee = maxBig(out.fee, minBig(feeCap(least.fee, tip), new(big.Int).Rsh(limit, 1)))
+	out.Fee = minBig(limit, maxBig(feeCap(a.Market.Fee, tip), least.Fee))
+	if a.Rival { // Its fees are unknown. A high fee cap costs nothing, but half of the limit is left for later attempts.
+		tip = maxBig(tip, minBig(usualTip, a.Caps.Tip))
+		out.Fee = maxBig(out.Fee, minBig(feeCap(least.Fee, tip), new(big.Int).Rsh(limit, 1)))
 	}
-	out.tip = minBig(tip, out.fee)
+	out.Tip = minBig(tip, out.Fee)
 	return out, nil
 }
 
 // least returns the smallest fees that replace the earlier attempts, if a plain one's tip is to rise to a percentage.
-func (a auction) least(onTip int64) fees {
+func (a Auction) least(onTip int64) Bid {
 	onFee := int64(leastBump)
-	if a.call.blobs() {
+	if a.Call.HasBlobs() {
 		onTip, onFee = blobBump, blobBump
 	}
-	least := fees{tip: big.NewInt(1), fee: new(big.Int), blob: new(big.Int)} // pools refuse a tip of 0
-	for _, tx := range a.earlier {
-		least.tip = maxBig(least.tip, bump(tx.GasTipCap(), onTip))
-		least.fee = maxBig(least.fee, bump(tx.GasFeeCap(), onFee))
+	least := Bid{Tip: big.NewInt(1), Fee: new(big.Int), Blob: new(big.Int)} // pools refuse a tip of 0
+	for _, tx := range a.Earlier {
+		least.Tip = maxBig(least.Tip, bump(tx.GasTipCap(), onTip))
+		least.Fee = maxBig(least.Fee, bump(tx.GasFeeCap(), onFee))
 		if fee := tx.BlobGasFeeCap(); fee != nil {
-			least.blob = maxBig(least.blob, bump(fee, blobBump))
+			least.Blob = maxBig(least.Blob, bump(fee, blobBump))
 		}
 	}
 	return least
 }
 
 // limit returns the highest fee cap next to one for blobs, which is nil without any.
-func (a auction) limit(blob *big.Int) *big.Int {
+func (a Auction) limit(blob *big.Int) *big.Int {
 	if blob != nil {
-		blob = times(blob, int64(len(a.call.hashes))*params.BlobTxBlobGasPerBlob)
+		blob = times(blob, int64(len(a.Call.Hashes))*params.BlobTxBlobGasPerBlob)
 	}
-	return minBig(a.caps.fee, nodeFeeLimit(a.call.gas, blob))
+	return minBig(a.Caps.Fee, nodeFeeLimit(a.Call.Gas, blob))
 }
 
 // atCaps returns a bid with its fee caps at their limits, and whether that is needed because no later bid could replace it.
 // Such a bid would otherwise be stuck once the market has passed it. Only the base fees are paid, so this costs nothing.
-func (a auction) atCaps(f fees) (_ fees, needed bool) {
-	a.earlier = []*types.Transaction{a.call.transaction(new(big.Int), 0, f)}
+func (a Auction) atCaps(f Bid) (_ Bid, needed bool) {
+	a.Earlier = []*types.Transaction{a.Call.Transaction(new(big.Int), 0, f)}
 	_, err := a.bid()
-	if a.call.blobs() && a.limit(a.caps.blob).Cmp(f.fee) >= 0 {
-		f.blob = a.caps.blob
+	if a.Call.HasBlobs() && a.limit(a.Caps.Blob).Cmp(f.Fee) >= 0 {
+		f.Blob = a.Caps.Blob
 	}
-	f.fee = a.limit(f.blob)
+	f.Fee = a.limit(f.Blob)
 	return f, err != nil
 }
 
-// bid holds an auction for an account.
-func (c *Client) bid(ctx context.Context, from [20]byte, a auction) (f fees, err error) {
+// Bid holds an auction for an account.
+func (c *Client) Bid(ctx context.Context, from [20]byte, a Auction) (f Bid, err error) {
 	if f, err = a.bid(); err != nil {
 		return f, err
 	}
@@ -103,9 +103,9 @@ func (c *Client) bid(ctx context.Context, from [20]byte, a auction) (f fees, err
 }
 
 // mayAfford reports whether an account is seen to have what pools demand for a transaction.
-func (c *Client) mayAfford(ctx context.Context, from [20]byte, a auction, f fees) bool {
-	cost := a.call.transaction(new(big.Int), 0, f).Cost()
-	for _, tx := range a.others {
+func (c *Client) mayAfford(ctx context.Context, from [20]byte, a Auction, f Bid) bool {
+	cost := a.Call.Transaction(new(big.Int), 0, f).Cost()
+	for _, tx := range a.Others {
 		cost.Add(cost, tx.Cost())
 	}
 	balance, err := c.Balance(ctx, from, Latest)
@@ -120,37 +120,42 @@ const (
 )
 
 // fees returns the next bid. An emergency bids as if the base fee had doubled, with four times the market's tip.
-func (s *single) fees(ctx context.Context) (fees, error) {
-	baseFee, tip, _, err := s.client.market(ctx)
+func (s *single) fees(ctx context.Context) (Bid, error) {
+	baseFee, tip, _, err := s.client.Market(ctx)
 	if err != nil {
-		return fees{}, err
+		return Bid{}, err
 	}
 	gwei := func(n int64) *big.Int { return big.NewInt(n * params.GWei) }
-	from, a := s.signer.Address(), auction{call: s.call, earlier: s.attempts, market: fees{tip: tip, fee: baseFee}}
+	from, a := s.signer.Address(), Auction{Call: s.call, Earlier: s.attempts, Market: Bid{Tip: tip, Fee: baseFee}}
 	if s.rival != nil {
-		a.earlier = append(slices.Clone(a.earlier), s.call.transaction(new(big.Int), 0, *s.rival))
+		a.Earlier = append(slices.Clone(a.Earlier), s.call.Transaction(new(big.Int), 0, *s.rival))
 	}
 	least := a.least(leastBump) // so only the tip ends the bidding
-	a.caps.tip = maxBig(gwei(singleMaxTip), times(tip, 2))
-	a.caps.fee = maxBig(maxBig(gwei(singleMaxFee), least.fee), feeCap(baseFee, tip))
-	if s.call.blobs() {
-		if a.market.blob, err = s.client.BlobBaseFee(ctx); err != nil {
-			return fees{}, err
+	a.Caps.Tip = maxBig(gwei(singleMaxTip), times(tip, 2))
+	a.Caps.Fee = maxBig(maxBig(gwei(singleMaxFee), least.Fee), feeCap(baseFee, tip))
+	if s.call.HasBlobs() {
+		if a.Market.Blob, err = s.client.BlobBaseFee(ctx); err != nil {
+			return Bid{}, err
 		}
-		a.caps.blob = maxBig(maxBig(gwei(singleMaxBlobFee), least.blob), times(a.market.blob, 2))
+		a.Caps.Blob = maxBig(maxBig(gwei(singleMaxBlobFee), least.Blob), times(a.Market.Blob, 2))
 	}
 	if s.urgent {
-		a.caps.tip = maxBig(a.caps.tip, gwei(urgentMaxTip))
+		a.Caps.Tip = maxBig(a.Caps.Tip, gwei(urgentMaxTip))
 		if s.rival != nil {
-			a.caps.tip = maxBig(a.caps.tip, bump(s.rival.tip, blobBump))
+			a.Caps.Tip = maxBig(a.Caps.Tip, bump(s.rival.Tip, blobBump))
 		}
 		high := a
-		high.market = fees{tip: maxBig(times(tip, 4), gwei(urgentTip)), fee: times(baseFee, 2), blob: a.market.blob}
-		if f, failed := s.client.bid(ctx, from, high); failed == nil && s.client.mayAfford(ctx, from, a, f) {
+		high.Market = Bid{Tip: maxBig(times(tip, 4), gwei(urgentTip)), Fee: times(baseFee, 2), Blob: a.Market.Blob}
+		if f, failed := s.client.Bid(ctx, from, high); failed == nil && s.client.mayAfford(ctx, from, a, f) {
 			return f, nil
 		}
 	}
-	return s.client.bid(ctx, from, a)
+	return s.client.Bid(ctx, from, a)
 }
 
 func times(v *big.Int, n int64) *big.Int { return new(big.Int).Mul(v, big.NewInt(n)) }
+
+// BelowMarket says whether a transaction's fee cap for gas or for blobs is below the market's price.
+func BelowMarket(tx *types.Transaction, baseFee, blobFee *big.Int) bool {
+	return tx.GasFeeCap().Cmp(baseFee) < 0 || ContentOf(tx).HasBlobs() && tx.BlobGasFeeCap().Cmp(blobFee) < 0
+}

@@ -15,21 +15,21 @@ func TestNoBidIsStuckBelowTheCaps(t *testing.T) {
 	gwei := func(n int64) *big.Int { return big.NewInt(n * params.GWei) }
 	below := func(n int64) *big.Int { return big.NewInt(1 + r.Int64N(n*params.GWei-1)>>r.IntN(8)) }
 	for range 500 {
-		a := auction{call: content{gas: 300_000, hashes: make([]common.Hash, r.IntN(3))}}
-		a.caps = fees{tip: gwei(10), fee: gwei(200), blob: gwei(100)}
+		a := Auction{Call: Content{Gas: 300_000, Hashes: make([]common.Hash, r.IntN(3))}}
+		a.Caps = Bid{Tip: gwei(10), Fee: gwei(200), Blob: gwei(100)}
 		for range 10 {
-			a.market = fees{tip: below(20), fee: below(200), blob: below(100)}
+			a.Market = Bid{Tip: below(20), Fee: below(200), Blob: below(100)}
 			if f, err := a.bid(); err == nil {
 				if highest, needed := a.atCaps(f); needed {
 					f = highest
 				}
-				a.earlier = append(a.earlier, a.call.transaction(big.NewInt(1), 0, f))
+				a.Earlier = append(a.Earlier, a.Call.Transaction(big.NewInt(1), 0, f))
 			}
-			tx := a.earlier[len(a.earlier)-1]
-			if belowMarket(tx, a.market.fee, a.market.blob) || tx.GasTipCapIntCmp(a.caps.tip) > 0 ||
-				tx.GasFeeCapIntCmp(a.caps.fee) > 0 || a.call.blobs() && tx.BlobGasFeeCapIntCmp(a.caps.blob) > 0 {
+			tx := a.Earlier[len(a.Earlier)-1]
+			if BelowMarket(tx, a.Market.Fee, a.Market.Blob) || tx.GasTipCapIntCmp(a.Caps.Tip) > 0 ||
+				tx.GasFeeCapIntCmp(a.Caps.Fee) > 0 || a.Call.HasBlobs() && tx.BlobGasFeeCapIntCmp(a.Caps.Blob) > 0 {
 				t.Fatalf("base fees %s and %s; attempt %d bids %s, %s and a tip of %s",
-					a.market.fee, a.market.blob, len(a.earlier), tx.GasFeeCap(), tx.BlobGasFeeCap(), tx.GasTipCap())
+					a.Market.Fee, a.Market.Blob, len(a.Earlier), tx.GasFeeCap(), tx.BlobGasFeeCap(), tx.GasTipCap())
 			}
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/ethereum/go-ethereum/core/types"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
@@ -32,7 +33,7 @@ func blobRig(t *testing.T) *rig {
 var errNoPayload = errors.New("no payload")
 
 // blobs makes new managers that know only the source of blobs, as after a failover.
-func (r *rig) blobs(edit func(*layer1.TxConfig)) {
+func (r *rig) blobs(edit func(*anchoring.TxConfig)) {
 	r.t.Helper()
 	r.prover = prover
 	r.failover(edit)
@@ -93,7 +94,7 @@ func TestBlobCommit(t *testing.T) {
 	r := blobRig(t)
 	r.rep.seal(t, 3)
 	r.setFence(func() error { return errCrash })
-	if err := r.commitBlobs(1, 3); !errors.Is(err, layer1.ErrFenced) {
+	if err := r.commitBlobs(1, 3); !errors.Is(err, anchoring.ErrFenced) {
 		t.Fatalf("commit: %v", err)
 	}
 	r.setFence(nil)
@@ -190,12 +191,12 @@ func TestPoolConflict(t *testing.T) {
 	r := blobRig(t)
 	r.rep.seal(t, 3)
 	r.mustCommitBlobs(1, 1)
-	if err := r.commit(2, 2); !errors.Is(err, layer1.ErrPoolConflict) {
+	if err := r.commit(2, 2); !errors.Is(err, anchoring.ErrPoolConflict) {
 		t.Errorf("a plain commit beside a blob commit: %v", err)
 	}
 	r.settle("committed", committed(1))
 	r.mustCommit(2, 2) // nothing else in flight any more
-	if err := r.commitBlobs(3, 3); !errors.Is(err, layer1.ErrPoolConflict) {
+	if err := r.commitBlobs(3, 3); !errors.Is(err, anchoring.ErrPoolConflict) {
 		t.Errorf("a blob commit beside a plain commit: %v", err)
 	}
 	r.settle("committed", committed(2))
@@ -260,11 +261,11 @@ func TestBlobsThatCannotBeHad(t *testing.T) {
 	r := blobRig(t)
 	r.rep.seal(t, 1)
 	r.setFence(func() error { return errCrash })
-	if err := r.commitBlobs(1, 1); !errors.Is(err, layer1.ErrFenced) {
+	if err := r.commitBlobs(1, 1); !errors.Is(err, anchoring.ErrFenced) {
 		t.Fatal(err)
 	}
 	r.setFence(nil)
-	for name, blobs := range map[string]layer1.Blobs{
+	for name, blobs := range map[string]anchoring.Blobs{
 		"no source": nil,
 		"no payload": func(context.Context, uint64, uint64, [][32]byte) ([]da.Blob, error) {
 			return nil, errNoPayload
@@ -274,9 +275,9 @@ func TestBlobsThatCannotBeHad(t *testing.T) {
 		},
 	} {
 		r.alarms = nil
-		r.blobs(func(c *layer1.TxConfig) { c.Blobs = blobs })
+		r.blobs(func(c *anchoring.TxConfig) { c.Blobs = blobs })
 		r.maintain()
-		if e, ok := alarmed[*layer1.SidecarError](r); !ok || e.TxHash != r.anchorAt(0).Attempts[0].TxHash {
+		if e, ok := alarmed[*anchoring.SidecarError](r); !ok || e.TxHash != r.anchorAt(0).Attempts[0].TxHash {
 			t.Errorf("%s: alarms %v", name, r.alarms)
 		}
 		r.mine(1)
@@ -294,15 +295,15 @@ func TestBlobsThatAreLostAreCancelled(t *testing.T) {
 	r := blobRig(t)
 	r.rep.seal(t, 1)
 	r.setFence(func() error { return errCrash })
-	if err := r.commitBlobs(1, 1); !errors.Is(err, layer1.ErrFenced) {
+	if err := r.commitBlobs(1, 1); !errors.Is(err, anchoring.ErrFenced) {
 		t.Fatal(err)
 	}
 	r.setFence(nil)
-	r.blobs(func(c *layer1.TxConfig) {
+	r.blobs(func(c *anchoring.TxConfig) {
 		c.Blobs = func(context.Context, uint64, uint64, [][32]byte) ([]da.Blob, error) { return nil, da.ErrRebuild }
 	})
 	r.maintain()
-	if _, ok := alarmed[*layer1.SidecarError](r); !ok {
+	if _, ok := alarmed[*anchoring.SidecarError](r); !ok {
 		t.Errorf("alarms %v", r.alarms)
 	}
 	if attempts := r.anchorAt(0).Attempts; len(attempts) != 2 || !attempts[1].Cancel {

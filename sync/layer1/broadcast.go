@@ -28,8 +28,8 @@ func (r *router) broadcast(ctx context.Context, raw []byte) error {
 		case err == nil:
 			return nil
 		case errors.As(err, &answer) && !unsent(err) && !answer.rateLimited():
-			if refused == nil || knownOrNonceUsed(answer.Message) ||
-				replacementUnderpriced(answer.Message) && !knownOrNonceUsed(refused.Message) {
+			if refused == nil || KnownOrNonceUsed(answer.Message) ||
+				ReplacementUnderpriced(answer.Message) && !KnownOrNonceUsed(refused.Message) {
 				refused = answer
 			}
 			unsure = unsure || !answer.rejects()
@@ -62,7 +62,7 @@ func (r *router) sendToAll(ctx context.Context, raw []byte) []error {
 			// A silent endpoint must not hold up the next transaction. It gets longer if it could still give a better answer.
 			if <-begun; errs[i] == nil {
 				time.AfterFunc(r.timeout/10, cancel)
-			} else if why := errs[i].Error(); knownOrNonceUsed(why) || replacementUnderpriced(why) {
+			} else if why := errs[i].Error(); KnownOrNonceUsed(why) || ReplacementUnderpriced(why) {
 				time.AfterFunc(r.timeout, cancel)
 			}
 		})

@@ -103,7 +103,7 @@ func (c *Contract) part(ctx context.Context, n Notice, id [32]byte, index uint16
 	q := query{from: block, to: block, topics: []any{
 		topicOf("Posted(bytes32,uint16)"), common.Hash(id), common.BigToHash(big.NewInt(int64(index))),
 	}}
-	err := c.client.explained(func() error {
+	err := c.client.Explained(func() error {
 		return c.scan(ctx, q, func(logs []types.Log) (bool, error) {
 			if len(logs) == 0 {
 				return false, ErrNoEvent

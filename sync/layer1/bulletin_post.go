@@ -147,6 +147,6 @@ func transactBlobs(
 	if err != nil {
 		return Receipt{}, err
 	}
-	call := content{to: to, data: data, hashes: sidecar.BlobHashes()}
+	call := Content{To: to, Data: data, Hashes: sidecar.BlobHashes()}
 	return (&single{client: client, signer: signer, call: call, sidecar: sidecar}).run(ctx)
 }

@@ -158,7 +158,7 @@ func (c *Client) askBundle(ctx context.Context, at Block, queries []bundle.Query
 		key: func(all []bundle.Answer) string { return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%x", all))) },
 		ask: func(ctx context.Context, e *endpoint) ([]bundle.Answer, error) {
 			all, failed := c.bundleOf(ctx, e, at, queries)
-			if failed != nil && (!refusal(failed) || pauseAfter(failed, firstPause) > 0) {
+			if failed != nil && (!IsRefusal(failed) || pauseAfter(failed, firstPause) > 0) {
 				return nil, failed
 			} else if failed != nil { // the endpoint may answer single calls
 				all = make([]bundle.Answer, len(queries))

@@ -30,7 +30,7 @@ func (c *Contract) Carrier(ctx context.Context, header batch.Header) (da.Carrier
 		c.client.commits.Remove(key) // it may have been reverted a moment ago
 	}
 	event, err := c.CommitOfBatch(ctx, header.Number)
-	if errors.Is(err, errUncommitted) || err == nil && event.HeaderHash != header.Hash() {
+	if errors.Is(err, ErrUncommitted) || err == nil && event.HeaderHash != header.Hash() {
 		return da.Carrier{}, fmt.Errorf("%w: batch %d is not committed with header %x", da.ErrAbsent, header.Number, header.Hash())
 	}
 	if err != nil {
@@ -106,7 +106,7 @@ func (c *Client) transaction(ctx context.Context, commit CommitEvent) (minedTx, 
 		ask: func(ctx context.Context, e *endpoint) (minedTx, error) {
 			ask := c.router.oneEndpoint(ctx, e)
 			tx, err := readTransaction(hash, ask, "eth_getTransactionByHash", common.Hash(hash))
-			if !refusal(err) || block == 0 {
+			if !IsRefusal(err) || block == 0 {
 				return tx, err
 			}
 			var in struct {
@@ -120,7 +120,7 @@ func (c *Client) transaction(ctx context.Context, commit CommitEvent) (minedTx, 
 			return tx, cmp.Or(unread, err)
 		},
 	})
-	if pruned(err) {
+	if IsPruned(err) {
 		err = fmt.Errorf("%w: %s", err, historyAdvice)
 	} else if err == nil && c.router.quorum > 1 && c.HasSlots() { // one endpoint's false answer must not last
 		c.carriers.Add(hash, tx)

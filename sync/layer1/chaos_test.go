@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
@@ -150,7 +151,7 @@ func (r *rig) chaosStep(rt *rapid.T) {
 	case "order":
 		r.order(rt)
 	case "cap":
-		r.failover(func(c *layer1.TxConfig) { c.MaxFeePerGas = big.NewInt(rapid.Int64Range(1e8, 4e9).Draw(rt, "wei")) })
+		r.failover(func(c *anchoring.TxConfig) { c.MaxFeePerGas = big.NewInt(rapid.Int64Range(1e8, 4e9).Draw(rt, "wei")) })
 	case "poor":
 		r.spendAll()
 	case "rich":
@@ -222,7 +223,7 @@ func (r *rig) halted(rt *rapid.T) {
 	})
 	r.rollBackSome(rt)
 	for range rapid.IntRange(0, 3).Draw(rt, "blocks") {
-		for _, m := range []*layer1.TxManager{r.commits, r.verifies} {
+		for _, m := range []*anchoring.TxManager{r.commits, r.verifies} {
 			if err := m.CancelStale(r.t.Context()); err != nil && !expected(err) {
 				rt.Fatalf("cancel: %v", err)
 			}
@@ -328,7 +329,7 @@ func (r *rig) oldContentLanded(rt *rapid.T) bool {
 }
 
 func (r *rig) upkeep(rt *rapid.T) {
-	for _, m := range []*layer1.TxManager{r.commits, r.verifies} {
+	for _, m := range []*anchoring.TxManager{r.commits, r.verifies} {
 		if err := m.Maintain(r.t.Context()); err != nil && !expected(err) {
 			rt.Fatalf("maintain: %v", err)
 		}
@@ -373,16 +374,16 @@ func (r *rig) verifyNext(rt *rapid.T) {
 func expected(err error) bool {
 	var silent *layer1.TransportError
 	var answer *layer1.AnswerError // a rehearsal on a chain that was reorganized meanwhile, or a node that is indexing
-	var foreign *layer1.ForeignNonceError
+	var foreign *anchoring.ForeignNonceError
 	var signer *layer1.SignerError
-	var illegal *cursor.IllegalError // the cursor refuses an intent during a halt, or at an open nonce
-	var account *layer1.AccountError // another submitter's anchor is not abandoned yet
+	var illegal *cursor.IllegalError    // the cursor refuses an intent during a halt, or at an open nonce
+	var account *anchoring.AccountError // another submitter's anchor is not abandoned yet
 	if errors.As(err, &silent) || errors.As(err, &answer) || errors.As(err, &foreign) || errors.As(err, &signer) ||
 		errors.As(err, &illegal) || errors.As(err, &account) {
 		return true
 	}
 	return slices.ContainsFunc([]error{
-		layer1.ErrFenced, layer1.ErrPipelineFull, layer1.ErrFeeCap, layer1.ErrNoFunds, cursor.ErrNonceOpen, errCrash,
+		anchoring.ErrFenced, anchoring.ErrPipelineFull, layer1.ErrFeeCap, anchoring.ErrNoFunds, cursor.ErrNonceOpen, errCrash,
 	}, func(target error) bool { return errors.Is(err, target) })
 }
 
@@ -409,13 +410,13 @@ func TestTwoSelfBelievedLeaders(t *testing.T) {
 	r.rep.seal(t, 4)
 	other := r.newManager(cursor.Commit, submitterKey, nil)
 	for range 3 {
-		for _, m := range []*layer1.TxManager{r.commits, other} {
+		for _, m := range []*anchoring.TxManager{r.commits, other} {
 			r.commits, other = m, r.commits
 			next, _ := r.rep.cursors().NextAnchor(cursor.Commit)
 			if next <= 4 {
 				r.mustCommit(next, next)
 			}
-			for _, x := range []*layer1.TxManager{r.commits, other} {
+			for _, x := range []*anchoring.TxManager{r.commits, other} {
 				if err := x.Maintain(t.Context()); err != nil {
 					t.Fatal(err)
 				}

@@ -111,7 +111,7 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	}
 	r := &router{
 		chainID: cfg.ChainID, quorum: cfg.quorum(), timeout: cmp.Or(cfg.Timeout, defaultRequestTimeout),
-		stall: cmp.Or(cfg.Timeout, defaultStall), log: orDiscard(cfg.Logger),
+		stall: cmp.Or(cfg.Timeout, defaultStall), log: cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)),
 	}
 	for _, raw := range cfg.Endpoints {
 		u, _ := distrust.ParseURL(raw) // Validate has accepted it
@@ -141,8 +141,6 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	r.open, c.close = context.WithCancel(context.Background())
 	return c, nil
 }
-
-func orDiscard(log *slog.Logger) *slog.Logger { return cmp.Or(log, slog.New(slog.DiscardHandler)) }
 
 // Close releases the connections.
 func (c *Client) Close() {
@@ -192,3 +190,6 @@ const (
 
 // AtNumber names a block by its number.
 func AtNumber(n uint64) Tag { return Tag("0x" + strconv.FormatUint(n, 16)) }
+
+// Doubt says that the last answer was doubtful, so that later requests prefer another endpoint.
+func (c *Client) Doubt() { c.router.rotate() }

@@ -14,8 +14,8 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/internal/history"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
-	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/history"
 )
 
 // CommitOf returns the event of the commit that put an inspected batch on L1: the newest event with its header hash. The
@@ -27,7 +27,7 @@ func (c *Contract) CommitOf(ctx context.Context, seen Inspection) (CommitEvent, 
 	all := query{to: seen.Block.Number, newestFirst: true}
 	recent, _ := all.cut(c.client.router.logSpan())
 	found, err := c.locate(ctx, seen, recent) // one query skips nothing, so it finds the newest
-	if !expired(err) {
+	if !IsExpired(err) {
 		return CommitEvent(found), err
 	}
 	if found, err = c.anyCommit(ctx, seen); err != nil || !seen.Committed() {
@@ -46,7 +46,7 @@ func (c *Contract) CommitOf(ctx context.Context, seen Inspection) (CommitEvent, 
 
 // anyCommit returns one of the commits of an inspected batch's header.
 func (c *Contract) anyCommit(ctx context.Context, seen Inspection) (commit history.Log, _ error) {
-	err := c.client.explained(func() (failed error) {
+	err := c.client.Explained(func() (failed error) {
 		commit, failed = c.locate(ctx, seen, query{to: seen.Block.Number, newestFirst: true})
 		return failed
 	})
@@ -56,7 +56,7 @@ func (c *Contract) anyCommit(ctx context.Context, seen Inspection) (commit histo
 	return commit, nil
 }
 
-var errUncommitted = errors.New("not committed")
+var ErrUncommitted = errors.New("not committed")
 
 // commitKey names a batch of a contract.
 type commitKey struct {
@@ -70,7 +70,7 @@ func (c *Contract) CommitOfBatch(ctx context.Context, n uint64) (CommitEvent, er
 	if event, ok := c.client.commits.Get(commitKey{c.address, n}); ok {
 		return event, nil
 	}
-	head, err := c.client.latest(ctx)
+	head, err := c.client.LatestBlock(ctx)
 	if err != nil {
 		return CommitEvent{}, fmt.Errorf("inspect contract: %w", err)
 	}
@@ -82,7 +82,7 @@ func (c *Contract) CommitOfBatch(ctx context.Context, n uint64) (CommitEvent, er
 		return CommitEvent{}, err
 	}
 	if !seen.Committed() {
-		return CommitEvent{}, fmt.Errorf("batch %d is %w: L1 is at %d", n, errUncommitted, seen.State.LastCommitted)
+		return CommitEvent{}, fmt.Errorf("batch %d is %w: L1 is at %d", n, ErrUncommitted, seen.State.LastCommitted)
 	}
 	event, err := c.CommitOf(ctx, seen)
 	if final := c.client.final.Load(); err == nil && final != nil && seen.Verified() && event.Block <= final.Number {
@@ -160,8 +160,8 @@ func (c *Contract) Committal(ctx context.Context, seen Inspection) (Committal, e
 	return out, nil
 }
 
-// verification finds the event of an inspected batch's verification. There is only one, and it changes the state.
-func (c *Contract) verification(ctx context.Context, seen Inspection) (log history.Log, _ error) {
+// Verification finds the event of an inspected batch's verification. There is only one, and it changes the state.
+func (c *Contract) Verification(ctx context.Context, seen Inspection) (log history.Log, _ error) {
 	created, err := c.CreatedBlock(ctx, seen.Block)
 	if err != nil {
 		return log, err
@@ -170,7 +170,7 @@ func (c *Contract) verification(ctx context.Context, seen Inspection) (log histo
 	m := markReader{of: func(state contract.InspectOutput) mark {
 		return mark{number: min(state.State.LastVerified, seen.Number)}
 	}}
-	err = c.client.explained(func() error {
+	err = c.client.Explained(func() error {
 		failed := c.search(ctx, q, m, func(logs []types.Log) (bool, error) {
 			events, malformed := c.eventsIn(logs)
 			for _, e := range events {
@@ -199,7 +199,7 @@ func (c *Contract) VerifiedAt(ctx context.Context, old Block, seen Inspection) (
 		return 0, err
 	}
 	then, err := c.Inspect(ctx, 0, old.View())
-	if !refusal(err) && !is[*QuorumError](err) {
+	if !IsRefusal(err) && !is[*QuorumError](err) {
 		return min(then.State.LastVerified, seen.State.LastVerified), err
 	}
 	q := query{from: created, to: old.Number, newestFirst: true, topics: verifyTopics()}

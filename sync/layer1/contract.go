@@ -11,7 +11,6 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
 
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/bundle"
@@ -152,51 +151,6 @@ var verifierErrors = []string{
 	"ProofInvalid()", "PublicInputNotInField()", "InvalidProof()", "VerificationFailed()", "WrongVerifierSelector(bytes4,bytes4)",
 	"RouteNotFound(bytes4)", "RouteIsFrozen(bytes4)", "SelectorUnknown(bytes4)", "SelectorRemoved(bytes4)", "EnforcedPause()",
 	"InvalidVkRoot()", "InvalidRoot(uint256)", "InputTooLarge(uint256)", "ProofLength(uint256)", "KeyLength(uint256)",
-}
-
-// commitData is the call data of a commit.
-func (c *Contract) commitData(epoch uint64, headers []batch.Header, refs []cursor.Ref) ([]byte, error) {
-	if len(headers) != len(refs) {
-		return nil, fmt.Errorf("L1 commit of %d headers with %d DA references", len(headers), len(refs))
-	}
-	hs, err := packHeaders(headers)
-	if err != nil {
-		return nil, fmt.Errorf("L1 commit: %w", err)
-	}
-	rs := make([]contract.DaRef, len(refs))
-	for i := range refs {
-		rs[i] = contract.DaRef{
-			Provider: refs[i].Provider, Codec: refs[i].Codec, Commitment: refs[i].Commitment,
-			Size: refs[i].Bytes, Extra: refs[i].Extra,
-		}
-	}
-	return c.binding.TryPackCommitBatches(epoch, hs, rs)
-}
-
-// verifyData is the call data of a verification.
-func (c *Contract) verifyData(headers []batch.Header, proofs [][]byte) ([]byte, error) {
-	if len(headers) != len(proofs) {
-		return nil, fmt.Errorf("L1 verification of %d batches with %d proofs", len(headers), len(proofs))
-	}
-	hs, err := packHeaders(headers)
-	if err != nil {
-		return nil, fmt.Errorf("L1 verification: %w", err)
-	}
-	return c.binding.TryPackVerifyBatches(headers[0].Number, hs, proofs)
-}
-
-func packHeaders(headers []batch.Header) ([][]byte, error) {
-	if len(headers) == 0 {
-		return nil, errors.New("no headers")
-	}
-	hs := make([][]byte, len(headers))
-	for i := range headers {
-		if err := headers[i].Validate(); err != nil {
-			return nil, fmt.Errorf("batch %d: %w", headers[i].Number, err)
-		}
-		hs[i] = headers[i].Append(nil)
-	}
-	return hs, nil
 }
 
 func (c *Contract) CreatedBlock(ctx context.Context, at Block) (uint64, error) {

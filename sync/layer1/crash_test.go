@@ -6,19 +6,20 @@ import (
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // The steps at which a transaction manager or a follower may die.
 var (
-	managerSteps  = []layer1.Step{layer1.StepChosen, layer1.StepSigned, layer1.StepRecorded, layer1.StepFenced, layer1.StepSent}
-	followerSteps = []layer1.Step{layer1.StepObserved, layer1.StepFound}
+	managerSteps  = []anchoring.Step{anchoring.StepChosen, anchoring.StepSigned, anchoring.StepRecorded, anchoring.StepFenced, anchoring.StepSent}
+	followerSteps = []anchoring.Step{anchoring.StepObserved, anchoring.StepFound}
 )
 
 // once calls do at the first arrival at a step.
-func once(step layer1.Step, do func() error) layer1.Failpoint {
+func once(step anchoring.Step, do func() error) anchoring.Failpoint {
 	done := false
-	return func(s layer1.Step) error {
+	return func(s anchoring.Step) error {
 		if s != step || done {
 			return nil
 		}
@@ -27,8 +28,8 @@ func once(step layer1.Step, do func() error) layer1.Failpoint {
 	}
 }
 
-func withFailpoint(f layer1.Failpoint) func(*layer1.TxConfig) {
-	return func(c *layer1.TxConfig) { c.Failpoint = f }
+func withFailpoint(f anchoring.Failpoint) func(*anchoring.TxConfig) {
+	return func(c *anchoring.TxConfig) { c.Failpoint = f }
 }
 
 // advance does one round of a leader's duties, and mines a block.
@@ -160,12 +161,12 @@ func TestCrashAtEveryStep(t *testing.T) {
 }
 
 // makeLate makes a manager whose next Maintain replaces the oldest anchor.
-func (r *rig) makeLate(edit func(*layer1.TxConfig)) {
+func (r *rig) makeLate(edit func(*anchoring.TxConfig)) {
 	r.t.Helper()
-	r.commits = r.newManager(cursor.Commit, submitterKey, func(c *layer1.TxConfig) { c.ReplaceAfter = 1; edit(c) })
+	r.commits = r.newManager(cursor.Commit, submitterKey, func(c *anchoring.TxConfig) { c.ReplaceAfter = 1; edit(c) })
 	f := r.fence
 	r.setFence(func() error { return errCrash }) // sees the oldest attempt, sends nothing
-	if err := r.commits.Maintain(r.t.Context()); err != nil && !errors.Is(err, layer1.ErrFenced) {
+	if err := r.commits.Maintain(r.t.Context()); err != nil && !errors.Is(err, anchoring.ErrFenced) {
 		r.t.Fatal(err)
 	}
 	r.setFence(f)
@@ -212,11 +213,11 @@ func TestLeaderChangeAtEveryStep(t *testing.T) {
 func TestFollowerCrashAtEveryStep(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	dying := func(step layer1.Step) {
+	dying := func(step anchoring.Step) {
 		t.Helper()
 		healthy := r.follower
 		defer func() { r.follower = healthy }()
-		r.follower = r.newFollowerWith(func(c *layer1.FollowerConfig) {
+		r.follower = r.newFollowerWith(func(c *anchoring.FollowerConfig) {
 			c.Failpoint = once(step, func() error { return errCrash })
 		})
 		if err := r.follower.Poll(t.Context()); !errors.Is(err, errCrash) {
@@ -242,7 +243,7 @@ func TestFollowerCrashAtEveryStep(t *testing.T) {
 	if _, err := r.chain.Reorg(1, 2); err != nil {
 		t.Fatal(err)
 	}
-	dying(layer1.StepReorged)
+	dying(anchoring.StepReorged)
 	if got := r.rep.reorgs; got != 1 {
 		t.Errorf("%d reorganizations recorded", got)
 	}

@@ -198,7 +198,7 @@ func EstimateDeploy(ctx context.Context, client *Client, from [20]byte, p Deploy
 	if err != nil {
 		return fail(err)
 	}
-	base, tip, _, err := client.market(ctx)
+	base, tip, _, err := client.Market(ctx)
 	if err != nil {
 		return fail(err)
 	}

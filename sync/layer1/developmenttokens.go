@@ -39,7 +39,7 @@ func (c *Contract) StockDevelopmentAssets(
 	}
 	tokens, holdfast, binding := map[uint32][20]byte{}, common.Address(c.address), contract.NewDevelopmentToken()
 	code := common.FromHex(contract.DevelopmentTokenMetaData.Bin)
-	var create, list, fund []content
+	var create, list, fund []Content
 	for i, a := range assets {
 		token, supply := crypto.CreateAddress(owner.Address(), nonce+uint64(i)), new(big.Int).SetUint64(a.Supply)
 		tokens[a.Asset] = token
@@ -56,7 +56,7 @@ func (c *Contract) StockDevelopmentAssets(
 	// A node can estimate a step only when the one before it is in the chain.
 	for _, step := range []struct {
 		name  string
-		calls []content
+		calls []Content
 	}{{"create", create}, {"list", list}, {"fund", fund}} {
 		for calls := range slices.Chunk(step.calls, stockedAtOnce) {
 			if err = c.client.transactTogether(ctx, owner, nonce, calls); err != nil {
@@ -71,14 +71,14 @@ func (c *Contract) StockDevelopmentAssets(
 // transactTogether sends calls that do not need each other, from a nonce on. Each is estimated without the others,
 // which can make it cost more: every eighth listing fills a new storage slot. Unused gas is free, so each gets twice
 // its estimate.
-func (c *Client) transactTogether(ctx context.Context, signer Signer, nonce uint64, calls []content) error {
+func (c *Client) transactTogether(ctx context.Context, signer Signer, nonce uint64, calls []Content) error {
 	all := make([]*single, len(calls))
 	for i, call := range calls {
 		gas, err := c.estimateCall(ctx, call.args(signer.Address()))
 		if err != nil {
 			return err
 		}
-		call.gas = 2 * gas
+		call.Gas = 2 * gas
 		all[i] = &single{client: c, signer: signer, call: call, nonce: nonce + uint64(i)}
 	}
 	return transactAll(ctx, all)

@@ -76,9 +76,9 @@ func (s *single) outbidRival(ctx context.Context) (err error) {
 		switch {
 		case s.refusal == nil:
 			return err
-		case replacementUnderpriced(s.refusal.Error()):
+		case ReplacementUnderpriced(s.refusal.Error()):
 			s.rival = s.rivalFees(ctx)
-		case otherPool(s.refusal.Error()) && !s.call.blobs(): // only a blob transaction replaces a blob transaction
+		case otherPool(s.refusal.Error()) && !s.call.HasBlobs(): // only a blob transaction replaces a blob transaction
 			if err = s.carryEmptyBlob(ctx); err != nil {
 				return err
 			}
@@ -92,15 +92,15 @@ func (s *single) outbidRival(ctx context.Context) (err error) {
 
 // rivalFees guesses the fees of a transaction that the last bid could not replace. A fee cap costs nothing, so it
 // begins with the highest one that commands use, if the account can afford that.
-func (s *single) rivalFees(ctx context.Context) *fees {
-	f := fees{tip: times(s.lastBid.tip, 2), fee: times(s.lastBid.fee, 2), blob: s.lastBid.blob}
-	if f.blob != nil {
-		f.blob = times(f.blob, 4)
+func (s *single) rivalFees(ctx context.Context) *Bid {
+	f := Bid{Tip: times(s.lastBid.Tip, 2), Fee: times(s.lastBid.Fee, 2), Blob: s.lastBid.Blob}
+	if f.Blob != nil {
+		f.Blob = times(f.Blob, 4)
 	}
 	high, replacement := f, f
-	high.fee = maxBig(f.fee, big.NewInt(singleMaxFee*params.GWei))
-	replacement.fee = times(high.fee, 2)
-	if s.client.mayAfford(ctx, s.signer.Address(), auction{call: s.call}, replacement) {
+	high.Fee = maxBig(f.Fee, big.NewInt(singleMaxFee*params.GWei))
+	replacement.Fee = times(high.Fee, 2)
+	if s.client.mayAfford(ctx, s.signer.Address(), Auction{Call: s.call}, replacement) {
 		return &high
 	}
 	return &f
@@ -112,7 +112,7 @@ func (s *single) carryEmptyBlob(ctx context.Context) error {
 		s.sidecar, err = kzg.NewProver().Sidecar(ctx, version, make([]da.Blob, 1))
 	}
 	if err == nil {
-		s.call.hashes, s.rival = s.sidecar.BlobHashes(), nil
+		s.call.Hashes, s.rival = s.sidecar.BlobHashes(), nil
 	}
 	return err
 }
@@ -123,6 +123,6 @@ func (s *single) overtaken(ctx context.Context) bool {
 	if !s.contested && !s.repeatable { // another emergency of the account can replace a pause at any time
 		return false
 	}
-	_, err := s.client.estimateCall(ctx, callOf(&s.call.to, nil, s.call.data).args(s.signer.Address()))
+	_, err := s.client.estimateCall(ctx, callOf(&s.call.To, nil, s.call.Data).args(s.signer.Address()))
 	return err == nil
 }

@@ -24,44 +24,9 @@ var (
 	ErrBehind = errors.New("the L1 endpoint is behind")
 	// ErrSharedAccount: the submitter and the prover would be the same account.
 	ErrSharedAccount = errors.New("submitter and prover share an account: each kind of anchor needs its own nonces")
-	// ErrDeepReorg: no block of the observed ring is canonical, and no finalized
-	// block is known that the follow point could go back to.
-	ErrDeepReorg = errors.New("L1: reorganization deeper than the observed ring")
-	// ErrFinalityReorg: the chain contradicts a block that was finalized.
-	ErrFinalityReorg = errors.New("L1: reorganization below the finalized block")
-	// ErrPipelineFull: no further anchor may be sent before one of those in flight lands.
-	ErrPipelineFull = errors.New("L1: pipeline full")
-	// ErrTooLarge: nodes refuse a transaction with so many batches, or with so much data.
-	ErrTooLarge = errors.New("L1: transaction too large")
 	// ErrFeeCap: a replacement would cost more than the hard fee cap.
 	ErrFeeCap = errors.New("L1: fee cap reached")
-	// ErrFenced: leadership was not confirmed right before a send.
-	ErrFenced = errors.New("L1: leadership not confirmed, nothing was sent")
 )
-
-// ReorgExit tells an operator how to end a halt for [ErrFinalityReorg] or [ErrDeepReorg].
-const ReorgExit = "compare the finalized block with sources that you trust; if an endpoint lies, take it out of l1.endpoints " +
-	"and `holdfast cluster resume --scope all --cause finality_reorg --reason WHY`; if the chain itself went back, " +
-	"stop the cluster and recover it as a new lineage (`holdfast recover`)"
-
-// AnotherChainExit tells an operator how to end a halt for an [AnotherChainError].
-const AnotherChainExit = "correct l1.endpoints and restart the replicas, or restore a development chain's data: " +
-	"`holdfast recover reconcile`; or if the chain is gone for good, export the book, and begin a new contract " +
-	"with it: `holdfast market book export --help`"
-
-// AnotherChainError says that the endpoints serve another chain than the follower followed: the chain was reset, another
-// network answers, or the contract is gone.
-type AnotherChainError struct {
-	Head, Followed uint64 // newest block of the endpoints' chain (0 if unknown), and of the followed one
-	What           string // the sign of another chain, as the end of a sentence
-	Err            error  // the evidence, if it is an error
-}
-
-func (e *AnotherChainError) Error() string {
-	return fmt.Sprintf("L1 is another chain: it is at block %d, was followed to %d, and %s", e.Head, e.Followed, e.What)
-}
-
-func (e *AnotherChainError) Unwrap() error { return e.Err }
 
 // AnswerError is an error that the node answered with: definite.
 type AnswerError struct {
@@ -101,18 +66,6 @@ type WrongChainError struct {
 
 func (e *WrongChainError) Error() string {
 	return fmt.Sprintf("L1 endpoint %s serves chain %d, the configuration says %d: check the endpoint's URL or l1.chain_id", e.Endpoint, e.Got, e.Want)
-}
-
-// ForeignNonceError is a nonce of our account that was consumed by a transaction that
-// the cursor does not know.
-type ForeignNonceError struct {
-	Account   [20]byte
-	Nonce     uint64 // lowest nonce in question
-	Confirmed uint64 // the chain's next nonce
-}
-
-func (e *ForeignNonceError) Error() string {
-	return fmt.Sprintf("L1 account %x: nonce %d was used by a transaction without an intent (chain's next nonce: %d)", e.Account, e.Nonce, e.Confirmed)
 }
 
 // VerifierError is the signature of the error with which a verifier refuses a proof. If the signature says that a route or a
@@ -176,8 +129,8 @@ func is[E error](err error) bool {
 	return ok
 }
 
-// answered reports whether err is a definite answer of a node. A refusal for the rate of requests is not definite.
-func answered(err error) bool {
+// IsAnswer reports whether err is a definite answer of a node. A refusal for the rate of requests is not definite.
+func IsAnswer(err error) bool {
 	var a *AnswerError
 	return errors.As(err, &a) && !a.rateLimited()
 }

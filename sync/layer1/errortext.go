@@ -89,8 +89,8 @@ func (e *AnswerError) malformedRequest() bool {
 		(e.Code == codeInvalidParams || containsAny(e.Message, "invalidparam", "invalidargument", "invalidtype"))
 }
 
-// pruned says whether err means that no node keeps a block below the head: some answer null, others an error.
-func pruned(err error) bool {
+// IsPruned says whether err means that no node keeps a block below the head: some answer null, others an error.
+func IsPruned(err error) bool {
 	answer, ok := errors.AsType[*AnswerError](err)
 	return errors.Is(err, ErrNotFound) || ok && answer.lacksBlock()
 }
@@ -103,17 +103,17 @@ func failedInEVM(err error) bool {
 		"outofgas", "invalidopcode", "invalidinstruction", "invalidjump", "stackunderflow", "evmerror"))
 }
 
-// knownOrNonceUsed says whether a node refused a transaction only because it has it, or because its nonce is used.
-func knownOrNonceUsed(message string) bool { return alreadyKnown(message) || nonceUsed(message) }
+// KnownOrNonceUsed says whether a node refused a transaction only because it has it, or because its nonce is used.
+func KnownOrNonceUsed(message string) bool { return AlreadyKnown(message) || nonceUsed(message) }
 
-// alreadyKnown says whether a node refused a transaction because it has it already.
-func alreadyKnown(message string) bool {
+// AlreadyKnown says whether a node refused a transaction because it has it already.
+func AlreadyKnown(message string) bool {
 	return containsAny(message,
 		"alreadyknown", "alreadyimported", "knowntransaction", "alreadyexists", "alreadyinmempool", "samehash")
 }
 
-// replacementUnderpriced says whether a node refused a transaction because it does not outbid another at its nonce.
-func replacementUnderpriced(message string) bool {
+// ReplacementUnderpriced says whether a node refused a transaction because it does not outbid another at its nonce.
+func ReplacementUnderpriced(message string) bool {
 	return containsAny(message, "replacement", "couldnotreplace", "replaceapooled")
 }
 
@@ -130,7 +130,7 @@ func nonceUsed(message string) bool {
 // rejects says whether the refusal means that no pool can have the transaction. Any other refusal may come from a gateway
 // that passed the transaction on before.
 func (e *AnswerError) rejects() bool {
-	if knownOrNonceUsed(e.Message) || e.unhealthy() {
+	if KnownOrNonceUsed(e.Message) || e.unhealthy() {
 		return false
 	}
 	return e.Code == codeNoMethod || containsAny(e.Message,
@@ -190,3 +190,6 @@ func revertData(data any) []byte {
 	raw, _ := hexutil.Decode(text)
 	return raw
 }
+
+// IsExpired says whether err means that the endpoints no longer have an event.
+func IsExpired(err error) bool { return IsPruned(err) || errors.Is(err, ErrNoEvent) }

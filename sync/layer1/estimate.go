@@ -12,9 +12,7 @@ import (
 	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/core/types"
 
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 )
@@ -62,19 +60,6 @@ func proofsIn(data []byte) ([][]byte, error) {
 	return argumentOf[[][]byte](&contract.HoldfastMetaData, "verifyBatches", 2, data)
 }
 
-// CommitWork returns the work of the transaction that [TxManager.Commit] would send for the same arguments.
-func (m *TxManager) CommitWork(epoch uint64, headers []batch.Header, cargo da.Cargo) (cost.Work, error) {
-	data, err := m.contract.commitData(epoch, headers, cargo.Refs)
-	if err != nil {
-		return cost.Work{}, err
-	}
-	work := cost.CommitWork(append(data, cargo.Tail...), len(headers), len(cargo.Hashes))
-	if headers[0].Number == 1 {
-		work = work.FirstCommit(headers[0].PreRoot != [32]byte{})
-	}
-	return work, nil
-}
-
 // Fees are the prices of recent blocks, the oldest first, in wei per gas. The last ones are those of the next block. If the node
 // keeps no history, there is only one of each.
 type Fees struct {
@@ -100,13 +85,13 @@ func (c *Client) Fees(ctx context.Context, blocks int) (Fees, error) {
 		Base []*hexutil.Big `json:"baseFeePerGas"`
 		Blob []*hexutil.Big `json:"baseFeePerBlobGas"`
 	}
-	latest, tip, _, err := c.market(ctx)
+	latest, tip, _, err := c.Market(ctx)
 	if err != nil {
 		return Fees{}, err
 	}
 	err = c.router.call(ctx, &raw, "eth_feeHistory", hexutil.Uint64(blocks), string(Latest), []int{})
 	switch {
-	case answered(err): // a node may lack the method; the latest block's base fee is the nearest to the next one's
+	case IsAnswer(err): // a node may lack the method; the latest block's base fee is the nearest to the next one's
 		raw.Base = []*hexutil.Big{(*hexutil.Big)(latest)}
 	case err != nil:
 		return Fees{}, fmt.Errorf("read fees: %w", err)

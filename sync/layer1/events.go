@@ -13,7 +13,7 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/history"
+	"github.com/holdfast-rollup/holdfast/sync/internal/history"
 )
 
 // ErrNoEvent means that the endpoint has no event of a batch that the contract holds: it has pruned the event.
@@ -31,7 +31,7 @@ type CommitEvent struct {
 
 // Commits returns every BatchCommitted event in blocks from to to, inclusive, in the chain's order.
 func (c *Contract) Commits(ctx context.Context, from, to uint64) ([]CommitEvent, error) {
-	events, err := c.events(ctx, from, to)
+	events, err := c.Events(ctx, from, to)
 	if err != nil {
 		return nil, fmt.Errorf("read commits of blocks %d to %d: %w", from, to, err)
 	}
@@ -65,8 +65,8 @@ func historyTopics() []any {
 	return []any{[]common.Hash{committedTopic, revertedTopic, verifiedTopic, rangeTopic, takenOverTopic}}
 }
 
-// events reads the events of the blocks from to to.
-func (c *Contract) events(ctx context.Context, from, to uint64) (all []history.Event, _ error) {
+// Events reads the events of the blocks from to to.
+func (c *Contract) Events(ctx context.Context, from, to uint64) (all []history.Event, _ error) {
 	err := c.scan(ctx, query{from: from, to: to, topics: historyTopics()}, func(logs []types.Log) (bool, error) {
 		events, err := c.eventsIn(logs)
 		all = append(all, events...)

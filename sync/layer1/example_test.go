@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
 )
 
-// A follower turns the blocks and logs of L1 into events, and the caller commits each of them through Raft.
+// Every read of the contract is of one block.
 func Example() {
 	ctx := context.Background()
 	check := func(err error) {
@@ -24,19 +24,16 @@ func Example() {
 	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID(), Timeout: patience})
 	check(err)
 	defer client.Close()
-	signer, err := signer.NewKey(embedded.DevKey(0))
+	key, err := signer.NewKey(embedded.DevKey(0))
 	check(err)
-	deployed, err := layer1.Deploy(ctx, client, signer, layer1.DeployParams{
+	deployed, err := layer1.Deploy(ctx, client, key, layer1.DeployParams{
 		Owner: embedded.DevAddress(0), Submitter: embedded.DevAddress(1), Prover: embedded.DevAddress(2), Guardian: embedded.DevAddress(3),
 		ProgramVersion: 1,
 	})
 	check(err)
 
-	replicas := newReplicated() // stands in for the cluster: record applies an event, cursors returns the cursor
-	follower, err := layer1.NewFollower(layer1.FollowerConfig{Contract: deployed.Contract, Depth: 2}, client, replicas.cursors, replicas.record)
+	seen, err := layer1.NewContract(client, deployed.Contract).Inspect(ctx, 0, layer1.Latest)
 	check(err)
-	check(follower.Poll(ctx))
-	fmt.Println("the cursor follows L1:", replicas.cursors().Follow().Latest.Number >= deployed.Block)
-	// Output:
-	// the cursor follows L1: true
+	fmt.Println("committed batches:", seen.State.LastCommitted)
+	// Output: committed batches: 0
 }

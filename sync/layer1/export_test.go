@@ -14,8 +14,8 @@ import (
 
 // BlobTransactionForTest returns an unsigned transaction as the manager makes it: a blob transaction if it has hashes.
 func BlobTransactionForTest(chainID, nonce uint64, hashes []common.Hash, data []byte) *types.Transaction {
-	c := content{to: common.Address{1}, data: data, gas: 100_000, hashes: hashes}
-	return c.transaction(new(big.Int).SetUint64(chainID), nonce, fees{tip: big.NewInt(2), fee: big.NewInt(3), blob: big.NewInt(4)})
+	c := Content{To: common.Address{1}, Data: data, Gas: 100_000, Hashes: hashes}
+	return c.Transaction(new(big.Int).SetUint64(chainID), nonce, Bid{Tip: big.NewInt(2), Fee: big.NewInt(3), Blob: big.NewInt(4)})
 }
 
 // SetTimeoutForTest changes the timeout of requests. No request may be under way.
@@ -29,11 +29,8 @@ var Refused = definitelyRefused
 // EndRestForTest makes the next call of Head ask the endpoints, even if no slot is due.
 func (c *Client) EndRestForTest() { c.heads.saw(Block{Number: math.MaxUint64}) }
 
-// Searches that the contract's exported methods make.
-var (
-	VerificationOf = (*Contract).verification
-	CommitsFrom    = (*Contract).commitsFrom
-)
+// CommitsFrom is a search that the contract's exported methods make.
+var CommitsFrom = (*Contract).commitsFrom
 
 // History reads every batch that the contract holds at a block.
 func (c *Contract) History(ctx context.Context, at Tag) (History, error) {
@@ -48,7 +45,7 @@ func (c *Contract) History(ctx context.Context, at Tag) (History, error) {
 func (c *Contract) Deposits(
 	ctx context.Context, first, end, floor, head uint64,
 ) (all []cursor.Deposit, err error) {
-	err = c.client.explained(func() (failed error) {
+	err = c.client.Explained(func() (failed error) {
 		all, failed = c.depositLogs(ctx, first, end, floor, head)
 		return failed
 	})

@@ -5,16 +5,12 @@ package layer1
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/big"
 	"slices"
-	"time"
 
 	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/params"
-
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 // blobBump is the pools' minimum for blob transactions, in percent, on all three fees.
@@ -31,10 +27,10 @@ func tipBump(attempts int) int64 {
 	return steps[min(attempts, len(steps)-1)]
 }
 
-// fees of one transaction in wei per gas.
-type fees struct {
-	tip, fee *big.Int
-	blob     *big.Int // nil for a plain transaction
+// Bid of one transaction in wei per gas.
+type Bid struct {
+	Tip, Fee *big.Int
+	Blob     *big.Int // nil for a plain transaction
 }
 
 // nodeFeeLimit is the highest fee cap with which nodes accept a transaction of so much gas. By default geth, Besu and reth
@@ -79,7 +75,7 @@ func (c *Client) suggestedTip(ctx context.Context) (*big.Int, error) {
 	read := func(ask requester) (*big.Int, error) {
 		var tip hexutil.Big
 		err := ask(&tip, method)
-		if answered(err) { // a node may lack the method
+		if IsAnswer(err) { // a node may lack the method
 			return new(big.Int).Set(usualTip), nil
 		}
 		return tip.ToInt(), err
@@ -104,7 +100,7 @@ func (c *Client) paidTip(ctx context.Context) (*big.Int, error) {
 		Reward [][]*hexutil.Big `json:"reward"`
 	}
 	err := c.router.call(ctx, &history, "eth_feeHistory", hexutil.Uint64(tipBlocks), string(Latest), []int{tipPercentile})
-	if answered(err) {
+	if IsAnswer(err) {
 		return nil, nil //nolint:nilnil // documented
 	}
 	if err != nil {
@@ -122,80 +118,6 @@ func (c *Client) paidTip(ctx context.Context) (*big.Int, error) {
 		}
 	}
 	return paid, nil
-}
-
-// market returns the base fee and the tip that get a transaction into the next blocks, and alarms about an implausible tip.
-func (m *TxManager) market(ctx context.Context) (baseFee, tip *big.Int, err error) {
-	baseFee, tip, doubt, err := m.client.market(ctx)
-	if doubt != nil {
-		m.alarm(doubt)
-	}
-	return baseFee, tip, err
-}
-
-// fees returns the fees of a transaction that has to outbid earlier attempts at its
-// nonce.
-func (m *TxManager) fees(ctx context.Context, outbid []cursor.Attempt, c content) (fees, error) {
-	baseFee, tip, err := m.market(ctx)
-	if err != nil {
-		return fees{}, err
-	}
-	a := auction{call: c, market: fees{tip: tip, fee: baseFee}, rival: m.hasRival(outbid), caps: fees{
-		tip: Cap(m.cursors(), cursor.SettingMaxTip, m.cfg.MaxTipPerGas), fee: m.MaxFeePerGas(),
-		blob: Cap(m.cursors(), cursor.SettingMaxBlobFee, m.cfg.MaxBlobFeePerGas),
-	}}
-	if c.blobs() {
-		if a.market.blob, err = m.client.BlobBaseFee(ctx); err != nil {
-			return fees{}, err
-		}
-	}
-	for _, attempt := range outbid {
-		tx, err := decodeAttempt(attempt)
-		if err != nil {
-			return fees{}, err
-		}
-		a.earlier = append(a.earlier, tx)
-	}
-	for _, other := range m.pending(m.cursors()) {
-		if tx, err := decodeAttempt(newest(other)); err == nil && (len(outbid) == 0 || tx.Nonce() != a.earlier[0].Nonce()) {
-			a.others = append(a.others, tx)
-		}
-	}
-	f, refused := m.client.bid(ctx, m.signer.Address(), a)
-	if errors.Is(refused, ErrFeeCap) {
-		m.cappedAt.Store(new(time.Now()))
-	}
-	return f, refused
-}
-
-// cappedFor is longer than the time between two bids for an anchor that waits.
-const cappedFor = 2 * time.Minute
-
-// Capped reports whether a cap has prevented a bid within the last two minutes. Any goroutine may call it.
-func (m *TxManager) Capped() bool {
-	at := m.cappedAt.Load()
-	return at != nil && time.Since(*at) < cappedFor
-}
-
-// hasRival says whether a pool has refused the newest attempt, because it has another transaction at that nonce, such
-// as a lost cluster's. The market's price is not enough then.
-func (m *TxManager) hasRival(attempts []cursor.Attempt) bool {
-	for _, hash := range m.underpriced {
-		if len(attempts) > 0 && hash == attempts[len(attempts)-1].TxHash {
-			return true
-		}
-	}
-	return false
-}
-
-// Cap returns, in wei, the value that an operator gave a setting in gwei, or else the configured one.
-func Cap(c *cursor.Cursor, s cursor.Setting, configured *big.Int) *big.Int {
-	gwei, given := c.Setting(s, 0)
-	if !given {
-		return configured
-	}
-	wei := new(big.Int).Mul(new(big.Int).SetUint64(gwei), big.NewInt(params.GWei))
-	return wei.Add(wei, new(big.Int).SetUint64(c.Fraction(s)))
 }
 
 // bump is the smallest fee that replaces v: percent of v, rounded up, and at least

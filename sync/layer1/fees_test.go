@@ -11,6 +11,7 @@ import (
 	"github.com/ethereum/go-ethereum/core/types"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 )
@@ -31,7 +32,7 @@ func TestFeeCap(t *testing.T) {
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
 	_, fee := attemptFees(t, r.anchorAt(0).Attempts[0])
-	r.failover(func(c *layer1.TxConfig) { c.MaxFeePerGas = fee })
+	r.failover(func(c *anchoring.TxConfig) { c.MaxFeePerGas = fee })
 	r.maintain()
 	r.mineEmpty(3)
 	r.maintain()
@@ -48,7 +49,7 @@ func TestFeeCap(t *testing.T) {
 	r.maintain()
 	r.settle("committed", committed(1))
 
-	r.failover(func(c *layer1.TxConfig) { c.MaxFeePerGas = big.NewInt(1) })
+	r.failover(func(c *anchoring.TxConfig) { c.MaxFeePerGas = big.NewInt(1) })
 	r.rep.seal(t, 1)
 	if err := r.commit(2, 2); !errors.Is(err, layer1.ErrFeeCap) {
 		t.Errorf("commit on a market above the cap: %v", err)
@@ -66,7 +67,7 @@ func TestAnOperatorsCapMayHaveAFraction(t *testing.T) {
 	c := cursor.New()
 	fraction := cursor.Configured{Setting: cursor.SettingMaxTip, Value: 1, Wei: 5}
 	err := errors.Join(c.Genesis([16]byte{1}, cursor.Context{}), c.Apply(fraction, cursor.Context{}))
-	if got := layer1.Cap(c, cursor.SettingMaxTip, big.NewInt(7)); err != nil || got.Int64() != 1_000_000_005 {
+	if got := anchoring.Cap(c, cursor.SettingMaxTip, big.NewInt(7)); err != nil || got.Int64() != 1_000_000_005 {
 		t.Errorf("the cap is %v wei, %v", got, err)
 	}
 }
@@ -103,7 +104,7 @@ func TestFeeSpike(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.failover(func(c *layer1.TxConfig) { c.MaxFeePerGas = new(big.Int).Mul(before.BaseFee, big.NewInt(20)) })
+	r.failover(func(c *anchoring.TxConfig) { c.MaxFeePerGas = new(big.Int).Mul(before.BaseFee, big.NewInt(20)) })
 	r.maintain()
 	spike(r.proxy, 100)
 	r.mineEmpty(3)

@@ -11,8 +11,8 @@ import (
 
 	"github.com/ethereum/go-ethereum/core/types"
 
+	"github.com/holdfast-rollup/holdfast/sync/internal/history"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
-	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/history"
 )
 
 // Both are numbers of queries of logs.
@@ -40,7 +40,7 @@ type reading struct {
 // fold carries out a reading, which begin sets up. While an endpoint's events are incomplete, it tries the next one.
 func (c *Contract) fold(ctx context.Context, seen Inspection, begin func(*reading) error) (*history.Fold, error) {
 	var r reading
-	err := c.client.explained(func() error {
+	err := c.client.Explained(func() error {
 		r = reading{Fold: &history.Fold{}, contract: c, seen: seen}
 		if err := begin(&r); err != nil {
 			return err
@@ -84,10 +84,10 @@ func (r *reading) run(ctx context.Context) error {
 		case r.begins != nil:
 			return fmt.Errorf("batch %d: %w", r.begins.Number, ErrNoEvent)
 		case !paused || r.Verified >= r.seen.State.LastCommitted:
-			return asNoEvent(r.Explains(r.seen.State.tip()))
+			return AsNoEvent(r.Explains(r.seen.State.Tip()))
 		}
 		from := r.next
-		if err = r.beginAt(ctx, r.Verified+1, false); refusal(err) || is[*QuorumError](err) {
+		if err = r.beginAt(ctx, r.Verified+1, false); IsRefusal(err) || is[*QuorumError](err) {
 			r.sparse = false
 		} else if err != nil {
 			return err
@@ -128,15 +128,15 @@ func (r *reading) apply(e history.Event) error {
 		return nil
 	}
 	r.next, r.begins = e.Block+1, nil
-	return asNoEvent(r.Apply(e))
+	return AsNoEvent(r.Apply(e))
 }
 
-func (s *State) tip() history.State {
+func (s *State) Tip() history.State {
 	return history.State{LastCommitted: s.LastCommitted, LastVerified: s.LastVerified, LastHash: s.LastHash}
 }
 
-// asNoEvent makes the error of a fold match ErrNoEvent.
-func asNoEvent(err error) error {
+// AsNoEvent makes the error of a fold match ErrNoEvent.
+func AsNoEvent(err error) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrNoEvent, err)
 	}

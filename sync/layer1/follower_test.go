@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
@@ -266,7 +267,7 @@ func TestReceiptWithoutEffect(t *testing.T) {
 	r.contract = deploy(t, r.chain, r.client).Contract // mines; the anchor went to the first contract
 	r.follower = r.newFollower()
 	r.poll()
-	e, ok := alarmed[*layer1.DisagreementError](r)
+	e, ok := alarmed[*anchoring.DisagreementError](r)
 	if !ok || e.Batch != 1 || e.TxHash != r.anchorAt(0).Attempts[0].TxHash {
 		t.Errorf("alarms: %v", r.alarms)
 	}
@@ -303,7 +304,7 @@ func TestReorgOfAFailure(t *testing.T) {
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.setFence(func() error { return errCrash })
-	if err := r.commit(1, 1); !errors.Is(err, layer1.ErrFenced) {
+	if err := r.commit(1, 1); !errors.Is(err, anchoring.ErrFenced) {
 		t.Fatal(err)
 	}
 	r.setFence(nil)
@@ -364,10 +365,10 @@ func TestReorgBelowFinality(t *testing.T) {
 	if _, err := r.chain.Reorg(finalizedDepth+2, finalizedDepth+4); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.follower.Poll(t.Context()); !errors.Is(err, layer1.ErrFinalityReorg) {
+	if err := r.follower.Poll(t.Context()); !errors.Is(err, anchoring.ErrFinalityReorg) {
 		t.Fatalf("poll: %v", err)
 	}
-	if len(r.alarms) == 0 || !errors.Is(r.alarms[0], layer1.ErrFinalityReorg) {
+	if len(r.alarms) == 0 || !errors.Is(r.alarms[0], anchoring.ErrFinalityReorg) {
 		t.Errorf("alarms: %v", r.alarms)
 	}
 	if r.rep.reorgs != 0 {
@@ -399,7 +400,7 @@ func TestReorgBelowFinalityAndALaggingBackend(t *testing.T) {
 		}
 	})
 	err := r.follower.Poll(t.Context())
-	if _, another := errors.AsType[*layer1.AnotherChainError](err); another || !errors.Is(err, layer1.ErrFinalityReorg) {
+	if _, another := errors.AsType[*anchoring.AnotherChainError](err); another || !errors.Is(err, anchoring.ErrFinalityReorg) {
 		t.Errorf("poll: %v", err)
 	}
 	if heads.Load() < 2 {
@@ -419,7 +420,7 @@ func TestDeepReorg(t *testing.T) {
 	if _, err := chain.Reorg(68, 80); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.follower.Poll(t.Context()); !errors.Is(err, layer1.ErrDeepReorg) {
+	if err := r.follower.Poll(t.Context()); !errors.Is(err, anchoring.ErrDeepReorg) {
 		t.Errorf("poll: %v", err)
 	}
 }
@@ -442,7 +443,7 @@ func TestWatchdog(t *testing.T) {
 	r.poll()
 	later(2 * time.Second)
 	r.poll()
-	e, ok := alarmed[*layer1.StalledError](r)
+	e, ok := alarmed[*anchoring.StalledError](r)
 	if !ok || e.Block != r.chain.Head().Number || len(r.alarms) != 1 {
 		t.Fatalf("alarms: %v", r.alarms)
 	}
@@ -460,7 +461,7 @@ func TestWatchdog(t *testing.T) {
 	if err := r.follower.Poll(t.Context()); err == nil {
 		t.Fatal("polled a dead endpoint")
 	}
-	if _, ok := alarmed[*layer1.StalledError](r); !ok {
+	if _, ok := alarmed[*anchoring.StalledError](r); !ok {
 		t.Errorf("alarms in an outage: %v", r.alarms)
 	}
 	if r.follower.Status().Err == nil {

@@ -75,7 +75,7 @@ func (c *Client) Head(ctx context.Context, after cursor.BlockRef) (head Block, e
 		return next, nil
 	}
 	var source *endpoint
-	for range backendTries {
+	for range BackendTries {
 		if head, err = c.tagged(ctx, Latest, floor); err != nil {
 			return Block{}, err
 		}
@@ -110,13 +110,13 @@ func (c *Client) checkSuccessor(ctx context.Context, head Block, was cursor.Bloc
 	}
 	var sure bool
 	var err error
-	if head.Number > was.Number+maxNewBlocks { // too far for parent hashes
+	if head.Number > was.Number+MaxNewBlocks { // too far for parent hashes
 		sure, err = c.prevails(ctx, head.Number, true, func(b Block) bool { return b.Hash == head.Hash })
 	} else {
 		var b Block
 		b, err = c.Ancestor(ctx, head.Ref(), was.Number)
-		if sure = b.Hash == was.Hash; !sure && (err == nil || refusal(err)) {
-			sure, err = c.replaced(ctx, was, head.Number < was.Number)
+		if sure = b.Hash == was.Hash; !sure && (err == nil || IsRefusal(err)) {
+			sure, err = c.Replaced(ctx, was, head.Number < was.Number)
 		}
 		if !sure && b.Hash != ([32]byte{}) { // a false parent hash may have led to an orphan
 			for up, ok := head, true; ok && up.Number > was.Number; up, ok = c.blocks.Peek(up.ParentHash) {
@@ -124,7 +124,7 @@ func (c *Client) checkSuccessor(ctx context.Context, head Block, was cursor.Bloc
 			}
 		}
 	}
-	if !sure && (err == nil || refusal(err)) {
+	if !sure && (err == nil || IsRefusal(err)) {
 		return behind
 	}
 	return err
@@ -155,7 +155,7 @@ func (c *Client) mayBeRewound(ctx context.Context, head Block, was cursor.BlockR
 // allOlder reports whether every endpoint states a head that is older than a block. It asks repeatedly, because a URL
 // may be a load balancer with a backend that lags.
 func (r *router) allOlder(ctx context.Context, block cursor.BlockRef) bool {
-	for range backendTries {
+	for range BackendTries {
 		b := newBallot(r, blockAt(r, Latest).ask)
 		b.askAll(ctx, nil)
 		if len(since(b.votes, cursor.BlockRef{})) < len(r.endpoints) || len(since(b.votes, block)) > 0 {
@@ -165,8 +165,8 @@ func (r *router) allOlder(ctx context.Context, block cursor.BlockRef) bool {
 	return true
 }
 
-// replaced reports whether the chain has another block in the place of one, or, if it has become shorter, none.
-func (c *Client) replaced(ctx context.Context, block cursor.BlockRef, shorter bool) (bool, error) {
+// Replaced reports whether the chain has another block in the place of one, or, if it has become shorter, none.
+func (c *Client) Replaced(ctx context.Context, block cursor.BlockRef, shorter bool) (bool, error) {
 	gone, err := c.prevails(ctx, block.Number, shorter, func(b Block) bool { return b.Hash != block.Hash })
 	if gone {
 		c.commits.Purge()
@@ -181,7 +181,7 @@ func (c *Client) prevails(ctx context.Context, number uint64, orNone bool, claim
 	for asked := 0; lead >= 0 && lead < decisiveLead && asked < 4*decisiveLead; asked++ {
 		b, err := c.Block(ctx, AtNumber(number))
 		switch {
-		case err != nil && (!orNone || !pruned(err)):
+		case err != nil && (!orNone || !IsPruned(err)):
 			return false, err
 		case claim(b):
 			lead++
@@ -289,3 +289,6 @@ func (r *router) choose(ctx context.Context, at Tag, votes []vote[Block]) (block
 	}
 	return block, err
 }
+
+// MaxNewBlocks is how many blocks a reader of the head traces back by their parent hashes.
+const MaxNewBlocks = 64

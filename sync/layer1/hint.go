@@ -15,7 +15,7 @@ import (
 	"sort"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/history"
+	"github.com/holdfast-rollup/holdfast/sync/internal/history"
 )
 
 // clockSlack is by how much the time of a seal may be ahead of the time of the block that commits it.
@@ -42,7 +42,7 @@ func (c *Contract) earliest(ctx context.Context, number uint64, hash [32]byte, f
 			return true
 		}
 		b, err := c.client.Block(ctx, AtNumber(from+uint64(i)))
-		ok = err == nil || pruned(err)
+		ok = err == nil || IsPruned(err)
 		return err == nil && b.TimeMs >= ms-clockSlack.Milliseconds()
 	}
 	if late(0) {
@@ -56,7 +56,7 @@ func (c *Contract) earliest(ctx context.Context, number uint64, hash [32]byte, f
 func (c *Contract) commitsFrom(ctx context.Context, seen Inspection, from uint64) (commits []CommitEvent, _ error) {
 	none := fmt.Errorf("batch %d: %w", seen.Number, ErrNoEvent)
 	var gap error
-	err := c.client.explained(func() error {
+	err := c.client.Explained(func() error {
 		r := reading{Fold: &history.Fold{}, contract: c, seen: seen, next: from, until: seen.Number}
 		_, failed := r.scan(ctx, 0)
 		if commits = commitEvents(r.CommitsOf(seen.Number, seen.HeaderHash)); failed == nil && len(commits) == 0 {

@@ -8,7 +8,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/history"
+	"github.com/holdfast-rollup/holdfast/sync/internal/history"
 )
 
 // History is the commits of batches After+1 to State.LastCommitted at a block.

@@ -13,6 +13,7 @@ import (
 	"github.com/ethereum/go-ethereum/common/hexutil"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
@@ -211,7 +212,7 @@ func TestQueueOfAnotherBranch(t *testing.T) {
 		return word.ReplaceAll(result, []byte(`"0x`+strings.Repeat("0", 64)+`"`))
 	}))
 	r.client.Forget()
-	var fork *layer1.InboxForkError
+	var fork *anchoring.InboxForkError
 	if err := r.follower.Poll(t.Context()); err == nil || errors.As(err, &fork) {
 		t.Errorf("poll: %v", err)
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 )
 
 // recoverAt gives the rig the cursor of a recovery that has found batch 1 finalized at a block.
@@ -48,8 +48,8 @@ func TestRecoveredClusterOnAChainThatWasReset(t *testing.T) {
 	r.rep.seal(t, 1)
 	r.recoverAt(1000)
 	for _, contract := range [][20]byte{r.contract, {0xdd}} {
-		err := r.newFollowerWith(func(c *layer1.FollowerConfig) { c.Contract = contract }).Poll(t.Context())
-		if _, another := errors.AsType[*layer1.AnotherChainError](err); !another {
+		err := r.newFollowerWith(func(c *anchoring.FollowerConfig) { c.Contract = contract }).Poll(t.Context())
+		if _, another := errors.AsType[*anchoring.AnotherChainError](err); !another {
 			t.Errorf("contract %x: %v, want another chain", contract, err)
 		}
 	}
@@ -68,8 +68,8 @@ func TestRecoveredDepositsOnAChainThatWasReset(t *testing.T) {
 	if err = r.newFollower().Poll(t.Context()); err != nil {
 		t.Errorf("an endpoint that lags: %v", err)
 	}
-	err = r.newFollowerWith(func(c *layer1.FollowerConfig) { c.Contract = [20]byte{0xdd} }).Poll(t.Context())
-	if _, another := errors.AsType[*layer1.AnotherChainError](err); !another {
+	err = r.newFollowerWith(func(c *anchoring.FollowerConfig) { c.Contract = [20]byte{0xdd} }).Poll(t.Context())
+	if _, another := errors.AsType[*anchoring.AnotherChainError](err); !another {
 		t.Errorf("without the contract: %v, want another chain", err)
 	}
 }

@@ -45,7 +45,7 @@ func (s *single) accountName(ctx context.Context) (string, error) {
 		return fmt.Sprintf("%d-%x", chain, s.signer.Address()), nil
 	}
 	first, err := s.client.Block(ctx, AtNumber(1))
-	if pruned(err) || errors.Is(err, ErrBehind) { // a new chain has no such block yet
+	if IsPruned(err) || errors.Is(err, ErrBehind) { // a new chain has no such block yet
 		first, err = Block{}, nil
 	}
 	return fmt.Sprintf("%d-%x-%x", chain, first.Hash[:8], s.signer.Address()), err

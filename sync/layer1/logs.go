@@ -22,7 +22,7 @@ import (
 
 const (
 	firstSpan  = 128    // blocks
-	widestSpan = 10_000 // blocks; the limit of providers' paid plans
+	WidestSpan = 10_000 // blocks; the limit of providers' paid plans
 	// forgetAfter is how many answered queries the client waits for before it tries a refused width again. The endpoint may have
 	// refused it for the number of logs in those blocks, or in a busy moment.
 	forgetAfter = 1024
@@ -57,7 +57,7 @@ func (s *span) answered(width uint64, quickly bool) {
 	if width < s.next || !quickly {
 		return
 	}
-	s.next = min(2*width, widestSpan)
+	s.next = min(2*width, WidestSpan)
 	if s.refused > width {
 		s.next = min(s.next, width+(s.refused-width)/2) // between the answered width and the refused one
 	}
@@ -150,7 +150,7 @@ func (r *router) queryTooLarge(ctx context.Context, e *endpoint, err error) bool
 
 // logSpan is how many blocks the next query of logs to the preferred endpoints would cover.
 func (r *router) logSpan() uint64 {
-	width := uint64(widestSpan)
+	width := uint64(WidestSpan)
 	for _, e := range r.ranked()[:r.quorum] {
 		width = min(width, e.span.width())
 	}
@@ -159,3 +159,11 @@ func (r *router) logSpan() uint64 {
 
 // LogLag is by how many blocks an endpoint's logs may trail its blocks, so a reader reads that many again.
 const LogLag = 4
+
+// LogsExpired reports whether every endpoint answers that it lacks the logs of a block.
+func (c *Contract) LogsExpired(ctx context.Context, block uint64) bool {
+	return !slices.ContainsFunc(c.client.router.ranked(), func(e *endpoint) bool {
+		_, _, err := c.client.router.logsOf(ctx, e, c.address, query{from: block, to: block})
+		return !IsPruned(err)
+	})
+}

@@ -9,7 +9,7 @@ import (
 	"github.com/ethereum/go-ethereum/common/hexutil"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 )
@@ -39,7 +39,7 @@ func TestNonceLies(t *testing.T) {
 			}
 			return n
 		}))
-		var foreign *layer1.ForeignNonceError
+		var foreign *anchoring.ForeignNonceError
 		if err := r.commit(2, 2); !errors.As(err, &foreign) || foreign.Nonce != 1 || foreign.Confirmed != 3 {
 			t.Errorf("commit: %v", err)
 		}
@@ -95,7 +95,7 @@ func TestNonceLies(t *testing.T) {
 		r.chain.DropPending()
 		r.settle("committed", committed(2)) // a manager that believed the liar would send nothing again
 		r.useEndpoints(1, liar.URL, r.proxy.URL)
-		var foreign *layer1.ForeignNonceError
+		var foreign *anchoring.ForeignNonceError
 		if err := r.commit(3, 3); !errors.As(err, &foreign) {
 			t.Errorf("commit: %v", err)
 		}
@@ -152,7 +152,7 @@ func TestLandedBehindALostAnchor(t *testing.T) {
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.setFence(func() error { return errCrash })
-	if err := r.commit(1, 1); !errors.Is(err, layer1.ErrFenced) {
+	if err := r.commit(1, 1); !errors.Is(err, anchoring.ErrFenced) {
 		t.Fatal(err)
 	}
 	r.setFence(nil)
@@ -174,19 +174,19 @@ func TestForeignNonce(t *testing.T) {
 	r := newRig(t)
 	r.rep.seal(t, 2)
 	r.setFence(func() error { return errCrash })
-	if err := r.commit(1, 1); !errors.Is(err, layer1.ErrFenced) {
+	if err := r.commit(1, 1); !errors.Is(err, anchoring.ErrFenced) {
 		t.Fatal(err)
 	}
 	r.setFence(nil)
 	r.foreignTx(submitterKey, embedded.DevAddress(ownerKey), nil)
 	r.mine(1)
 	r.poll()
-	if _, ok := alarmed[*layer1.ForeignNonceError](r); ok {
+	if _, ok := alarmed[*anchoring.ForeignNonceError](r); ok {
 		t.Error("alarm before the foreign transaction is deep")
 	}
 	r.mine(depth)
 	r.poll()
-	if e, ok := alarmed[*layer1.ForeignNonceError](r); !ok || e.Nonce != 0 || e.Account != embedded.DevAddress(submitterKey) {
+	if e, ok := alarmed[*anchoring.ForeignNonceError](r); !ok || e.Nonce != 0 || e.Account != embedded.DevAddress(submitterKey) {
 		t.Fatalf("alarms: %v", r.alarms)
 	}
 	r.mustCommit(1, 1)
@@ -196,11 +196,11 @@ func TestForeignNonce(t *testing.T) {
 	r.alarms = nil
 	r.foreignTx(submitterKey, embedded.DevAddress(ownerKey), nil)
 	r.mine(1)
-	var foreign *layer1.ForeignNonceError
+	var foreign *anchoring.ForeignNonceError
 	if err := r.commit(2, 2); !errors.As(err, &foreign) {
 		t.Errorf("commit above a foreign use that is not deep: %v", err)
 	}
-	if e, ok := alarmed[*layer1.ForeignNonceError](r); !ok || e.Nonce != 2 || e.Confirmed != 3 {
+	if e, ok := alarmed[*anchoring.ForeignNonceError](r); !ok || e.Nonce != 2 || e.Confirmed != 3 {
 		t.Errorf("alarms: %v", r.alarms)
 	}
 	r.mine(depth)
@@ -218,7 +218,7 @@ func TestAStuckTransactionAtTheNonceIsOutbid(t *testing.T) {
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.setFence(func() error { return errCrash })
-	if err := r.commit(1, 1); !errors.Is(err, layer1.ErrFenced) {
+	if err := r.commit(1, 1); !errors.Is(err, anchoring.ErrFenced) {
 		t.Fatal(err)
 	}
 	r.setFence(nil)

@@ -116,7 +116,7 @@ func (c *Contract) Estimate(ctx context.Context, from [20]byte, o Order) (cost.E
 	if err != nil {
 		return cost.Estimate{}, cost.Prices{}, fmt.Errorf("%s: %w", o.Name, c.decodeRevert(err))
 	}
-	base, tip, _, err := c.client.market(ctx)
+	base, tip, _, err := c.client.Market(ctx)
 	if err != nil {
 		return cost.Estimate{}, cost.Prices{}, fmt.Errorf("%s: %w", o.Name, err)
 	}

@@ -59,7 +59,7 @@ func (r *router) continues(ctx context.Context, v vote[Block], base cursor.Block
 	ref := v.value.Ref()
 	for ref.Number > base.Number {
 		b, err := read(ref)
-		if err != nil || ref.Number > base.Number+maxNewBlocks {
+		if err != nil || ref.Number > base.Number+MaxNewBlocks {
 			return err == nil
 		}
 		ref = cursor.BlockRef{Number: b.Number - 1, Hash: b.ParentHash}

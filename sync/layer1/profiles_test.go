@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
@@ -51,7 +52,7 @@ func TestProfiles(t *testing.T) {
 			r.failover(nil)
 			r.maintain() // a new leader sends the anchors in flight again
 			r.settle("committed", committed(2))
-			if _, hidden := alarmed[*layer1.LeftOutError](r); hidden != (p.Make == "relay") {
+			if _, hidden := alarmed[*anchoring.LeftOutError](r); hidden != (p.Make == "relay") {
 				t.Errorf("an anchor that was accepted and left out: %t, alarms %v", hidden, r.alarms)
 			} else if !hidden {
 				r.noAlarms()
@@ -286,7 +287,7 @@ func TestAnotherChain(t *testing.T) {
 	for what, url := range map[string]string{"reset": young.URL, "id": other} {
 		r.client = newClient(t, r.chain.ChainID(), url)
 		f := r.newFollower()
-		var another *layer1.AnotherChainError
+		var another *anchoring.AnotherChainError
 		if err := f.Poll(t.Context()); !errors.As(err, &another) || another.Followed == 0 || !strings.Contains(another.What, what) {
 			t.Errorf("%s: %v", what, err)
 		}
@@ -297,7 +298,7 @@ func TestAnotherChain(t *testing.T) {
 	}
 	r.client = old
 	mend := r.proxy.With(fixedResult("eth_call", "0x"))
-	var another *layer1.AnotherChainError
+	var another *anchoring.AnotherChainError
 	r.mine(1)
 	if err := r.newFollower().Poll(t.Context()); !errors.As(err, &another) || !strings.Contains(another.What, "no contract") {
 		t.Errorf("a contract that is gone: %v", err)
@@ -352,9 +353,9 @@ func switchChainsAtEachRequest(t *testing.T, r *rig, depth int) {
 			left.Store(requests)
 			r.client = newClient(t, r.chain.ChainID(), endpoint.URL)
 			err := r.newFollower().Poll(t.Context())
-			if _, another := errors.AsType[*layer1.AnotherChainError](err); another {
+			if _, another := errors.AsType[*anchoring.AnotherChainError](err); another {
 				found++
-			} else if errors.Is(err, layer1.ErrFinalityReorg) || errors.Is(err, layer1.ErrDeepReorg) {
+			} else if errors.Is(err, anchoring.ErrFinalityReorg) || errors.Is(err, anchoring.ErrDeepReorg) {
 				t.Errorf("after %d requests: %v", requests, err)
 			}
 		}

@@ -37,7 +37,7 @@ func (c *Contract) Entries(ctx context.Context, first, end, floor uint64, at Blo
 	if err != nil {
 		return nil, err
 	}
-	err = c.client.explained(func() (failed error) {
+	err = c.client.Explained(func() (failed error) {
 		if all, failed = c.depositLogs(ctx, first, end, max(floor, created), at.Number); failed != nil {
 			return failed
 		}

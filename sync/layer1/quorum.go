@@ -43,9 +43,9 @@ type vote[T any] struct {
 	err   error
 }
 
-// refusal reports whether an endpoint has answered, but with no value.
-func refusal(err error) bool {
-	return answered(err) || errors.Is(err, ErrNotFound) || errors.Is(err, ErrNoFinality) ||
+// IsRefusal reports whether an endpoint has answered, but with no value.
+func IsRefusal(err error) bool {
+	return IsAnswer(err) || errors.Is(err, ErrNotFound) || errors.Is(err, ErrNoFinality) ||
 		errors.Is(err, ErrNoContract) || errors.Is(err, ErrReorged)
 }
 
@@ -95,7 +95,7 @@ func (b *ballot[T]) receive(ctx context.Context, timer <-chan time.Time) bool {
 	select {
 	case v := <-b.arrived:
 		b.pending = slices.DeleteFunc(b.pending, func(e *endpoint) bool { return e == v.from })
-		if b.votes = append(b.votes, v); v.err == nil || refusal(v.err) {
+		if b.votes = append(b.votes, v); v.err == nil || IsRefusal(v.err) {
 			b.heard++
 		}
 		return true
@@ -160,13 +160,13 @@ func fromEach[T any](
 		for _, v := range b.votes {
 			if v.err == nil {
 				values = append(values, v.value)
-			} else if failed.Causes = append(failed.Causes, v.err); !refusal(v.err) {
+			} else if failed.Causes = append(failed.Causes, v.err); !IsRefusal(v.err) {
 				unheard = append(unheard, v.err)
 			}
 		}
 		if tries++; len(values) < r.quorum {
 			err = errors.Join(failed, ctx.Err())
-		} else if len(values) > 1 || tries >= backendTries {
+		} else if len(values) > 1 || tries >= BackendTries {
 			return nil
 		}
 		return cmp.Or(errors.Join(unheard...), err)
@@ -288,7 +288,7 @@ func (q *question[T]) failure(ctx context.Context, b *ballot[T], need int, split
 			text = fmt.Sprintf("%.80s", text)
 		case q.polled && !split && errors.Is(v.err, ErrNotFound):
 			return nil, v.err
-		case refusal(v.err):
+		case IsRefusal(v.err):
 			text, refused[denies] = v.err.Error(), append(refused[denies], v.err)
 		default:
 			text, none.Causes = v.err.Error(), append(none.Causes, v.err)

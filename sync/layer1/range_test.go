@@ -36,7 +36,7 @@ func TestRangeIsVerifiedAndFound(t *testing.T) {
 	}
 	r.settle("verified", func(h cursor.Heads) bool { return h.Proven == 6 })
 	for n := uint64(1); n <= 6; n++ {
-		found, err := layer1.VerificationOf(layer1.NewContract(r.client, r.contract), t.Context(), r.inspect(n))
+		found, err := (*layer1.Contract).Verification(layer1.NewContract(r.client, r.contract), t.Context(), r.inspect(n))
 		if err != nil || found.TxHash != sent[n] {
 			t.Errorf("batch %d: transaction %x, %v; sent %x", n, found.TxHash, err, sent[n])
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/ethereum/go-ethereum/common/hexutil"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
@@ -82,7 +83,7 @@ func TestReorgOfEveryDepth(t *testing.T) {
 		r.onChain()
 		r.finish()
 	}
-	if alarm, ok := alarmed[*layer1.DisagreementError](r); ok {
+	if alarm, ok := alarmed[*anchoring.DisagreementError](r); ok {
 		t.Error(alarm)
 	}
 }
@@ -233,7 +234,7 @@ func TestPollsWithoutFinality(t *testing.T) {
 	for name, unreadable := range map[string]error{"committed": nil, "unreadable": errors.New("the server is gone")} {
 		t.Run(name, func(t *testing.T) {
 			r := newRigOn(t, embedded.Config{SafeDepth: 1000, FinalizedDepth: 1000})
-			r.follower = r.newFollowerWith(func(c *layer1.FollowerConfig) {
+			r.follower = r.newFollowerWith(func(c *anchoring.FollowerConfig) {
 				c.Readable = func(context.Context, cursor.Anchor) error { return unreadable }
 			})
 			const batches = 12
@@ -338,9 +339,9 @@ func TestEndpointBehindWhatALeaderTookBack(t *testing.T) {
 	if _, err := r.chain.Reorg(75, 76); err != nil {
 		t.Fatal(err)
 	}
-	r.follower = r.newFollowerWith(func(c *layer1.FollowerConfig) {
-		c.Failpoint = func(s layer1.Step) error {
-			if s == layer1.StepReorged {
+	r.follower = r.newFollowerWith(func(c *anchoring.FollowerConfig) {
+		c.Failpoint = func(s anchoring.Step) error {
+			if s == anchoring.StepReorged {
 				return errCrash
 			}
 			return nil
@@ -416,10 +417,10 @@ func TestFinalityReorgNamesItsExit(t *testing.T) {
 	liar := quirk.Before(t, r.chain.URL())
 	liar.With(otherHashes(7))
 	r.useEndpoints(1, liar.URL)
-	if err := r.follower.Poll(t.Context()); !errors.Is(err, layer1.ErrFinalityReorg) {
+	if err := r.follower.Poll(t.Context()); !errors.Is(err, anchoring.ErrFinalityReorg) {
 		t.Fatalf("poll: %v", err)
 	}
-	if layer1.ReorgExit == "" {
+	if anchoring.ReorgExit == "" {
 		t.Error("no exit")
 	}
 	r.useEndpoints(1, r.proxy.URL) // the exit: the endpoint is taken out
@@ -479,7 +480,7 @@ func TestUnreadableCommitDoesNotCount(t *testing.T) {
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	unreadable, asked := errors.New("the blob is not there"), 0
-	r.follower = r.newFollowerWith(func(c *layer1.FollowerConfig) {
+	r.follower = r.newFollowerWith(func(c *anchoring.FollowerConfig) {
 		c.Readable = func(_ context.Context, a cursor.Anchor) error {
 			asked++
 			if a.First != 1 || a.Status != cursor.StatusIncluded {
@@ -513,7 +514,7 @@ func TestBehindAnUnreadableCommitNothingIsRead(t *testing.T) {
 	r := newRig(t)
 	r.rep.seal(t, 3)
 	unreadable, asked := errors.New("the server hangs"), []uint64{}
-	r.follower = r.newFollowerWith(func(c *layer1.FollowerConfig) {
+	r.follower = r.newFollowerWith(func(c *anchoring.FollowerConfig) {
 		c.Readable = func(_ context.Context, a cursor.Anchor) error {
 			asked = append(asked, a.First)
 			return unreadable
@@ -540,7 +541,7 @@ func TestBehindAnUnreadableCommitNothingIsRead(t *testing.T) {
 // each block, and returns the number of blocks.
 func (r *rig) drain(n int, inFlight int, wait func()) (blocks int) {
 	r.t.Helper()
-	r.failover(func(c *layer1.TxConfig) { c.MaxInFlight = inFlight })
+	r.failover(func(c *anchoring.TxConfig) { c.MaxInFlight = inFlight })
 	r.rep.seal(r.t, n)
 	last := uint64(len(r.rep.headers))
 	start := r.chain.Head().Number

@@ -42,7 +42,7 @@ func readBlock(at Tag, ask requester) (Block, error) {
 	err := ask(&raw, "eth_getBlockByNumber", at.plain(), false)
 	marked := at == Safe || at == Finalized
 	switch {
-	case err != nil && marked && answered(err):
+	case err != nil && marked && IsAnswer(err):
 		return Block{}, fmt.Errorf("read block %s: %w: %w", at, ErrNoFinality, err)
 	case err != nil:
 		return Block{}, fmt.Errorf("read block %s: %w", at, err)
@@ -261,11 +261,11 @@ func (c *Client) estimateCall(ctx context.Context, args callArgs) (uint64, error
 	return uint64(gas), nil
 }
 
-// market returns the base fee of the latest block and a tip that gets a transaction into the next ones, both in wei per gas. If
+// Market returns the base fee of the latest block and a tip that gets a transaction into the next ones, both in wei per gas. If
 // the endpoint suggests a tip above trustedTip and above twice the tip that recent blocks paid, market returns the paid one, and
 // doubt names both.
-func (c *Client) market(ctx context.Context) (baseFee, tip *big.Int, doubt *TipError, err error) {
-	b, err := c.latest(ctx)
+func (c *Client) Market(ctx context.Context) (baseFee, tip *big.Int, doubt *TipError, err error) {
+	b, err := c.LatestBlock(ctx)
 	if err != nil {
 		return nil, nil, nil, err
 	}

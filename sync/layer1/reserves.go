@@ -66,7 +66,7 @@ func (c *Contract) Reserves(ctx context.Context, at Block) (reserves []Reserve, 
 // Read is [Contract.Reserves], with a number of requests that does not depend on the tokens.
 func (w *ReserveWatch) Read(ctx context.Context, at Block) (reserves []Reserve, frozen bool, err error) {
 	c, tag := w.contract, at.View()
-	if frozen, err = c.frozen(ctx, tag); err != nil {
+	if frozen, err = c.Frozen(ctx, tag); err != nil {
 		return nil, false, err
 	}
 	listings, err := c.Listings(ctx, at)

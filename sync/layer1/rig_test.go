@@ -21,6 +21,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
@@ -176,10 +177,10 @@ type rig struct {
 	direct    *layer1.Client // past the proxy
 	contract  [20]byte
 	rep       *replicated
-	follower  *layer1.Follower
-	commits   *layer1.TxManager
-	verifies  *layer1.TxManager
-	counters  layer1.Counters
+	follower  *anchoring.Follower
+	commits   *anchoring.TxManager
+	verifies  *anchoring.TxManager
+	counters  anchoring.Counters
 	prover    *kzg.Prover // of a rig with blobs
 	foreigns  int         // transactions that were sent behind the managers' backs
 	submitter int         // key of the account that commits
@@ -445,18 +446,18 @@ func (r *rig) reset() {
 	r.failover(nil)
 }
 
-func (r *rig) newFollower() *layer1.Follower {
+func (r *rig) newFollower() *anchoring.Follower {
 	r.t.Helper()
-	return r.newFollowerWith(func(*layer1.FollowerConfig) {})
+	return r.newFollowerWith(func(*anchoring.FollowerConfig) {})
 }
 
-func (r *rig) newFollowerWith(edit func(*layer1.FollowerConfig)) *layer1.Follower {
+func (r *rig) newFollowerWith(edit func(*anchoring.FollowerConfig)) *anchoring.Follower {
 	r.t.Helper()
-	cfg := layer1.FollowerConfig{
+	cfg := anchoring.FollowerConfig{
 		Contract: r.contract, Depth: depth, StallAfter: time.Minute, Counters: &r.counters, Alarm: r.alarm, Now: r.clock,
 	}
 	edit(&cfg)
-	f, err := layer1.NewFollower(cfg, r.client, r.rep.cursors, r.rep.record)
+	f, err := anchoring.NewFollower(cfg, r.client, r.rep.cursors, r.rep.record)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -477,27 +478,27 @@ func (r *rig) useEndpoints(quorum int, endpoints ...string) {
 }
 
 // failover makes new managers that know nothing but the cursor.
-func (r *rig) failover(edit func(*layer1.TxConfig)) {
+func (r *rig) failover(edit func(*anchoring.TxConfig)) {
 	r.t.Helper()
 	r.commits = r.newManager(cursor.Commit, r.submitter, edit)
 	r.verifies = r.newManager(cursor.Verify, proverKey, edit)
 }
 
-func (r *rig) newManager(kind cursor.Kind, key int, edit func(*layer1.TxConfig)) *layer1.TxManager {
+func (r *rig) newManager(kind cursor.Kind, key int, edit func(*anchoring.TxConfig)) *anchoring.TxManager {
 	r.t.Helper()
 	return r.newManagerWith(devSigner(r.t, key), kind, edit)
 }
 
-func (r *rig) newManagerWith(s layer1.Signer, kind cursor.Kind, edit func(*layer1.TxConfig)) *layer1.TxManager {
+func (r *rig) newManagerWith(s layer1.Signer, kind cursor.Kind, edit func(*anchoring.TxConfig)) *anchoring.TxManager {
 	r.t.Helper()
-	cfg := layer1.TxConfig{Kind: kind, Contract: r.contract, ReplaceAfter: 3, Depth: depth, Counters: &r.counters, Alarm: r.alarm}
+	cfg := anchoring.TxConfig{Kind: kind, Contract: r.contract, ReplaceAfter: 3, Depth: depth, Counters: &r.counters, Alarm: r.alarm}
 	if r.prover != nil {
 		cfg.Prover, cfg.Blobs = r.prover, r.rebuild
 	}
 	if edit != nil {
 		edit(&cfg)
 	}
-	m, err := layer1.NewTxManager(cfg, r.client, s, r.rep.cursors, r.rep.record, func(context.Context) error {
+	m, err := anchoring.NewTxManager(cfg, r.client, s, r.rep.cursors, r.rep.record, func(context.Context) error {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if r.fence != nil {
@@ -583,7 +584,7 @@ func (r *rig) poll() {
 
 func (r *rig) maintain() {
 	r.t.Helper()
-	for _, m := range []*layer1.TxManager{r.commits, r.verifies} {
+	for _, m := range []*anchoring.TxManager{r.commits, r.verifies} {
 		if err := m.Maintain(r.t.Context()); err != nil {
 			r.t.Fatalf("maintain: %v", err)
 		}

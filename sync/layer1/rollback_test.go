@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
@@ -122,7 +123,7 @@ func TestRolledBackWhileInTheMempool(t *testing.T) {
 func TestStaleContentIsNeverSent(t *testing.T) {
 	t.Parallel()
 	r := rolledBack(t)
-	r.failover(func(c *layer1.TxConfig) { c.MaxFeePerGas = big.NewInt(1) })
+	r.failover(func(c *anchoring.TxConfig) { c.MaxFeePerGas = big.NewInt(1) })
 	r.chain.DropPending()
 	r.maintain()
 	r.mine(1)
@@ -160,7 +161,7 @@ func TestForgottenContentIsCancelled(t *testing.T) {
 	for name, prepare := range map[string]func(r *rig){
 		"fees at the cap": func(r *rig) {
 			_, fee := attemptFees(r.t, r.anchorAt(0).Attempts[0])
-			r.failover(func(c *layer1.TxConfig) { c.MaxFeePerGas = fee })
+			r.failover(func(c *anchoring.TxConfig) { c.MaxFeePerGas = fee })
 		},
 		"replaced too often": func(r *rig) {
 			for len(r.alarms) == 0 {

@@ -170,7 +170,7 @@ func (r *router) identify(ctx context.Context, e *endpoint) error {
 	}
 	var id hexutil.Uint64
 	if err := e.classify("eth_chainId", e.rpc.CallContext(ctx, &id, "eth_chainId")); err != nil {
-		if answered(err) {
+		if IsAnswer(err) {
 			// The answer says nothing about the request that is to follow. Without
 			// the type, no caller takes it for that request's definite answer.
 			return fmt.Errorf("endpoint %s does not state its chain id: %s", e.name, err.Error())
@@ -213,9 +213,9 @@ func (r *router) rotate() {
 	}
 }
 
-// allOnWrongChain says whether every endpoint that was asked states another chain id.
-func (r *router) allOnWrongChain(err error) bool {
+// AllOnWrongChain says whether every endpoint that was asked states another chain id.
+func (c *Client) AllOnWrongChain(err error) bool {
 	silent, ok := errors.AsType[*TransportError](err)
 	other := func(cause error) bool { return !is[*WrongChainError](cause) }
-	return ok && len(silent.Causes) == len(r.endpoints) && !slices.ContainsFunc(silent.Causes, other)
+	return ok && len(silent.Causes) == len(c.router.endpoints) && !slices.ContainsFunc(silent.Causes, other)
 }

@@ -57,7 +57,7 @@ func (c *Contract) scan(ctx context.Context, q query, visit visitor) error {
 		if err := pages[0].err; err != nil && lanes == 1 {
 			return err
 		}
-		next := min(lanes+1, maxLanes, widestSpan/c.client.router.logSpan())
+		next := min(lanes+1, maxLanes, WidestSpan/c.client.router.logSpan())
 		if time.Since(began) > c.client.router.timeout/4 {
 			next = lanes / 2
 		}

@@ -87,7 +87,7 @@ func (s *search) oldest(ctx context.Context, q query) (block uint64, m *mark, er
 func (s *search) at(ctx context.Context, block uint64) (*mark, error) {
 	c := s.contract
 	state, err := read(ctx, c, AtNumber(block), c.binding.PackInspect(s.batch), c.binding.UnpackInspect)
-	if refusal(err) || is[*QuorumError](err) {
+	if IsRefusal(err) || is[*QuorumError](err) {
 		return nil, nil //nolint:nilnil // documented
 	}
 	if err != nil {

@@ -27,6 +27,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/signer"
@@ -190,7 +191,7 @@ var external = map[string]func(signer.External) (layer1.Signer, error){
 // signWith makes a manager of commits that waits so long for a signature.
 func (r *rig) signWith(s layer1.Signer, timeout time.Duration) {
 	r.t.Helper()
-	r.commits = r.newManagerWith(s, cursor.Commit, func(c *layer1.TxConfig) { c.SignTimeout = timeout })
+	r.commits = r.newManagerWith(s, cursor.Commit, func(c *anchoring.TxConfig) { c.SignTimeout = timeout })
 }
 
 // Anchors go out through an external signer. While its process is dead or stopped, the manager records no new anchor and keeps

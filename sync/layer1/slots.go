@@ -43,8 +43,8 @@ func (c *Client) Slot(b Block) time.Duration {
 	return least
 }
 
-// latest is Block(Latest), without a request while no block is due.
-func (c *Client) latest(ctx context.Context) (Block, error) {
+// LatestBlock is Block(Latest), without a request while no block is due.
+func (c *Client) LatestBlock(ctx context.Context) (Block, error) {
 	if !c.HasSlots() {
 		return c.Block(ctx, Latest)
 	}
@@ -62,7 +62,7 @@ func (c *Client) pinned(ctx context.Context, at Tag) (_ Tag, err error) {
 	case !at.moves() || c.router.quorum == 1:
 		return at, nil
 	case at == Latest:
-		b, err = c.latest(ctx)
+		b, err = c.LatestBlock(ctx)
 	default:
 		b, err = c.Block(ctx, at)
 	}
@@ -148,3 +148,6 @@ const finalityEvery = 8
 func (c *Client) FinalityDue(readAt uint64, head Block) bool {
 	return c.Slot(head) == 0 || head.Number-readAt >= finalityEvery
 }
+
+// LastHead returns the newest head that the client has seen, without a request.
+func (c *Client) LastHead() Block { return c.heads.last() }

@@ -19,15 +19,15 @@ var ErrStatement = errors.New("L1: not a signed statement")
 // maxStatement bounds a signed statement in bytes.
 const maxStatement = 4 << 10
 
-// unsendable is the nonce that no transaction may have (EIP-2681).
-const unsendable = ^uint64(0)
+// Unsendable is the nonce that no transaction may have (EIP-2681).
+const Unsendable = ^uint64(0)
 
 // SignStatement has an account sign a statement about a contract. The statement is the data of an EIP-1559 transaction to the
 // contract, with no gas and a nonce that no transaction may have.
 func SignStatement(ctx context.Context, signer Signer, chainID uint64, contract [20]byte, statement []byte) ([]byte, error) {
 	to := common.Address(contract)
 	unsigned := types.NewTx(&types.DynamicFeeTx{
-		ChainID: new(big.Int).SetUint64(chainID), Nonce: unsendable, GasTipCap: new(big.Int), GasFeeCap: new(big.Int),
+		ChainID: new(big.Int).SetUint64(chainID), Nonce: Unsendable, GasTipCap: new(big.Int), GasFeeCap: new(big.Int),
 		To: &to, Value: new(big.Int), Data: statement,
 	})
 	signed, err := signer.Sign(ctx, unsigned, chainID)
@@ -53,7 +53,7 @@ func OpenStatement(raw []byte, chainID uint64, contract [20]byte) (statement []b
 	if err = tx.UnmarshalBinary(raw); err != nil {
 		return nil, by, fmt.Errorf("%w: %w", ErrStatement, err)
 	}
-	if tx.Type() != types.DynamicFeeTxType || tx.Nonce() != unsendable || tx.Gas() != 0 || tx.To() == nil ||
+	if tx.Type() != types.DynamicFeeTxType || tx.Nonce() != Unsendable || tx.Gas() != 0 || tx.To() == nil ||
 		*tx.To() != common.Address(contract) || !tx.ChainId().IsUint64() || tx.ChainId().Uint64() != chainID {
 		return nil, by, fmt.Errorf("%w about contract %x on chain %d", ErrStatement, contract, chainID)
 	}

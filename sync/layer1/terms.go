@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
@@ -66,4 +67,54 @@ func (c *Contract) Terms(ctx context.Context, at Tag) (Terms, error) {
 		ProgramDelay:  time.Duration(min(t.ProgramDelay, math.MaxInt64/uint64(time.Second))) * time.Second,
 		InboxVerified: t.InboxVerified, HoldFrom: t.HoldFrom, Frozen: t.Frozen, FrozenRoot: t.FrozenRoot,
 	}, nil
+}
+
+// Record reads the contract at a block as the cursor records it: zero for version 1.
+func (c *Contract) Record(ctx context.Context, at Tag) (cursor.Contract, error) {
+	terms, err := c.Terms(ctx, at)
+	if err != nil {
+		return cursor.Contract{}, err
+	}
+	var seen Inspection
+	if terms.Frozen {
+		seen, err = c.Inspect(ctx, 0, at)
+	}
+	return terms.Record(seen.State.LastVerified), err
+}
+
+// Record returns the terms as the cursor records them. verified is the last verified batch at the same block.
+func (t *Terms) Record(verified uint64) cursor.Contract {
+	if t.Version == ContractVersion1 {
+		return cursor.Contract{}
+	}
+	record := cursor.Contract{Version: t.Version, Rollup: t.Rollup, ExitDelayMs: t.ExitDeadline.Milliseconds()}
+	if t.Frozen {
+		record.Frozen, record.Verified = true, verified
+	}
+	return record
+}
+
+// CheckNotFrozen returns an error that wraps [cursor.ErrFrozen] if the contract is frozen. Whatever would continue its
+// book elsewhere asks first, because the contract pays that book out itself.
+func (c *Contract) CheckNotFrozen(ctx context.Context) error {
+	terms, err := c.Terms(ctx, Latest)
+	if err == nil && terms.Frozen {
+		return fmt.Errorf("%w: users take their money from it, so its book must not continue anywhere else", cursor.ErrFrozen)
+	}
+	return err
+}
+
+// mayBeFrozen reports whether the queue may have an entry that no verified batch has consumed. A freeze needs one.
+func (s *State) mayBeFrozen() bool {
+	return s.LastVerified < s.LastCommitted || s.InboxConsumed < s.InboxLength
+}
+
+// Frozen reports whether the contract is frozen at a view. For an idle contract, the state that all readers share tells.
+func (c *Contract) Frozen(ctx context.Context, at Tag) (bool, error) {
+	seen, err := c.Inspect(ctx, 0, at)
+	if err != nil || !seen.State.mayBeFrozen() {
+		return false, err
+	}
+	terms, err := c.Terms(ctx, at)
+	return terms.Frozen, err
 }

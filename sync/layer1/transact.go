@@ -45,7 +45,7 @@ func Transact(ctx context.Context, client *Client, signer Signer, to *[20]byte, 
 type single struct {
 	client  *Client
 	signer  Signer
-	call    content
+	call    Content
 	sidecar *types.BlobTxSidecar // nil without blobs
 	urgent  bool
 	// repeatable says that the call sets a state which may be undone at any time, and that a second one does no harm.
@@ -56,7 +56,7 @@ type single struct {
 	note     *usercache.Note
 	nonce    uint64
 	attempts []*types.Transaction // the newest last
-	lastBid  fees                 // of the newest attempt, even if that was refused
+	lastBid  Bid                  // of the newest attempt, even if that was refused
 	taken    bool                 // an endpoint has accepted the newest
 	refusal  error                // of the last send
 	sent     time.Time
@@ -65,8 +65,8 @@ type single struct {
 	freeAt   time.Time
 	stuck    error // why the newest was not outbid
 
-	contested bool  // an emergency competes with another transaction for its nonce
-	rival     *fees // what that transaction is assumed to offer
+	contested bool // an emergency competes with another transaction for its nonce
+	rival     *Bid // what that transaction is assumed to offer
 }
 
 // run sends a call that is no [Payment], or continues an earlier run's attempts at it.
@@ -77,7 +77,7 @@ func (s *single) run(ctx context.Context) (Receipt, error) {
 	}
 	c := s.call
 	s.note, _ = usercache.OpenNote(journalDir(ctx),
-		noteName(account, fmt.Sprintf("%t %x %s %x %x", c.creates, c.to, c.value, c.data, c.hashes)))
+		noteName(account, fmt.Sprintf("%t %x %s %x %x", c.creates, c.To, c.value, c.Data, c.Hashes)))
 	if s.readNote(); len(s.attempts) > 0 {
 		err = s.resume(ctx)
 	}
@@ -107,7 +107,7 @@ func (s *single) complete(ctx context.Context) (r Receipt, err error) {
 		if r, err = s.await(ctx); !errors.Is(err, errOvertaken) {
 			return r, err
 		}
-		s.attempts, s.rival, s.sidecar, s.call.hashes, err = nil, nil, nil, nil, nil
+		s.attempts, s.rival, s.sidecar, s.call.Hashes, err = nil, nil, nil, nil, nil
 	}
 }
 
@@ -130,14 +130,14 @@ func (s *single) resume(ctx context.Context) error {
 	case next > s.nonce:
 		return s.settle(ctx, head)
 	}
-	s.call, s.bidAt, s.contested = contentOf(tx), 1, s.urgent // it has waited long enough
-	if s.call.blobs() && s.sidecar == nil {
+	s.call, s.bidAt, s.contested = ContentOf(tx), 1, s.urgent // it has waited long enough
+	if s.call.HasBlobs() && s.sidecar == nil {
 		if err = s.carryEmptyBlob(ctx); err != nil {
 			return s.unknown(err)
 		}
 	}
 	tell(ctx, "continuing the pending transaction %s of an earlier run", tx.Hash())
-	if err = s.send(ctx); err == nil || !replacementUnderpriced(err.Error()) {
+	if err = s.send(ctx); err == nil || !ReplacementUnderpriced(err.Error()) {
 		return nil
 	}
 	if !s.urgent {
@@ -176,16 +176,16 @@ func (s *single) settle(ctx context.Context, head Block) error {
 
 // begin sends the first attempt.
 func (s *single) begin(ctx context.Context) error {
-	if s.call.gas == 0 {
+	if s.call.Gas == 0 {
 		gas, err := s.client.estimateCall(ctx, s.call.args(s.signer.Address()))
 		if err != nil {
 			return err
 		}
-		limit, err := s.client.withinChainLimit(ctx, gas+gas/5)
+		limit, err := s.client.WithinChainLimit(ctx, gas+gas/5)
 		if err != nil {
 			return err
 		}
-		s.call.gas = max(gas, limit)
+		s.call.Gas = max(gas, limit)
 	}
 	return s.attempt(ctx, ctx)
 }
@@ -197,7 +197,7 @@ func (s *single) attempt(ctx, signing context.Context) error {
 		return err
 	}
 	chain := s.client.ChainID()
-	tx, err := s.signer.Sign(signing, s.call.transaction(new(big.Int).SetUint64(chain), s.nonce, f), chain)
+	tx, err := s.signer.Sign(signing, s.call.Transaction(new(big.Int).SetUint64(chain), s.nonce, f), chain)
 	if err != nil {
 		return err
 	}
@@ -222,7 +222,7 @@ func (s *single) send(ctx context.Context) error {
 	if err == nil {
 		err = s.client.SendRaw(ctx, raw)
 	}
-	s.taken, s.sent, s.refusal = err == nil || knownOrNonceUsed(err.Error()), time.Now(), err
+	s.taken, s.sent, s.refusal = err == nil || KnownOrNonceUsed(err.Error()), time.Now(), err
 	return err
 }
 
@@ -376,3 +376,16 @@ type Signer interface {
 	// change any other field.
 	Sign(ctx context.Context, tx *types.Transaction, chainID uint64) (*types.Transaction, error)
 }
+
+// SignerError is a signer that does not sign: it is down, refuses, or signs another
+// transaction than the requested one.
+type SignerError struct {
+	Account [20]byte
+	Err     error
+}
+
+func (e *SignerError) Error() string {
+	return fmt.Sprintf("L1 signer of account %x: %v", e.Account, e.Err)
+}
+
+func (e *SignerError) Unwrap() error { return e.Err }

@@ -10,6 +10,7 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
@@ -33,7 +34,7 @@ func TestPipeline(t *testing.T) {
 	for b := uint64(1); b <= 16; b++ {
 		r.mustCommit(b, b)
 	}
-	if err := r.commit(17, 17); !errors.Is(err, layer1.ErrPipelineFull) {
+	if err := r.commit(17, 17); !errors.Is(err, anchoring.ErrPipelineFull) {
 		t.Fatalf("anchor 17: %v, want a full pipeline", err)
 	}
 	if r.commits.Free() != 0 {
@@ -71,7 +72,7 @@ func TestCrashBetweenIntentAndSend(t *testing.T) {
 	r.rep.seal(t, 3)
 	r.setFence(func() error { return errCrash })
 	for b := uint64(1); b <= 3; b++ {
-		if err := r.commit(b, b); !errors.Is(err, layer1.ErrFenced) || !errors.Is(err, errCrash) {
+		if err := r.commit(b, b); !errors.Is(err, anchoring.ErrFenced) || !errors.Is(err, errCrash) {
 			t.Fatalf("commit with a failing fence: %v", err)
 		}
 	}
@@ -192,7 +193,7 @@ func TestEarlierAttemptLands(t *testing.T) {
 	r.maintain()
 	r.mineEmpty(3)
 	r.setFence(func() error { return errCrash })
-	if err := r.commits.Maintain(t.Context()); !errors.Is(err, layer1.ErrFenced) {
+	if err := r.commits.Maintain(t.Context()); !errors.Is(err, anchoring.ErrFenced) {
 		t.Fatalf("maintain: %v", err)
 	}
 	r.setFence(nil)
@@ -214,7 +215,7 @@ func TestStatusZero(t *testing.T) {
 	r.rep.seal(t, 2)
 	r.setFence(func() error { return errCrash })
 	for b := uint64(1); b <= 2; b++ {
-		if err := r.commit(b, b); !errors.Is(err, layer1.ErrFenced) {
+		if err := r.commit(b, b); !errors.Is(err, anchoring.ErrFenced) {
 			t.Fatal(err)
 		}
 	}
@@ -246,7 +247,7 @@ func TestStatusZero(t *testing.T) {
 	r.mine(1)
 	r.poll()
 	r.mustCommit(1, 1) // rehearsed
-	if err := r.commit(2, 2); !errors.Is(err, layer1.ErrPipelineFull) || r.commits.Free() != 0 {
+	if err := r.commit(2, 2); !errors.Is(err, anchoring.ErrPipelineFull) || r.commits.Free() != 0 {
 		t.Errorf("a pipeline before the contract has taken one anchor again: %v", err)
 	}
 	r.settle("committed", committed(1))
@@ -282,7 +283,7 @@ func TestNothingThatNoNodeTakes(t *testing.T) {
 	const n = 40
 	r.rep.seal(t, n)
 	tail := da.Cargo{Refs: []cursor.Ref{daRef(1)}, Tail: make([]byte, 128<<10)}
-	if err := r.commits.Commit(t.Context(), r.rep.cursors().Epoch().Counter, r.rep.headers[:1], tail); !errors.Is(err, layer1.ErrTooLarge) {
+	if err := r.commits.Commit(t.Context(), r.rep.cursors().Epoch().Counter, r.rep.headers[:1], tail); !errors.Is(err, anchoring.ErrTooLarge) {
 		t.Errorf("too long: %v", err)
 	}
 	if r.rep.intents != 0 {
@@ -385,13 +386,13 @@ func TestCheck(t *testing.T) {
 	if err := r.commits.Check(t.Context()); err != nil {
 		t.Errorf("a manager that can anchor: %v", err)
 	}
-	var role *layer1.RoleError
+	var role *anchoring.RoleError
 	if err := r.newManager(cursor.Commit, proverKey, nil).Check(t.Context()); !errors.As(err, &role) || role.Got != embedded.DevAddress(submitterKey) {
 		t.Errorf("signer without the role: %v", err)
 	}
 	adapter := crypto.CreateAddress(embedded.DevAddress(ownerKey), 0)
 	for _, address := range [][20]byte{{1}, adapter} {
-		nowhere := r.newManager(cursor.Commit, submitterKey, func(c *layer1.TxConfig) { c.Contract = address })
+		nowhere := r.newManager(cursor.Commit, submitterKey, func(c *anchoring.TxConfig) { c.Contract = address })
 		if err := nowhere.Check(t.Context()); !errors.Is(err, layer1.ErrNoContract) {
 			t.Errorf("no contract, or another one, at the address: %v", err)
 		}

@@ -26,8 +26,8 @@ const (
 	cached, cachedBytes = 2048, 16 << 10
 	// cachedFor ends a false answer of a trusted endpoint, even if the chain stands still.
 	cachedFor = time.Minute
-	// backendTries is how often the endpoints are asked for what only some backends of a load balancer may have.
-	backendTries = 3
+	// BackendTries is how often the endpoints are asked for what only some backends of a load balancer may have.
+	BackendTries = 3
 )
 
 // ViewOf names a block by its hash. A read at the result is of that block, or it fails.
@@ -62,8 +62,8 @@ func (t Tag) moves() bool { return t == Latest || t == Safe || t == Finalized }
 // insist is agreed, but repeats a question about a view that all endpoints have refused.
 func insist[T any](ctx context.Context, r *router, q question[T]) (value T, err error) {
 	_, view := q.at.viewed()
-	for range backendTries {
-		if value, err = agreed(ctx, r, q); !view || !refusal(err) || failedInEVM(err) {
+	for range BackendTries {
+		if value, err = agreed(ctx, r, q); !view || !IsRefusal(err) || failedInEVM(err) {
 			break
 		}
 	}
@@ -116,7 +116,7 @@ func (c *Client) Ancestor(ctx context.Context, of cursor.BlockRef, number uint64
 	b, err := c.Block(ctx, ViewOf(of))
 	for err == nil && b.Number > number {
 		child := b.Hash
-		if b, err = c.Block(ctx, ViewOf(cursor.BlockRef{Number: b.Number - 1, Hash: b.ParentHash})); refusal(err) {
+		if b, err = c.Block(ctx, ViewOf(cursor.BlockRef{Number: b.Number - 1, Hash: b.ParentHash})); IsRefusal(err) {
 			c.blocks.Remove(child) // its parent hash may be the false part
 		}
 	}
@@ -234,17 +234,17 @@ func (c *Client) Forget() {
 const historyAdvice = "no endpoint serves this part of L1's history; if it has expired there, add an endpoint that " +
 	"keeps all blocks and logs since the contract's deployment (old states and a transaction index are not needed)"
 
-// explained runs a search for the logs that explain a state. While they do not, it tries the next endpoint.
-func (c *Client) explained(search func() error) (err error) {
+// Explained runs a search for the logs that explain a state. While they do not, it tries the next endpoint.
+func (c *Client) Explained(search func() error) (err error) {
 	for range c.router.endpoints {
 		if err = search(); !errors.Is(err, ErrNoEvent) && !errors.Is(err, ErrInboxLogs) {
-			if !pruned(err) {
+			if !IsPruned(err) {
 				return err
 			}
 			break
 		}
 		c.Forget() // the state may be the false part
-		c.router.rotate()
+		c.Doubt()
 	}
 	return fmt.Errorf("%w: %s", err, historyAdvice)
 }
@@ -259,4 +259,10 @@ func (c *Client) FinalityBlock(ctx context.Context, at Tag) (Block, error) {
 		err = nil
 	}
 	return b, err
+}
+
+// CheckKept asks the endpoints for a block by its hash, past the cache. The error is ErrReorged if all have replaced it.
+func (c *Client) CheckKept(ctx context.Context, block cursor.BlockRef) error {
+	_, err := insist(ctx, c.router, blockAt(c.router, ViewOf(block)))
+	return err
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -53,9 +54,9 @@ const defaultBatchesPerAnchor = 8
 type Anchorer struct {
 	*replica
 	prover            *Prover // nil where finality needs no proofs
-	commits, verifies *layer1.TxManager
+	commits, verifies *anchoring.TxManager
 	alarms            atomic.Uint64
-	counters          layer1.Counters
+	counters          anchoring.Counters
 
 	// unreadable is why a commit could not be read back in the last poll, or nil. Only the follow duty uses it.
 	unreadable error
@@ -89,7 +90,7 @@ func newAnchorer(r *replica, payloads *publisher, prover *Prover) (*Anchorer, er
 	readable := func(ctx context.Context, commit cursor.Anchor) error {
 		read, err := a.readBack.outcome(ctx, commit)
 		if !read && err == nil {
-			return layer1.ErrStillReading
+			return anchoring.ErrStillReading
 		}
 		if err != nil && a.unreadable == nil {
 			a.unreadable = fmt.Errorf("batches %d to %d do not count as committed: %w", commit.First, commit.Last, err)
@@ -97,24 +98,24 @@ func newAnchorer(r *replica, payloads *publisher, prover *Prover) (*Anchorer, er
 		return err
 	}
 	var err error
-	r.l1.follower, err = layer1.NewFollower(layer1.FollowerConfig{
+	r.l1.follower, err = anchoring.NewFollower(anchoring.FollowerConfig{
 		Contract: config.Contract, Depth: config.Depth,
 		Readable: readable, Counters: &a.counters, Alarm: alarm, Logger: r.log,
 	}, config.Client, r.parts.Machine.Cursor, a.recordFollowed)
 	if err != nil {
 		return nil, err
 	}
-	tx := layer1.TxConfig{
+	tx := anchoring.TxConfig{
 		Kind: cursor.Commit, Contract: config.Contract, MaxInFlight: config.AnchorsInFlight,
 		MaxFeePerGas: config.MaxFeePerGas, MaxTipPerGas: config.MaxTipPerGas, MaxBlobFeePerGas: config.MaxBlobFeePerGas, Depth: config.Depth,
 		Blobs: payloads.blobs, Prover: cmp.Or(config.Sidecars, kzg.NewProver()), Counters: &a.counters, Alarm: alarm, Logger: r.log,
 		Failpoint: r.anchorSteps(cursor.Commit),
 	}
-	if a.commits, err = layer1.NewTxManager(tx, config.Client, config.Submitter, r.parts.Machine.Cursor, r.record, r.fence); err != nil {
+	if a.commits, err = anchoring.NewTxManager(tx, config.Client, config.Submitter, r.parts.Machine.Cursor, r.record, r.fence); err != nil {
 		return nil, err
 	}
 	tx.Kind, tx.Failpoint = cursor.Verify, r.anchorSteps(cursor.Verify)
-	if a.verifies, err = layer1.NewTxManager(tx, config.Client, config.Prover, r.parts.Machine.Cursor, r.record, r.fence); err != nil {
+	if a.verifies, err = anchoring.NewTxManager(tx, config.Client, config.Prover, r.parts.Machine.Cursor, r.record, r.fence); err != nil {
 		return nil, err
 	}
 	return a, nil
@@ -136,7 +137,7 @@ func (a *Anchorer) AnotherChain() bool {
 }
 
 // L1Counters counts this replica's calls and transactions on L1 since it started; nil without an L1.
-func (a *Anchorer) L1Counters() *layer1.Counters {
+func (a *Anchorer) L1Counters() *anchoring.Counters {
 	if a == nil {
 		return nil
 	}
@@ -148,18 +149,18 @@ func (a *Anchorer) L1Counters() *layer1.Counters {
 func (a *Anchorer) followStep(ctx context.Context) (bool, error) {
 	a.unreadable = nil
 	err := a.l1.follower.Poll(ctx)
-	another, is := errors.AsType[*layer1.AnotherChainError](err)
+	another, is := errors.AsType[*anchoring.AnotherChainError](err)
 	a.another.Store(is)
 	if is { // a reconciliation ends the halt once the endpoints serve the chain again
 		h := halting(command.ScopeAnchoring, cursor.HaltAnotherChain, another.Error())
 		return false, errors.Join(err, a.halt(ctx, h))
 	}
-	queue, fork := errors.AsType[*layer1.InboxForkError](err)
+	queue, fork := errors.AsType[*anchoring.InboxForkError](err)
 	if cur := a.parts.Machine.Cursor(); fork && inheritedEarly(cur, a.parts.Machine.Status().Genesis.DepositDepth) {
 		reason := "an L1 reorganization around the recovery took back deposits that are credited: " + queue.Error()
 		return false, errors.Join(err, a.halt(ctx, halting(bothScopes, cursor.HaltOrphanedDeposits, reason)))
 	}
-	if fork || errors.Is(err, layer1.ErrFinalityReorg) || errors.Is(err, layer1.ErrDeepReorg) {
+	if fork || errors.Is(err, anchoring.ErrFinalityReorg) || errors.Is(err, anchoring.ErrDeepReorg) {
 		scopes := command.ScopeAnchoring
 		if a.config.Strategy != consistency.AlertOnly { // further transitions might spend deposits that L1 no longer has
 			scopes |= command.ScopeIntake
@@ -253,7 +254,7 @@ func (a *Anchorer) anchorStep(ctx context.Context) (bool, error) {
 }
 
 // sender returns the transaction manager of a kind of anchors.
-func (a *Anchorer) sender(kind cursor.Kind) *layer1.TxManager {
+func (a *Anchorer) sender(kind cursor.Kind) *anchoring.TxManager {
 	if kind == cursor.Verify {
 		return a.verifies
 	}
@@ -318,7 +319,7 @@ func (a *Anchorer) commitNext(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	err = a.commits.Commit(ctx, cur.Epoch().Counter, headers, cargo)
-	if errors.Is(err, layer1.ErrPoolConflict) {
+	if errors.Is(err, anchoring.ErrPoolConflict) {
 		return false, nil // the account's transactions in the other pool must land first
 	}
 	return err == nil, err

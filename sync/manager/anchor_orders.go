@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -76,7 +77,7 @@ func (a *Anchorer) carryOut(ctx context.Context, o order) error {
 	switch {
 	case errors.Is(err, layer1.ErrFeeCap):
 		return &OrderRefusedError{Reason: err.Error(), Exit: "raise l1.max_fee_gwei and l1.max_blob_fee_gwei with `holdfast config set`, or wait for the market"}
-	case errors.Is(err, layer1.ErrNoFunds):
+	case errors.Is(err, anchoring.ErrNoFunds):
 		return &OrderRefusedError{Reason: err.Error(), Exit: "send it some"}
 	}
 	return err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -111,7 +112,7 @@ func accusation(v cursor.Verdict) string {
 // auditedL1 is this replica's own view of L1. It implements consistency.View.
 type auditedL1 struct {
 	l1Reader
-	recorded layer1.Cursors
+	recorded anchoring.Cursors
 	final    cursor.BlockRef
 }
 

@@ -6,7 +6,7 @@ import (
 	"context"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 )
 
 // Failpoint is called at every place where a duty may die, with the duties' context and the place's name; an error ends
@@ -33,14 +33,14 @@ func (f Failpoint) at(ctx context.Context, place string) error {
 }
 
 // anchorSteps calls the failpoint at those steps of anchors of one kind that have no command beside them.
-func (r *replica) anchorSteps(kind cursor.Kind) layer1.Failpoint {
+func (r *replica) anchorSteps(kind cursor.Kind) anchoring.Failpoint {
 	if r.parts.Failpoint == nil {
 		return nil
 	}
-	return func(s layer1.Step) error {
+	return func(s anchoring.Step) error {
 		ctx := r.leading.Load()
 		switch s {
-		case layer1.StepChosen, layer1.StepFenced, layer1.StepSent:
+		case anchoring.StepChosen, anchoring.StepFenced, anchoring.StepSent:
 			if ctx != nil {
 				return r.parts.Failpoint(*ctx, kind.String()+"/"+string(s))
 			}

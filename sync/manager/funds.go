@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
@@ -121,7 +122,7 @@ func (a *Anchorer) Budget() *big.Int {
 	if a == nil {
 		return new(big.Int)
 	}
-	return layer1.Cap(a.parts.Machine.Cursor(), cursor.SettingDailyBudget, cmp.Or(a.l1.config.DailyBudget, new(big.Int)))
+	return anchoring.Cap(a.parts.Machine.Cursor(), cursor.SettingDailyBudget, cmp.Or(a.l1.config.DailyBudget, new(big.Int)))
 }
 
 // checkBudget refuses new anchors beyond the day's budget, and raises an alarm before it is spent.

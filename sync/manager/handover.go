@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
 )
@@ -38,7 +39,7 @@ func (m *Manager) Probe(ctx context.Context, l1Block uint64) error {
 		if seen.Block.Number < l1Block {
 			return fmt.Errorf("its L1 endpoints are at block %d, and have not reached %d", seen.Block.Number, l1Block)
 		}
-		for _, sender := range []*layer1.TxManager{a.commits, a.verifies} {
+		for _, sender := range []*anchoring.TxManager{a.commits, a.verifies} {
 			if err = sender.Check(ctx); err != nil {
 				return fmt.Errorf("prepare to anchor: %w", err)
 			}

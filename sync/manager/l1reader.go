@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/internal/batches"
@@ -18,7 +19,7 @@ import (
 type l1Reader struct {
 	config   L1Config
 	contract *layer1.Contract
-	follower *layer1.Follower
+	follower *anchoring.Follower
 	head     layer1.Block // of the view that it reads; a reader without one reads only commits
 }
 
@@ -83,7 +84,7 @@ func (x *l1Reader) contradictsFinality(ctx context.Context, cur *cursor.Cursor) 
 // deep returns the newest followed block that is at depth.
 func (x *l1Reader) deep(cur *cursor.Cursor) layer1.Tag {
 	latest := cur.Follow().Latest.Number
-	number := latest - min(x.config.Depth, latest)
+	number, _ := anchoring.AtDepth(latest, x.config.Depth)
 	if block, ok := cur.Block(number); ok {
 		return layer1.ViewOf(block)
 	}

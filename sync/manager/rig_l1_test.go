@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
@@ -70,10 +71,10 @@ func (r *rig) onL1(n uint64) (seen layer1.Inspection) {
 }
 
 // sender returns a transaction manager outside the cluster: it records no intents.
-func (r *rig) sender(kind cursor.Kind, key int) *layer1.TxManager {
+func (r *rig) sender(kind cursor.Kind, key int) *anchoring.TxManager {
 	r.t.Helper()
 	foreign := cursor.New()
-	m, err := layer1.NewTxManager(layer1.TxConfig{Kind: kind, Contract: r.contract}, r.client, r.signer(key),
+	m, err := anchoring.NewTxManager(anchoring.TxConfig{Kind: kind, Contract: r.contract}, r.client, r.signer(key),
 		func() *cursor.Cursor { return foreign },
 		func(context.Context, cursor.Event) error { return nil }, func(context.Context) error { return nil })
 	r.check(err)

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/tree/fast"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
@@ -74,7 +75,7 @@ func (s *survey) decide(ctx context.Context, order *reconcile.Order) (reconcile.
 	if errors.Is(err, errNotFollowed) && s.l1.contradictsFinality(ctx, cur) { // the follower has made the halts
 		remedies := remedy.Of(cur, cursor.HaltRecord{Kind: cursor.HaltFinalityReorg, Scope: cursor.ScopeAnchoring})
 		return reconcile.Decision{
-			Verb: reconcile.Stop, Finding: cursor.Divergent, Reason: layer1.ErrFinalityReorg.Error(),
+			Verb: reconcile.Stop, Finding: cursor.Divergent, Reason: anchoring.ErrFinalityReorg.Error(),
 			Exit: remedy.Advice(remedies), Remedies: remedies,
 		}, nil
 	}
@@ -179,7 +180,7 @@ func (s *survey) inspect(ctx context.Context, cur *cursor.Cursor) (deep, newest 
 	if newest, err = s.l1.contract.InspectHead(ctx, followed); err != nil || newest.Block.Number < followed.Number {
 		return deep, newest, cmp.Or(err, layer1.ErrBehind)
 	}
-	number := followed.Number - min(s.l1.config.Depth, followed.Number)
+	number, _ := anchoring.AtDepth(followed.Number, s.l1.config.Depth)
 	block, err := s.l1.config.Client.Ancestor(ctx, newest.Block.Ref(), number)
 	if seen, ok := cur.Block(number); err != nil || ok && seen.Hash != block.Hash {
 		return deep, newest, cmp.Or(err, layer1.ErrReorged)

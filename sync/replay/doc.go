@@ -1,4 +1,9 @@
-// Package replay has what a recovery, its probe and a watcher share, so that they agree on what can be rebuilt:
+// Package replay has what a recovery, its probe and a watcher share, so that they agree on what can be rebuilt.
+//
+//	starter := replay.Starter{Facts: available, Open: load}
+//	err := starter.First(ctx, replay.Order(available))
+//
+// Its parts are:
 //
 //   - [Order] is the pure function that says where to look for a state to begin at, and a [Starter] tries those places.
 //   - [Published] reads the checkpoints on L1, and says what a rebuild from L1 alone needs.

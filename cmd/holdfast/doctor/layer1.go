@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
@@ -258,13 +259,13 @@ func (x *examination) account(ctx context.Context, key string, named config.Key,
 		return wrong(key, "name a key that this user can read", "%v", err)
 	}
 	address := fmt.Sprintf("0x%x", signer.Address())
-	m, err := layer1.NewTxManager(layer1.TxConfig{Kind: kind, Contract: x.cfg.ContractAddress()}, x.l1, signer, nil, nil, nil)
+	m, err := anchoring.NewTxManager(anchoring.TxConfig{Kind: kind, Contract: x.cfg.ContractAddress()}, x.l1, signer, nil, nil, nil)
 	if err == nil {
 		err = m.Check(ctx)
 	}
-	role, otherRole := errors.AsType[*layer1.RoleError](err)
+	role, otherRole := errors.AsType[*anchoring.RoleError](err)
 	switch {
-	case errors.Is(err, layer1.ErrNoFunds):
+	case errors.Is(err, anchoring.ErrNoFunds):
 		return wrong(key, "send ether to "+address, "%s has no funds on chain %d", address, x.cfg.L1.ChainID)
 	case otherRole:
 		return wrong(key, "name that account's key, or have the contract's owner change the role: `holdfast contract roles`",

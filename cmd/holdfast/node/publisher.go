@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
@@ -27,8 +28,8 @@ func (p *parts) publishCheckpoints(ctx context.Context, cfg *config.Config, mach
 		Within: recovery.PublishWithin, Spacing: recovery.PublishSpacing,
 		Caps: func() cost.Prices {
 			return cost.Prices{
-				BaseFee: layer1.Cap(machine.Cursor(), cursor.SettingMaxFee, l1.MaxFeePerGas),
-				BlobFee: layer1.Cap(machine.Cursor(), cursor.SettingMaxBlobFee, l1.MaxBlobFeePerGas),
+				BaseFee: anchoring.Cap(machine.Cursor(), cursor.SettingMaxFee, l1.MaxFeePerGas),
+				BlobFee: anchoring.Cap(machine.Cursor(), cursor.SettingMaxBlobFee, l1.MaxBlobFeePerGas),
 			}
 		},
 	}

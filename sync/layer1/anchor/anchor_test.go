@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
@@ -107,10 +108,10 @@ func (w *world) mine(n int) {
 	}
 }
 
-func (w *world) manager(kind cursor.Kind, key int) *layer1.TxManager {
+func (w *world) manager(kind cursor.Kind, key int) *anchoring.TxManager {
 	w.t.Helper()
 	nothing := func(context.Context, cursor.Event) error { return nil }
-	m, err := layer1.NewTxManager(layer1.TxConfig{Kind: kind, Contract: w.contract}, w.client, w.signer(key),
+	m, err := anchoring.NewTxManager(anchoring.TxConfig{Kind: kind, Contract: w.contract}, w.client, w.signer(key),
 		func() *cursor.Cursor { return w.cur }, nothing, func(context.Context) error { return nil })
 	if err != nil {
 		w.t.Fatal(err)

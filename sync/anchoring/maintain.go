@@ -1,4 +1,4 @@
-package layer1
+package anchoring
 
 // The manager finds the anchors in flight in the cursor alone. It never sends
 // rolled-back content again: new content takes the nonce, or a cancellation does.
@@ -16,6 +16,7 @@ import (
 	"github.com/ethereum/go-ethereum/core/types"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // Maintain goes through all anchors in flight once. It sends again the transactions
@@ -25,10 +26,10 @@ import (
 // first of all after a failover.
 func (m *TxManager) Maintain(ctx context.Context) error {
 	if len(m.sendable(m.cursors())) == 0 {
-		m.maintained = m.client.heads.last().Hash
+		m.maintained = m.client.LastHead().Hash
 		return nil
 	}
-	head, err := m.client.latest(ctx)
+	head, err := m.client.LatestBlock(ctx)
 	if err != nil || m.mayRest(head) {
 		return err
 	}
@@ -39,12 +40,12 @@ func (m *TxManager) Maintain(ctx context.Context) error {
 }
 
 // mayRest reports whether only the next block can change anything, because endpoints have accepted every anchor.
-func (m *TxManager) mayRest(head Block) bool {
+func (m *TxManager) mayRest(head layer1.Block) bool {
 	unsent := func(a cursor.Anchor) bool { return stale(a) || m.accepted[a.Nonce] != newest(a).TxHash }
 	return m.maintained == head.Hash && m.client.HasSlots() && !slices.ContainsFunc(m.sendable(m.cursors()), unsent)
 }
 
-func (m *TxManager) maintain(ctx context.Context, head Block) (err error) {
+func (m *TxManager) maintain(ctx context.Context, head layer1.Block) (err error) {
 	if err = m.abandonOtherAccounts(ctx); err != nil {
 		return err
 	}
@@ -69,17 +70,17 @@ func (m *TxManager) maintain(ctx context.Context, head Block) (err error) {
 		if stale(a) {
 			continue // CancelStale could not cancel it this time
 		}
-		last, err := decodeAttempt(newest(a))
+		last, err := layer1.DecodeAttempt(newest(a))
 		if err != nil {
 			return err
 		}
-		if late && blobFee == nil && contentOf(last).blobs() {
+		if late && blobFee == nil && layer1.ContentOf(last).HasBlobs() {
 			if blobFee, err = m.client.BlobBaseFee(ctx); err != nil {
 				return err
 			}
 		}
 		// When the oldest anchor is late, all others that pay less than the market are replaced with it.
-		if late && (i == 0 || belowMarket(last, head.BaseFee, blobFee)) {
+		if late && (i == 0 || layer1.BelowMarket(last, head.BaseFee, blobFee)) {
 			err = m.replace(ctx, a, last)
 		} else {
 			err = m.resend(ctx, a)
@@ -89,11 +90,6 @@ func (m *TxManager) maintain(ctx context.Context, head Block) (err error) {
 		}
 	}
 	return nil
-}
-
-// belowMarket says whether a transaction's fee cap for gas or for blobs is below the market's price.
-func belowMarket(tx *types.Transaction, baseFee, blobFee *big.Int) bool {
-	return tx.GasFeeCap().Cmp(baseFee) < 0 || contentOf(tx).blobs() && tx.BlobGasFeeCap().Cmp(blobFee) < 0
 }
 
 // neverAccepted says whether no node accepted an anchor although it pays the market's price. Then a higher fee does not help,
@@ -111,12 +107,12 @@ func (m *TxManager) neverAccepted(ctx context.Context, a cursor.Anchor, last *ty
 		return false, err
 	}
 	var blobFee *big.Int
-	if contentOf(last).blobs() {
+	if layer1.ContentOf(last).HasBlobs() {
 		if blobFee, err = m.client.BlobBaseFee(ctx); err != nil {
 			return false, err
 		}
 	}
-	if last.GasTipCap().Cmp(tip) < 0 || belowMarket(last, baseFee, blobFee) {
+	if last.GasTipCap().Cmp(tip) < 0 || layer1.BelowMarket(last, baseFee, blobFee) {
 		return false, nil
 	}
 	if m.accepted[a.Nonce] == [32]byte(last.Hash()) {
@@ -200,15 +196,15 @@ func lost(a cursor.Anchor) bool {
 // owner has named another account and the configuration has followed.
 func (m *TxManager) abandonOtherAccounts(ctx context.Context) error {
 	others := slices.DeleteFunc(m.pending(m.cursors()), func(a cursor.Anchor) bool { return a.Account == m.signer.Address() })
-	latest := m.cursors().Follow().Latest.Number
-	if len(others) == 0 || latest < m.cfg.Depth {
+	deep, ok := AtDepth(m.cursors().Follow().Latest.Number, m.cfg.Depth)
+	if len(others) == 0 || !ok {
 		return nil
 	}
 	others, err := m.unconfirmed(ctx, others)
 	if err != nil {
 		return err
 	}
-	seen, err := m.contract.Inspect(ctx, 0, AtNumber(latest-m.cfg.Depth))
+	seen, err := m.contract.Inspect(ctx, 0, layer1.AtNumber(deep))
 	if err != nil {
 		return err
 	}
@@ -245,7 +241,7 @@ func (m *TxManager) unconfirmed(ctx context.Context, pending []cursor.Anchor) ([
 		next, ok := confirmed[a.Account]
 		if !ok {
 			var err error
-			if next, err = m.client.Nonce(ctx, a.Account, Latest); err != nil {
+			if next, err = m.client.Nonce(ctx, a.Account, layer1.Latest); err != nil {
 				return nil, err
 			}
 			confirmed[a.Account] = next
@@ -290,7 +286,7 @@ func (m *TxManager) replace(ctx context.Context, a cursor.Anchor, last *types.Tr
 	if unseen {
 		err = m.checkFunds(ctx, last)
 	} else {
-		err = m.sendReplacement(ctx, a, contentOf(last), cancelled(a))
+		err = m.sendReplacement(ctx, a, layer1.ContentOf(last), cancelled(a))
 	}
 	if cannotReplace(err) {
 		m.alarm(err)
@@ -304,7 +300,7 @@ func (m *TxManager) replace(ctx context.Context, a cursor.Anchor, last *types.Tr
 // cannotReplace says whether err is a reason to leave one anchor as it is for now
 // and to go on with the others.
 func cannotReplace(err error) bool {
-	return errors.Is(err, ErrFeeCap) || errors.Is(err, ErrNoFunds) || is[*AccountError](err) || is[*SignerError](err)
+	return errors.Is(err, layer1.ErrFeeCap) || errors.Is(err, ErrNoFunds) || has[*AccountError](err) || has[*layer1.SignerError](err)
 }
 
 // Retry replaces a pending anchor by the same content with higher fees, without waiting until it is late. It refuses an anchor
@@ -315,13 +311,13 @@ func (m *TxManager) Retry(ctx context.Context, nonce uint64) error {
 		return fmt.Errorf("retry nonce %d: %w", nonce, err)
 	}
 	if cancelled(a) || a.Stale {
-		return fmt.Errorf("retry nonce %d: it is being cancelled: %w", nonce, ErrNotFound)
+		return fmt.Errorf("retry nonce %d: it is being cancelled: %w", nonce, layer1.ErrNotFound)
 	}
-	last, err := decodeAttempt(newest(a))
+	last, err := layer1.DecodeAttempt(newest(a))
 	if err != nil {
 		return err
 	}
-	return m.sendReplacement(ctx, a, contentOf(last), false)
+	return m.sendReplacement(ctx, a, layer1.ContentOf(last), false)
 }
 
 // pendingAt finds a pending anchor of this manager's account.
@@ -329,7 +325,7 @@ func (m *TxManager) pendingAt(nonce uint64) (cursor.Anchor, error) {
 	pending := m.pending(m.cursors())
 	i := slices.IndexFunc(pending, func(a cursor.Anchor) bool { return a.Nonce == nonce && a.Account == m.signer.Address() })
 	if i < 0 {
-		return cursor.Anchor{}, ErrNotFound
+		return cursor.Anchor{}, layer1.ErrNotFound
 	}
 	return pending[i], nil
 }
@@ -352,7 +348,7 @@ func (m *TxManager) cancel(ctx context.Context, a cursor.Anchor) error {
 }
 
 // sendReplacement signs, records and sends another transaction at an anchor's nonce.
-func (m *TxManager) sendReplacement(ctx context.Context, a cursor.Anchor, c content, cancel bool) error {
+func (m *TxManager) sendReplacement(ctx context.Context, a cursor.Anchor, c layer1.Content, cancel bool) error {
 	most := maxReplacements
 	if cancel {
 		most += maxCancellations
@@ -362,16 +358,16 @@ func (m *TxManager) sendReplacement(ctx context.Context, a cursor.Anchor, c cont
 		return &AccountError{Nonce: a.Nonce, Have: m.signer.Address(), Want: a.Account}
 	case len(a.Attempts) > most:
 		m.cappedAt.Store(new(time.Now()))
-		return fmt.Errorf("nonce %d has %d attempts: %w", a.Nonce, len(a.Attempts), ErrFeeCap)
+		return fmt.Errorf("nonce %d has %d attempts: %w", a.Nonce, len(a.Attempts), layer1.ErrFeeCap)
 	}
 	f, err := m.fees(ctx, a.Attempts, c)
-	if cancel && errors.Is(err, ErrFeeCap) {
+	if cancel && errors.Is(err, layer1.ErrFeeCap) {
 		f, err = m.feesIfForgotten(ctx, a, c, err)
 	}
 	if err != nil {
 		return err
 	}
-	tx := c.transaction(m.chainID(), a.Nonce, f)
+	tx := c.Transaction(m.chainID(), a.Nonce, f)
 	if err = m.checkFunds(ctx, tx); err != nil {
 		return err
 	}
@@ -399,7 +395,7 @@ func (m *TxManager) sendReplacement(ctx context.Context, a cursor.Anchor, c cont
 		count = &m.cfg.Counters.Cancelled
 	}
 	count.Add(1)
-	m.log.Info("L1 anchor replaced", "nonce", a.Nonce, "attempt", len(a.Attempts)+1, "cancel", cancel, "fee_cap_wei", f.fee.String())
+	m.log.Info("L1 anchor replaced", "nonce", a.Nonce, "attempt", len(a.Attempts)+1, "cancel", cancel, "fee_cap_wei", f.Fee.String())
 	if err = m.cfg.Failpoint.at(StepRecorded); err != nil {
 		return err
 	}
@@ -408,9 +404,9 @@ func (m *TxManager) sendReplacement(ctx context.Context, a cursor.Anchor, c cont
 
 // feesIfForgotten returns the fees of a cancellation that cannot outbid an anchor's attempts under the cap. If the node has
 // forgotten the attempts, the market's price is enough. Otherwise it returns capped, the error of the attempt to outbid them.
-func (m *TxManager) feesIfForgotten(ctx context.Context, a cursor.Anchor, c content, capped error) (fees, error) {
+func (m *TxManager) feesIfForgotten(ctx context.Context, a cursor.Anchor, c layer1.Content, capped error) (layer1.Bid, error) {
 	if gone, err := m.forgotten(ctx, a); err != nil || !gone {
-		return fees{}, cmp.Or(err, capped)
+		return layer1.Bid{}, cmp.Or(err, capped)
 	}
 	return m.fees(ctx, nil, c)
 }
@@ -418,7 +414,7 @@ func (m *TxManager) feesIfForgotten(ctx context.Context, a cursor.Anchor, c cont
 // checkFunds refuses a replacement that the account cannot pay for. No pool accepts it, and a higher fee does not help an
 // account without funds: the fee would only rise further until the account is funded.
 func (m *TxManager) checkFunds(ctx context.Context, tx *types.Transaction) error {
-	balance, err := m.client.Balance(ctx, m.signer.Address(), Latest)
+	balance, err := m.client.Balance(ctx, m.signer.Address(), layer1.Latest)
 	if err != nil {
 		return err
 	}

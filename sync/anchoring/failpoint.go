@@ -1,4 +1,4 @@
-package layer1
+package anchoring
 
 // A step is a place where a process may die. A new leader must be able to go on
 // from the cursor and the chain alone. Tests end the operation at each step.

@@ -1,4 +1,4 @@
-package layer1
+package anchoring
 
 // Sign, record, fence, send, in this order. The manager refuses a signed transaction
 // that differs from the one it asked for. The outcome of a send is unknown until the
@@ -16,20 +16,8 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
-
-// SignerError is a signer that does not sign: it is down, refuses, or signs another
-// transaction than the requested one.
-type SignerError struct {
-	Account [20]byte
-	Err     error
-}
-
-func (e *SignerError) Error() string {
-	return fmt.Sprintf("L1 signer of account %x: %v", e.Account, e.Err)
-}
-
-func (e *SignerError) Unwrap() error { return e.Err }
 
 // sign returns hash and encoding of the signed transaction, without blobs.
 func (m *TxManager) sign(ctx context.Context, unsigned *types.Transaction) (hash [32]byte, raw []byte, err error) {
@@ -38,15 +26,15 @@ func (m *TxManager) sign(ctx context.Context, unsigned *types.Transaction) (hash
 	account := m.signer.Address()
 	signed, err := m.signer.Sign(ctx, unsigned, m.client.ChainID())
 	if err != nil {
-		return hash, nil, &SignerError{Account: account, Err: err}
+		return hash, nil, &layer1.SignerError{Account: account, Err: err}
 	}
 	signer := types.LatestSignerForChainID(m.chainID())
 	if signer.Hash(signed) != signer.Hash(unsigned) {
-		return hash, nil, &SignerError{Account: account, Err: errors.New("the signer changed the transaction")}
+		return hash, nil, &layer1.SignerError{Account: account, Err: errors.New("the signer changed the transaction")}
 	}
 	from, err := types.Sender(signer, signed)
 	if err != nil || from != common.Address(account) {
-		return hash, nil, &SignerError{Account: account, Err: errors.New("signed by another account")}
+		return hash, nil, &layer1.SignerError{Account: account, Err: errors.New("signed by another account")}
 	}
 	if raw, err = signed.WithoutBlobTxSidecar().MarshalBinary(); err != nil {
 		return hash, nil, fmt.Errorf("encode transaction: %w", err)
@@ -56,8 +44,8 @@ func (m *TxManager) sign(ctx context.Context, unsigned *types.Transaction) (hash
 
 // probeSigner asks the signer for a signature that nobody can use.
 func (m *TxManager) probeSigner(ctx context.Context) error {
-	c := content{to: m.signer.Address()}
-	_, _, err := m.sign(ctx, c.transaction(m.chainID(), unsendable, fees{tip: new(big.Int), fee: new(big.Int)}))
+	c := layer1.Content{To: m.signer.Address()}
+	_, _, err := m.sign(ctx, c.Transaction(m.chainID(), layer1.Unsendable, layer1.Bid{Tip: new(big.Int), Fee: new(big.Int)}))
 	return err
 }
 
@@ -66,11 +54,11 @@ func (m *TxManager) probeSigner(ctx context.Context) error {
 // then. blobs are those of a blob transaction; if they are nil, they are built again.
 func (m *TxManager) send(ctx context.Context, a cursor.Anchor, attempt cursor.Attempt, blobs []da.Blob) error {
 	raw := attempt.RawTx
-	tx, err := decodeAttempt(attempt)
+	tx, err := layer1.DecodeAttempt(attempt)
 	if err != nil {
 		return err
 	}
-	if contentOf(tx).blobs() { // before the fence, because the proofs take time
+	if layer1.ContentOf(tx).HasBlobs() { // before the fence, because the proofs take time
 		whole, serr := m.withSidecar(ctx, a, attempt.Cancel, tx, blobs)
 		if errors.Is(serr, da.ErrRebuild) {
 			return m.cancelUnsendable(ctx, a, serr)
@@ -94,18 +82,18 @@ func (m *TxManager) send(ctx context.Context, a cursor.Anchor, attempt cursor.At
 	}
 	m.cfg.Counters.Sent.Add(1)
 	err = m.client.SendRaw(ctx, raw)
-	var answer *AnswerError
+	var answer *layer1.AnswerError
 	switch {
 	case err == nil:
 		m.accepted[a.Nonce] = attempt.TxHash
 		m.log.Debug("L1 anchor sent", "kind", m.cfg.Kind.String(), "nonce", a.Nonce)
-	case errors.As(err, &answer) && knownOrNonceUsed(answer.Message):
-		if alreadyKnown(answer.Message) {
+	case errors.As(err, &answer) && layer1.KnownOrNonceUsed(answer.Message):
+		if layer1.AlreadyKnown(answer.Message) {
 			m.accepted[a.Nonce] = attempt.TxHash
 		}
 		m.log.Debug("L1 anchor is known to the node", "nonce", a.Nonce, "answer", answer.Message)
 	case errors.As(err, &answer):
-		if replacementUnderpriced(answer.Message) {
+		if layer1.ReplacementUnderpriced(answer.Message) {
 			m.underpriced[a.Nonce] = attempt.TxHash
 		}
 		m.alarm(fmt.Errorf("nonce %d is not taken: %w", a.Nonce, err))
@@ -134,17 +122,4 @@ func (m *TxManager) rolledBack(attempt cursor.Attempt) bool {
 	return slices.ContainsFunc(m.cursors().Anchors(m.cfg.Kind), func(a *cursor.Anchor) bool {
 		return slices.ContainsFunc(a.Attempts, removed)
 	})
-}
-
-// decodeAttempt reads a recorded transaction and compares its hash with the
-// recorded one.
-func decodeAttempt(a cursor.Attempt) (*types.Transaction, error) {
-	var tx types.Transaction
-	if err := tx.UnmarshalBinary(a.RawTx); err != nil {
-		return nil, fmt.Errorf("recorded transaction %x: %w", a.TxHash, err)
-	}
-	if tx.Hash() != common.Hash(a.TxHash) {
-		return nil, fmt.Errorf("recorded transaction has hash %x, the record says %x", tx.Hash(), a.TxHash)
-	}
-	return &tx, nil
 }

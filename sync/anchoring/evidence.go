@@ -1,4 +1,4 @@
-package layer1
+package anchoring
 
 // The follower records an anchor's progress only with evidence: a receipt of one of
 // its attempts in a canonical, observed block, and the contract's own state. The next
@@ -11,11 +11,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/ethereum/go-ethereum/common"
-	"github.com/ethereum/go-ethereum/core/types"
-
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/history"
+	"github.com/holdfast-rollup/holdfast/sync/internal/history"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // trackAnchors looks for evidence about every anchor in flight. An error about one anchor
@@ -36,7 +34,7 @@ func (f *Follower) trackAnchors(ctx context.Context) error {
 			continue
 		}
 		errs = append(errs, fmt.Errorf("anchor of batches %d to %d at nonce %d: %w", a.First, a.Last, a.Nonce, err))
-		if is[*TransportError](err) || errors.Is(err, ErrReorged) || ctx.Err() != nil {
+		if has[*layer1.TransportError](err) || errors.Is(err, layer1.ErrReorged) || ctx.Err() != nil {
 			break
 		}
 	}
@@ -61,7 +59,7 @@ func (f *Follower) trackAnchor(ctx context.Context, a cursor.Anchor, latest curs
 	case cursor.StatusPending:
 		n := nonces[a.Account]
 		if n == nil {
-			next, err := f.client.Nonce(ctx, a.Account, AtNumber(latest.Number))
+			next, err := f.client.Nonce(ctx, a.Account, layer1.AtNumber(latest.Number))
 			if err != nil {
 				return err
 			}
@@ -104,22 +102,22 @@ func (f *Follower) find(a cursor.Anchor) (cursor.Anchor, bool) {
 // checkBuried checks whether a block below the ring that holds an anchor or a deposit is still canonical. Nothing else shows a
 // reorganization of such old blocks, which a long outage can hide. If the block is not canonical, checkBuried takes back
 // everything above the finalized block, and returns ErrReorged.
-func (f *Follower) checkBuried(ctx context.Context, block cursor.BlockRef, head Block) error {
+func (f *Follower) checkBuried(ctx context.Context, block cursor.BlockRef, head layer1.Block) error {
 	cur := f.cursors()
 	final := cur.Follow().Finalized
 	if _, ringed := cur.Block(block.Number); ringed || block.Number <= final.Number {
 		return nil
 	}
-	gone, err := f.client.replaced(ctx, block, false)
+	gone, err := f.client.Replaced(ctx, block, false)
 	switch {
-	case refusal(err):
+	case layer1.IsRefusal(err):
 		return nil // no endpoint has the block, and the rest of the poll must not wait for it
 	case !gone:
 		return err
 	case final == (cursor.BlockRef{}):
 		return fmt.Errorf("block %d, which something recorded stands in, is not canonical: %w", block.Number, ErrDeepReorg)
 	}
-	return errors.Join(ErrReorged, f.recordReorg(ctx, final, head))
+	return errors.Join(layer1.ErrReorged, f.recordReorg(ctx, final, head))
 }
 
 // findReceipt finds out which transaction used a pending anchor's nonce, by the receipts
@@ -128,7 +126,7 @@ func (f *Follower) checkBuried(ctx context.Context, block cursor.BlockRef, head 
 func (f *Follower) findReceipt(ctx context.Context, a cursor.Anchor, latest cursor.BlockRef, known bool) error {
 	for _, attempt := range a.Attempts {
 		r, err := f.client.Receipt(ctx, attempt.TxHash)
-		if errors.Is(err, ErrNotFound) {
+		if errors.Is(err, layer1.ErrNotFound) {
 			continue
 		}
 		if err != nil {
@@ -172,7 +170,7 @@ func (f *Follower) recordIncluded(
 ) error {
 	if !attempt.Cancel && !attempt.Stale {
 		agrees, err := f.contractHolds(ctx, a, block)
-		if refusal(err) || is[*QuorumError](err) { // too few nodes keep the state of that block
+		if layer1.IsRefusal(err) || has[*layer1.QuorumError](err) { // too few nodes keep the state of that block
 			agrees, err = f.contractHolds(ctx, a, latest)
 		}
 		if err == nil && !agrees && a.Kind == cursor.Commit { // the guardian may have reverted it: for reconciliation
@@ -206,7 +204,7 @@ func (f *Follower) contractHolds(ctx context.Context, a cursor.Anchor, at cursor
 	if a.First == 0 {
 		return false, nil
 	}
-	seen, err := f.contract.Inspect(ctx, a.Last, ViewOf(at))
+	seen, err := f.contract.Inspect(ctx, a.Last, layer1.ViewOf(at))
 	if err != nil {
 		return false, err
 	}
@@ -240,13 +238,13 @@ func (f *Follower) loggedCommit(ctx context.Context, a cursor.Anchor) (none curs
 func (f *Follower) recordFailed(
 	ctx context.Context, a cursor.Anchor, attempt cursor.Attempt, block, latest cursor.BlockRef,
 ) error {
-	if latest.Number < block.Number+f.cfg.Depth {
+	if !buried(block.Number, latest.Number, f.cfg.Depth) {
 		return nil
 	}
 	if err := f.cfg.Failpoint.at(StepFound); err != nil {
 		return err
 	}
-	reason := f.whyFailed(ctx, attempt, a.Account, block)
+	reason := f.contract.WhyFailed(ctx, attempt.RawTx, a.Account, block.Number)
 	f.log.Error("L1 anchor failed", "kind", a.Kind.String(), "first", a.First, "last", a.Last, "nonce", a.Nonce, "reason", reason)
 	ev := cursor.Failed{Kind: a.Kind, Account: a.Account, Nonce: a.Nonce, TxHash: attempt.TxHash, Block: block, Reason: reason}
 	if err := f.record(ctx, ev); err != nil {
@@ -256,40 +254,23 @@ func (f *Follower) recordFailed(
 	return nil
 }
 
-// whyFailed repeats a failed transaction as a call on the block before its own,
-// because a receipt does not have the contract's custom error. The result is a hint:
-// earlier transactions of the same block may have changed the state.
-func (f *Follower) whyFailed(ctx context.Context, attempt cursor.Attempt, account [20]byte, block cursor.BlockRef) string {
-	const unknown = "status 0"
-	var tx types.Transaction
-	if err := tx.UnmarshalBinary(attempt.RawTx); err != nil || tx.To() == nil || block.Number == 0 {
-		return unknown
-	}
-	from := common.Address(account)
-	err := f.client.callWith(ctx, callArgs{From: &from, To: tx.To(), Data: tx.Data(), BlobHashes: tx.BlobHashes()}, AtNumber(block.Number-1))
-	if revert, ok := errors.AsType[*RevertError](f.contract.decodeRevert(err)); ok {
-		return unknown + ": " + revert.Error()
-	}
-	return unknown
-}
-
 // usedWithoutReceipt handles a nonce that is used although none of the anchor's attempts has a
 // receipt. It acts only when every endpoint that answers states so at depth. If the
 // contract holds the batches, the anchor landed and no endpoint keeps the receipt.
 // If it has logged an attempt's commit, the guardian has reverted that. Otherwise a
 // transaction without an intent used the nonce, and the batches can be anchored again.
 func (f *Follower) usedWithoutReceipt(ctx context.Context, a cursor.Anchor, latest cursor.BlockRef) error {
-	if latest.Number < f.cfg.Depth {
+	deep, ok := AtDepth(latest.Number, f.cfg.Depth)
+	if !ok {
 		return nil
 	}
-	deep := latest.Number - f.cfg.Depth
-	confirmed, _, err := f.client.NonceRange(ctx, a.Account, AtNumber(deep))
+	confirmed, _, err := f.client.NonceRange(ctx, a.Account, layer1.AtNumber(deep))
 	if err != nil {
 		return err
 	}
 	if confirmed <= a.Nonce {
 		if !f.rotated { // if this endpoint alone states the use, it must not keep the manager from sending the anchor
-			f.client.router.rotate()
+			f.client.Doubt()
 		}
 		f.rotated = true
 		return nil
@@ -333,10 +314,11 @@ func (f *Follower) recheckLost(ctx context.Context, a cursor.Anchor, latest curs
 		return err
 	}
 	now, ok := f.find(a)
-	if !ok || now.Status != cursor.StatusFailed || a.Stale || latest.Number < f.cfg.Depth || f.anchoredElsewhere(a) {
+	deep, reached := AtDepth(latest.Number, f.cfg.Depth)
+	if !ok || now.Status != cursor.StatusFailed || a.Stale || !reached || f.anchoredElsewhere(a) {
 		return nil
 	}
-	block, err := f.client.Ancestor(ctx, latest, latest.Number-f.cfg.Depth)
+	block, err := f.client.Ancestor(ctx, latest, deep)
 	if err != nil {
 		return err
 	}
@@ -389,7 +371,7 @@ var ErrStillReading = errors.New("L1: the commit's data is being read back")
 
 // recordAtDepth records that an included anchor is at depth, if its block is still canonical.
 func (f *Follower) recordAtDepth(ctx context.Context, a cursor.Anchor, latest cursor.BlockRef) error {
-	if latest.Number < a.Block.Number+f.cfg.Depth {
+	if !buried(a.Block.Number, latest.Number, f.cfg.Depth) {
 		return nil
 	}
 	if a.Kind == cursor.Commit && f.unreadable != 0 && a.First > f.unreadable {

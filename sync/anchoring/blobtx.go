@@ -1,4 +1,4 @@
-package layer1
+package anchoring
 
 // The cursor holds a blob transaction without its blobs. The manager sends it with a
 // sidecar, which it builds again from the batches' payloads. The transaction names its
@@ -9,16 +9,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/big"
 	"slices"
 
 	"github.com/ethereum/go-ethereum/common"
-	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/core/types"
-	"github.com/holiman/uint256"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // Blobs returns the blobs with these versioned hashes, which one transaction carries
@@ -43,63 +41,10 @@ func (e *SidecarError) Error() string {
 
 func (e *SidecarError) Unwrap() error { return e.Err }
 
+// gasCancel is enough for a transaction to oneself, which runs no code.
+const gasCancel = 21_000
+
 var errOtherBlobs = errors.New("the payloads give other blobs than the transaction names")
-
-// content is a transaction without nonce, fees and signature.
-type content struct {
-	to      common.Address
-	creates bool     // a contract, so it has no recipient
-	value   *big.Int // of a plain transaction; nil for none
-	data    []byte
-	gas     uint64
-	hashes  []common.Hash // of its blobs; none for a plain transaction
-}
-
-func callOf(to *common.Address, value *big.Int, data []byte) content {
-	c := content{creates: to == nil, data: data}
-	if to != nil {
-		c.to = *to
-	}
-	if value != nil && value.Sign() != 0 {
-		c.value = value
-	}
-	return c
-}
-
-func contentOf(tx *types.Transaction) content {
-	c := callOf(tx.To(), tx.Value(), tx.Data())
-	c.gas, c.hashes = tx.Gas(), tx.BlobHashes()
-	return c
-}
-
-func (c content) recipient() *common.Address {
-	if c.creates {
-		return nil
-	}
-	return &c.to
-}
-
-func (c content) args(from common.Address) callArgs {
-	return callArgs{From: &from, To: c.recipient(), Value: (*hexutil.Big)(c.value), Data: c.data, BlobHashes: c.hashes}
-}
-
-// blobs says whether the content goes to the blob pool.
-func (c content) blobs() bool { return len(c.hashes) > 0 }
-
-// transaction returns the unsigned transaction.
-func (c content) transaction(chainID *big.Int, nonce uint64, f fees) *types.Transaction {
-	if !c.blobs() {
-		return types.NewTx(&types.DynamicFeeTx{
-			ChainID: chainID, Nonce: nonce, GasTipCap: f.tip, GasFeeCap: f.fee, Gas: c.gas, To: c.recipient(),
-			Value: c.value, Data: c.data,
-		})
-	}
-	return types.NewTx(&types.BlobTx{
-		ChainID: uint256.MustFromBig(chainID), Nonce: nonce, GasTipCap: uint256.MustFromBig(f.tip),
-		GasFeeCap: uint256.MustFromBig(f.fee), Gas: c.gas, To: c.to, Data: c.data,
-		BlobFeeCap: uint256.MustFromBig(f.blob), BlobHashes: c.hashes,
-	})
-}
 
 // checkSamePool refuses blob content while plain anchors of the account are pending, and the reverse.
 func (m *TxManager) checkSamePool(pending []cursor.Anchor, blobs bool) error {
@@ -107,11 +52,11 @@ func (m *TxManager) checkSamePool(pending []cursor.Anchor, blobs bool) error {
 		if a.Account != m.signer.Address() {
 			continue
 		}
-		tx, err := decodeAttempt(newest(a))
+		tx, err := layer1.DecodeAttempt(newest(a))
 		if err != nil {
 			return err
 		}
-		if contentOf(tx).blobs() != blobs {
+		if layer1.ContentOf(tx).HasBlobs() != blobs {
 			return fmt.Errorf("account %x, nonce %d: %w", a.Account, a.Nonce, ErrPoolConflict)
 		}
 	}
@@ -153,13 +98,13 @@ func (m *TxManager) withSidecar(ctx context.Context, a cursor.Anchor, cancel boo
 
 // noopContent returns content that only uses a nonce, for the same pool as an anchor. It carries one empty blob if the anchor
 // has blobs, because pools let only another blob transaction replace one.
-func (m *TxManager) noopContent(like cursor.Anchor) (content, error) {
-	c := content{to: m.signer.Address(), gas: gasCancel}
-	tx, err := decodeAttempt(newest(like))
-	if err != nil || !contentOf(tx).blobs() {
+func (m *TxManager) noopContent(like cursor.Anchor) (layer1.Content, error) {
+	c := layer1.Content{To: m.signer.Address(), Gas: gasCancel}
+	tx, err := layer1.DecodeAttempt(newest(like))
+	if err != nil || !layer1.ContentOf(tx).HasBlobs() {
 		return c, err
 	}
 	hash, err := m.cfg.Prover.Hash(new(da.Blob))
-	c.hashes = []common.Hash{hash}
+	c.Hashes = []common.Hash{hash}
 	return c, err
 }

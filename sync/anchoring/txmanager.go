@@ -1,4 +1,4 @@
-package layer1
+package anchoring
 
 // The manager sends only transactions that the cursor holds: it records the
 // intent, confirms leadership (the fence), and then sends. It reads the anchors in
@@ -22,6 +22,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 )
 
@@ -106,9 +108,9 @@ func (c *TxConfig) Validate() error {
 // one goroutine at a time: the leader's duty.
 type TxManager struct {
 	cfg      TxConfig
-	client   *Client
-	contract *Contract
-	signer   Signer
+	client   *layer1.Client
+	contract *layer1.Contract
+	signer   layer1.Signer
 	cursors  Cursors
 	record   Record
 	fence    Fence
@@ -143,7 +145,7 @@ type TxManager struct {
 }
 
 // NewTxManager makes a manager; it sends nothing yet.
-func NewTxManager(cfg TxConfig, client *Client, signer Signer, cursors Cursors, record Record, fence Fence) (*TxManager, error) {
+func NewTxManager(cfg TxConfig, client *layer1.Client, signer layer1.Signer, cursors Cursors, record Record, fence Fence) (*TxManager, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("L1 transaction manager configuration: %w", err)
 	}
@@ -156,8 +158,8 @@ func NewTxManager(cfg TxConfig, client *Client, signer Signer, cursors Cursors, 
 	cfg.Prover = cmp.Or(cfg.Prover, kzg.NewProver())
 	cfg.Counters = cmp.Or(cfg.Counters, &Counters{})
 	return &TxManager{
-		cfg: cfg, client: client, contract: NewContract(client, cfg.Contract), signer: signer,
-		cursors: cursors, record: record, fence: fence, log: orDiscard(cfg.Logger), accepted: map[uint64][32]byte{},
+		cfg: cfg, client: client, contract: layer1.NewContract(client, cfg.Contract), signer: signer,
+		cursors: cursors, record: record, fence: fence, log: cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)), accepted: map[uint64][32]byte{},
 		underpriced: map[uint64][32]byte{},
 	}, nil
 }
@@ -191,7 +193,7 @@ func (m *TxManager) Check(ctx context.Context) error {
 	if err := m.client.CheckChain(ctx); err != nil {
 		return err
 	}
-	seen, err := m.contract.Inspect(ctx, 0, Latest)
+	seen, err := m.contract.Inspect(ctx, 0, layer1.Latest)
 	if err != nil {
 		return err
 	}
@@ -199,7 +201,7 @@ func (m *TxManager) Check(ctx context.Context) error {
 	if role != m.signer.Address() {
 		return &RoleError{Kind: m.cfg.Kind, Have: m.signer.Address(), Got: role}
 	}
-	balance, err := m.client.Balance(ctx, role, Latest)
+	balance, err := m.client.Balance(ctx, role, layer1.Latest)
 	if err != nil {
 		return err
 	}
@@ -210,7 +212,7 @@ func (m *TxManager) Check(ctx context.Context) error {
 }
 
 // role is the account from which the contract takes this kind of anchors.
-func (m *TxManager) role(s State) [20]byte {
+func (m *TxManager) role(s layer1.State) [20]byte {
 	if m.cfg.Kind == cursor.Verify {
 		return s.Prover
 	}
@@ -256,17 +258,9 @@ func (m *TxManager) Commit(ctx context.Context, epoch uint64, headers []batch.He
 	if m.cfg.Kind != cursor.Commit {
 		return errors.New("L1: this transaction manager does not commit")
 	}
-	data, err := m.contract.commitData(epoch, headers, cargo.Refs)
+	c, err := m.contract.CommitCall(epoch, headers, cargo)
 	if err != nil {
 		return err
-	}
-	data = append(data, cargo.Tail...)
-	c := content{to: m.cfg.Contract, data: data, gas: allowance(gasPerBatch, len(headers), len(data))}
-	if headers[0].Number == 1 {
-		c.gas += gasFirst
-	}
-	for _, h := range cargo.Hashes {
-		c.hashes = append(c.hashes, h)
 	}
 	return m.anchor(ctx, epoch, headers, c, cargo.Blobs)
 }
@@ -274,33 +268,32 @@ func (m *TxManager) Commit(ctx context.Context, epoch uint64, headers []batch.He
 // Verify anchors the verification of consecutive batches, with one proof for each
 // (empty ones for the execution-only adapter). See Commit about errors.
 func (m *TxManager) Verify(ctx context.Context, epoch uint64, headers []batch.Header, proofs [][]byte) error {
-	data, err := m.contract.verifyData(headers, proofs)
+	c, err := m.contract.VerifyCall(headers, proofs)
 	if err != nil {
 		return err
 	}
-	return m.verify(ctx, epoch, headers, data, len(proofs))
+	return m.verify(ctx, epoch, headers, c)
 }
 
 // VerifyRange anchors the verification of consecutive batches by one proof of their range. The first must follow the
 // last verified batch. It needs contract version 2. See Commit about errors.
 func (m *TxManager) VerifyRange(ctx context.Context, epoch uint64, headers []batch.Header, proof []byte) error {
-	packed, err := packHeaders(headers)
+	c, err := m.contract.VerifyRangeCall(headers, proof)
 	if err != nil {
-		return fmt.Errorf("L1 verification: %w", err)
+		return err
 	}
-	return m.verify(ctx, epoch, headers, binding2().PackVerifyRange(packed[len(packed)-1], proof), 1)
+	return m.verify(ctx, epoch, headers, c)
 }
 
-func (m *TxManager) verify(ctx context.Context, epoch uint64, headers []batch.Header, data []byte, proofs int) error {
+func (m *TxManager) verify(ctx context.Context, epoch uint64, headers []batch.Header, c layer1.Content) error {
 	if m.cfg.Kind != cursor.Verify {
 		return errors.New("L1: this transaction manager does not verify")
 	}
-	c := content{to: m.cfg.Contract, data: data, gas: allowance(gasPerProof, proofs, len(data))}
 	return m.anchor(ctx, epoch, headers, c, nil)
 }
 
 // anchor signs, records, fences and sends.
-func (m *TxManager) anchor(ctx context.Context, epoch uint64, headers []batch.Header, c content, blobs []da.Blob) error {
+func (m *TxManager) anchor(ctx context.Context, epoch uint64, headers []batch.Header, c layer1.Content, blobs []da.Blob) error {
 	cur := m.cursors()
 	pending := m.pending(cur)
 	if len(pending) >= m.cfg.MaxInFlight {
@@ -309,7 +302,7 @@ func (m *TxManager) anchor(ctx context.Context, epoch uint64, headers []batch.He
 	if m.draining(cur, pending) {
 		return fmt.Errorf("the contract refused the anchor before: %w", ErrPipelineFull)
 	}
-	if err := m.checkSamePool(pending, c.blobs()); err != nil {
+	if err := m.checkSamePool(pending, c.HasBlobs()); err != nil {
 		return err
 	}
 	nonce, outbid, err := m.chooseNonce(ctx, cur)
@@ -326,7 +319,7 @@ func (m *TxManager) anchor(ctx context.Context, epoch uint64, headers []batch.He
 	if err = cur.NonceFree(in); err != nil {
 		return fmt.Errorf("batches %d to %d: %w", in.First, in.Last, explainNonce(cur, in.Kind, err))
 	}
-	if c.gas, err = m.gasLimit(ctx, c, len(pending) == 0); err != nil {
+	if c.Gas, err = m.gasLimit(ctx, c, len(pending) == 0); err != nil {
 		return err
 	}
 	f, err := m.fees(ctx, outbid, c)
@@ -336,7 +329,7 @@ func (m *TxManager) anchor(ctx context.Context, epoch uint64, headers []batch.He
 	if err = m.cfg.Failpoint.at(StepChosen); err != nil {
 		return err
 	}
-	if in.TxHash, in.RawTx, err = m.sign(ctx, c.transaction(m.chainID(), nonce, f)); err != nil {
+	if in.TxHash, in.RawTx, err = m.sign(ctx, c.Transaction(m.chainID(), nonce, f)); err != nil {
 		return err
 	}
 	if len(in.RawTx) > da.MaxTransaction { // if it were recorded, it would block its nonce for good
@@ -386,4 +379,17 @@ func (m *TxManager) alarm(err error) {
 	if m.cfg.Alarm != nil {
 		m.cfg.Alarm(err)
 	}
+}
+
+// CommitWork returns the work of the transaction that [TxManager.Commit] would send for the same arguments.
+func (m *TxManager) CommitWork(epoch uint64, headers []batch.Header, cargo da.Cargo) (cost.Work, error) {
+	c, err := m.contract.CommitCall(epoch, headers, cargo)
+	if err != nil {
+		return cost.Work{}, err
+	}
+	work := cost.CommitWork(c.Data, len(headers), len(cargo.Hashes))
+	if headers[0].Number == 1 {
+		work = work.FirstCommit(headers[0].PreRoot != [32]byte{})
+	}
+	return work, nil
 }

@@ -1,4 +1,4 @@
-package layer1
+package anchoring
 
 // The follower turns blocks, receipts and logs into cursor events, each with its
 // evidence. The follow point and its ring are in the cursor, so any replica can go
@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // Record commits an event through Raft and returns when this replica has applied it.
@@ -88,8 +89,8 @@ func (e *DisagreementError) Error() string {
 
 // FollowerStatus is the result of a follower's last poll.
 type FollowerStatus struct {
-	Latest   Block     // of the last poll that was answered
-	Progress time.Time // when the head last moved
+	Latest   layer1.Block // of the last poll that was answered
+	Progress time.Time    // when the head last moved
 	Stalled  bool
 	Err      error // of the last poll
 }
@@ -98,8 +99,8 @@ type FollowerStatus struct {
 // may be called from any.
 type Follower struct {
 	cfg      FollowerConfig
-	client   *Client
-	contract *Contract
+	client   *layer1.Client
+	contract *layer1.Contract
 	cursors  Cursors
 	record   Record
 	log      *slog.Logger
@@ -123,7 +124,7 @@ type Follower struct {
 }
 
 // NewFollower makes a follower; it sends nothing yet.
-func NewFollower(cfg FollowerConfig, client *Client, cursors Cursors, record Record) (*Follower, error) {
+func NewFollower(cfg FollowerConfig, client *layer1.Client, cursors Cursors, record Record) (*Follower, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("L1 follower configuration: %w", err)
 	}
@@ -133,8 +134,8 @@ func NewFollower(cfg FollowerConfig, client *Client, cursors Cursors, record Rec
 		cfg.Now = time.Now
 	}
 	f := &Follower{
-		cfg: cfg, client: client, contract: NewContract(client, cfg.Contract), cursors: cursors, record: record,
-		log: orDiscard(cfg.Logger),
+		cfg: cfg, client: client, contract: layer1.NewContract(client, cfg.Contract), cursors: cursors, record: record,
+		log: cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)),
 	}
 	f.status.Progress = cfg.Now()
 	return f, nil
@@ -157,12 +158,12 @@ func (f *Follower) Poll(ctx context.Context) error {
 		err = f.follow(ctx, head)
 	}
 	err = f.asAnotherChain(ctx, head, err)
-	if errors.Is(err, ErrBehind) || errors.Is(err, ErrReorged) { // if it lasts, the follow point ages visibly
+	if errors.Is(err, layer1.ErrBehind) || errors.Is(err, layer1.ErrReorged) { // if it lasts, the follow point ages visibly
 		f.log.Debug("L1 poll ends early", "reason", err)
 		return nil
 	}
 	if err != nil {
-		votes, ok := errors.AsType[*QuorumError](err)
+		votes, ok := errors.AsType[*layer1.QuorumError](err)
 		if ok && votes.Split || errors.Is(err, ErrFinalityReorg) || errors.Is(err, ErrDeepReorg) {
 			f.alarm(err)
 		}
@@ -178,7 +179,7 @@ func (f *Follower) Poll(ctx context.Context) error {
 }
 
 // watchProgress is the watchdog on progress. While the head stands still, it alarms once per limit.
-func (f *Follower) watchProgress(head Block, err error) {
+func (f *Follower) watchProgress(head layer1.Block, err error) {
 	now := f.cfg.Now()
 	f.mu.Lock()
 	s := &f.status
@@ -209,7 +210,7 @@ func (f *Follower) alarm(err error) {
 }
 
 // follow brings the follow point to head.
-func (f *Follower) follow(ctx context.Context, head Block) error {
+func (f *Follower) follow(ctx context.Context, head layer1.Block) error {
 	cur := f.cursors()
 	if err := f.checkFirstHead(ctx, cur, head); err != nil {
 		return err
@@ -258,7 +259,7 @@ func (f *Follower) follow(ctx context.Context, head Block) error {
 	if err == nil {
 		err = f.recordReorg(ctx, below.Ref(), head)
 	}
-	return cmp.Or(err, ErrReorged)
+	return cmp.Or(err, layer1.ErrReorged)
 }
 
 // recordObserved moves the follow point, if that changes it.
@@ -274,7 +275,7 @@ func (f *Follower) recordObserved(ctx context.Context, ev cursor.L1Observed, was
 
 // recordReorg records that every block above ancestor is gone. The cursor then takes
 // back all that it recorded by these blocks: their anchors are pending again.
-func (f *Follower) recordReorg(ctx context.Context, ancestor cursor.BlockRef, head Block) error {
+func (f *Follower) recordReorg(ctx context.Context, ancestor cursor.BlockRef, head layer1.Block) error {
 	tip := f.cursors().Follow().Latest
 	f.log.Warn("L1 reorganization", "ancestor", ancestor.Number, "taken_back", tip.Number-ancestor.Number, "head", head.Number)
 	if err := f.record(ctx, cursor.L1Reorg{Ancestor: ancestor, Head: head.Ref()}); err != nil {
@@ -284,7 +285,7 @@ func (f *Follower) recordReorg(ctx context.Context, ancestor cursor.BlockRef, he
 }
 
 // checkFinalized refuses a chain that contradicts the finalized block.
-func (f *Follower) checkFinalized(ctx context.Context, cur *cursor.Cursor, head Block) error {
+func (f *Follower) checkFinalized(ctx context.Context, cur *cursor.Cursor, head layer1.Block) error {
 	final := cur.Follow().Finalized
 	if final == (cursor.BlockRef{}) {
 		return nil
@@ -292,18 +293,18 @@ func (f *Follower) checkFinalized(ctx context.Context, cur *cursor.Cursor, head 
 	if head.Number < final.Number {
 		return shorterChain(cur.Follow().Latest, head)
 	}
-	gone, err := f.client.replaced(ctx, final, false)
-	if pruned(err) {
+	gone, err := f.client.Replaced(ctx, final, false)
+	if layer1.IsPruned(err) {
 		return f.sameHistory(ctx, cur, head)
 	}
 	if !gone {
 		return err
 	}
-	if _, err = insist(ctx, f.client.router, blockAt(f.client.router, ViewOf(final))); !errors.Is(err, ErrReorged) {
-		return cmp.Or(err, ErrBehind) // other endpoints still have the block, and are preferred from now on
+	if err = f.client.CheckKept(ctx, final); !errors.Is(err, layer1.ErrReorged) {
+		return cmp.Or(err, layer1.ErrBehind) // other endpoints still have the block, and are preferred from now on
 	}
 	// A branch that has finalized nothing in that place may be an abandoned one. Without tags, all blocks count as final.
-	if theirs, err := f.client.Block(ctx, Finalized); !errors.Is(err, ErrNoFinality) && theirs.Number < final.Number {
+	if theirs, err := f.client.Block(ctx, layer1.Finalized); !errors.Is(err, layer1.ErrNoFinality) && theirs.Number < final.Number {
 		return cmp.Or(err, shorterChain(cur.Follow().Latest, head))
 	}
 	return fmt.Errorf("block %d was finalized as %x, and differs now: %w", final.Number, final.Hash, ErrFinalityReorg)
@@ -311,7 +312,7 @@ func (f *Follower) checkFinalized(ctx context.Context, cur *cursor.Cursor, head 
 
 // sameHistory replaces the comparison of the finalized block's hash where no
 // endpoint has that block: the contract must hold the newest finalized batch.
-func (f *Follower) sameHistory(ctx context.Context, cur *cursor.Cursor, head Block) error {
+func (f *Follower) sameHistory(ctx context.Context, cur *cursor.Cursor, head layer1.Block) error {
 	n := cur.Heads().Finalized
 	record, ok := cur.Batch(n)
 	if !ok {
@@ -329,7 +330,7 @@ func (f *Follower) sameHistory(ctx context.Context, cur *cursor.Cursor, head Blo
 
 // ancestor returns the newest observed block that head continues. If the ring has none, or no endpoint has blocks that
 // old, it returns the finalized block. The follower then finds the anchors above it again by their receipts.
-func (f *Follower) ancestor(ctx context.Context, cur *cursor.Cursor, head Block) (cursor.BlockRef, error) {
+func (f *Follower) ancestor(ctx context.Context, cur *cursor.Cursor, head layer1.Block) (cursor.BlockRef, error) {
 	tip, final := cur.Follow().Latest, cur.Follow().Finalized
 	if head.Hash == tip.Hash || head.ParentHash == tip.Hash {
 		return tip, nil
@@ -344,9 +345,9 @@ func (f *Follower) ancestor(ctx context.Context, cur *cursor.Cursor, head Block)
 	if final != (cursor.BlockRef{}) && final.Number < ring[0].Number {
 		ring = slices.Concat([]cursor.BlockRef{final}, ring)
 	}
-	missing, near := false, head.Number <= tip.Number+maxNewBlocks
+	missing, near := false, head.Number <= tip.Number+layer1.MaxNewBlocks
 	if !near { // the client has not compared the two branches
-		if gone, err := f.client.replaced(ctx, tip, false); !gone && !pruned(err) {
+		if gone, err := f.client.Replaced(ctx, tip, false); !gone && !layer1.IsPruned(err) {
 			return tip, err
 		}
 	}
@@ -356,16 +357,16 @@ func (f *Follower) ancestor(ctx context.Context, cur *cursor.Cursor, head Block)
 		}
 		b, err := f.client.Ancestor(ctx, head.Ref(), r.Number)
 		switch {
-		case pruned(err) && !near:
+		case layer1.IsPruned(err) && !near:
 			missing = true
 		case err != nil:
 			return tip, err
 		case missing || r.Hash == head.Hash:
-			return tip, fmt.Errorf("%w: it has block %d and not the ones above", ErrBehind, r.Number)
+			return tip, fmt.Errorf("%w: it has block %d and not the ones above", layer1.ErrBehind, r.Number)
 		case b.Hash == r.Hash:
 			return r, nil
 		case r.Number <= final.Number:
-			return tip, fmt.Errorf("%w: its head is on a branch without the finalized block", ErrBehind)
+			return tip, fmt.Errorf("%w: its head is on a branch without the finalized block", layer1.ErrBehind)
 		}
 	}
 	if final != (cursor.BlockRef{}) {
@@ -378,7 +379,7 @@ func (f *Follower) ancestor(ctx context.Context, cur *cursor.Cursor, head Block)
 // word says that the followed blocks are canonical, and that backend may be stuck on an abandoned branch. So the follower reads
 // the contract at the new head. Along one chain the contract never loses verified batches or deposits: if some are missing, the
 // followed blocks are not canonical.
-func (f *Follower) ancestorAcrossGap(ctx context.Context, cur *cursor.Cursor, head Block) (cursor.BlockRef, error) {
+func (f *Follower) ancestorAcrossGap(ctx context.Context, cur *cursor.Cursor, head layer1.Block) (cursor.BlockRef, error) {
 	follow, in, proven := cur.Follow(), cur.Inbox(), cur.Heads().Proven
 	if follow.Latest == (cursor.BlockRef{}) || in.To == 0 && proven == 0 {
 		return follow.Latest, nil
@@ -399,16 +400,13 @@ func (f *Follower) ancestorAcrossGap(ctx context.Context, cur *cursor.Cursor, he
 	return follow.Finalized, nil
 }
 
-// maxNewBlocks is how many blocks one poll reads; a larger gap restarts the ring.
-const maxNewBlocks = 64
-
 // newBlocks reads the blocks above ancestor up to head, linked by parent hashes.
-func (f *Follower) newBlocks(ctx context.Context, ancestor cursor.BlockRef, head Block) ([]cursor.BlockRef, error) {
+func (f *Follower) newBlocks(ctx context.Context, ancestor cursor.BlockRef, head layer1.Block) ([]cursor.BlockRef, error) {
 	if head.Number == 0 {
-		return nil, fmt.Errorf("%w: the chain has no block but its genesis", ErrBehind)
+		return nil, fmt.Errorf("%w: the chain has no block but its genesis", layer1.ErrBehind)
 	}
 	// Without an ancestor the first block is 1: the genesis block has no transactions.
-	from := max(ancestor.Number, head.Number-min(head.Number, maxNewBlocks)) + 1
+	from := max(ancestor.Number, head.Number-min(head.Number, layer1.MaxNewBlocks)) + 1
 	var refs []cursor.BlockRef
 	for n, child := head.Number, head.Ref(); n >= from; n-- {
 		b, err := f.client.Ancestor(ctx, child, n)
@@ -416,7 +414,7 @@ func (f *Follower) newBlocks(ctx context.Context, ancestor cursor.BlockRef, head
 			return nil, err
 		}
 		if n == ancestor.Number+1 && ancestor != (cursor.BlockRef{}) && b.ParentHash != ancestor.Hash {
-			return nil, fmt.Errorf("block %d does not follow block %d: %w", n, ancestor.Number, ErrReorged)
+			return nil, fmt.Errorf("block %d does not follow block %d: %w", n, ancestor.Number, layer1.ErrReorged)
 		}
 		child = b.Ref()
 		refs = append(refs, child)
@@ -427,14 +425,14 @@ func (f *Follower) newBlocks(ctx context.Context, ancestor cursor.BlockRef, head
 
 // finality returns the safe and the finalized block of head's branch.
 func (f *Follower) finality(
-	ctx context.Context, cur *cursor.Cursor, head Block,
+	ctx context.Context, cur *cursor.Cursor, head layer1.Block,
 ) (safe, final cursor.BlockRef, err error) {
 	safe, final = cur.Follow().Safe, cur.Follow().Finalized
 	if !f.client.FinalityDue(f.finalityRead, head) {
 		return safe, final, nil
 	}
-	if safe, err = f.finalityBlock(ctx, Safe, safe, head); err == nil {
-		final, err = f.finalityBlock(ctx, Finalized, final, head)
+	if safe, err = f.finalityBlock(ctx, layer1.Safe, safe, head); err == nil {
+		final, err = f.finalityBlock(ctx, layer1.Finalized, final, head)
 	}
 	if final.Number > safe.Number {
 		safe = final
@@ -447,10 +445,10 @@ func (f *Follower) finality(
 
 // finalityBlock reads the block of a finality tag. It returns the former one if the tag moved back, and head if the tag has
 // passed it since head was read: on a chain that finalizes faster than a poll reads, every poll finds it so.
-func (f *Follower) finalityBlock(ctx context.Context, tag Tag, was cursor.BlockRef, head Block) (cursor.BlockRef, error) {
+func (f *Follower) finalityBlock(ctx context.Context, tag layer1.Tag, was cursor.BlockRef, head layer1.Block) (cursor.BlockRef, error) {
 	b, err := f.client.Block(ctx, tag)
 	switch {
-	case errors.Is(err, ErrNoFinality):
+	case errors.Is(err, layer1.ErrNoFinality):
 		return was, nil
 	case err != nil:
 	case min(b.Number, head.Number) <= was.Number && was != (cursor.BlockRef{}):

@@ -1,4 +1,4 @@
-package layer1
+package anchoring
 
 // The follower folds the events of the blocks in which a revert can still be news to the cursor. These begin at the
 // commit of the cursor's last proven batch, because any earlier commit of a later batch was reverted together with that
@@ -12,7 +12,8 @@ import (
 	"sort"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/history"
+	"github.com/holdfast-rollup/holdfast/sync/internal/history"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // window has the events of some blocks of one branch. It is immutable.
@@ -44,13 +45,13 @@ func (f *Follower) noteIdle(cur *cursor.Cursor) {
 		return
 	}
 	if follow.Finalized.Number == 0 && follow.Latest.Number > 0 {
-		follow.Finalized.Number = max(follow.Latest.Number, MaxReorg+1) - MaxReorg
+		follow.Finalized.Number = max(follow.Latest.Number, layer1.MaxReorg+1) - layer1.MaxReorg
 	}
 	f.idleAt.Store(max(follow.Finalized.Number, f.idleAt.Load()))
 }
 
 // windowStart returns the first block of the window, and whether that block has a commit.
-func (f *Follower) windowStart(ctx context.Context, cur *cursor.Cursor, head Block) (uint64, bool, error) {
+func (f *Follower) windowStart(ctx context.Context, cur *cursor.Cursor, head layer1.Block) (uint64, bool, error) {
 	last, _ := cur.Batch(cur.Heads().Proven)
 	idle := f.idleAt.Load()
 	if last.Commit != nil && last.Commit.Block.Number > idle {
@@ -63,7 +64,7 @@ func (f *Follower) windowStart(ctx context.Context, cur *cursor.Cursor, head Blo
 	from, err := f.contract.CreatedBlock(ctx, head)
 	if err == nil && last.Number != 0 {
 		commit, failed := f.contract.CommitOfBatch(ctx, last.Number)
-		if from = max(from, commit.Block); !expired(failed) && !errors.Is(failed, errUncommitted) {
+		if from = max(from, commit.Block); !layer1.IsExpired(failed) && !errors.Is(failed, layer1.ErrUncommitted) {
 			err = failed
 		}
 	}
@@ -73,13 +74,11 @@ func (f *Follower) windowStart(ctx context.Context, cur *cursor.Cursor, head Blo
 	return from, false, err
 }
 
-func expired(err error) bool { return pruned(err) || errors.Is(err, ErrNoEvent) }
-
 // foldUpTo returns the fold of the window that ends at a block. It reads only the blocks that are new.
 func (f *Follower) foldUpTo(ctx context.Context, cur *cursor.Cursor, at cursor.BlockRef) (*history.Fold, error) {
 	fold := &history.Fold{}
-	seen, err := f.contract.Inspect(ctx, 0, ViewOf(at))
-	if errors.Is(err, ErrNoContract) { // recordDeposits decides whether that is a fault
+	seen, err := f.contract.Inspect(ctx, 0, layer1.ViewOf(at))
+	if errors.Is(err, layer1.ErrNoContract) { // recordDeposits decides whether that is a fault
 		return fold, nil
 	} else if err != nil {
 		return nil, err
@@ -120,25 +119,25 @@ func (f *Follower) keptWindow(ctx context.Context, from uint64, at cursor.BlockR
 		older, newer = newer, older
 	}
 	_, err := f.client.BlockOf(ctx, newer, older.Number, older.Hash)
-	if refusal(err) {
-		return kept.between(from, older.Number).without(MaxReorg), nil
+	if layer1.IsRefusal(err) {
+		return kept.between(from, older.Number).without(layer1.MaxReorg), nil
 	}
 	return kept, err
 }
 
 // extend reads up to an inspected block. No state shows that an endpoint has no logs at all, so if the first block has
 // a commit, a new window without events counts only if every endpoint states it.
-func (f *Follower) extend(ctx context.Context, was window, seen Inspection, hasCommit bool) (w window, err error) {
-	empty, allEmpty := fmt.Errorf("block %d: %w", was.from, ErrNoEvent), true
-	err = f.client.explained(func() (failed error) {
-		if w, failed = f.readOld(ctx, was.without(max(was.doubt, LogLag)), seen.Block.Number); failed == nil {
+func (f *Follower) extend(ctx context.Context, was window, seen layer1.Inspection, hasCommit bool) (w window, err error) {
+	empty, allEmpty := fmt.Errorf("block %d: %w", was.from, layer1.ErrNoEvent), true
+	err = f.client.Explained(func() (failed error) {
+		if w, failed = f.readOld(ctx, was.without(max(was.doubt, layer1.LogLag)), seen.Block.Number); failed == nil {
 			w, failed = f.readNew(ctx, w, seen)
 		}
 		if failed == nil {
 			failed = f.checkUnchanged(ctx, w.fold, was.to, seen)
 		}
-		if errors.Is(failed, ErrNoEvent) { // the gap may be in what was kept
-			was.doubt, allEmpty = min(2*max(was.doubt, LogLag), was.to.Number), false
+		if errors.Is(failed, layer1.ErrNoEvent) { // the gap may be in what was kept
+			was.doubt, allEmpty = min(2*max(was.doubt, layer1.LogLag), was.to.Number), false
 			f.window.Store(new(was))
 		}
 		if failed == nil && hasCommit && len(w.events) == 0 && was.to.Hash == ([32]byte{}) {
@@ -154,16 +153,16 @@ func (f *Follower) extend(ctx context.Context, was window, seen Inspection, hasC
 
 // checkUnchanged returns an error if a fold has no commit or revert, although the contract's last batch is another one
 // than at an earlier block of the window.
-func (f *Follower) checkUnchanged(ctx context.Context, fold *history.Fold, at cursor.BlockRef, now Inspection) error {
+func (f *Follower) checkUnchanged(ctx context.Context, fold *history.Fold, at cursor.BlockRef, now layer1.Inspection) error {
 	if _, known := fold.Last(); known || at.Hash == ([32]byte{}) {
 		return nil
 	}
-	then, err := f.contract.Inspect(ctx, 0, ViewOf(at))
-	if refusal(err) || is[*QuorumError](err) { // too few endpoints keep that state
+	then, err := f.contract.Inspect(ctx, 0, layer1.ViewOf(at))
+	if layer1.IsRefusal(err) || has[*layer1.QuorumError](err) { // too few endpoints keep that state
 		return nil
 	}
 	if err == nil && then.State.LastHash != now.State.LastHash {
-		return asNoEvent(history.ErrGap)
+		return layer1.AsNoEvent(history.ErrGap)
 	}
 	return err
 }
@@ -171,11 +170,11 @@ func (f *Follower) checkUnchanged(ctx context.Context, fold *history.Fold, at cu
 // readOld reads the final blocks that a window lacks, in steps that outlast a failure. It passes over blocks that have
 // expired on every endpoint, because anchoring must not stop for good.
 func (f *Follower) readOld(ctx context.Context, w window, head uint64) (window, error) {
-	for w.to.Number+2*MaxReorg < head {
-		from, to := w.to.Number+1, min(w.to.Number+widestSpan, head-MaxReorg)
-		events, err := f.contract.events(ctx, from, to)
-		if pruned(err) {
-			served := func(i int) bool { return !f.contract.logsExpired(ctx, from+uint64(i)) }
+	for w.to.Number+2*layer1.MaxReorg < head {
+		from, to := w.to.Number+1, min(w.to.Number+layer1.WidestSpan, head-layer1.MaxReorg)
+		events, err := f.contract.Events(ctx, from, to)
+		if layer1.IsPruned(err) {
+			served := func(i int) bool { return !f.contract.LogsExpired(ctx, from+uint64(i)) }
 			if gone := uint64(sort.Search(int(head-from), served)); gone > 0 {
 				w.events, to, err = nil, from+gone-1, nil
 				f.log.Warn("L1 logs have expired, so a revert in them stays unseen", "from", from, "to", to)
@@ -190,32 +189,24 @@ func (f *Follower) readOld(ctx context.Context, w window, head uint64) (window, 
 	return w, nil
 }
 
-// logsExpired reports whether every endpoint answers that it lacks the logs of a block.
-func (c *Contract) logsExpired(ctx context.Context, block uint64) bool {
-	return !slices.ContainsFunc(c.client.router.ranked(), func(e *endpoint) bool {
-		_, _, err := c.client.router.logsOf(ctx, e, c.address, query{from: block, to: block})
-		return !pruned(err)
-	})
-}
-
 // readNew reads the newest blocks, and checks the whole window against the contract's state.
-func (f *Follower) readNew(ctx context.Context, w window, seen Inspection) (window, error) {
+func (f *Follower) readNew(ctx context.Context, w window, seen layer1.Inspection) (window, error) {
 	head := seen.Block.Ref()
-	events, err := f.contract.events(ctx, w.to.Number+1, head.Number)
+	events, err := f.contract.Events(ctx, w.to.Number+1, head.Number)
 	for i := 0; i < len(events) && err == nil; i++ { // logs are asked for by number, so they may be of another branch
-		if e := events[i]; e.Block+maxNewBlocks > head.Number {
+		if e := events[i]; e.Block+layer1.MaxNewBlocks > head.Number {
 			_, err = f.client.BlockOf(ctx, head, e.Block, e.BlockHash)
 		}
 	}
-	if errors.Is(err, ErrReorged) {
-		f.client.router.rotate()
+	if errors.Is(err, layer1.ErrReorged) {
+		f.client.Doubt()
 	}
 	if err != nil {
 		return w, err
 	}
 	w.to, w.events, w.fold = head, slices.Concat(w.events, events), &history.Fold{}
 	if err = w.fold.Apply(w.events...); err == nil {
-		err = w.fold.Explains(seen.State.tip())
+		err = w.fold.Explains(seen.State.Tip())
 	}
-	return w, asNoEvent(err)
+	return w, layer1.AsNoEvent(err)
 }

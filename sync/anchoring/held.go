@@ -1,4 +1,4 @@
-package layer1
+package anchoring
 
 import (
 	"context"
@@ -6,7 +6,8 @@ import (
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/history"
+	"github.com/holdfast-rollup/holdfast/sync/internal/history"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // recordHeld records the commits and verifications of the cluster's batches that came without one of its anchors:
@@ -67,32 +68,32 @@ func isPending(cur *cursor.Cursor, kind cursor.Kind, tx cursor.Hash) bool {
 func (f *Follower) heldBy(ctx context.Context, cur *cursor.Cursor, kind cursor.Kind, n uint64) (e history.Log, _ error) {
 	latest := cur.Follow().Latest
 	b, _ := cur.Batch(n)
-	seen, err := f.contract.Inspect(ctx, 0, ViewOf(latest))
+	seen, err := f.contract.Inspect(ctx, 0, layer1.ViewOf(latest))
 	if seen.Number = n; err == nil && (seen.Verified() || seen.Committed() && kind == cursor.Commit) {
-		seen, err = f.contract.Inspect(ctx, n, ViewOf(latest))
+		seen, err = f.contract.Inspect(ctx, n, layer1.ViewOf(latest))
 	}
 	switch next, _ := cur.NextAnchor(kind); {
-	case errors.Is(err, ErrNoContract):
+	case errors.Is(err, layer1.ErrNoContract):
 		return e, nil
 	case err != nil:
 	case seen.HeaderHash == b.HeaderHash && kind == cursor.Verify:
-		e, err = f.contract.verification(ctx, seen)
+		e, err = f.contract.Verification(ctx, seen)
 	case seen.HeaderHash == b.HeaderHash:
 		e, err = f.commitOf(ctx, cur, seen)
 	case kind == cursor.Commit && next == n: // otherwise an anchor can still land
 		if reverted, failed := f.Reverted(ctx, cur); reverted != n {
 			return e, failed
 		}
-		return f.commitOf(ctx, cur, Inspection{Number: n, HeaderHash: b.HeaderHash, Block: seen.Block})
+		return f.commitOf(ctx, cur, layer1.Inspection{Number: n, HeaderHash: b.HeaderHash, Block: seen.Block})
 	}
-	if err != nil || e.Block+f.cfg.Depth > latest.Number {
+	if err != nil || !buried(e.Block, latest.Number, f.cfg.Depth) {
 		return history.Log{}, err
 	}
 	return e, nil
 }
 
 // commitOf is [Contract.CommitOf] at the follow point, where the window usually has the answer.
-func (f *Follower) commitOf(ctx context.Context, cur *cursor.Cursor, seen Inspection) (history.Log, error) {
+func (f *Follower) commitOf(ctx context.Context, cur *cursor.Cursor, seen layer1.Inspection) (history.Log, error) {
 	fold, err := f.foldUpTo(ctx, cur, cur.Follow().Latest)
 	if err != nil {
 		return history.Log{}, err

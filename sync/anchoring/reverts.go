@@ -1,4 +1,4 @@
-package layer1
+package anchoring
 
 // The follower makes the cursor agree with the contract's events, whoever has caused them. It halts anchoring for a
 // revert before the follow point passes it. And it records every commit of one of the cluster's batches, also a
@@ -12,7 +12,8 @@ import (
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/history"
+	"github.com/holdfast-rollup/holdfast/sync/internal/history"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // undecided reports whether a revert is of a batch of this history, and no operator has decided about it.
@@ -27,7 +28,7 @@ func undecided(cur *cursor.Cursor, r history.Revert) bool {
 
 // recordReverts opens a revert and records a verdict, if a block above the follow point has reverted a batch of
 // this history. It does so even if the batch has been committed again.
-func (f *Follower) recordReverts(ctx context.Context, cur *cursor.Cursor, head Block) error {
+func (f *Follower) recordReverts(ctx context.Context, cur *cursor.Cursor, head layer1.Block) error {
 	if heads := cur.Heads(); heads.Proven == heads.Sealed {
 		return nil
 	}
@@ -63,7 +64,7 @@ func (f *Follower) recordReverts(ctx context.Context, cur *cursor.Cursor, head B
 // isNews reports whether a revert is above the follow point, or was missing there because the logs trailed the blocks.
 func (f *Follower) isNews(r history.Revert, followed cursor.BlockRef) bool {
 	same := func(old history.Revert) bool { return old.TxHash == r.TxHash }
-	return r.Block > followed.Number || f.reported.to == followed && r.Block+LogLag > followed.Number &&
+	return r.Block > followed.Number || f.reported.to == followed && r.Block+layer1.LogLag > followed.Number &&
 		!slices.ContainsFunc(f.reported.fold.Reverts, same)
 }
 
@@ -75,7 +76,7 @@ func (f *Follower) Reverted(ctx context.Context, cur *cursor.Cursor) (uint64, er
 		return 0, nil
 	}
 	if cur.Follow().Latest == (cursor.BlockRef{}) {
-		return 0, ErrBehind
+		return 0, layer1.ErrBehind
 	}
 	fold, err := f.foldUpTo(ctx, cur, cur.Follow().Latest)
 	if err != nil {

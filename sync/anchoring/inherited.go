@@ -1,4 +1,4 @@
-package layer1
+package anchoring
 
 // A recovered cluster begins with the inclusions that the recovery read from L1, and without a follow point. So parent
 // hashes do not show a reorganization that came before its first poll. The follower compares those inclusions with the
@@ -10,31 +10,32 @@ import (
 	"fmt"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // checkFirstHead refuses to begin at a head below the block that the recovery has read. The contract's queue may still
 // lack recovered deposits there, which would look like a reorganization below finality. A chain that was reset is
 // shorter too, but waiting would not end that, so it is told apart by having none of the contract's history.
-func (f *Follower) checkFirstHead(ctx context.Context, cur *cursor.Cursor, head Block) error {
+func (f *Follower) checkFirstHead(ctx context.Context, cur *cursor.Cursor, head layer1.Block) error {
 	reached := cur.ReachedBlock()
 	if cur.Follow().Latest != (cursor.BlockRef{}) || head.Number >= reached {
 		return nil
 	}
 	seen, err := f.contract.Inspect(ctx, 0, head.View())
-	if err != nil && (!errors.Is(err, ErrNoContract) || cur.Inbox().To > 0) {
+	if err != nil && (!errors.Is(err, layer1.ErrNoContract) || cur.Inbox().To > 0) {
 		return err // asAnotherChain explains a contract that is gone with its deposits
 	}
 	if cur.Heads().Committed > 0 && seen.State.Lineage == ([16]byte{}) {
 		what := fmt.Sprintf("has no batch at %x", f.cfg.Contract)
 		return &AnotherChainError{Head: head.Number, Followed: reached, What: what}
 	}
-	return fmt.Errorf("%w: it is at block %d of %d", ErrBehind, head.Number, reached)
+	return fmt.Errorf("%w: it is at block %d of %d", layer1.ErrBehind, head.Number, reached)
 }
 
 // checkInherited reports whether head's branch has the blocks of all inclusions. stray is the lowest one that it has
 // replaced; 0 if there is none.
 func (f *Follower) checkInherited(
-	ctx context.Context, cur *cursor.Cursor, head Block,
+	ctx context.Context, cur *cursor.Cursor, head layer1.Block,
 ) (stand bool, stray uint64, _ error) {
 	if f.inheritedStand || cur.Follow().Finalized != (cursor.BlockRef{}) {
 		return true, 0, nil
@@ -47,7 +48,7 @@ func (f *Follower) checkInherited(
 				continue
 			}
 			b, err := f.client.Ancestor(ctx, head.Ref(), block.Number)
-			if pruned(err) && head.Number-block.Number > MaxReorg && f.verifiedAt(ctx, cur.Heads().Proven, head) {
+			if layer1.IsPruned(err) && head.Number-block.Number > layer1.MaxReorg && f.verifiedAt(ctx, cur.Heads().Proven, head) {
 				break // the block has expired, and no batch can become final that L1 has not verified
 			}
 			if err != nil {
@@ -65,7 +66,7 @@ func (f *Follower) checkInherited(
 }
 
 // verifiedAt reports whether the contract is known to have verified a batch at a block.
-func (f *Follower) verifiedAt(ctx context.Context, n uint64, at Block) bool {
+func (f *Follower) verifiedAt(ctx context.Context, n uint64, at layer1.Block) bool {
 	seen, err := f.contract.Inspect(ctx, 0, at.View())
 	return err == nil && seen.State.LastVerified >= n
 }

@@ -1,4 +1,4 @@
-package layer1
+package anchoring
 
 // A new intent takes the account's next nonce, or the nonce of rolled-back content. The chain mines nothing above an unused
 // nonce, so the manager leaves no gap, and fills the gaps that appear below the anchors in flight.
@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // chooseNonce chooses the nonce of a new intent, and returns the attempts that it has to
@@ -21,7 +22,7 @@ func (m *TxManager) chooseNonce(ctx context.Context, cur *cursor.Cursor) (nonce 
 		}
 		return a.Nonce, a.Attempts, nil
 	}
-	confirmed, err := m.client.Nonce(ctx, m.signer.Address(), Latest)
+	confirmed, err := m.client.Nonce(ctx, m.signer.Address(), layer1.Latest)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -46,16 +47,17 @@ func (m *TxManager) checkForeignUse(ctx context.Context, next, confirmed uint64,
 		m.cfg.Counters.ForeignNonce.Add(1)
 		m.alarm(foreign)
 	}
-	head, err := m.client.Block(ctx, Latest)
+	head, err := m.client.Block(ctx, layer1.Latest)
 	if err != nil {
 		return err
 	}
-	deep, _, err := m.client.NonceRange(ctx, m.signer.Address(), AtNumber(head.Number-min(head.Number, m.cfg.Depth)))
+	block, _ := AtDepth(head.Number, m.cfg.Depth) // from the endpoint's head, like the nonce that is in doubt
+	deep, _, err := m.client.NonceRange(ctx, m.signer.Address(), layer1.AtNumber(block))
 	if err != nil {
 		return err
 	}
 	if deep < confirmed && (!known || deep <= next) {
-		m.client.router.rotate() // another endpoint may state another nonce
+		m.client.Doubt() // another endpoint may state another nonce
 		return foreign
 	}
 	return nil // the intent takes the next nonce after the foreign use
@@ -74,7 +76,7 @@ func (m *TxManager) closeGap(ctx context.Context, open []cursor.Anchor, head uin
 		return nil
 	}
 	lowest := open[i].Nonce
-	_, confirmed, err := m.client.NonceRange(ctx, account, Latest)
+	_, confirmed, err := m.client.NonceRange(ctx, account, layer1.Latest)
 	if err != nil {
 		return err
 	}
@@ -121,7 +123,7 @@ func (m *TxManager) fill(ctx context.Context, nonce uint64, above cursor.Anchor)
 		return err
 	}
 	attempt := cursor.Attempt{Cancel: true}
-	if attempt.TxHash, attempt.RawTx, err = m.sign(ctx, c.transaction(m.chainID(), nonce, f)); err != nil {
+	if attempt.TxHash, attempt.RawTx, err = m.sign(ctx, c.Transaction(m.chainID(), nonce, f)); err != nil {
 		return err
 	}
 	ev := cursor.Filler{Kind: m.cfg.Kind, Account: m.signer.Address(), Nonce: nonce, TxHash: attempt.TxHash, RawTx: attempt.RawTx}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/holdfast-rollup/holdfast/sync/layer1/internal/history"
+	"github.com/holdfast-rollup/holdfast/sync/internal/history"
 )
 
 // model is the contract. Call i is in block i.
