@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -11,16 +12,20 @@ import (
 )
 
 // CheckDevelopment returns an error unless a running cluster belongs to a development chain. Drills and benchmarks call
-// it before they write to a cluster.
+// it before they write to a cluster. A new cluster has no chain before its first election, so it waits until ctx ends.
 func CheckDevelopment(ctx context.Context, c *client.Client) error {
-	status, err := client.Ask(ctx, c, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
-	if err != nil {
-		return err
+	for unknown := false; ; unknown = true {
+		status, err := client.Ask(ctx, c, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
+		switch {
+		case err != nil && unknown:
+			return errors.New("the replica does not know its chain yet, so the cluster may hold real money")
+		case err != nil:
+			return err
+		case status.GetChainId() != 0:
+			return checkDevelopmentChain(status.GetChainId())
+		}
+		time.Sleep(50 * time.Millisecond)
 	}
-	if status.GetChainId() == 0 {
-		return errors.New("the replica does not know its chain yet, so the cluster may hold real money")
-	}
-	return checkDevelopmentChain(status.GetChainId())
 }
 
 func checkDevelopmentChain(chain uint64) error {

@@ -4,14 +4,12 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
@@ -121,16 +119,6 @@ func TestDrillOnANamedCluster(t *testing.T) {
 	}
 	if err = r.start(context.WithoutCancel(t.Context()), dir); err != nil {
 		t.Fatal(err)
-	}
-	for _, endpoint := range r.replicas.endpoints() { // a drill refuses a replica that does not know its chain yet
-		c, failed := client.New(client.Config{Endpoints: []string{endpoint}})
-		if failed != nil {
-			t.Fatal(failed)
-		}
-		failed = until(t.Context(), startLimit, func(ctx context.Context) error { return CheckDevelopment(ctx, c) })
-		if failed = errors.Join(failed, c.Close()); failed != nil {
-			t.Fatal(failed)
-		}
 	}
 	events := 0
 	rep, err := DrillNamed(t.Context(), NamedOptions{
