@@ -1,8 +1,10 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -60,8 +62,8 @@ const (
 	concludeRetry = 50 * time.Millisecond
 )
 
-// conclude puts the outcome of a recorded call into the audit trail. ended is the status that the caller gets.
-func (t *auditTrail) conclude(ctx context.Context, index uint64, ended error) {
+// conclude puts the outcome of a recorded call into the audit trail. The caller gets answer, or the status ended.
+func (t *auditTrail) conclude(ctx context.Context, index uint64, answer any, ended error) {
 	if index == 0 || !t.machine.Status().Allows(cursor.Concluded{}) {
 		return
 	}
@@ -70,7 +72,7 @@ func (t *auditTrail) conclude(ctx context.Context, index uint64, ended error) {
 	defer cancel()
 	tick := time.NewTicker(concludeRetry)
 	defer tick.Stop()
-	req := &pb.RecordOutcomeRequest{Index: index, Outcome: outcomeOf(ended)}
+	req := &pb.RecordOutcomeRequest{Index: index, Outcome: outcomeOf(answer, ended)}
 	for ; ; <-tick.C {
 		err := t.recordOutcome(ctx, req)
 		if err == nil {
@@ -104,8 +106,8 @@ func (t *auditTrail) recordOutcomeHere(ctx context.Context, req *pb.RecordOutcom
 }
 
 // outcomeOf describes the end of a call. A call that was cut off may still take effect.
-func outcomeOf(ended error) string {
-	if ended == nil {
+func outcomeOf(answer any, ended error) string {
+	if ended = cmp.Or(ended, refusalIn(answer)); ended == nil {
 		return "done"
 	}
 	st, word := status.Convert(ended), "failed: "
@@ -113,6 +115,21 @@ func outcomeOf(ended error) string {
 		word = "unknown: "
 	}
 	return cursor.Clip(word+strings.ToValidUTF8(st.Message(), "?"), cursor.MaxSubject)
+}
+
+// refusalIn returns why a call has done nothing, if its answer says so in place of an error.
+func refusalIn(answer any) error {
+	switch m := answer.(type) {
+	case *pb.ResumeResponse:
+		if m.GetPayout() != nil && !m.GetResumed() {
+			return errors.New("it lacks the consent to what the doubtful batches pay out")
+		}
+	case *pb.ReconcileResponse:
+		if v := m.GetResult().GetVerb(); v == pb.ReconcileVerb_RECONCILE_VERB_STOP || v == pb.ReconcileVerb_RECONCILE_VERB_WAIT {
+			return errors.New(m.GetResult().GetReason())
+		}
+	}
+	return nil
 }
 
 // recordHere records a call or its outcome at the present time. An event carries no time of its own: it gets the time of the log. So

@@ -26,7 +26,7 @@ func (s *Server) interceptUnary(
 	var recorded uint64
 	defer func() {
 		err = s.finishCall(ctx, info.FullMethod, start, err, recover())
-		s.trail.conclude(ctx, recorded, err)
+		s.trail.conclude(ctx, recorded, resp, err)
 	}()
 	call := meter.CallOf(ctx)
 	call.GotRequest(0) // the request stays in memory until the call ends
@@ -64,7 +64,7 @@ func (s *Server) interceptStream(
 	defer func() {
 		err = s.finishCall(ss.Context(), info.FullMethod, start, err, recover())
 		if guarded != nil && guarded.admitted.rule.audited {
-			s.trail.conclude(ss.Context(), guarded.recorded, err)
+			s.trail.conclude(ss.Context(), guarded.recorded, guarded.answer, err)
 		}
 	}()
 	e, err := s.admit(ss.Context(), info.FullMethod)
@@ -181,6 +181,7 @@ type guardedStream struct {
 	mayIdle  bool // the caller may send any number of requests, or none
 
 	recorded uint64 // index of the call's entry in the audit trail; an audited call has one request
+	answer   any    // the last one of such a call
 }
 
 func (e admittedCall) guard(stream grpc.ServerStream, info *grpc.StreamServerInfo) *guardedStream {
@@ -224,6 +225,8 @@ func (g *guardedStream) SendMsg(answer any) error {
 	if err := g.watcher.send(g.ctx, size); err != nil {
 		return err
 	}
-	g.call.AddAnswer(size)
+	if g.call.AddAnswer(size); g.recorded != 0 {
+		g.answer = answer
+	}
 	return g.ServerStream.SendMsg(answer)
 }
