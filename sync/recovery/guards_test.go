@@ -1,11 +1,14 @@
 package recovery_test
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,6 +22,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 	"github.com/holdfast-rollup/holdfast/sync/replay"
@@ -440,5 +444,31 @@ func TestNoLossReadsAsNothing(t *testing.T) {
 				t.Errorf("%s, by %s: %s", way, source, text)
 			}
 		}
+	}
+}
+
+// The guardian is a multisig, and has handed the contract to none of the recoveries yet.
+func TestAVoterNamesTheNewestRecoveryToTheGuardian(t *testing.T) {
+	t.Parallel()
+	w := newDecidingWorld(t, fsm.Version)
+	w.batch(3)
+	c := w.config("")
+	c.Work, c.TakeOver, c.Submitter = t.TempDir(), nil, w.signer(submitter)
+	for last, listedFirst := "", false; !listedFirst; { // lineages are random, and the archive lists by name
+		report, err := w.attempt(c, recovery.Request{})
+		w.check(err)
+		listedFirst, last = report.Lineage < last, report.Lineage
+		var log bytes.Buffer
+		ctx, cancel := context.WithCancel(t.Context())
+		err = recovery.Joiner{
+			Storage: storage.Config{NodeID: "a", Cluster: "holdfast", DataDir: t.TempDir(), LogStore: storage.StoreBoltDB},
+			Address: "127.0.0.1:1", Contract: w.contract, Archive: w.set.Archive(),
+			Logger: slog.New(slog.NewTextHandler(io.MultiWriter(&log, cancelOnWarning(cancel)), nil)),
+		}.Join(ctx)
+		if cancel(); !strings.Contains(log.String(), "--lineage "+last) {
+			t.Fatalf("the newest recovery is %s: %v, %s", last, err, &log)
+		}
+		_, err = layer1.Transact(t.Context(), w.client, w.signer(owner), new(embedded.DevAddress(owner)), nil, nil) // a new block
+		w.check(err)
 	}
 }

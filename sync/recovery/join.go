@@ -5,6 +5,7 @@ package recovery
 // loses that directory, it is an empty replica like any other.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -125,10 +126,12 @@ func (j Joiner) readOffers(ctx context.Context, own storage.Examination, names [
 			offers = append(offers, o)
 		}
 	}
+	slices.SortFunc(offers, func(a, b *offer) int { return cmp.Compare(a.L1Block, b.L1Block) })
 	return offers, nil
 }
 
-// confirmed returns the offer whose lineage has the contract. Otherwise wait says why one may still get it.
+// confirmed returns the offer whose lineage has the contract. Otherwise wait says why one may still get it. The
+// offers come oldest first, and wait names the newest, because a later recovery corrects an earlier one.
 func (j Joiner) confirmed(ctx context.Context, offers []*offer) (found *offer, seen layer1.Inspection, wait error) {
 	if seen, wait = j.Contract.Inspect(ctx, 0, layer1.Latest); wait != nil {
 		return nil, seen, wait
