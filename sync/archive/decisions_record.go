@@ -88,11 +88,11 @@ func LoadDecisions(ctx context.Context, archive *da.Archive, name string) ([]byt
 	return archive.Get(ctx, name, maxDecisions)
 }
 
-// OpenDecisions returns the decisions in a record, and who has signed them; nobody, without a contract.
-func OpenDecisions(record []byte, by Authority) (_ *fsm.Decisions, who [20]byte, err error) {
+// OpenDecisions returns the encoded decisions in a record, and who has signed them; nobody, without a contract.
+func OpenDecisions(record []byte, by Authority) (encoded []byte, who [20]byte, err error) {
 	in := command.NewReader(record)
 	statement := in.Bytes(MaxSigned)
-	encoded := record[len(record)-in.Remaining():]
+	encoded = record[len(record)-in.Remaining():]
 	if by.Contract != [20]byte{} {
 		if statement, who, err = layer1.OpenStatement(statement, by.ChainID, by.Contract); err != nil {
 			return nil, who, err
@@ -101,6 +101,5 @@ func OpenDecisions(record []byte, by Authority) (_ *fsm.Decisions, who [20]byte,
 	if !bytes.Equal(statement, HashStatement(decisionsMagic, encoded)) {
 		return nil, who, fmt.Errorf("%w: its content does not have the stated hash", ErrDamaged)
 	}
-	d, err := fsm.DecodeDecisions(encoded)
-	return d, who, err
+	return encoded, who, nil
 }

@@ -203,8 +203,13 @@ func (p *Plan) readDecisions(ctx context.Context, name string, l *learned) (*fsm
 	if err != nil {
 		return nil, err
 	}
-	d, who, err := archive.OpenDecisions(record, archive.Authority{ChainID: p.config.Genesis.ChainID, Contract: p.config.Genesis.Contract})
-	if err == nil && p.config.Contract != nil && who != p.history.State.Submitter {
+	by := archive.Authority{ChainID: p.config.Genesis.ChainID, Contract: p.config.Genesis.Contract}
+	encoded, who, err := archive.OpenDecisions(record, by)
+	if err != nil {
+		return nil, err
+	}
+	d, err := fsm.DecodeDecisions(encoded) // a stranger's record is refused for its signer, whatever it contains
+	if p.config.Contract != nil && who != p.history.State.Submitter {
 		err = fmt.Errorf("%x signed it, which is not the contract's submitter", who)
 	}
 	return d, err

@@ -395,3 +395,23 @@ func TestAFailedReadOfDecisionsIsRepeated(t *testing.T) {
 		}
 	}
 }
+
+// Only the submitter's word counts that the cluster ran a later release. Anybody else could stop every recovery with it.
+func TestAStrangersRecordOfALaterReleaseStopsNoRecovery(t *testing.T) {
+	t.Parallel()
+	w := newDecidingWorld(t, fsm.Version)
+	w.batch(3)
+	later := w.m.Decisions()
+	later.MinVersion = fsm.Version + 1
+	for account, want := range map[int]error{prover: nil, submitter: fsm.ErrMinVersion} {
+		w.check(archive.WriteDecisions(t.Context(), w.set.Archive(), w.signer(account), 1, later))
+		plan, err := recovery.NewPlan(t.Context(), w.config(t.TempDir()), recovery.Request{})
+		if err == nil {
+			err = plan.Check(t.Context())
+			plan.Close()
+		}
+		if !errors.Is(err, want) {
+			t.Errorf("signed by account %d: %v, want %v", account, err, want)
+		}
+	}
+}
