@@ -31,12 +31,12 @@ type Archive interface {
 	Archived(ctx context.Context, headerHash [32]byte) (batch.Header, []byte, error)
 }
 
-// batchFinder is an Archive that also finds the batch of a withdrawal: *recovery.Claims.
+// batchFinder is an Archive that also finds the batch of a withdrawal: *archive.Claims.
 type batchFinder interface {
 	BatchOf(ctx context.Context, of state.Ascender, index uint64) (uint64, error)
 }
 
-// batchLister is an Archive that can do without a batch's payload: *recovery.Claims.
+// batchLister is an Archive that can do without a batch's payload: *archive.Claims.
 type batchLister interface {
 	Listed(ctx context.Context, of state.Ascender, index uint64) (batch.Header, []batch.Withdrawal, error)
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// Follower feeds the machine of a watcher from L1; *recovery.Follower is one.
+// Follower feeds the machine of a watcher from L1; *watcher.Watcher is one.
 type Follower interface {
 	// Current reports whether the machine has caught up with L1 since the start.
 	Current() bool

@@ -20,16 +20,6 @@ var (
 	ErrFenced = errors.New("L1: leadership not confirmed, nothing was sent")
 )
 
-// ReorgExit tells an operator how to end a halt for [ErrFinalityReorg] or [ErrDeepReorg].
-const ReorgExit = "compare the finalized block with sources that you trust; if an endpoint lies, take it out of l1.endpoints " +
-	"and `holdfast cluster resume --scope all --cause finality_reorg --reason WHY`; if the chain itself went back, " +
-	"stop the cluster and recover it as a new lineage (`holdfast recover`)"
-
-// AnotherChainExit tells an operator how to end a halt for an [AnotherChainError].
-const AnotherChainExit = "correct l1.endpoints and restart the replicas, or restore a development chain's data: " +
-	"`holdfast recover reconcile`; or if the chain is gone for good, export the book, and begin a new contract " +
-	"with it: `holdfast market book export --help`"
-
 // AnotherChainError says that the endpoints serve another chain than the follower followed: the chain was reset, another
 // network answers, or the contract is gone.
 type AnotherChainError struct {

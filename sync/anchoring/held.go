@@ -92,7 +92,7 @@ func (f *Follower) heldBy(ctx context.Context, cur *cursor.Cursor, kind cursor.K
 	return e, nil
 }
 
-// commitOf is [Contract.CommitOf] at the follow point, where the window usually has the answer.
+// commitOf is [layer1.Contract.CommitOf] at the follow point, where the window usually has the answer.
 func (f *Follower) commitOf(ctx context.Context, cur *cursor.Cursor, seen layer1.Inspection) (history.Log, error) {
 	fold, err := f.foldUpTo(ctx, cur, cur.Follow().Latest)
 	if err != nil {

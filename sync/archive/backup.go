@@ -145,7 +145,7 @@ func (b *Backup) Verify(ctx context.Context, config fsm.Config) error {
 	return err
 }
 
-// CopyCheckpoints copies a checkpoint, and the books that histories began with. With errUnread, a book may be left out.
+// CopyCheckpoints copies a checkpoint, and the books that histories began with. With ErrUnread, a book may be left out.
 func CopyCheckpoints(ctx context.Context, from, to *da.Archive, m *Manifest) error {
 	source := NewCheckpoints(from)
 	list, err := source.List(ctx)

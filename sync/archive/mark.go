@@ -34,9 +34,11 @@ const (
 	markMagic   = "HFHW"
 	markVersion = 1
 	markPrefix  = "marks/"
-	MaxSigned   = 8 << 10 // bytes of a signed mark
 	maxNode     = 255
 )
+
+// MaxSigned bounds a signed statement in bytes: a mark, or the head of decisions or of an offer.
+const MaxSigned = 8 << 10
 
 // ErrMark is wrapped by every error about a mark's content.
 var ErrMark = errors.New("archive: not a high-water mark")

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
-// prunedPrefix begins the names of the marks that PrunePayloads leaves. A mark's name says everything.
+// prunedPrefix begins the names of the marks that recovery.PrunePayloads leaves. A mark's name says everything.
 const prunedPrefix = "pruned/"
 
 // PruneMark names the newest batch whose payload was pruned. Earlier payloads of its history may be missing on purpose.

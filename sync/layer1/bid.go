@@ -1,7 +1,7 @@
 package layer1
 
 // Anchors and single transactions choose their fees here. A bid pays the market's price, and enough to replace every
-// Earlier attempt at its nonce, within the sender's caps and what nodes let a transaction cost.
+// earlier attempt at its nonce, within the sender's caps and what nodes let a transaction cost.
 
 import (
 	"context"
@@ -17,13 +17,13 @@ import (
 type Auction struct {
 	Call    Content
 	Earlier []*types.Transaction
-	Market  Bid // fee is the base fee
+	Market  Bid // Fee is the base fee
 	Caps    Bid
 	Others  []*types.Transaction // of the account, whose costs pools add to this one's
 	Rival   bool                 // a pool has an unknown transaction at the nonce
 }
 
-// Bid returns the least fees that are likely to be mined.
+// bid returns the least fees that are likely to be mined.
 func (a Auction) bid() (out Bid, _ error) {
 	least := a.least(leastBump)
 	if a.Call.HasBlobs() {

@@ -56,6 +56,7 @@ func (c *Contract) anyCommit(ctx context.Context, seen Inspection) (commit histo
 	return commit, nil
 }
 
+// ErrUncommitted says that the contract does not hold a batch.
 var ErrUncommitted = errors.New("not committed")
 
 // commitKey names a batch of a contract.

@@ -153,6 +153,7 @@ var verifierErrors = []string{
 	"InvalidVkRoot()", "InvalidRoot(uint256)", "InputTooLarge(uint256)", "ProofLength(uint256)", "KeyLength(uint256)",
 }
 
+// CreatedBlock returns the block of the deployment.
 func (c *Contract) CreatedBlock(ctx context.Context, at Block) (uint64, error) {
 	created, err := read(ctx, c, at.View(), c.binding.PackCreatedBlock(), c.binding.UnpackCreatedBlock)
 	return min(created, at.Number), err

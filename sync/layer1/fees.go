@@ -27,7 +27,7 @@ func tipBump(attempts int) int64 {
 	return steps[min(attempts, len(steps)-1)]
 }
 
-// Bid of one transaction in wei per gas.
+// Bid has the fees of one transaction, in wei per gas.
 type Bid struct {
 	Tip, Fee *big.Int
 	Blob     *big.Int // nil for a plain transaction

@@ -131,6 +131,7 @@ func (r *reading) apply(e history.Event) error {
 	return AsNoEvent(r.Apply(e))
 }
 
+// Tip returns the part of the state that a fold of the events must explain.
 func (s *State) Tip() history.State {
 	return history.State{LastCommitted: s.LastCommitted, LastVerified: s.LastVerified, LastHash: s.LastHash}
 }

@@ -21,8 +21,9 @@ import (
 )
 
 const (
-	firstSpan  = 128    // blocks
-	WidestSpan = 10_000 // blocks; the limit of providers' paid plans
+	firstSpan = 128 // blocks
+	// WidestSpan is the most blocks in one query of logs, which is the limit of providers' paid plans.
+	WidestSpan = 10_000
 	// forgetAfter is how many answered queries the client waits for before it tries a refused width again. The endpoint may have
 	// refused it for the number of logs in those blocks, or in a busy moment.
 	forgetAfter = 1024

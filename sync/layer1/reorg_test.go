@@ -408,8 +408,8 @@ func TestStuckBackendAfterALongOutage(t *testing.T) {
 }
 
 // An endpoint that lies about finalized blocks causes ErrFinalityReorg. Anchoring goes on once the operator removes that
-// endpoint, as ReorgExit says.
-func TestFinalityReorgNamesItsExit(t *testing.T) {
+// endpoint.
+func TestAFinalityReorgEndsWithItsEndpoint(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.mine(10)
@@ -419,9 +419,6 @@ func TestFinalityReorgNamesItsExit(t *testing.T) {
 	r.useEndpoints(1, liar.URL)
 	if err := r.follower.Poll(t.Context()); !errors.Is(err, anchoring.ErrFinalityReorg) {
 		t.Fatalf("poll: %v", err)
-	}
-	if anchoring.ReorgExit == "" {
-		t.Error("no exit")
 	}
 	r.useEndpoints(1, r.proxy.URL) // the exit: the endpoint is taken out
 	r.rep.seal(t, 1)

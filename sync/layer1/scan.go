@@ -12,7 +12,7 @@ import (
 	"github.com/ethereum/go-ethereum/core/types"
 )
 
-// maxLanes is how many queries of one scan run at once, at most. Together they cover no more than widestSpan blocks.
+// maxLanes is how many queries of one scan run at once, at most. Together they cover no more than WidestSpan blocks.
 const maxLanes = 32
 
 // query asks for the contract's logs in the blocks from to to, inclusive, that match topics. A topic is a

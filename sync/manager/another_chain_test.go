@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/sync/anchoring"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 	"github.com/holdfast-rollup/holdfast/sync/remedy"
@@ -26,7 +25,7 @@ func TestAnotherChainHaltsUntilItIsBack(t *testing.T) {
 	}))
 	r.awaitHalt(command.ScopeAnchoring)
 	for _, h := range remedy.Causes(r.cursor()) {
-		if !strings.Contains(h.Reason, "another chain") || h.Exit != anchoring.AnotherChainExit {
+		if !strings.Contains(h.Reason, "another chain") || !strings.HasPrefix(h.Exit, "correct l1.endpoints") {
 			t.Errorf("%+v", h)
 		}
 	}

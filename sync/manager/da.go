@@ -73,7 +73,7 @@ func parcel(sealed *fsm.SealedBatch, refs []cursor.Ref) da.Parcel {
 	return da.Parcel{Header: sealed.Header, Payload: sealed.Content(), Refs: refs}
 }
 
-// blobs rebuilds the blobs of a recorded commit (layer1.Blobs).
+// blobs rebuilds the blobs of a recorded commit (anchoring.Blobs).
 func (p *publisher) blobs(ctx context.Context, first, last uint64, hashes [][32]byte) ([]da.Blob, error) {
 	var parcels []da.Parcel
 	for n := first; n <= last; n++ {

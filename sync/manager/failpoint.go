@@ -15,7 +15,7 @@ import (
 // Each command that a duty proposes has two places. At name + [Unrecorded] the fact has happened and is not recorded. At
 // name + [Recorded] it is recorded, and nothing further has happened. The name is that of the command (cut, seal,
 // credit, epoch, halt, ...) or of the cursor's event (published, executed, intent, included, ...). An anchor has three
-// more places, for the transaction manager's steps chosen, fenced and sent ([layer1.Step]), with the anchor's kind
+// more places, for the transaction manager's steps chosen, fenced and sent ([anchoring.Step]), with the anchor's kind
 // (commit, verify) before them.
 type Failpoint func(ctx context.Context, place string) error
 

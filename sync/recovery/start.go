@@ -166,7 +166,7 @@ func (p *Plan) orderStarts(ctx context.Context, empty bool) {
 	}
 }
 
-// checkLazily is checkStart, but passes a state from before the commits that were read. That is compared with L1 if it
+// checkLazily is CheckStart, but passes a state from before the commits that were read. That is compared with L1 if it
 // is needed.
 func (p *Plan) checkLazily(l archive.Listed) error {
 	if m := l.Manifest; m != nil && m.Batch > 0 && m.Batch <= p.history.After {

@@ -21,7 +21,7 @@ var (
 // Chain lists the batches that lead to a replay's target, by their header hashes. The hashes come from L1, or without
 // an L1 from the archive. Every state that is loaded or rebuilt is compared with them.
 type Chain struct {
-	Wanted  []Wanted // batches unknown+1 to the target's
+	Wanted  []Wanted // batches Unknown+1 to the target's
 	Unknown uint64   // batches whose commits are not read yet or, without an L1, whose headers are lost
 	Genesis [32]byte // root that batch 1 follows: zero, or a book's
 }
@@ -29,7 +29,7 @@ type Chain struct {
 // Last returns the number of the target's batch.
 func (c *Chain) Last() uint64 { return c.Unknown + uint64(len(c.Wanted)) }
 
-// After returns the wanted batches above batch n, which is not below c.unknown.
+// After returns the wanted batches above batch n, which is not below c.Unknown.
 func (c *Chain) After(n uint64) []Wanted { return c.Wanted[n-c.Unknown:] }
 
 // HashOf returns the header hash of a wanted batch.

@@ -31,12 +31,15 @@ type Wanted struct {
 	Block      uint64     // of its commit; 0 if it is unknown
 }
 
+// OnL1 reports whether the batch has a commit.
 func (w Wanted) OnL1() bool { return w.TxHash != [32]byte{} }
 
+// WantedOf returns the batch of a commit.
 func WantedOf(e layer1.CommitEvent) Wanted {
 	return Wanted{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref, TxHash: e.TxHash, Block: e.Block}
 }
 
+// Commit is the inverse of [WantedOf].
 func (w Wanted) Commit() layer1.CommitEvent {
 	return layer1.CommitEvent{Number: w.Number, HeaderHash: w.HeaderHash, Ref: w.Ref, TxHash: w.TxHash, Block: w.Block}
 }
@@ -67,13 +70,13 @@ func Repeat[T any](ctx context.Context, read func() (T, error), again func(repea
 	return value, err
 }
 
-// fetchFunc reads a batch, as [BatchReader.Payload] does.
-type fetchFunc func(context.Context, layer1.CommitEvent) (batches.Batch, error)
+// FetchFunc reads a batch, as [BatchReader.Payload] does.
+type FetchFunc func(context.Context, layer1.CommitEvent) (batches.Batch, error)
 
 // Persistently repeats a read in which the archive or the provider has failed, because a recovery begins anew after an
 // error, and among many reads one is likely to fail. It does not wait out a second timeout. A batch is absent only
 // if the archive has said so too.
-func Persistently(read fetchFunc) fetchFunc {
+func Persistently(read FetchFunc) FetchFunc {
 	timedOut := func(err error) bool { return errors.Is(err, context.DeadlineExceeded) }
 	return func(ctx context.Context, commit layer1.CommitEvent) (batches.Batch, error) {
 		var causes []error
@@ -92,7 +95,7 @@ func Persistently(read fetchFunc) fetchFunc {
 }
 
 // FetchEach fetches the wanted batches and calls fn in their order, also for one that it cannot fetch, until fn fails.
-func FetchEach(ctx context.Context, fetch fetchFunc, wanted []Wanted, fn func(Fetched) error) error {
+func FetchEach(ctx context.Context, fetch FetchFunc, wanted []Wanted, fn func(Fetched) error) error {
 	get := func(ctx context.Context, i int) (batches.Batch, error) { return fetch(ctx, wanted[i].Commit()) }
 	var read int64
 	for b, err := range ahead.Read(ctx, len(wanted), ahead.Width, get).All() {

@@ -59,20 +59,21 @@ func NewPublished(contract *layer1.Contract, beacon *da.Beacon) *Published {
 	}
 }
 
-// publishedState is a checkpoint that was found true.
-type publishedState struct {
+// PublishedState is a checkpoint that was found true.
+type PublishedState struct {
 	published.Head
 	Name   string
 	Size   int
 	packed bytes.Buffer
 }
 
+// NameOf names a published checkpoint in reports.
 func NameOf(n layer1.Notice) string {
 	return fmt.Sprintf("published checkpoint of batch %d by 0x%x", n.Batch, n.Publisher)
 }
 
 // Load builds the state.
-func (s *publishedState) Load(config fsm.Config) (*fsm.Replayer, error) {
+func (s *PublishedState) Load(config fsm.Config) (*fsm.Replayer, error) {
 	r, err := published.Open(&s.packed, s.Header.Number)
 	if err != nil {
 		return nil, err
@@ -95,15 +96,15 @@ func (p *Published) Notices(ctx context.Context, first, last uint64) ([]layer1.N
 
 // Newest returns the newest true checkpoint that a start admits. Without one the error wraps errNonePublished, unless a
 // source has failed that may answer later.
-func (p *Published) Newest(ctx context.Context, q Start, refuse func(string, error)) (*publishedState, error) {
+func (p *Published) Newest(ctx context.Context, q Start, refuse func(string, error)) (*PublishedState, error) {
 	notices, err := p.Notices(ctx, q.First, q.Last)
 	if err != nil {
 		return nil, err
 	}
-	var incomplete *publishedState
+	var incomplete *PublishedState
 	err = errNonePublished
 	for _, n := range notices {
-		s := &publishedState{Name: NameOf(n), Size: n.Size}
+		s := &PublishedState{Name: NameOf(n), Size: n.Size}
 		keep := io.Writer(&s.packed)
 		if p.Discards {
 			keep = io.Discard

@@ -27,6 +27,7 @@ func Abort(err error) error {
 	return abortError{err}
 }
 
+// Aborted reports whether [Abort] has marked an error.
 func Aborted(err error) bool {
 	_, is := errors.AsType[abortError](err)
 	return is
@@ -38,7 +39,7 @@ type Starter struct {
 	Open  func(Start) error
 }
 
-// First opens the first usable start. Without one, the error wraps errNoStart, unless a start has a better reason.
+// First opens the first usable start. Without one, the error wraps ErrNoStart, unless a start has a better reason.
 func (t Starter) First(ctx context.Context, starts []Start) error {
 	failed := ErrNoStart
 	for _, s := range starts {
@@ -54,7 +55,7 @@ func (t Starter) First(ctx context.Context, starts []Start) error {
 }
 
 // Replay calls run, which continues from the opened start, and returns the batch that it got to. While run fails and a
-// later start can be opened, replay calls it again.
+// later start can be opened, Replay calls it again.
 func (t Starter) Replay(ctx context.Context, run func() (reached uint64, _ error)) error {
 	for {
 		reached, err := run()

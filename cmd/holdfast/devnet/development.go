@@ -2,7 +2,6 @@ package devnet
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -18,7 +17,7 @@ func CheckDevelopment(ctx context.Context, c *client.Client) error {
 		status, err := client.Ask(ctx, c, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
 		switch {
 		case err != nil && unknown:
-			return errors.New("the replica does not know its chain yet, so the cluster may hold real money")
+			return fmt.Errorf("the replica does not know its chain yet, so the cluster may hold real money: %w", err)
 		case err != nil:
 			return err
 		case status.GetChainId() != 0:

@@ -1,6 +1,6 @@
 package node
 
-// A watcher is a replica's machine, API and HTTP server, with a recovery.Follower in place of Raft and the duties.
+// A watcher is a replica's machine, API and HTTP server, with a watcher.Watcher in place of Raft and the duties.
 
 import (
 	"cmp"

@@ -1,6 +1,6 @@
 // Package backupstore opens the file, the directory or the bucket that holds a backup.
 //
-//	err := backupstore.Read(ctx, "monday.tar", func(b *recovery.Backup) error { ... })
+//	err := backupstore.Read(ctx, "monday.tar", func(b *archive.Backup) error { ... })
 package backupstore
 
 import (
