@@ -2,7 +2,8 @@
 
 package process_test
 
-// The tests of procedures read today's pages, or those of the previous release. They always run today's binary.
+// The tests of procedures read today's pages, or those of the previous release after the changelog's
+// upgrade steps. They always run today's binary.
 
 import (
 	"os"
@@ -44,5 +45,34 @@ func pageText(t *testing.T, page string) string {
 	if release == "" {
 		return source(t, name)
 	}
-	return git(t, "show", release+":"+name)
+	text, changelog := git(t, "show", release+":"+name), source(t, "CHANGELOG.md")
+	for _, step := range pageSteps[path.Base(name)] {
+		if !strings.Contains(text, step.was) || !strings.Contains(changelog, step.announced) {
+			t.Fatalf("%s lacks %q, or the changelog lacks %q", name, step.was, step.announced)
+		}
+		text = strings.ReplaceAll(text, step.was, step.now)
+	}
+	return text
+}
+
+// pageStep is what a reader of the changelog changes in a page of the previous release.
+type pageStep struct{ announced, was, now string }
+
+const (
+	closedStart  = "cluster resume --scope all --cause recovered"
+	openDeposits = "the owner runs `contract deposits open`"
+)
+
+// pageSteps has the steps by the page's name. Everything else must work as it was written.
+var pageSteps = map[string][]pageStep{
+	"lost-cluster.md":   {{closedStart, "--wait 5m\n", "--wait 5m\nholdfast " + closedStart + " --reason checked\n"}},
+	"disputed-roots.md": {{closedStart, "--cause held_back --reason", "--cause held_back,recovered --reason"}},
+	"bootstrap-book.md": {{openDeposits, "--key-file keys/treasury\n", "--key-file keys/treasury\n" +
+		"holdfast contract deposits open --asset 1 --config cluster/node1/holdfast.yaml --key-file keys/owner\n"}},
+	"contract-migration.md": {{openDeposits, "--key-file keys/treasury\n", "--key-file keys/treasury\n" +
+		"holdfast contract deposits open --asset 100 --config next/node1/holdfast.yaml --key-file keys/owner\n"}},
+	"devnet.md": {{"`--type market` for a market order", "place buy 0.01ETH", "place buy --type market 0.01ETH"}},
+	"break-and-repair.md": {{
+		"`cluster resume --cause` prints", "anchoring is no longer halted for the cause core_dispute", "anchoring is resumed",
+	}},
 }
