@@ -5,7 +5,6 @@ package manager
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -130,9 +129,7 @@ func (x *auditedL1) Tip(ctx context.Context) (latest, finalized cursor.BlockRef,
 	if err != nil {
 		return latest, finalized, err
 	}
-	f, err := c.Block(ctx, layer1.Finalized)
-	if x.final = f.Ref(); errors.Is(err, layer1.ErrNoFinality) {
-		err = nil
-	}
+	f, err := c.FinalityBlock(ctx, layer1.Finalized)
+	x.final = f.Ref()
 	return x.head.Ref(), x.final, err
 }

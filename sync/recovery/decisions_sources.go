@@ -203,8 +203,7 @@ func (p *Plan) readDecisions(ctx context.Context, name string, l *learned) (*fsm
 	if err != nil {
 		return nil, err
 	}
-	by := archive.Authority{ChainID: p.config.Genesis.ChainID, Contract: p.config.Genesis.Contract}
-	encoded, who, err := archive.OpenDecisions(record, by)
+	encoded, who, err := archive.OpenDecisions(record, p.authority())
 	if err != nil {
 		return nil, err
 	}

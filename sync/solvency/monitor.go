@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/sync/internal/deadline"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -92,9 +93,9 @@ func (m *Monitor) Run(ctx context.Context, interval time.Duration) {
 func (m *Monitor) pause(ctx context.Context, last *Report, interval time.Duration) bool {
 	behind, lagged := errors.AsType[behindError](last.Err)
 	if !lagged {
-		return sleep(ctx, interval)
+		return deadline.Sleep(ctx, interval) == nil
 	}
-	for due := time.Now().Add(interval); sleep(ctx, min(retryPause, interval)); {
+	for due := time.Now().Add(interval); deadline.Sleep(ctx, min(retryPause, interval)) == nil; {
 		if m.config.Rollup.Position().Batch >= behind.verified || !time.Now().Before(due) {
 			return true
 		}
@@ -122,7 +123,7 @@ func (m *Monitor) Recount(ctx context.Context) *Report {
 			if err == nil && hasNewShortfall(r, m.Report()) {
 				r, err = m.recount(ctx)
 			}
-			if err == nil || !sleep(ctx, retryPause) {
+			if err == nil || deadline.Sleep(ctx, retryPause) != nil {
 				break
 			}
 		}
@@ -201,14 +202,4 @@ func hasNewShortfall(r, last *Report) bool {
 		old := last.asset(a.ID)
 		return a.Finding == Shortfall && (old == nil || old.Finding != Shortfall)
 	})
-}
-
-// sleep reports whether ctx has lasted for a duration.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }
