@@ -25,7 +25,7 @@ func TestAnotherChainHaltsUntilItIsBack(t *testing.T) {
 	}))
 	r.awaitHalt(command.ScopeAnchoring)
 	for _, h := range remedy.Causes(r.cursor()) {
-		if !strings.Contains(h.Reason, "another chain") || !strings.HasPrefix(h.Exit, "correct l1.endpoints") {
+		if !strings.Contains(h.Reason, "another chain") || h.Exit != anotherChainExit {
 			t.Errorf("%+v", h)
 		}
 	}
@@ -34,3 +34,7 @@ func TestAnotherChainHaltsUntilItIsBack(t *testing.T) {
 	r.eventually("anchoring goes on", func() bool { return !r.cursor().Halted(command.ScopeAnchoring) })
 	r.submitAndCommit(100)
 }
+
+const anotherChainExit = "correct l1.endpoints and restart the replicas, or restore a development chain's data: " +
+	"`holdfast recover reconcile`; or if the chain is gone for good, export the book, and begin a new contract " +
+	"with it: `holdfast market book export --help`"
