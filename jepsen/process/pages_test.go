@@ -71,6 +71,8 @@ var pageSteps = map[string][]pageStep{
 		"holdfast contract deposits open --asset 1 --config cluster/node1/holdfast.yaml --key-file keys/owner\n"}},
 	"contract-migration.md": {{openDeposits, "--key-file keys/treasury\n", "--key-file keys/treasury\n" +
 		"holdfast contract deposits open --asset 100 --config next/node1/holdfast.yaml --key-file keys/owner\n"}},
+	"published-checkpoints.md": {{"Remove the timer", "```sh\nholdfast backup checkpoint publish " +
+		"--config cluster/node1/holdfast.yaml --key-file keys/publisher --within 10d\n```", ""}},
 	"devnet.md": {{"`--type market` for a market order", "place buy 0.01ETH", "place buy --type market 0.01ETH"}},
 	"break-and-repair.md": {{
 		"`cluster resume --cause` prints", "anchoring is no longer halted for the cause core_dispute", "anchoring is resumed",
