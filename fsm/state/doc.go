@@ -152,7 +152,7 @@
 //  3. Add its case to dispatch and endsImport (apply.go), and to addsRecord in package fsm if it leaves a record.
 //  4. Draw it in internal/flow, with valid and invalid values, and list it under "Transitions" above and in
 //     reference/formats.md.
-//  5. Teach it to rpc/wire, to jepsen/models and to the trading cores (jepsen/engine, rpc/examples).
+//  5. Teach it to fsm/effects, to rpc/wire, to jepsen/models and to the trading cores (jepsen/engine, rpc/examples).
 //
 // To change what an existing kind does, branch on e.rules and keep the old branch: old batches are replayed for ever.
 //
