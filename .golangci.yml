@@ -49,6 +49,8 @@ linters:
             - "**/fsm/batch/*.go"
             - "**/fsm/cursor/*.go"
             - "**/fsm/feed/*.go"
+            - "**/fsm/annex/*.go"
+            - "**/fsm/effects/*.go"
             - "**/sync/da/rangecoder/*.go"
             - "!$test"
           allow:

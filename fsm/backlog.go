@@ -47,7 +47,7 @@ func (r *replica) measureBacklog() Backlog {
 			b.Bytes += uint64(originBytes * len(s.Origins))
 		}
 		if s.Header.Number > heads.Committed {
-			b.Bytes += uint64(cap(s.Payload) + cap(s.Diff))
+			b.Bytes += uint64(cap(s.Payload) + cap(s.Diff) + cap(s.Annex))
 		}
 	}
 	return b

@@ -235,8 +235,10 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 		}
 		r.addresses.apply(r.open.transitions[before.transitions:])
 		r.guardOutflow(&s.Transition)
+		r.noteAccepted(before.transitions, &s.Transition)
 	} else {
 		a.stats.Rejected.Add(1)
+		r.noteRejected(&s.Transition, receipt.Code)
 	}
 	r.record(s, receipt)
 	return nil

@@ -109,11 +109,13 @@ func (a *applier) execute(cost int, ts ...command.Transition) error {
 	}
 	for i := range ts {
 		var receipt state.Receipt
+		position := len(r.open.transitions)
 		r.open.transitions = r.openRules().Apply(&r.recorder, &ts[i], &receipt, r.open.transitions)
 		if receipt.Code != state.Accepted {
 			return fmt.Errorf("assert that the %s is accepted: %s: %w", ts[i].Kind, receipt.Code,
 				cmp.Or(r.store.Err(), errOwnRefused))
 		}
+		r.noteAccepted(position, &ts[i])
 	}
 	return nil
 }

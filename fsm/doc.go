@@ -74,6 +74,7 @@
 //	seal.go, sealing.go       the commands Cut and Seal; the goroutine between them
 //	cost.go                   the bound of a batch, so that the zkVM executor has the memory for it
 //	retention.go, sealed.go   which tree versions and payloads are kept; the others answer ErrVersionReleased
+//	annexes.go                what a payload lacks: times, client ids and rejections
 //	backlog.go                the memory that batches take until they are final
 //	rollback.go, reverted.go  back to a batch that is not below the finalized one; later submissions answer REVERTED
 //	adopt.go, rederive.go     a batch that L1 has and this history does not, executed again before it is trusted

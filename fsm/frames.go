@@ -34,6 +34,7 @@ import (
 //	7 session   the records of session.Capture
 //	8 cursor    the cursor
 //	9 batch     one retained batch: header 274 | index u64 | payload | diff | first withdrawal u64 | digest 32 | origins
+//	14 annex    batch uv | its annex; from minimum version 6, for each retained, cut or open batch that has one
 //	12 reverted one removed batch: rollback u64 | number u64 | first sequence u64 | transitions u64 | payload | origins
 //	            | for each cancel and amend, if the rollback happened at minimum version 3: account uv | client id uv
 //	13 adoption header 274 | length of the payload u32 | the bytes that have come; only while a batch is being adopted
@@ -70,11 +71,13 @@ const (
 	frameCut
 	frameReverted
 	frameAdoption
+	frameAnnex
 )
 
 func (k frameKind) String() string {
 	names := [...]string{
 		"", "head", "version", "leaves", "fold", "open", "origins", "session", "cursor", "batch", "trailer", "cut", "reverted", "adoption",
+		"annex",
 	}
 	if k == 0 || int(k) >= len(names) {
 		return fmt.Sprintf("frame_%d", uint8(k))

@@ -25,7 +25,7 @@ type History struct {
 // NextBatch is the batch that is sealed next, whether it is open or cut.
 type NextBatch struct {
 	Transitions []command.Transition // so far
-	FirstTimeMs int64                // log time of the first one
+	Annex       []byte               // so far; empty if the batch has none
 	Rules       state.Rules
 }
 
@@ -38,7 +38,7 @@ func (r *Reader) History() History {
 	return History{
 		Status: r.Status(), Checksums: r.r.store.Checksums(), Rollbacks: r.Cursor().Rollbacks(), Retained: r.r.sealed,
 		SealedSequence: r.r.base.counters.Sequence,
-		Next:           NextBatch{Transitions: slices.Clip(next.transitions), FirstTimeMs: next.firstTimeMs, Rules: rules},
+		Next:           NextBatch{Transitions: slices.Clip(next.transitions), Annex: next.annex.Notes(), Rules: rules},
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"slices"
 
+	"github.com/holdfast-rollup/holdfast/fsm/annex"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
@@ -22,6 +23,7 @@ type Origin struct{ Session, From, To uint64 }
 type openBatch struct {
 	transitions []command.Transition // append only: captures share its prefix
 	origins     []Origin             // in the order of the log, runs joined
+	annex       annex.Writer
 	firstTimeMs int64
 	size        payloadSize // see payloadFits
 }

@@ -11,7 +11,7 @@ import (
 
 const module = "github.com/holdfast-rollup/holdfast/"
 
-var purePackages = []string{"command", "state", "session", "tree", "batch", "cursor", "feed"}
+var purePackages = []string{"command", "state", "session", "tree", "batch", "cursor", "feed", "annex", "effects"}
 
 // The pure packages take no order from a Go map. They may read and write a map by key, and list its keys only through
 // slices.Sorted.

@@ -67,8 +67,9 @@ type OpenBatch struct {
 	Transitions   int
 	FirstTimeMs   int64 // log time of its first transition; 0 when empty
 	EstimateBytes int   // of its payload, at estimateBytes a transition
-	Records       int   // that it has touched
-	Cost          int   // in the units of MaxBatchCost
+	AnnexBytes    int
+	Records       int // that it has touched
+	Cost          int // in the units of MaxBatchCost
 }
 
 // CutBatch is the oldest batch that was cut and is not sealed; zero if there is none.
@@ -95,6 +96,7 @@ func (r *replica) status() Status {
 		Open: OpenBatch{
 			Number: r.openNumber(), Transitions: len(r.open.transitions), FirstTimeMs: r.open.firstTimeMs,
 			EstimateBytes: len(r.open.transitions) * estimateBytes, Records: r.store.Touched(), Cost: r.cost(),
+			AnnexBytes: r.open.annex.Len(),
 		},
 		MinVersion: r.minVersion, ProgramVersion: r.programVersion(r.openNumber()), Activations: r.activations, ClockMs: r.clockMs,
 		IntakeHalted: r.cursor.Halted(cursor.ScopeIntake), TakesCancels: r.takesCancels(),

@@ -112,6 +112,9 @@ func (r *replica) cutTransitions(h *batch.Header, payload []byte, legacy bool) (
 	err = state.Rules(h.ProgramVersion).ReplayEach(&r.recorder, transitions, func(i int, receipt *state.Receipt) {
 		r.recorder.fills = append(r.recorder.fills, receipt.Fills...)
 		repeats = repeats || legacy && r.repeatsClientID(transitions[i+1:])
+		if r.observer != nil {
+			r.observer(i, &transitions[i], receipt, r.store)
+		}
 	})
 	if err == nil && repeats {
 		err = fmt.Errorf("%s, which only minimum version %d accepts", state.DuplicateClientID, ProvenBatches)

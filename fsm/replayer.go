@@ -149,6 +149,13 @@ func (p *Replayer) Add(header batch.Header, content []byte) (*SealedBatch, error
 	return b, nil
 }
 
+// Observer sees each transition of a payload, with its position, its receipt and the state after it. It must keep none of
+// them, and may change only the receipt. What it has seen is proved once Add has succeeded.
+type Observer func(position int, t *command.Transition, r *state.Receipt, after *state.Native)
+
+// Observe gives the following calls of Add an observer, or none for nil.
+func (p *Replayer) Observe(o Observer) { p.r.observer = o }
+
 func (p *Replayer) reload() error {
 	if err := p.r.reload(); err != nil {
 		return fmt.Errorf("replay: %w", err)

@@ -35,6 +35,7 @@ type replica struct {
 	tree      *tree.Tree     // only the sealing's goroutine writes it while one runs
 	store     *state.Native  // the present state
 	recorder  recordingStore // wraps store; see beginRecording
+	observer  Observer       // nil outside a Replayer
 	addresses *addressBook   // of the store's accounts
 	sessions  *session.Table
 	cursor    *cursor.Cursor

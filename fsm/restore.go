@@ -88,6 +88,7 @@ func load(config *Config, in io.Reader) (*replica, error) {
 		{"sessions", l.sessions},
 		{"cursor", l.cursor},
 		{"batches", l.batches},
+		{"annexes", l.annexes},
 		{"reverted", l.reverted},
 		{"adoption", l.adoption},
 		{"trailer", l.trailer},

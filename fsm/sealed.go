@@ -19,6 +19,7 @@ type SealedBatch struct {
 	Hash    [32]byte // header hash
 	Payload []byte   // canonical columns of the transitions, for every payload kind
 	Diff    []byte   // canonical columns of the net diff; nil for payloads of transitions
+	Annex   []byte   // what the payload lacks (package annex); nil if that is unknown, or released with the payload
 	Origins []Origin // sorted by session, then by sequence
 	Index   uint64   // Raft index of the seal; for a recovered batch, the index at which the log began
 
@@ -37,7 +38,7 @@ func (b *SealedBatch) Content() []byte {
 	return b.Payload
 }
 
-func (b *SealedBatch) bytes() int64 { return int64(len(b.Payload) + len(b.Diff)) }
+func (b *SealedBatch) bytes() int64 { return int64(len(b.Payload) + len(b.Diff) + len(b.Annex)) }
 
 // sealedBatches are the retained batches: consecutive numbers, up to the newest sealed one. Their payloads may be released.
 // Captures share the slice, so no method writes it.
@@ -105,7 +106,7 @@ func (l sealedBatches) retained(base, committed uint64, limits command.Limits) s
 		}
 		total -= uint64(b.bytes())
 		thin := *b
-		thin.Payload, thin.Diff = nil, nil
+		thin.Payload, thin.Diff, thin.Annex = nil, nil, nil
 		if !owned {
 			l, owned = slices.Clone(l), true
 		}

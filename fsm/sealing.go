@@ -150,7 +150,10 @@ func (s *sealing) seal(t *tree.Tree, encoder *batch.Encoder) error {
 	version, root := t.Seal()
 	s.version = keptVersion{batch: s.number, version: version, root: root}
 	s.size, s.leaves = t.Stats(), t.Len()
-	s.sealed = &SealedBatch{Origins: sortedOrigins(s.open.origins), FirstWithdrawal: s.before.counters.Withdrawals}
+	s.sealed = &SealedBatch{
+		Annex: s.open.annex.Encode(), Origins: sortedOrigins(s.open.origins),
+		FirstWithdrawal: s.before.counters.Withdrawals,
+	}
 	if s.diffOnly {
 		if err := s.readCounters(t); err != nil {
 			return err

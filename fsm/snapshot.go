@@ -124,6 +124,7 @@ func (r *replica) capture() (*capture, error) {
 		meta: w.Buf, versions: slices.Clone(r.versions.kept),
 		open: openBatch{
 			transitions: slices.Clip(r.open.transitions), origins: slices.Clone(r.open.origins), firstTimeMs: r.open.firstTimeMs,
+			annex: r.open.annex.Frozen(),
 		},
 		cursor: r.cursor.Clone(), sealed: r.sealed, reverted: r.reverted, adopting: r.adopting, trailer: r.trailer(),
 		cuts: slices.Clone(r.cuts), // as they were cut, so that a snapshot waits for no sealing
@@ -178,6 +179,7 @@ func (c *capture) write(out io.Writer) error {
 		},
 		func(w *frameWriter) error { return w.frame(frameCursor, c.cursor.Append(nil)) },
 		c.writeBatches,
+		c.writeAnnexes,
 		c.writeReverted,
 		c.writeAdoption,
 		func(w *frameWriter) error {

@@ -67,6 +67,9 @@ const RecentIDs uint32 = 6
 // closed.
 const ClosedCancels uint32 = 6
 
+// Annexes is the minimum version from which each batch has an annex (annexes.go).
+const Annexes uint32 = 6
+
 // MaxReceipts is how many unacknowledged receipts, and fills and reductions in them, all sessions keep together. It
 // holds from SessionOwners on.
 const MaxReceipts = 1 << 20

@@ -33,13 +33,12 @@ const counters = "" +
 	// Counts.
 	"count total done /open most ended sessions receipts entries failures rollbacks not_final unsealed " +
 	"transitions trades records accounts markets /orders book/orders leaves chunks frames payloads kinds/* position " +
+	"rejections omitted_rejections batches_without_annex batches_without_l1_transactions undivided_batches/* " +
 	"corrected proved failed expired refused_invalid refused_malformed waiting_total " +
 	// Counts of benchmarks, drills and devnets.
 	"transitions_submitted transitions_acknowledged transitions_accepted transitions_rejected acknowledged_lost " +
 	"acknowledged_pending lost_beyond_l1 anchors_doubled anchors_duplicated served updates too_slow instructions " +
-	"sha256_calls cycles stalls unplanned_elections outcomes_unknown collections recording/* " +
-	// Go's names, in the transitions.jsonl of a recovered span.
-	"Sequence Inbox Order Maker Taker"
+	"sha256_calls cycles stalls unplanned_elections outcomes_unknown collections recording/*"
 
 var counterSet = sync.OnceValue(func() map[string]bool { //nolint:gochecknoglobals // constant
 	set := map[string]bool{}
@@ -49,8 +48,8 @@ var counterSet = sync.OnceValue(func() map[string]bool { //nolint:gochecknogloba
 	return set
 })
 
-// isCounter reports whether counters lists a field. The numbers in a list have the list as their parent, and no name.
-func isCounter(parent, name string) bool {
+// IsCounter reports whether a field is listed as a counter. The numbers in a list have the list as their parent, and no name.
+func IsCounter(parent, name string) bool {
 	set, suffix := counterSet(), name[max(0, strings.LastIndexByte(name, '_')):]
 	return set[name] || set[suffix] || set[parent+"/"+name] || set[parent+"/*"]
 }

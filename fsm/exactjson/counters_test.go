@@ -27,7 +27,7 @@ func TestEveryWideFieldIsDecided(t *testing.T) {
 		orders funds seed`)
 	found := map[string]bool{}
 	note := func(parent, name string, list bool) {
-		if list && !isCounter(name, "") || !list && !isCounter(parent, name) {
+		if list && !IsCounter(name, "") || !list && !IsCounter(parent, name) {
 			found[name] = true
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"errors"
 	"math/big"
 	"reflect"
+	"strconv"
 	"strings"
 	"sync"
 )
@@ -30,6 +31,22 @@ func MarshalIndent(v any) ([]byte, error) {
 	return json.Marshal(v, options(), jsontext.WithIndent("  "))
 }
 
+// AppendUint appends a 64-bit integer as Marshal writes it in a field for which [IsCounter] gives counter.
+func AppendUint(dst []byte, v uint64, counter bool) []byte {
+	if counter && v>>exactBits == 0 {
+		return strconv.AppendUint(dst, v, 10)
+	}
+	return append(strconv.AppendUint(append(dst, '"'), v, 10), '"')
+}
+
+// AppendInt is AppendUint for a signed integer.
+func AppendInt(dst []byte, v int64, counter bool) []byte {
+	if counter && -1<<exactBits < v && v < 1<<exactBits {
+		return strconv.AppendInt(dst, v, 10)
+	}
+	return append(strconv.AppendInt(append(dst, '"'), v, 10), '"')
+}
+
 var options = sync.OnceValue(func() json.Options { //nolint:gochecknoglobals // it caches what it learns of each type
 	return json.JoinOptions(jsonv1.DefaultOptionsV1(), json.WithMarshalers(json.MarshalToFunc(marshalInteger)))
 })
@@ -38,7 +55,7 @@ var options = sync.OnceValue(func() json.Options { //nolint:gochecknoglobals // 
 // encoding. Even a counter is a string if it is too large: a contract's epoch, for example, can be set to any value.
 func marshalInteger(enc *jsontext.Encoder, pointer any) error {
 	n := integerAt(pointer)
-	if n == nil || n.BitLen() <= exactBits && isCounter(nextField(enc)) {
+	if n == nil || n.BitLen() <= exactBits && IsCounter(nextField(enc)) {
 		return errors.ErrUnsupported
 	}
 	return enc.WriteToken(jsontext.String(n.String()))

@@ -54,6 +54,17 @@ func (s Status) String() string {
 // fsm. Like ClientIDQuota, it is unknown to the zkVM programs.
 const AmendAddsSize state.Code = 65
 
+// CodeName returns the name of a receipt's code, also of one that package state does not know.
+func CodeName(code state.Code) string {
+	if code == ClientIDQuota {
+		return "client_id_quota"
+	}
+	if code == AmendAddsSize {
+		return "amend_adds_size"
+	}
+	return code.String()
+}
+
 // Receipt is the answer to one submission. Its Fills and Reductions must not be changed.
 type Receipt struct {
 	state.Receipt

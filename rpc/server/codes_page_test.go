@@ -103,7 +103,7 @@ func rejectionRows(t *testing.T) (rows string) {
 	}
 	when := rejections()
 	for _, c := range append(codes, session.ClientIDQuota, session.AmendAddsSize) {
-		name := wire.CodeName(c)
+		name := session.CodeName(c)
 		if when[name] == "" {
 			t.Errorf("nothing says when a transition is rejected as %s", name)
 		}

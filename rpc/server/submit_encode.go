@@ -57,7 +57,7 @@ func appendReceipt(dst []byte, r *session.Receipt) []byte {
 		return dst
 	}
 	dst = wire.AppendUvarint(dst, 4<<3|wireVarint, uint64(r.Code))
-	dst = wire.AppendBytes(dst, 5<<3|wireBytes, wire.CodeName(r.Code))
+	dst = wire.AppendBytes(dst, 5<<3|wireBytes, session.CodeName(r.Code))
 	dst = wire.AppendUvarint(dst, 6<<3|wireVarint, r.Order)
 	dst = wire.AppendUvarint(dst, 7<<3|wireVarint, r.Receipt.Sequence)
 	dst = wire.AppendUvarint(dst, 8<<3|wireVarint, r.Remaining)

@@ -6,17 +6,6 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// CodeName returns the code_name of a receipt.
-func CodeName(code state.Code) string {
-	if code == session.ClientIDQuota {
-		return "client_id_quota"
-	}
-	if code == session.AmendAddsSize {
-		return "amend_adds_size"
-	}
-	return code.String()
-}
-
 // ReceiptProto returns the message of a transition that was executed in a batch at a time; timeMs is 0 if that is not
 // known. The message has the status EXECUTED, and no session, sequence or index.
 func ReceiptProto(r *state.Receipt, batch uint64, timeMs int64) *pb.Receipt {
@@ -24,7 +13,7 @@ func ReceiptProto(r *state.Receipt, batch uint64, timeMs int64) *pb.Receipt {
 		batch = 0
 	}
 	m := &pb.Receipt{
-		Status: pb.ReceiptStatus_RECEIPT_STATUS_EXECUTED, Code: uint32(r.Code), CodeName: CodeName(r.Code),
+		Status: pb.ReceiptStatus_RECEIPT_STATUS_EXECUTED, Code: uint32(r.Code), CodeName: session.CodeName(r.Code),
 		OrderId: r.Order, AcceptedSequence: r.Sequence, Batch: batch, TimeMs: timeMs,
 		Remaining: r.Remaining, Filled: r.Filled, QuoteFilled: r.QuoteFilled,
 		Dropped: r.Dropped, DropCause: pb.Cause(r.DropCause),

@@ -32,8 +32,7 @@ type span struct {
 	last   uint64        // its newest accepted sequence
 	header *batch.Header // nil if it is not sealed
 
-	rules       state.Rules
-	firstTimeMs int64
+	rules state.Rules
 }
 
 // batchAfter returns the batch after batch n, which must be sealed or 0. It needs nothing of batch n itself, so a
@@ -43,7 +42,7 @@ func (r *reader) batchAfter(ctx context.Context, n uint64) (span, error) {
 	b := span{start: mark{lineage: h.Lineage, rollbacks: uint64(len(h.Rollbacks)), batch: n}}
 	if n == h.Batch {
 		b.start.sequence, b.root, b.last = h.SealedSequence, h.Root, h.SealedSequence+uint64(len(h.Next.Transitions))
-		b.rules, b.firstTimeMs = h.Next.Rules, h.Next.FirstTimeMs
+		b.rules = h.Next.Rules
 		b.start.headerHash = r.newest
 		return b, nil
 	}
@@ -53,7 +52,7 @@ func (r *reader) batchAfter(ctx context.Context, n uint64) (span, error) {
 	}
 	b.start.sequence, b.start.headerHash = header.FirstSequence-1, header.ParentHash
 	b.root, b.last, b.header = header.PreRoot, header.LastSequence, &header
-	b.rules, b.firstTimeMs = state.Rules(header.ProgramVersion), header.FirstTimeMs
+	b.rules = state.Rules(header.ProgramVersion)
 	return b, nil
 }
 

@@ -2,8 +2,11 @@ package stream
 
 import (
 	"context"
+	"errors"
 
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 )
 
 // load is the reading of one payload from the archive.
@@ -49,4 +52,27 @@ func (s *Source) startLoad(ctx context.Context, h batch.Header) *load {
 		})
 	}()
 	return l
+}
+
+// annex returns the annex of a batch; nil if there is none. One that the archive holds damaged counts as none, because
+// the stream must not end at it for ever.
+func (r *reader) annex(ctx context.Context, b span) (notes []byte, _ error) {
+	if b.header == nil {
+		return r.history.Next.Annex, nil
+	}
+	if kept, err := r.retained(b.header.Number); err != nil {
+		return nil, err
+	} else if kept != nil && kept.Annex != nil {
+		return kept.Annex, nil
+	}
+	if r.Archive == nil || r.history.MinVersion < fsm.Annexes {
+		return nil, nil
+	}
+	err := r.Pace.Fetch(ctx, func() (failed error) {
+		if notes, failed = archive.ReadAnnex(ctx, r.Archive, b.header); errors.Is(failed, archive.ErrDamaged) {
+			return nil
+		}
+		return archiveError(b.header.Number, failed)
+	})
+	return notes, err
 }

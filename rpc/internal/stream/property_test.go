@@ -271,7 +271,7 @@ func TestReaderEndsWithTheReplicasState(t *testing.T) {
 func followUnderChaos(t *testing.T, seed uint64, seen map[string]int) {
 	t.Helper()
 	genesis, accounts := testGenesis(), 5
-	genesis.MinVersion = 2 + uint32(seed%2)
+	genesis.MinVersion = []uint32{2, 3, fsm.Annexes, fsm.Annexes, fsm.Annexes}[seed/2%5]
 	if seed%3 == 0 {
 		genesis.Limits.RetainedBytes = 1 // releases each payload once it is committed
 	}
@@ -334,10 +334,13 @@ func followUnderChaos(t *testing.T, seed uint64, seen map[string]int) {
 func (w *world) assertReceipt(sequence uint64, got *pb.Receipt) {
 	w.Helper()
 	submitters := w.receipts[sequence]
-	want := receiptSummary(&submitters)
-	want.Batch, want.TimeMs = got.GetBatch(), got.GetTimeMs()
-	if b := w.sealed[got.GetBatch()]; b != nil && got.GetBatch() <= w.machine.Position().Batch {
-		want.TimeMs = b.Header.FirstTimeMs
+	want := receiptSummary(&submitters.Receipt)
+	if want.Batch = got.GetBatch(); w.machine.Status().MinVersion >= fsm.Annexes {
+		want.TimeMs = submitters.TimeMs
+	} else { // the client id of an order that cannot rest is unknown then
+		for i := range min(len(want.GetFills()), len(got.GetFills())) {
+			want.Fills[i].TakerClientOrderId = got.GetFills()[i].GetTakerClientOrderId()
+		}
 	}
 	if !proto.Equal(got, want) {
 		w.Fatalf("receipt of %d: %v, want %v", sequence, got, want)

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/annex"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
@@ -24,6 +26,7 @@ type replay struct {
 	batch   uint64 // newest whose seal it has passed
 	changes []tree.Change
 	bytes   []byte
+	annex   annex.Reader // of the batch after that one
 
 	receipts []byte // the encoded ones of the transitions that are being sent
 	ends     []int  // where each of them ends
@@ -47,23 +50,26 @@ func (r *reader) execute(
 	})
 }
 
-// makeReceipts executes the transitions after the mark, and keeps their encoded receipts.
-func (r *reader) makeReceipts(ctx context.Context, b span, transitions []command.Transition) error {
-	p := r.replay
+// makeReceipts executes the transitions after the mark, and keeps their encoded receipts. notes is the batch's annex.
+func (r *reader) makeReceipts(ctx context.Context, b span, notes []byte, transitions []command.Transition) error {
+	p, first := r.replay, int(r.at.sequence-b.start.sequence)
 	p.receipts, p.ends = p.receipts[:0], p.ends[:0]
-	// A payload has no time for each transition. The batch's first time is the one that is also known before the seal.
-	receipt := session.Receipt{Status: session.Executed, Batch: r.at.batch + 1, TimeMs: b.firstTimeMs}
-	return r.execute(ctx, b, transitions, func(_ int, made *state.Receipt) {
-		receipt.Receipt = *made
+	receipt := session.Receipt{Status: session.Executed, Batch: r.at.batch + 1}
+	var malformed error
+	err := r.execute(ctx, b, transitions, func(i int, made *state.Receipt) {
+		detail, failed := p.annex.At(notes, first+i, nil)
+		detail.Restore(made)
+		receipt.Receipt, receipt.TimeMs, malformed = *made, detail.TimeMs, cmp.Or(malformed, failed)
 		p.receipts = r.AppendReceipt(p.receipts, &receipt)
 		p.ends = append(p.ends, len(p.receipts))
 	})
+	return cmp.Or(err, malformed)
 }
 
 // seal ends a batch. The store keeps the old content of every record that it changes until its changes are taken.
 func (p *replay) seal() {
 	p.changes, p.bytes = p.store.Changes(p.changes[:0], p.bytes[:0])
-	p.batch++
+	p.batch, p.annex = p.batch+1, annex.Reader{}
 }
 
 // replayToMark brings the copy nearer to the mark: it loads the copy, or executes one batch without sending it.

@@ -31,9 +31,15 @@ func (r *reader) sendTransitions(ctx context.Context, b span) error {
 	if err != nil {
 		return err
 	}
+	var notes []byte
+	if r.replay != nil && len(rest) > 0 {
+		if notes, err = r.annex(ctx, b); err != nil {
+			return err
+		}
+	}
 	for chunk := range slices.Chunk(rest, pageItems) {
 		if r.replay != nil {
-			if err = r.makeReceipts(ctx, b, chunk); err != nil {
+			if err = r.makeReceipts(ctx, b, notes, chunk); err != nil {
 				return err
 			}
 		}

@@ -43,7 +43,7 @@ type world struct {
 	queue                     []cursor.Deposit
 
 	sealed   map[uint64]*fsm.SealedBatch // by number, as they were sealed last
-	receipts map[uint64]state.Receipt    // by accepted sequence, as the submitter got them last
+	receipts map[uint64]session.Receipt  // by accepted sequence, as the submitter got them last
 }
 
 func testGenesis() command.Genesis {
@@ -60,7 +60,7 @@ func emptyWorld(tb testing.TB, seed uint64, accounts int) *world {
 	bucket := memblob.OpenBucket(nil)
 	w := &world{
 		TB: tb, machine: fsm.New(fsm.Config{}), bucket: bucket, archive: da.NewArchive(bucket, da.ArchiveOptions{}),
-		flow: flow, timeMs: 1000, sealed: map[uint64]*fsm.SealedBatch{}, receipts: map[uint64]state.Receipt{},
+		flow: flow, timeMs: 1000, sealed: map[uint64]*fsm.SealedBatch{}, receipts: map[uint64]session.Receipt{},
 	}
 	w.check(err)
 	return w
@@ -126,7 +126,7 @@ func (w *world) submit(ts ...command.Transition) {
 		if r.Status != session.Executed {
 			w.Fatalf("submission %d: %s", r.Sequence, r.Status)
 		}
-		w.receipts[r.Receipt.Sequence] = r.Receipt
+		w.receipts[r.Receipt.Sequence] = r
 	}
 }
 
@@ -158,6 +158,7 @@ func (w *world) seal() {
 	w.must(command.TypeSeal, command.Seal{Number: n, TimeMs: w.now(), ProgramVersion: 1}.Append(nil))
 	b, err := w.machine.Sealed(n)
 	w.check(err)
+	w.check(archive.KeepAnnex(w.Context(), w.archive, &b.Header, b.Annex))
 	_, err = w.archive.Publish(w.Context(), b.Header, b.Content())
 	w.check(err)
 	w.sealed[n] = b
@@ -242,7 +243,7 @@ func (w *world) credit() {
 	w.Helper()
 	if c := w.machine.Creditable(); c.From < c.To {
 		w.must(command.TypeCredit, command.Credit{From: c.From, To: c.From + 1, TimeMs: w.now()}.Append(nil))
-		w.receipts[w.applied()] = state.Receipt{Sequence: w.applied()}
+		w.receipts[w.applied()] = session.Receipt{Receipt: state.Receipt{Sequence: w.applied()}, TimeMs: w.timeMs}
 	}
 }
 
@@ -318,7 +319,9 @@ func appendReceipt(dst []byte, r *session.Receipt) []byte {
 func receiptSummary(r *state.Receipt) *pb.Receipt {
 	m := &pb.Receipt{AcceptedSequence: r.Sequence, OrderId: r.Order, Remaining: r.Remaining}
 	for _, f := range r.Fills {
-		m.Fills = append(m.Fills, &pb.Fill{MakerOrderId: f.Maker, Price: f.Price, Size: f.Size, TakerFee: f.TakerFee})
+		m.Fills = append(m.Fills, &pb.Fill{
+			MakerOrderId: f.Maker, Price: f.Price, Size: f.Size, TakerFee: f.TakerFee, TakerClientOrderId: f.TakerClientID,
+		})
 	}
 	return m
 }
