@@ -27,7 +27,7 @@ const (
 	copyConcurrency = 8
 )
 
-// copiedPrefixes begin the names of the objects that a backup holds besides checkpoints and payloads.
+// copiedPrefixes begin the names of the objects that a backup holds besides checkpoints, payloads and their companions.
 var copiedPrefixes = []string{prunedPrefix, spansPrefix, "audit/"}
 
 // Errors about backups.
@@ -130,7 +130,7 @@ func (b *Backup) Verify(ctx context.Context, config fsm.Config) error {
 	if _, err := NewCheckpoints(b.Store).Verify(ctx, b.Manifest, config); err != nil {
 		return err
 	}
-	held, _, err := listObjects(ctx, b.Store)
+	held, others, err := listObjects(ctx, b.Store)
 	if err != nil {
 		return err
 	}
@@ -142,7 +142,15 @@ func (b *Backup) Verify(ctx context.Context, config fsm.Config) error {
 		err = fmt.Errorf("%w: %d payloads of the backup, first %s: %s",
 			ErrDamaged, len(damaged), damaged[0].What, damaged[0].Why)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return each(ctx, others, func(ctx context.Context, name string) (failed error) {
+		if isCompanion(name) {
+			_, failed = readCompanion(ctx, b.Store, name)
+		}
+		return failed
+	})
 }
 
 // CopyCheckpoints copies a checkpoint, and the books that histories began with. With ErrUnread, a book may be left out.
@@ -203,26 +211,53 @@ func CopyObjects(ctx context.Context, from, to *da.Archive, repair bool) (held i
 		return 0, copied, err
 	}
 	copied.Payloads = len(lacking) - len(copied.Damaged)
-	for name := range others {
-		if haveOthers[name] {
-			continue
-		}
-		content, failed := from.Get(ctx, name, maxManifest)
-		if failed == nil {
-			failed = to.Put(ctx, name, content)
-		}
-		if failed != nil && !errors.Is(failed, da.ErrAbsent) { // absent: it was removed meanwhile
-			return 0, copied, failed
-		}
+	damaged, err := copyOthers(ctx, from, to, others, haveOthers, repair)
+	if copied.Damaged = append(copied.Damaged, damaged...); err != nil {
+		return 0, copied, err
 	}
 	return len(have) + copied.Payloads, copied, nil
+}
+
+// copyOthers copies the named objects, except those that the target has. With repair it reads the target's companions
+// to know that. It returns the companions that are damaged in the source, sorted.
+func copyOthers(
+	ctx context.Context, from, to *da.Archive, names, have map[string]bool, repair bool,
+) (damaged []DamagedPayload, _ error) {
+	var mu sync.Mutex // guards damaged
+	err := each(ctx, names, func(ctx context.Context, name string) error {
+		if have[name] && (!repair || !isCompanion(name)) {
+			return nil
+		}
+		if have[name] {
+			if _, failed := readCompanion(ctx, to, name); failed == nil || errors.Is(failed, da.ErrUnreachable) {
+				return failed
+			}
+		}
+		content, failed := from.Get(ctx, name, maxManifest)
+		if failed == nil && isCompanion(name) {
+			_, failed = openCompanion(name, content)
+		}
+		switch {
+		case failed == nil:
+			return to.Put(ctx, name, content)
+		case errors.Is(failed, ErrDamaged):
+			mu.Lock()
+			defer mu.Unlock()
+			damaged = append(damaged, DamagedPayload{What: name, Why: failed.Error()})
+		case !errors.Is(failed, da.ErrAbsent): // absent: it was removed meanwhile
+			return failed
+		}
+		return nil
+	})
+	slices.SortFunc(damaged, func(a, b DamagedPayload) int { return strings.Compare(a.What, b.What) })
+	return damaged, err
 }
 
 // unusablePayloads returns those of the payloads that are damaged, or that the store refuses to read.
 func unusablePayloads(ctx context.Context, store *da.Archive, hashes map[[32]byte]bool) ([][32]byte, error) {
 	var mu sync.Mutex // guards unusable
 	var unusable [][32]byte
-	err := eachHash(ctx, hashes, func(ctx context.Context, hash [32]byte) error {
+	err := each(ctx, hashes, func(ctx context.Context, hash [32]byte) error {
 		if _, failed := store.Load(ctx, hash); failed == nil || errors.Is(failed, da.ErrUnreachable) {
 			return failed
 		}
@@ -234,13 +269,13 @@ func unusablePayloads(ctx context.Context, store *da.Archive, hashes map[[32]byt
 	return unusable, err
 }
 
-// listObjects returns the header hashes of a store's payloads, and the names of its objects under copiedPrefixes.
+// listObjects returns the header hashes of a store's payloads, and the names of its other objects that a backup holds.
 func listObjects(ctx context.Context, store *da.Archive) (map[[32]byte]bool, map[string]bool, error) {
 	payloads, others := map[[32]byte]bool{}, map[string]bool{}
 	err := store.Entries(ctx, "", func(e da.Entry) error {
 		if hash, ok := headerHashOf(e.Name); ok {
 			payloads[hash] = true
-		} else if slices.ContainsFunc(copiedPrefixes, func(p string) bool { return strings.HasPrefix(e.Name, p) }) {
+		} else if isCompanion(e.Name) || slices.ContainsFunc(copiedPrefixes, func(p string) bool { return strings.HasPrefix(e.Name, p) }) {
 			others[e.Name] = true
 		}
 		return nil
@@ -253,7 +288,7 @@ func eachPayload(
 	ctx context.Context, store *da.Archive, hashes map[[32]byte]bool, fn func(context.Context, da.Object) error,
 ) (damaged []DamagedPayload, _ error) {
 	var mu sync.Mutex // guards damaged
-	err := eachHash(ctx, hashes, func(ctx context.Context, hash [32]byte) error {
+	err := each(ctx, hashes, func(ctx context.Context, hash [32]byte) error {
 		object, failed := store.Load(ctx, hash)
 		switch {
 		case failed == nil:
@@ -270,15 +305,15 @@ func eachPayload(
 	return damaged, err
 }
 
-// eachHash calls fn concurrently for each hash, until a call fails.
-func eachHash(ctx context.Context, hashes map[[32]byte]bool, fn func(context.Context, [32]byte) error) error {
+// each calls fn concurrently for each key, until a call fails.
+func each[K comparable](ctx context.Context, keys map[K]bool, fn func(context.Context, K) error) error {
 	calls, running := errgroup.WithContext(ctx)
 	calls.SetLimit(copyConcurrency)
-	for hash := range hashes {
+	for key := range keys {
 		if running.Err() != nil {
 			break
 		}
-		calls.Go(func() error { return fn(running, hash) })
+		calls.Go(func() error { return fn(running, key) })
 	}
 	if err := calls.Wait(); err != nil {
 		return err

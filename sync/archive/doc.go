@@ -1,6 +1,6 @@
 // Package archive has the formats of what the archive holds besides payloads: [Checkpoints], high-water marks ([Mark]),
-// the leader's decisions, lineage notices ([Board]), the audit trail and backups ([MakeBackup]). It also finds the
-// batches of withdrawals there ([Claims]). The store itself is a da.Archive.
+// the leader's decisions, lineage notices ([Board]), the audit trail, backups ([MakeBackup]), and each batch's annex and L1
+// transactions. It also finds old batches there ([Catalog]), and those of withdrawals ([Claims]). The store itself is a da.Archive.
 //
 //	manifest, moved, err := archive.NewCheckpoints(store).Create(ctx, archive.Source{Snapshot: snapshot})
 //
@@ -8,8 +8,11 @@
 //
 //	checkpoints/<lineage>-<batch, 16 hex digits>-<index, 16 hex digits>.json
 //	chunks/<first byte>/<SHA-256>
+//	anchorings/<first byte>/<header hash>
+//	annexes/<first byte>/<hash of the header without its lineage and its parent hash>
 //	audit/<lineage>/<number of the last entry, 20 digits>.jsonl
 //	backups/<lineage>
+//	catalogued/<chain id>-<contract>
 //	claims/<batch, 20 digits>-<SHA-256>
 //	decisions/<lineage>/<term, 16 hex digits>
 //	lineages/<chain id>-<contract>/<lineage>

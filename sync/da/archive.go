@@ -155,19 +155,6 @@ func (a *Archive) Publish(ctx context.Context, header batch.Header, payload []by
 	return a.publish(ctx, header, object)
 }
 
-// Ensure returns a batch as the archive holds it, and publishes it first if it is absent. Other providers get the
-// envelope of this object, because a compressor need not make the same bytes twice.
-func (a *Archive) Ensure(ctx context.Context, header batch.Header, payload []byte) (Object, error) {
-	object, err := a.Load(ctx, header.Hash())
-	if !errors.Is(err, ErrAbsent) {
-		return object, err
-	}
-	if _, err = a.Publish(ctx, header, payload); err != nil {
-		return Object{}, err
-	}
-	return a.Load(ctx, header.Hash())
-}
-
 // Store is Publish for a batch that was loaded from another archive. It does not pack the payload again.
 func (a *Archive) Store(ctx context.Context, o Object) error {
 	_, err := a.publish(ctx, o.Header, appendObject(nil, o.Header, o.Envelope))

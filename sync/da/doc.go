@@ -44,7 +44,7 @@
 //     take the first intact copy. An operator may remove damaged objects at any time.
 //
 // Then the batch goes to the primary, if that is another provider. [AltDA] speaks the HTTP interface of OP's alt-DA
-// servers, with keccak256 and generic commitments. It gets the archived envelope ([Archive.Ensure]), so an object that
+// servers, with keccak256 and generic commitments. It gets the archived envelope, so an object that
 // the server loses can be restored byte for byte, whatever a later compressor makes of the payload.
 //
 // Blobs and call data are part of the commit transaction, so sending it publishes them.

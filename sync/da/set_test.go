@@ -364,7 +364,7 @@ func TestAltDAIsRestoredFromTheArchive(t *testing.T) {
 	header, payload := sealed(1, 5000)
 	foreign := packedOtherwise(t, header, payload)
 	check(archive.Store(ctx, foreign))
-	archived, err := archive.Ensure(ctx, header, payload)
+	archived, err := archive.Load(ctx, header.Hash())
 	check(err)
 	first, err := emptyServer().NewUpload(archived)
 	check(err)
@@ -386,7 +386,9 @@ func TestAltDAIsRestoredFromTheArchive(t *testing.T) {
 
 	// If the archive loses the batch too, the published bytes are gone.
 	check(archive.RemoveBatches(ctx, da.ObjectName(header.Hash())))
-	archived, err = archive.Ensure(ctx, header, payload)
+	_, err = archive.Publish(ctx, header, payload)
+	check(err)
+	archived, err = archive.Load(ctx, header.Hash())
 	check(err)
 	if err = emptyServer().Restore(ctx, ref, archived); !errors.Is(err, da.ErrAbsent) {
 		t.Errorf("restored from other bytes: %v", err)

@@ -32,6 +32,8 @@ type reading struct {
 	begins   *history.Log // a commit in that block, before which no event counts
 	// until is a batch at whose verification the reading ends; 0 to read up to the inspected block.
 	until uint64
+	// verifications are the events of those that a reading with until has passed.
+	verifications []history.Event
 	// sparse allows skipping blocks while all batches are verified. The fold then lacks their take-overs, and the
 	// commits that were reverted in them.
 	sparse bool
@@ -128,6 +130,9 @@ func (r *reading) apply(e history.Event) error {
 		return nil
 	}
 	r.next, r.begins = e.Block+1, nil
+	if e.Kind == history.Verified && r.until != 0 {
+		r.verifications = append(r.verifications, e)
+	}
 	return AsNoEvent(r.Apply(e))
 }
 

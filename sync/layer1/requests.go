@@ -94,8 +94,9 @@ func (c *Client) Receipt(ctx context.Context, tx [32]byte) (Receipt, error) {
 // paidReceipt is a receipt with the fees of its transaction.
 type paidReceipt struct {
 	Receipt
-	from [20]byte
-	wei  *big.Int
+	from    [20]byte
+	blobGas uint64
+	wei     *big.Int
 }
 
 // paidReceipt is for counting fees, so the receipt that was read last will do.
@@ -148,14 +149,15 @@ func readReceipt(tx [32]byte, ask requester) (paidReceipt, error) {
 	if raw.Contract != nil {
 		r.Contract = *raw.Contract
 	}
-	wei := new(big.Int)
+	wei, blobGas := new(big.Int), uint64(0)
 	if raw.GasPrice != nil {
 		wei.Mul(raw.GasPrice.ToInt(), new(big.Int).SetUint64(r.GasUsed))
 	}
 	if raw.BlobGas != nil && raw.BlobPrice != nil {
+		blobGas = raw.BlobGas.ToInt().Uint64()
 		wei.Add(wei, new(big.Int).Mul(raw.BlobGas.ToInt(), raw.BlobPrice.ToInt()))
 	}
-	return paidReceipt{r, raw.From, wei}, nil
+	return paidReceipt{r, raw.From, blobGas, wei}, nil
 }
 
 // Nonce is the account's next nonce as of a block.

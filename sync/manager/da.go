@@ -152,7 +152,7 @@ func (p *publisher) restore(ctx context.Context, n uint64, ref cursor.Ref) error
 	if err != nil {
 		return err
 	}
-	archived, err := p.parts.DA.Archive().Ensure(ctx, sealed.Header, sealed.Content())
+	archived, err := p.archived(ctx, sealed)
 	if err != nil {
 		return fmt.Errorf("read the archive: %w", err)
 	}
@@ -178,7 +178,7 @@ func (r *replica) ensureArchived(
 		header = kept.Header
 	}
 	if own && kept.Payload != nil {
-		_, err = r.parts.DA.Archive().Publish(ctx, header, kept.Content())
+		_, err = r.archive(ctx, kept)
 	} else {
 		header, from, err = r.reader().Knowing(&header).Refill(ctx, commit)
 	}

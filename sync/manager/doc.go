@@ -25,7 +25,7 @@
 // the fact as one cursor event with its evidence:
 //
 //	seal        the open batch is full or old enough -> Cut, Seal
-//	publish     sealed -> archive -> Published
+//	publish     sealed -> archive, the annex first -> Published
 //	upload      archived -> the alt-DA server if that is the primary, many batches at a time -> Published
 //	execute     sealed -> a replica runs the guest, several batches at a time -> Executed. If the result differs or the guest
 //	            refuses, another replica is asked once more. If the difference stays, anchoring halts until an operator resumes it
@@ -37,6 +37,7 @@
 //	mark        every second: how far this history has come -> the archive, signed by the submitter
 //	notice      when the archive does not say so yet: this lineage has the contract, signed -> the archive
 //	refill      walks the finalized batches, and archives the missing ones again from the provider that L1 names
+//	catalog     the L1 transactions of finalized batches, with their fees -> the archive
 //	decisions   when they change: halts, settings, lease and versions, signed -> the archive
 //	backup      reads the time of the last backup from the archive
 //	checkpoint  when one is due: a snapshot -> the archive; checkpoints beyond the retention go

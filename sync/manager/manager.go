@@ -237,6 +237,7 @@ func (m *Manager) duties() []duty.Loop {
 				Name: "anchor", Idle: 50 * time.Millisecond, MaxBackoff: poll, Step: m.onceWarm(m.Anchorer.anchorStep),
 			},
 		)
+		ds = append(ds, duty.Loop{Name: "catalog", Idle: catalogPolls * poll, Step: (&cataloguer{replica: m.replica}).step})
 		if m.Prover != nil {
 			ds = append(ds, duty.Loop{Name: "range", Idle: 50 * time.Millisecond, Step: m.Prover.rangeStep})
 		}

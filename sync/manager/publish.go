@@ -5,12 +5,15 @@ package manager
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
 )
@@ -76,11 +79,32 @@ func (p *publisher) publishStep(ctx context.Context, archived *frontier) (bool, 
 	if sealed.Hash != record.HeaderHash {
 		return true, nil // rolled back meanwhile; the new one has no majority yet
 	}
-	ref, err := p.parts.DA.Archive().Publish(ctx, sealed.Header, sealed.Content())
+	ref, err := p.archive(ctx, sealed)
 	if err != nil {
 		return false, fmt.Errorf("publish batch %d: %w", n, err)
 	}
 	return true, p.record(ctx, cursor.Published{Batch: n, Sealed: sealed.Hash, Ref: ref})
+}
+
+// archive writes a batch to the archive. Its annex goes first, because nothing looks for that once the payload is there.
+func (r *replica) archive(ctx context.Context, b *fsm.SealedBatch) (cursor.Ref, error) {
+	if err := archive.KeepAnnex(ctx, r.parts.DA.Archive(), &b.Header, b.Annex); err != nil {
+		return cursor.Ref{}, err
+	}
+	return r.parts.DA.Archive().Publish(ctx, b.Header, b.Content())
+}
+
+// archived returns a batch as the archive holds it, and writes it first if it is absent. Other providers get the
+// envelope of this object, because a compressor need not make the same bytes twice.
+func (r *replica) archived(ctx context.Context, b *fsm.SealedBatch) (da.Object, error) {
+	object, err := r.parts.DA.Archive().Load(ctx, b.Hash)
+	if !errors.Is(err, da.ErrAbsent) {
+		return object, err
+	}
+	if _, err = r.archive(ctx, b); err != nil {
+		return da.Object{}, err
+	}
+	return r.parts.DA.Archive().Load(ctx, b.Hash)
 }
 
 // uploader publishes archived batches to the alt-DA server, many at a time.
@@ -148,7 +172,7 @@ func (u *uploader) start(ctx context.Context, n uint64, hash cursor.Hash) {
 			if sealed.Hash != hash {
 				return fmt.Errorf("batch %d was rolled back", n)
 			}
-			archived, err := u.parts.DA.Archive().Ensure(ctx, sealed.Header, sealed.Content())
+			archived, err := u.archived(ctx, sealed)
 			if err != nil {
 				return fmt.Errorf("batch %d in the archive: %w", n, err)
 			}

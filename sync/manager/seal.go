@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/annex"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
@@ -52,7 +53,7 @@ func (s *sealer) sealStep(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	if open.Transitions < p.MaxTransitions && open.EstimateBytes < p.MaxBytes && open.Cost < fsm.MaxBatchCost/2 &&
-		s.openAge(open) < p.age(status.Heads) {
+		open.AnnexBytes < annex.MaxRejectionBytes/2 && s.openAge(open) < p.age(status.Heads) {
 		return false, nil
 	}
 	cut := command.Cut{Number: open.Number, TimeMs: s.parts.Cluster.TimeMs(), ProgramVersion: status.ProgramVersion}
