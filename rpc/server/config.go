@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/consent"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
@@ -35,6 +36,8 @@ type Config struct {
 	Follower Follower
 	// History is the archive from which Follow reads old batches and checkpoints; nil serves only retained batches.
 	History *da.Archive
+	// Catalog has the final batches that the replica has released; nil for none.
+	Catalog *archive.Catalog
 	// SubmitLatency reads the histogram that Observe keeps of successful submissions; nil for none.
 	SubmitLatency func() (count uint64, buckets []*pb.LatencyBucket)
 	// LogLevel is the level of the replica's log; nil if it cannot be changed.

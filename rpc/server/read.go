@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/internal/share"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/aside"
 )
 
@@ -27,14 +28,17 @@ type stateReader struct {
 	nodeID  string
 	cluster Cluster
 	machine Machine
+	catalog *archive.Catalog // nil if batches that the machine has released are unknown
 	watcher bool
 	open    *share.Pacer // reads of the open state
 	sealed  *share.Pacer // reads of sealed batches, and other long reads
+	past    *share.Slots // reads of released batches from the archive and L1
 }
 
 func newStateReader(cfg *Config) *stateReader {
 	return &stateReader{
 		nodeID: cfg.NodeID, cluster: cfg.Cluster, machine: cfg.Machine, watcher: cfg.Follower != nil,
+		catalog: cfg.Catalog, past: share.NewSlots(2, MaxWaitingReads),
 		open:   newPacer(aside.Processors(), readShare),
 		sealed: share.NewPacer(share.NewSlots(aside.Spare(), MaxWaitingReads), asideShare*float64(aside.Processors())),
 	}
@@ -298,33 +302,6 @@ func (sr *stateReader) newest(ctx context.Context, o *pb.ReadOptions, n uint64, 
 		err = fail(wire.ReasonNotSealed, "no batch is sealed yet")
 	}
 	return n, err
-}
-
-// root returns this replica's root of batch n: from the newest batch, the cursor, or the kept batch.
-func (sr *stateReader) root(n uint64) ([32]byte, error) {
-	if at := sr.machine.Position(); at.Batch == n {
-		return at.Root, nil
-	}
-	if rec, ok := sr.machine.Cursor().Batch(n); ok {
-		return rec.Root, nil
-	}
-	sealed, err := sr.machine.Sealed(n)
-	if err != nil {
-		return [32]byte{}, err
-	}
-	return sealed.Header.PostRoot, nil
-}
-
-// headerHash returns this replica's header hash of batch n.
-func (sr *stateReader) headerHash(n uint64) ([32]byte, error) {
-	if rec, ok := sr.machine.Cursor().Batch(n); ok {
-		return rec.HeaderHash, nil
-	}
-	sealed, err := sr.machine.Sealed(n)
-	if err != nil {
-		return [32]byte{}, err
-	}
-	return sealed.Hash, nil
 }
 
 // readsBatches reports whether a method only reads, and may look batches up by their numbers.

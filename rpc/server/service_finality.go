@@ -78,6 +78,7 @@ func (f *finalityService) Finality(ctx context.Context, req *pb.FinalityRequest)
 	if req.GetWaitMs() > 0 && resp.GetFinality().GetOutcome() == pb.FinalityOutcome_FINALITY_OUTCOME_PENDING && f.contact.isCutOff() {
 		return nil, errCutOff // another replica may know more
 	}
+	f.reader.completeFinal(ctx, resp.GetFinality())
 	return resp, nil
 }
 

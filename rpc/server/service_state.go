@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/book"
@@ -225,116 +224,6 @@ func depth(src source, market uint32, n int, resp *pb.GetDepthResponse) error {
 		}
 	}
 	return nil
-}
-
-func (s *stateService) GetBatch(ctx context.Context, req *pb.GetBatchRequest) (*pb.GetBatchResponse, error) {
-	resp := &pb.GetBatchResponse{}
-	newest, err := s.reader.newest(ctx, req.GetRead(), req.GetNumber(), &resp.Position)
-	if err != nil {
-		return nil, err
-	}
-	resp.Batch, err = s.batch(newest)
-	if req.GetArchived() && errors.Is(err, fsm.ErrVersionReleased) {
-		resp.Batch, err = s.releasedBatch(ctx, newest)
-	}
-	return resp, err
-}
-
-// releasedBatch describes batch n by its header in the archive.
-func (s *stateService) releasedBatch(ctx context.Context, n uint64) (b *pb.Batch, err error) {
-	slots := s.externalReads[pb.VerifyService_VerifyAnchor_FullMethodName] // a retained batch needs none
-	err = slots.Do(ctx, turnKey(ctx), func() error {
-		header, _, failed := s.archivedBatch(ctx, n)
-		if failed != nil {
-			return failed
-		}
-		b = wire.BatchProto(&header, header.Hash())
-		b.Head = furthestHead(s.cfg.Machine.Cursor().ValidHeads(), n)
-		return nil
-	})
-	return b, err
-}
-
-// batch describes batch n and the furthest head that has reached it.
-func (s *stateService) batch(n uint64) (*pb.Batch, error) {
-	sealed, err := s.cfg.Machine.Sealed(n)
-	if err != nil {
-		return nil, err
-	}
-	b := wire.BatchProto(&sealed.Header, sealed.Hash)
-	c := s.cfg.Machine.Cursor()
-	valid := c.ValidHeads()
-	b.Head = furthestHead(valid, n)
-	if rec, ok := c.Batch(n); ok {
-		if valid.Committed < min(n, c.Heads().Committed) { // L1 no longer holds what these transactions brought
-			rec.Commit, rec.Verify = nil, nil
-		}
-		for _, r := range rec.Refs {
-			b.Da = append(b.Da, &pb.DaReference{
-				Provider: uint32(r.Provider), Codec: uint32(r.Codec), Commitment: hashBytes(r.Commitment), Length: uint64(r.Bytes), Extra: r.Extra,
-			})
-		}
-		if rec.Commit != nil {
-			b.CommitTx, b.CommitBlock = hashBytes(rec.Commit.TxHash), rec.Commit.Block.Number
-			if hash := rec.Commit.Block.Hash; hash != ([32]byte{}) { // a watcher does not know it
-				b.CommitBlockHash = hashBytes(hash)
-			}
-		}
-		if rec.Verify != nil {
-			b.VerifyTx, b.VerifyBlock = hashBytes(rec.Verify.TxHash), rec.Verify.Block.Number
-			b.VerifyBlockHash = hashBytes(rec.Verify.Block.Hash)
-		}
-		if r, p := c.ProofOf(n); p != nil {
-			b.Proof = &pb.BatchProof{
-				System: p.System.String(), Program: hashBytes(p.Program), Prover: p.Prover, Proof: p.Proof, RecordedTimeMs: p.TimeMs,
-				FirstBatch: r.First, LastBatch: r.Last,
-			}
-		}
-		for _, r := range rec.Reports {
-			b.ReportedBy = append(b.ReportedBy, r.Node)
-		}
-	}
-	return b, nil
-}
-
-func (s *stateService) ListBatches(ctx context.Context, req *pb.ListBatchesRequest) (*pb.ListBatchesResponse, error) {
-	count, err := pageSize("limit", req.GetLimit())
-	if err != nil {
-		return nil, err
-	}
-	resp := &pb.ListBatchesResponse{}
-	newest, err := s.reader.newest(ctx, req.GetRead(), req.GetNewest(), &resp.Position)
-	if reasonOf(err) == wire.ReasonNotSealed {
-		return resp, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	for n := newest; n > 0 && len(resp.GetBatches()) < count; n-- {
-		b, err := s.batch(n)
-		if errors.Is(err, fsm.ErrVersionReleased) || errors.Is(err, fsm.ErrUnknownBatch) && n < newest {
-			break
-		}
-		if err != nil {
-			return nil, err
-		}
-		resp.Batches = append(resp.Batches, b)
-	}
-	return resp, nil
-}
-
-func (s *stateService) GetRoot(ctx context.Context, req *pb.GetRootRequest) (*pb.GetRootResponse, error) {
-	resp := &pb.GetRootResponse{}
-	n, err := s.reader.newest(ctx, req.GetRead(), req.GetNumber(), &resp.Position)
-	if err != nil {
-		return nil, err
-	}
-	root, err := s.reader.root(n)
-	if err != nil {
-		return nil, err
-	}
-	resp.Number, resp.Root = n, hashBytes(root)
-	return resp, nil
 }
 
 func (s *stateService) GetReceipt(ctx context.Context, req *pb.GetReceiptRequest) (*pb.GetReceiptResponse, error) {

@@ -94,11 +94,11 @@ func (v *verifyService) proveAt(
 	if err != nil || n == 0 || resp.GetHeaderHash() != nil { // the genesis has no header
 		return resp, err
 	}
-	hash, err := v.reader.headerHash(n)
+	header, err := v.reader.header(ctx, n)
 	if err != nil {
 		return nil, err
 	}
-	resp.HeaderHash = hashBytes(hash)
+	resp.Header, resp.HeaderHash = header.Append(nil), hashBytes(header.Hash())
 	return resp, nil
 }
 
@@ -169,10 +169,11 @@ func (v *verifyService) VerifyProof(ctx context.Context, req *pb.VerifyProofRequ
 	if n == 0 {
 		return nil, &wire.FieldError{Field: "proof.batch", Problem: "must not be 0"}
 	}
-	root, err := v.reader.root(n)
+	header, err := v.reader.header(ctx, n)
 	if err != nil {
 		return nil, err
 	}
+	root := header.PostRoot
 	at := v.cfg.Machine.Position()
 	at.Index, at.Batch, at.Root = 0, n, root
 	resp := &pb.VerifyProofResponse{Position: positionProto(at)}
@@ -206,14 +207,11 @@ func (v *verifyService) VerifyAnchor(ctx context.Context, req *pb.VerifyAnchorRe
 			return nil, err
 		}
 	}
-	root, err := v.reader.root(n)
+	header, err := v.reader.header(ctx, n)
 	if err != nil {
 		return nil, err
 	}
-	hash, err := v.reader.headerHash(n)
-	if err != nil {
-		return nil, err
-	}
+	root, hash := header.PostRoot, header.Hash()
 	a, err := v.cfg.L1.Anchored(ctx, n)
 	if err != nil {
 		return nil, fail(wire.ReasonUnavailableL1, "L1 could not be asked for batch %d: %v", n, err)

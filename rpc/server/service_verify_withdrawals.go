@@ -6,11 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
-	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -18,12 +16,6 @@ import (
 
 // A withdrawal's proof leads to the withdrawals root in its batch's header. The replica checks each proof before it returns
 // it, so that a defect here costs no claimant gas.
-
-// Bounds of one list of withdrawals.
-const (
-	defaultWithdrawals = 100
-	maxWithdrawals     = 1000
-)
 
 // Archive returns batches that a replica no longer keeps.
 type Archive interface {
@@ -41,65 +33,18 @@ type batchLister interface {
 	Listed(ctx context.Context, of state.Ascender, index uint64) (batch.Header, []batch.Withdrawal, error)
 }
 
-// listSearchTimeout bounds how long a list looks in the archive for the batches of its withdrawals.
-const listSearchTimeout = time.Second
-
-func (v *verifyService) ListWithdrawals(
-	ctx context.Context, req *pb.ListWithdrawalsRequest,
-) (*pb.ListWithdrawalsResponse, error) {
-	if n := len(req.GetAddress()); n != 0 && n != len(command.Address{}) {
-		return nil, &wire.FieldError{Field: "address", Problem: fmt.Sprintf("has %d bytes; must have 20, or be empty", n)}
-	}
-	if req.GetLimit() > maxWithdrawals {
-		return nil, &wire.FieldError{Field: "limit", Problem: fmt.Sprintf("is %d; at most %d", req.GetLimit(), maxWithdrawals)}
-	}
-	limit := int(cmp.Or(req.GetLimit(), defaultWithdrawals))
-	n, err := v.reader.batchOf(pb.Head_HEAD_SEALED, 0)
-	if err != nil {
-		return nil, err
-	}
-	resp := &pb.ListWithdrawalsResponse{}
-	err = v.reader.readBatch(ctx, n, true, func(src source) error {
-		resp.Position = positionProto(src.position)
-		return state.AscendWithdrawals(src.view, req.GetFirst(), func(w state.Withdrawal) bool {
-			if len(req.GetAddress()) == 0 || slices.Equal(req.GetAddress(), w.Address[:]) {
-				resp.Withdrawals = append(resp.Withdrawals, &pb.Withdrawal{Index: w.Index, Asset: w.Asset, Address: w.Address[:], Amount: w.Amount})
-			}
-			return len(resp.GetWithdrawals()) < limit
-		})
-	})
-	if err != nil {
-		return nil, err
-	}
-	search, cancel := context.WithTimeout(ctx, listSearchTimeout)
-	defer cancel()
-	for _, w := range resp.GetWithdrawals() {
-		var atMost uint64
-		if w.Batch, atMost = v.batchOfWithdrawal(w.GetIndex()); atMost > 0 {
-			w.Head = v.headOf(atMost)
-		}
-		if w.GetBatch() == 0 && search.Err() == nil {
-			w.Batch, _ = v.searchArchive(search, w.GetIndex()) // a proof reports why it is unknown
-		}
-	}
-	if req.GetAskL1() {
-		v.markPaid(ctx, resp)
-	}
-	return resp, nil
-}
-
 // headOf returns the furthest head that has reached a batch.
 func (v *verifyService) headOf(n uint64) pb.Head {
 	return cmp.Or(furthestHead(v.cfg.Machine.Status().Heads, n), pb.Head_HEAD_SEALED)
 }
 
-// batchOfWithdrawal returns the batch n that holds a withdrawal, or 0 if this replica does not know it. atMost is the newest
-// batch that may hold it, or 0 if none does.
-func (v *verifyService) batchOfWithdrawal(index uint64) (n, atMost uint64) {
+// retainedBatchOf returns the batch n that holds a withdrawal, or 0 if this replica has released it. atMost is the
+// newest batch that may hold it, or 0 if none does.
+func (v *verifyService) retainedBatchOf(index uint64) (n, atMost uint64) {
 	for n = v.cfg.Machine.Position().Batch; n > 0; n-- {
 		b, err := v.cfg.Machine.SealedHeader(n)
-		if err != nil { // released
-			return v.notedBatch(index), n
+		if err != nil {
+			return 0, n
 		}
 		if b.FirstWithdrawal <= index {
 			return n, n
@@ -108,14 +53,24 @@ func (v *verifyService) batchOfWithdrawal(index uint64) (n, atMost uint64) {
 	return 0, min(1, v.cfg.Machine.Position().Batch) // a published checkpoint of batch 1 does not count its withdrawals
 }
 
-// notedBatch returns the batch that the replica's file has for a withdrawal, or 0. A number that a rollback has removed
-// does not count, because the replica may have missed the batch that took it, during a replay or before a snapshot.
-func (v *verifyService) notedBatch(index uint64) uint64 {
-	n := v.withdrawals.batchOf(index)
-	if removalsOf(v.cfg.Machine.Cursor(), n) > 0 {
-		return 0
+// batchOfWithdrawal finds the batch of a withdrawal among the retained ones, in the replica's file, or in the archive.
+func (v *verifyService) batchOfWithdrawal(ctx context.Context, index uint64) (uint64, error) {
+	n, atMost := v.retainedBatchOf(index)
+	if n > 0 {
+		return n, nil
 	}
-	return n
+	if atMost == 0 {
+		return 0, withdrawalNotFound(index)
+	}
+	record, err := v.withdrawalRecord(ctx, index)
+	if n = v.withdrawals.find(record, v.cfg.Machine.Cursor().Rollbacks()).batch; n > 0 || err != nil {
+		return n, err
+	}
+	if n, err = v.searchArchive(ctx, index); err != nil {
+		return 0, cmp.Or(ctx.Err(), fail(wire.ReasonVersionReleased,
+			"withdrawal %d is in a batch before %d, which cannot be found: %v", index, atMost+1, err))
+	}
+	return n, nil
 }
 
 // searchArchive finds the batch of a withdrawal that this replica has not seen sealed.
@@ -152,10 +107,17 @@ func (v *verifyService) ProveWithdrawal(
 func (v *verifyService) proveWithdrawal(
 	ctx context.Context, req *pb.ProveWithdrawalRequest,
 ) (*pb.ProveWithdrawalResponse, error) {
-	header, ws, err := v.withdrawalsOf(ctx, req.GetIndex(), req.GetBatch())
+	n, err := req.GetBatch(), error(nil)
+	if n == 0 {
+		if n, err = v.batchOfWithdrawal(ctx, req.GetIndex()); err != nil {
+			return nil, err
+		}
+	}
+	b, err := v.withdrawalsOf(ctx, req.GetIndex(), n)
 	if err != nil {
 		return nil, err
 	}
+	header, ws := b.header, b.list
 	position := slices.IndexFunc(ws, func(w batch.Withdrawal) bool { return w.Index == req.GetIndex() })
 	if position < 0 {
 		return nil, withdrawalNotFound(req.GetIndex())
@@ -176,39 +138,33 @@ func (v *verifyService) proveWithdrawal(
 	}, nil
 }
 
-// withdrawalsOf returns the withdrawals of the batch that holds a given one. The batch is one that this replica keeps, or one
+// batchWithdrawals is a batch with all of its withdrawals.
+type batchWithdrawals struct {
+	header  batch.Header
+	list    []batch.Withdrawal
+	payload []byte // nil if only a published checkpoint has the list
+}
+
+// withdrawalsOf returns batch n, which should hold a given withdrawal. The batch is one that this replica keeps, or one
 // in the archive whose header hash L1 has.
-func (v *verifyService) withdrawalsOf(ctx context.Context, index, n uint64) (batch.Header, []batch.Withdrawal, error) {
-	if n == 0 {
-		var atMost uint64
-		if n, atMost = v.batchOfWithdrawal(index); atMost == 0 {
-			return batch.Header{}, nil, withdrawalNotFound(index)
-		}
-		if n == 0 {
-			var err error
-			if n, err = v.searchArchive(ctx, index); err != nil {
-				return batch.Header{}, nil, cmp.Or(ctx.Err(), fail(wire.ReasonVersionReleased,
-					"withdrawal %d is in a batch before %d, which cannot be found: %v", index, atMost+1, err))
-			}
-		}
-	}
+func (v *verifyService) withdrawalsOf(ctx context.Context, index, n uint64) (b batchWithdrawals, _ error) {
 	kept, err := v.cfg.Machine.SealedHeader(n)
 	if err == nil && kept.Payload != nil {
-		ws, failed := kept.Withdrawals()
-		return kept.Header, ws, failed
+		b.header, b.payload = kept.Header, kept.Payload
+		b.list, err = kept.Withdrawals()
+		return b, err
 	}
 	if err != nil && !errors.Is(err, fsm.ErrVersionReleased) {
-		return batch.Header{}, nil, err
+		return b, err
 	}
-	header, payload, err := v.archivedBatch(ctx, n)
-	if err != nil {
+	if b.header, b.payload, err = v.archivedBatch(ctx, n); err != nil {
 		if listed, ws := v.listedWithdrawals(ctx, index); len(ws) > 0 && listed.Number == n {
-			return listed, ws, nil
+			return batchWithdrawals{header: listed, list: ws}, nil
 		}
-		return batch.Header{}, nil, err
+		return b, err
 	}
-	ws, err := v.archivedWithdrawals(ctx, &header, payload, index)
-	return header, ws, err
+	b.list, err = v.archivedWithdrawals(ctx, &b.header, b.payload, index)
+	return b, err
 }
 
 // listedWithdrawals returns the batch of a withdrawal as a published checkpoint has listed it, if one has.
@@ -226,19 +182,19 @@ func (v *verifyService) listedWithdrawals(ctx context.Context, index uint64) (h 
 }
 
 // archivedBatch reads the header and the payload of batch n from the archive, by the header hash that L1 has.
-func (s *Server) archivedBatch(ctx context.Context, n uint64) (batch.Header, []byte, error) {
-	if s.cfg.L1 == nil || s.cfg.Archive == nil {
+func (v *verifyService) archivedBatch(ctx context.Context, n uint64) (batch.Header, []byte, error) {
+	if v.cfg.L1 == nil || v.cfg.Archive == nil {
 		return batch.Header{}, nil, fail(wire.ReasonVersionReleased,
 			"batch %d is no longer kept here, and this replica has no L1 and archive to read it from", n)
 	}
-	anchored, err := s.cfg.L1.Anchored(ctx, n)
+	anchored, err := v.cfg.L1.Anchored(ctx, n)
 	if err != nil {
 		return batch.Header{}, nil, fail(wire.ReasonUnavailableL1, "L1 could not be asked for batch %d: %v", n, err)
 	}
 	if !anchored.Committed {
 		return batch.Header{}, nil, fail(wire.ReasonNotFound, "L1 does not hold batch %d", n)
 	}
-	header, payload, err := s.cfg.Archive.Archived(ctx, anchored.HeaderHash)
+	header, payload, err := v.cfg.Archive.Archived(ctx, anchored.HeaderHash)
 	if err != nil {
 		return batch.Header{}, nil, fail(wire.ReasonVersionReleased,
 			"batch %d could not be read from the archive: %v", n, err)

@@ -28,6 +28,7 @@ func newKeyedWorld(t *testing.T) *keyedWorld {
 	c := &soloCluster{machine: fsm.New(fsm.Config{NodeID: "n1"}), ms: 1}
 	t.Cleanup(c.machine.Close)
 	s := &Server{cfg: Config{Cluster: c, Machine: c.machine}, heads: newHeadLog(4), contact: newLeaderContact()}
+	s.reader = newStateReader(&s.cfg)
 	w := &keyedWorld{sequencerService: &sequencerService{Server: s}, t: t, cluster: c}
 	limits := command.DefaultLimits()
 	limits.Sessions, limits.RecentVersions = 8, 1

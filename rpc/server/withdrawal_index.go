@@ -5,45 +5,41 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
-	"io"
 	"log/slog"
 	"os"
-	"sort"
-	"sync"
+	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/effects"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// The state keeps every withdrawal for ever, but not its batch, which a claim needs. Replicas release batches soon after they
-// are final. So each replica notes in a file which withdrawals a batch holds, while it still has the batch. The file is
-// only a cache: for a batch that it lacks, as after a snapshot or a recovery, the replica searches the archive.
+// The state keeps every withdrawal for ever, but neither its batch nor the account that it debited. Replicas release
+// batches soon after they are final. So each replica notes both in a file while it still has the batch. The file is
+// only a cache: for a withdrawal that it lacks, as after a snapshot or a recovery, the replica reads the archive.
+//
+// The note of withdrawal i is at byte i * noteBytes:
+//
+//	batch u64 | account u64 | rollbacks so far << 1 | 1 if it debited that account, u32 | CRC-32
+//
+// The checksum also covers the state's record, so a note never fits another withdrawal that took the index.
+const noteBytes = 24
 
-// withdrawalsOfBatch is one record of the file: 8 bytes batch, 8 bytes first index, 4 bytes count, CRC-32 of those.
-type withdrawalsOfBatch struct {
-	batch, first uint64
-	count        uint32
+// withdrawalSource says where a withdrawal came from.
+type withdrawalSource struct {
+	batch   uint64
+	account *uint64 // nil if it is unknown, and for a returned deposit
+	whole   bool    // the batch's payload has been read, so a nil account means a returned deposit
 }
 
-const indexRecordBytes = 24
-
-func (w withdrawalsOfBatch) append(b []byte) []byte {
-	begin := len(b)
-	b = binary.BigEndian.AppendUint64(b, w.batch)
-	b = binary.BigEndian.AppendUint64(b, w.first)
-	b = binary.BigEndian.AppendUint32(b, w.count)
-	return binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b[begin:]))
-}
-
-// withdrawalIndex is the file, whose records are sorted by batch and by index alike.
+// withdrawalIndex is the file. Its methods may be called concurrently.
 type withdrawalIndex struct {
-	mu    sync.Mutex // guards the fields below
-	file  *os.File   // nil if no batches are noted
-	count int        // of records
-	next  uint64     // batch after the newest one that was seen
-	first uint64     // index of the newest batch's first withdrawal, or of the next withdrawal if the batch has none
+	file *os.File // nil if nothing is noted
 }
 
-// openWithdrawalIndex opens or makes the file. With an empty path no batches are noted.
+// openWithdrawalIndex opens or makes the file. With an empty path nothing is noted.
 func openWithdrawalIndex(path string) (*withdrawalIndex, error) {
 	if path == "" {
 		return &withdrawalIndex{}, nil
@@ -52,12 +48,7 @@ func openWithdrawalIndex(path string) (*withdrawalIndex, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the record of withdrawals' batches: %w", err)
 	}
-	size, err := f.Seek(0, io.SeekEnd)
-	if err != nil {
-		_ = f.Close()
-		return nil, fmt.Errorf("read the record of withdrawals' batches: %w", err)
-	}
-	return &withdrawalIndex{file: f, count: int(size / indexRecordBytes)}, nil
+	return &withdrawalIndex{file: f}, nil
 }
 
 // run notes the batches that the machine seals, until ctx ends.
@@ -65,107 +56,102 @@ func (w *withdrawalIndex) run(ctx context.Context, m Machine, log *slog.Logger) 
 	if w.file == nil {
 		return nil
 	}
-	told := func(err error) {
+	note := func(n uint64) (kept bool) {
+		rollbacks := len(m.Cursor().Rollbacks()) // first, so that a rollback in between voids the notes
+		b, err := m.SealedHeader(n)
+		if kept = err == nil; !kept || b.Payload == nil || b.Header.WithdrawalsRoot == batch.WithdrawalsRoot(nil) {
+			return kept
+		}
+		all, err := withdrawalsIn(b.Payload, b.FirstWithdrawal)
+		if err == nil {
+			err = w.note(n, rollbacks, all)
+		}
 		if err != nil {
 			log.WarnContext(ctx, "batches of withdrawals are not noted", "error", err)
 		}
+		return true
 	}
-	return follow(ctx, m, func() { told(w.rescan(m)) }, func(ev fsm.Event) {
+	noteRetained := func() {
+		for n := m.Position().Batch; n > 0 && note(n); {
+			n--
+		}
+	}
+	return follow(ctx, m, noteRetained, func(ev fsm.Event) {
 		switch e := ev.(type) {
 		case fsm.Sealed:
-			if b, err := m.SealedHeader(e.Batch); err == nil { // otherwise a rollback's event follows
-				told(w.addBatch(b.Header.Number, b.FirstWithdrawal))
-			}
-		case fsm.RolledBack, fsm.Restored:
-			told(w.rescan(m))
+			note(e.Batch)
+		case fsm.Restored:
+			noteRetained()
 		}
 	})
 }
 
-// rescan looks at all batches that the machine keeps: they may be new, or sealed again after a rollback.
-func (w *withdrawalIndex) rescan(m Machine) error {
-	oldest := m.Position().Batch + 1
-	for oldest > 1 {
-		if _, err := m.SealedHeader(oldest - 1); err != nil {
-			break
-		}
-		oldest--
-	}
-	w.mu.Lock()
-	w.next = 0 // the oldest batch may be that of a published checkpoint, which says nothing of the batch before it
-	w.mu.Unlock()
-	for n := oldest; ; n++ {
-		b, err := m.SealedHeader(n)
-		if err != nil {
-			return nil //nolint:nilerr // batch n is not sealed yet: its event follows
-		}
-		if err = w.addBatch(n, b.FirstWithdrawal); err != nil {
-			return err
+// withdrawalsIn lists those of a payload, whose first one has an index.
+func withdrawalsIn(payload []byte, first uint64) (all []effects.Withdrawal, _ error) {
+	ts, err := batch.DecodePayload(payload, batch.DefaultLimits())
+	for i := range ts {
+		if ts[i].Withdraws() {
+			all = append(all, effects.WithdrawalOf(&ts[i], first+uint64(len(all))))
 		}
 	}
+	return all, err
 }
 
-// addBatch takes the newest batch. The index of its first withdrawal says how many withdrawals the batch before it holds.
-// While a replica replays its log, it meets the same records again, and they stay. A different record of the same batch comes
-// from a history that was rolled back: addBatch removes it and all records after it.
-func (w *withdrawalIndex) addBatch(batch, first uint64) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	known := batch == w.next && first >= w.first
-	before := withdrawalsOfBatch{batch: batch - 1, first: w.first, count: uint32(first - w.first)}
-	w.next, w.first = batch+1, first
-	if !known {
+func sourceOf(n uint64, w *effects.Withdrawal) withdrawalSource {
+	s := withdrawalSource{batch: n, whole: true}
+	if w.Reason != effects.ReasonReturn {
+		s.account = &w.Account
+	}
+	return s
+}
+
+// note records the withdrawals of batch n, as it was after so many rollbacks.
+func (w *withdrawalIndex) note(n uint64, rollbacks int, all []effects.Withdrawal) error {
+	if w.file == nil || len(all) == 0 {
 		return nil
 	}
-	i := sort.Search(w.count, func(i int) bool {
-		r, _ := w.at(i)
-		return r.batch >= before.batch
-	})
-	if i < w.count {
-		if r, ok := w.at(i); ok && (r == before || before.count == 0 && r.batch > before.batch) {
-			return nil
+	notes := make([]byte, 0, len(all)*noteBytes)
+	for i := range all {
+		marks := uint32(rollbacks) << 1
+		if sourceOf(n, &all[i]).account != nil {
+			marks |= 1
 		}
-		if err := w.file.Truncate(int64(i) * indexRecordBytes); err != nil {
-			return fmt.Errorf("shorten the record of withdrawals' batches: %w", err)
-		}
-		w.count = i
+		b := binary.BigEndian.AppendUint64(notes[len(notes):], n)
+		b = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(b, all[i].Account), marks)
+		notes = append(notes, binary.BigEndian.AppendUint32(b, noteChecksum(b, all[i].Withdrawal))...)
 	}
-	if before.count == 0 {
-		return nil
-	}
-	if _, err := w.file.WriteAt(before.append(nil), int64(i)*indexRecordBytes); err != nil {
+	if _, err := w.file.WriteAt(notes, int64(all[0].Index)*noteBytes); err != nil {
 		return fmt.Errorf("write the record of withdrawals' batches: %w", err)
 	}
-	w.count = i + 1
 	return nil
 }
 
-// at reads record i, and reports whether its checksum is right.
-func (w *withdrawalIndex) at(i int) (withdrawalsOfBatch, bool) {
-	var b [indexRecordBytes]byte
-	if _, err := w.file.ReadAt(b[:], int64(i)*indexRecordBytes); err != nil {
-		return withdrawalsOfBatch{}, false
-	}
-	r := withdrawalsOfBatch{batch: binary.BigEndian.Uint64(b[:]), first: binary.BigEndian.Uint64(b[8:]), count: binary.BigEndian.Uint32(b[16:])}
-	return r, crc32.ChecksumIEEE(b[:20]) == binary.BigEndian.Uint32(b[20:])
+func noteChecksum(note []byte, w state.Withdrawal) uint32 {
+	b := binary.BigEndian.AppendUint64(append(make([]byte, 0, 64), note...), w.Index)
+	b = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(b, w.Asset), w.Amount)
+	return crc32.ChecksumIEEE(append(b, w.Address[:]...))
 }
 
-// batchOf returns the batch that holds a withdrawal, 0 if the file does not have it.
-func (w *withdrawalIndex) batchOf(index uint64) uint64 {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	i := sort.Search(w.count, func(i int) bool {
-		r, _ := w.at(i)
-		return r.first+uint64(r.count) > index
-	})
-	if i == w.count {
-		return 0
+// find returns the source of a withdrawal of the state; zero if it has no note. A note does not count if a later
+// rollback has removed its batch, because the replica may have missed the batch that took the number.
+func (w *withdrawalIndex) find(record state.Withdrawal, rollbacks []cursor.RollbackRecord) withdrawalSource {
+	var b [noteBytes]byte
+	if w.file == nil {
+		return withdrawalSource{}
 	}
-	r, ok := w.at(i)
-	if !ok || r.first > index {
-		return 0
+	_, err := w.file.ReadAt(b[:], int64(record.Index)*noteBytes)
+	if err != nil || noteChecksum(b[:20], record) != binary.BigEndian.Uint32(b[20:]) {
+		return withdrawalSource{}
 	}
-	return r.batch
+	s, marks := withdrawalSource{batch: binary.BigEndian.Uint64(b[:]), whole: true}, binary.BigEndian.Uint32(b[16:])
+	later := rollbacks[min(int(marks>>1), len(rollbacks)):]
+	if slices.ContainsFunc(later, func(r cursor.RollbackRecord) bool { return r.To < s.batch }) {
+		return withdrawalSource{}
+	}
+	if marks&1 == 1 {
+		s.account = new(binary.BigEndian.Uint64(b[8:]))
+	}
+	return s
 }
 
 func (w *withdrawalIndex) close() error {

@@ -26,6 +26,8 @@ var addedFields = map[string]string{
 	"OpenSessionRequest.continue_after_rollback":   "it lets a session continue unless stop_on_rollback is set",
 	"ResumeSessionRequest.continue_after_rollback": "it lets a session continue unless stop_on_rollback is set",
 
+	"ListWithdrawalsRequest.account?": "it lists those of all accounts, and names no account, which callers can see",
+
 	"ResumeRequest.consent":    "it asks for no consent, so no caller has one to send; the changelog says so",
 	"ReconcileRequest.consent": "it asks for no consent, so no caller has one to send; the changelog says so",
 

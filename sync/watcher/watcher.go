@@ -317,3 +317,6 @@ func (w *Watcher) Claims() *archive.Claims {
 	}
 	return archive.NewClaims(w.config.Contract, w.Archive(), w.config.Source)
 }
+
+// Catalog returns a finder for the final batches that the watcher's machine has released.
+func (w *Watcher) Catalog() *archive.Catalog { return archive.NewCatalog(w.config.Contract, w.set) }

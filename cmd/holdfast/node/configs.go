@@ -117,6 +117,7 @@ func (p *parts) newServer(o Options) (*server.Server, error) {
 	var contract *layer1.Contract
 	if l.l1 != nil {
 		contract = layer1.NewContract(l.l1.Client, l.l1.Contract)
+		sc.Catalog = archive.NewCatalog(contract, l.da)
 	}
 	sc.Archive, sc.History = archive.NewClaims(contract, l.da.Archive()), l.da.Archive()
 	if l.anchors != nil {

@@ -180,7 +180,7 @@ func (w *watcherNode) serve(ctx context.Context) error {
 	api, err := server.New(server.Config{
 		NodeID: watcherID, Follower: w.follower, Machine: machine, L1: w.anchors, Archive: w.follower.Claims(),
 		Withdrawals: filepath.Join(w.Dir, "withdrawals"), Money: w.money, TokenSymbol: w.tokenSymbol,
-		Observe: metrics, Version: w.Version, Logger: w.Logger,
+		Catalog: w.follower.Catalog(), Observe: metrics, Version: w.Version, Logger: w.Logger,
 	})
 	if err != nil {
 		return err

@@ -57,7 +57,7 @@ export function BatchView({ number, policy }: { number: number, policy?: string 
   const { value: batch, error } = usePoll(`batch ${number}`, 1000, async ({ signal }) => {
     // A final batch never changes, and once it is released each call would cost a read of L1 and of the archive.
     if (last.current?.number === BigInt(number) && last.current.head === Head.FINALIZED) return last.current
-    const request = { number: BigInt(number), archived: true, read }
+    const request = { number: BigInt(number), read }
     return last.current = (await api.state.getBatch(request, { signal })).batch
   })
   const link = (n: number, rel?: string) => (

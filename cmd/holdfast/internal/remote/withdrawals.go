@@ -2,6 +2,7 @@ package remote
 
 import (
 	"context"
+	"errors"
 
 	"google.golang.org/protobuf/proto"
 
@@ -28,9 +29,15 @@ func EachWithdrawalPage(
 		}
 		found := page.GetWithdrawals()
 		seen += uint32(len(found))
-		if err = fn(page); err != nil || len(found) < int(req.GetLimit()) || seen == all.GetLimit() {
+		if req.Account != nil && len(found) > 0 && found[0].Account == nil {
+			return errors.New("this replica is of an earlier release, which cannot list withdrawals by account")
+		}
+		ended := len(found) < int(req.GetLimit()) && page.Next == nil
+		if err = fn(page); err != nil || ended || seen > 0 && seen == all.GetLimit() {
 			return err
 		}
-		req.First = found[len(found)-1].GetIndex() + 1
+		if req.First = page.GetNext(); page.Next == nil {
+			req.First = found[len(found)-1].GetIndex() + 1
+		}
 	}
 }

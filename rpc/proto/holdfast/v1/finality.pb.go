@@ -101,7 +101,7 @@ type Finality struct {
 	Batch uint64 `protobuf:"varint,3,opt,name=batch,proto3" json:"batch,omitempty"`
 	// Number of the accepted transition in the whole history; 0 if rejected or not known.
 	AcceptedSequence uint64 `protobuf:"varint,4,opt,name=accepted_sequence,json=acceptedSequence,proto3" json:"accepted_sequence,omitempty"`
-	// Hash of the batch's header, 32 bytes; empty before the seal, and after the replica has dropped the batch's record.
+	// Hash of the batch's header, 32 bytes; empty before the seal, and for an old batch while L1 does not answer.
 	HeaderHash []byte `protobuf:"bytes,5,opt,name=header_hash,json=headerHash,proto3" json:"header_hash,omitempty"`
 	// Number of rollbacks that removed a transition or a batch with this number. The cluster reuses these numbers after a
 	// rollback, but never a submission's (session, sequence).

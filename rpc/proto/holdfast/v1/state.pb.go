@@ -2200,8 +2200,7 @@ type GetBatchRequest struct {
 	Number uint64 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
 	// The state to read; not ANCHORED.
 	Read *ReadOptions `protobuf:"bytes,2,opt,name=read,proto3" json:"read,omitempty"`
-	// If the replica has released the batch, it reads the header from the archive, by the hash that L1 holds. The batch
-	// then has only the header's fields and its head.
+	// Has no effect: a replica reads every batch that it has released from the archive and L1.
 	Archived      bool `protobuf:"varint,3,opt,name=archived,proto3" json:"archived,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2316,7 +2315,7 @@ func (x *GetBatchResponse) GetPosition() *Position {
 // ListBatchesRequest names a run of batches.
 type ListBatchesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Newest batch wanted; 0 for the newest sealed.
+	// Newest batch wanted. With 0, the list begins at the newest sealed batch and has only what the replica keeps in memory.
 	Newest uint64 `protobuf:"varint,1,opt,name=newest,proto3" json:"newest,omitempty"`
 	// Maximum number of batches, up to 1000; 0 for 20.
 	Limit uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
@@ -2377,7 +2376,7 @@ func (x *ListBatchesRequest) GetRead() *ReadOptions {
 	return nil
 }
 
-// ListBatchesResponse is the batches that this replica still keeps.
+// ListBatchesResponse is the batches.
 type ListBatchesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Batches, newest first.

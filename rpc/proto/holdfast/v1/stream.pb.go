@@ -578,7 +578,7 @@ type AcceptedTransition struct {
 	// order's id, a cancel-all is one cancel for each order, and an order that cannot rest has no client id.
 	Transition *Transition `protobuf:"bytes,2,opt,name=transition,proto3" json:"transition,omitempty"`
 	// What it did, if the request asked for receipts. Session, sequence and index are not set. Its time, and that of
-	// its fills, is the time of the batch's first transition.
+	// its fills, is 0 if the batch has no annex, as below minimum version 6.
 	Receipt       *Receipt `protobuf:"bytes,3,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -2732,7 +2732,7 @@ type Fill struct {
 	// Client id of the order that rested; 0 for none.
 	MakerClientOrderId uint64 `protobuf:"varint,12,opt,name=maker_client_order_id,json=makerClientOrderId,proto3" json:"maker_client_order_id,omitempty"`
 	// Client id of the order that came in; 0 for none. Payloads omit the client id of an order that cannot rest, so it is
-	// 0 too where such a fill is computed from a payload: in Follow, and in a batch that is adopted from L1.
+	// 0 too for such a fill in a batch that has no annex, such as one that is adopted from L1.
 	TakerClientOrderId uint64 `protobuf:"varint,13,opt,name=taker_client_order_id,json=takerClientOrderId,proto3" json:"taker_client_order_id,omitempty"`
 	// Size of the maker's order that rests after the trade; 0 if the order has left the book.
 	MakerRemaining uint64 `protobuf:"varint,14,opt,name=maker_remaining,json=makerRemaining,proto3" json:"maker_remaining,omitempty"`

@@ -529,8 +529,7 @@ type ProveResponse struct {
 	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
 	// Hash of the batch's header, 32 bytes.
 	HeaderHash []byte `protobuf:"bytes,3,opt,name=header_hash,json=headerHash,proto3" json:"header_hash,omitempty"`
-	// The header, 274 bytes; empty if the replica no longer keeps it. It contains the root, and one call to L1 confirms its
-	// hash.
+	// The header, 274 bytes; empty before the first batch. It contains the root, and one call to L1 confirms its hash.
 	Header        []byte `protobuf:"bytes,4,opt,name=header,proto3" json:"header,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1827,12 +1826,15 @@ type Withdrawal struct {
 	Address []byte `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"`
 	// Amount.
 	Amount uint64 `protobuf:"varint,4,opt,name=amount,proto3" json:"amount,omitempty"`
-	// Batch that holds it; 0 if this replica does not know, because it was restored from a later snapshot.
+	// Batch that holds it; 0 if this replica has not found it in the archive in time.
 	Batch uint64 `protobuf:"varint,5,opt,name=batch,proto3" json:"batch,omitempty"`
 	// Furthest head that has reached the batch.
 	Head Head `protobuf:"varint,6,opt,name=head,proto3,enum=holdfast.v1.Head" json:"head,omitempty"`
 	// Whether the contract has paid it, at L1's newest block; only if the request sets ask_l1, and L1 answers.
-	Paid          *bool `protobuf:"varint,7,opt,name=paid,proto3,oneof" json:"paid,omitempty"`
+	Paid *bool `protobuf:"varint,7,opt,name=paid,proto3,oneof" json:"paid,omitempty"`
+	// In a list: the account that it debited. Not set for a returned deposit, or if the replica has not found the batch's
+	// transitions in time.
+	Account       *uint64 `protobuf:"varint,8,opt,name=account,proto3,oneof" json:"account,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1916,6 +1918,13 @@ func (x *Withdrawal) GetPaid() bool {
 	return false
 }
 
+func (x *Withdrawal) GetAccount() uint64 {
+	if x != nil && x.Account != nil {
+		return *x.Account
+	}
+	return 0
+}
+
 // ListWithdrawalsRequest selects a page of withdrawals.
 type ListWithdrawalsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1926,7 +1935,9 @@ type ListWithdrawalsRequest struct {
 	// At most this many, up to 1000; 0 for 100.
 	Limit uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
 	// Has the replica ask L1 which of them are paid.
-	AskL1         bool `protobuf:"varint,4,opt,name=ask_l1,json=askL1,proto3" json:"ask_l1,omitempty"`
+	AskL1 bool `protobuf:"varint,4,opt,name=ask_l1,json=askL1,proto3" json:"ask_l1,omitempty"`
+	// Only those that debited this account; 0 is the fee account. The page may then end early: continue at its `next`.
+	Account       *uint64 `protobuf:"varint,5,opt,name=account,proto3,oneof" json:"account,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1989,6 +2000,13 @@ func (x *ListWithdrawalsRequest) GetAskL1() bool {
 	return false
 }
 
+func (x *ListWithdrawalsRequest) GetAccount() uint64 {
+	if x != nil && x.Account != nil {
+		return *x.Account
+	}
+	return 0
+}
+
 // ListWithdrawalsResponse are the withdrawals.
 type ListWithdrawalsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1997,7 +2015,9 @@ type ListWithdrawalsResponse struct {
 	// State they were read from.
 	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
 	// With ask_l1: why L1 could not say which are paid.
-	L1Error       *string `protobuf:"bytes,3,opt,name=l1_error,json=l1Error,proto3,oneof" json:"l1_error,omitempty"`
+	L1Error *string `protobuf:"bytes,3,opt,name=l1_error,json=l1Error,proto3,oneof" json:"l1_error,omitempty"`
+	// With account: the index to give as `first` for the next page. Not set if the list has ended.
+	Next          *uint64 `protobuf:"varint,4,opt,name=next,proto3,oneof" json:"next,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2051,6 +2071,13 @@ func (x *ListWithdrawalsResponse) GetL1Error() string {
 		return *x.L1Error
 	}
 	return ""
+}
+
+func (x *ListWithdrawalsResponse) GetNext() uint64 {
+	if x != nil && x.Next != nil {
+		return *x.Next
+	}
+	return 0
 }
 
 // ProveWithdrawalRequest names a withdrawal.
@@ -2315,7 +2342,7 @@ const file_holdfast_v1_verify_proto_rawDesc = "" +
 	"\x04core\x18\x01 \x01(\tR\x04core\x12\x14\n" +
 	"\x05batch\x18\x02 \x01(\x04R\x05batch\x12\x14\n" +
 	"\x05equal\x18\x03 \x01(\bR\x05equal\x12\x17\n" +
-	"\atime_ms\x18\x04 \x01(\x03R\x06timeMs\"\xc9\x01\n" +
+	"\atime_ms\x18\x04 \x01(\x03R\x06timeMs\"\xf4\x01\n" +
 	"\n" +
 	"Withdrawal\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
@@ -2324,18 +2351,26 @@ const file_holdfast_v1_verify_proto_rawDesc = "" +
 	"\x06amount\x18\x04 \x01(\x04R\x06amount\x12\x14\n" +
 	"\x05batch\x18\x05 \x01(\x04R\x05batch\x12%\n" +
 	"\x04head\x18\x06 \x01(\x0e2\x11.holdfast.v1.HeadR\x04head\x12\x17\n" +
-	"\x04paid\x18\a \x01(\bH\x00R\x04paid\x88\x01\x01B\a\n" +
-	"\x05_paid\"u\n" +
+	"\x04paid\x18\a \x01(\bH\x00R\x04paid\x88\x01\x01\x12\x1d\n" +
+	"\aaccount\x18\b \x01(\x04H\x01R\aaccount\x88\x01\x01B\a\n" +
+	"\x05_paidB\n" +
+	"\n" +
+	"\b_account\"\xa0\x01\n" +
 	"\x16ListWithdrawalsRequest\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\fR\aaddress\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x04R\x05first\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x15\n" +
-	"\x06ask_l1\x18\x04 \x01(\bR\x05askL1\"\xb4\x01\n" +
+	"\x06ask_l1\x18\x04 \x01(\bR\x05askL1\x12\x1d\n" +
+	"\aaccount\x18\x05 \x01(\x04H\x00R\aaccount\x88\x01\x01B\n" +
+	"\n" +
+	"\b_account\"\xd6\x01\n" +
 	"\x17ListWithdrawalsResponse\x129\n" +
 	"\vwithdrawals\x18\x01 \x03(\v2\x17.holdfast.v1.WithdrawalR\vwithdrawals\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12\x1e\n" +
-	"\bl1_error\x18\x03 \x01(\tH\x00R\al1Error\x88\x01\x01B\v\n" +
-	"\t_l1_error\"D\n" +
+	"\bl1_error\x18\x03 \x01(\tH\x00R\al1Error\x88\x01\x01\x12\x17\n" +
+	"\x04next\x18\x04 \x01(\x04H\x01R\x04next\x88\x01\x01B\v\n" +
+	"\t_l1_errorB\a\n" +
+	"\x05_next\"D\n" +
 	"\x16ProveWithdrawalRequest\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
 	"\x05batch\x18\x02 \x01(\x04R\x05batch\"\xb3\x01\n" +
@@ -2493,6 +2528,7 @@ func file_holdfast_v1_verify_proto_init() {
 		(*RecordKey_Order)(nil),
 	}
 	file_holdfast_v1_verify_proto_msgTypes[22].OneofWrappers = []any{}
+	file_holdfast_v1_verify_proto_msgTypes[23].OneofWrappers = []any{}
 	file_holdfast_v1_verify_proto_msgTypes[24].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

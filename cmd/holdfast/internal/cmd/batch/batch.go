@@ -65,10 +65,9 @@ func newBatchShow(a *app.App) *cobra.Command {
 		Args:        cli.ExactArgs("NUMBER"),
 		Annotations: cli.Traits(cli.OnlyReads),
 		Long: `Show prints a batch as a replica has it: its header, the places of its payload,
-and the transactions that commit and verify it. With --config it also asks L1 and
-every DA provider of that configuration itself, and trusts no replica. Replicas do
-not keep old batches: Show reads those from L1 and the archive alone, with
---config or else the context's configuration.`,
+and the transactions that commit and verify it. A replica reads an old batch from the
+archive and L1. With --config the command also asks L1 and every DA provider of that
+configuration itself, and trusts no replica.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			n, err := arg.BatchNumber(args[0])
 			if err != nil {

@@ -21,7 +21,7 @@ import (
 )
 
 const subjectHelp = `SUBJECT is submission/SESSION/SEQUENCE, transition/NUMBER (the number of an accepted
-transition, from its receipt) or batch/NUMBER.`
+transition, from its receipt), order/ID, withdrawal/INDEX or batch/NUMBER. It may be of any age.`
 
 func newFinality(a *app.App) *cobra.Command {
 	var wait string
@@ -34,7 +34,7 @@ With --until the command returns when that head is reached. It exits with status
 rollback has removed the subject, or after --timeout. It exits with status 4 for a submission
 whose receipt its client has acknowledged: the cluster then forgets whether it was rejected.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			of, err := subjectNamed(args[0])
+			of, withdrawal, err := subjectNamed(args[0])
 			if err != nil {
 				return err
 			}
@@ -43,6 +43,11 @@ whose receipt its client has acknowledged: the cluster then forgets whether it w
 				return err
 			}
 			return a.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+				if withdrawal != nil {
+					if of, err = batchOfWithdrawal(ctx, c, *withdrawal); err != nil {
+						return err
+					}
+				}
 				resp, err := c.WaitFor(ctx, of, head)
 				if err == nil && of.GetSubmission() != nil && resp.GetFinality().GetAcceptedSequence() == 0 {
 					return &exitcode.Error{Code: exitcode.Unknown, Err: fmt.Errorf("%s was executed, but only its "+
@@ -56,26 +61,38 @@ whose receipt its client has acknowledged: the cluster then forgets whether it w
 	return c
 }
 
-func subjectNamed(name string) (*pb.FinalityRequest, error) {
+// subjectNamed returns the request for a subject, or else the index of a withdrawal.
+func subjectNamed(name string) (of *pb.FinalityRequest, withdrawal *uint64, _ error) {
 	parts := strings.Split(name, "/")
 	var numbers []uint64
 	for _, part := range parts[1:] {
 		n, err := literal.Uint(part, 64)
-		if err != nil || n == 0 {
-			return nil, exitcode.Usagef("%q names nothing: %q is not a number above 0\n%s", name, part, subjectHelp)
+		if err != nil || n == 0 && parts[0] != "withdrawal" {
+			return nil, nil, exitcode.Usagef("%q names nothing: %q is not a number above 0\n%s", name, part, subjectHelp)
 		}
 		numbers = append(numbers, n)
 	}
 	switch {
 	case parts[0] == "submission" && len(numbers) == 2:
-		return client.OfSubmission(numbers[0], numbers[1]), nil
-	case parts[0] == "transition" && len(numbers) == 1:
-		return client.OfAccepted(numbers[0]), nil
-	case parts[0] == "batch" && len(numbers) == 1:
-		return client.OfBatch(numbers[0]), nil
-	default:
-		return nil, exitcode.Usagef("%q names nothing\n%s", name, subjectHelp)
+		return client.OfSubmission(numbers[0], numbers[1]), nil, nil
+	case len(numbers) != 1:
+	case parts[0] == "transition", parts[0] == "order": // an order's id is the number of the transition that placed it
+		return client.OfAccepted(numbers[0]), nil, nil
+	case parts[0] == "batch":
+		return client.OfBatch(numbers[0]), nil, nil
+	case parts[0] == "withdrawal":
+		return nil, &numbers[0], nil
 	}
+	return nil, nil, exitcode.Usagef("%q names nothing\n%s", name, subjectHelp)
+}
+
+// batchOfWithdrawal returns the request for the batch that holds a withdrawal.
+func batchOfWithdrawal(ctx context.Context, c *client.Client, index uint64) (*pb.FinalityRequest, error) {
+	claim, err := c.ProveWithdrawal(ctx, index, 0)
+	if err != nil {
+		return nil, err
+	}
+	return client.OfBatch(claim.Header.Number), nil
 }
 
 // printFinality prints the known finality, even if the wait failed.
@@ -92,7 +109,7 @@ func printFinality(
 				output.Row(w, "header hash", hex.EncodeToString(f.GetHeaderHash()))
 			} else if f.GetHead() == pb.Head_HEAD_FINALIZED && f.GetBatch() > 0 {
 				output.Row(w, "header hash",
-					fmt.Sprintf("no longer kept: `holdfast batch show %d --config FILE` reads it from L1",
+					fmt.Sprintf("not found in time: `holdfast batch show %d` waits for L1",
 						f.GetBatch()))
 			}
 			if at := resp.GetHeads().GetAttested(); at > 0 && f.GetBatch() > 0 {

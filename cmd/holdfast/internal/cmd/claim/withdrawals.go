@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
+	"strconv"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
@@ -24,7 +25,7 @@ import (
 
 func newWithdrawalsList(a *app.App) *cobra.Command {
 	var address string
-	var first uint64
+	var first, account uint64
 	var limit uint32
 	c := &cobra.Command{
 		Use: "list", Short: "List withdrawals with the furthest head that reached each, and whether it is paid",
@@ -34,6 +35,9 @@ func newWithdrawalsList(a *app.App) *cobra.Command {
 			"transitions, whose withdrawals appear once it is sealed.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			req := &pb.ListWithdrawalsRequest{First: first, Limit: limit, AskL1: true}
+			if cmd.Flags().Changed("account") {
+				req.Account = &account
+			}
 			if address != "" {
 				req.Address = make([]byte, 20)
 				if err := arg.Address("--address", address, (*[20]byte)(req.GetAddress())); err != nil {
@@ -47,16 +51,19 @@ func newWithdrawalsList(a *app.App) *cobra.Command {
 			err = a.Print(output.Document(resp), func(w io.Writer) {
 				names := a.Shown(cmd.Context())
 				head := a.HeadNamer(cmd.Context())
-				output.Row(w, "WITHDRAWAL", "ASSET", "AMOUNT", "ADDRESS", "BATCH", "HEAD", "PAID")
+				output.Row(w, "WITHDRAWAL", "ASSET", "AMOUNT", "ADDRESS", "BATCH", "HEAD", "PAID", "ACCOUNT")
 				for _, x := range resp.GetWithdrawals() {
-					paid := "-"
+					paid, debited := "-", "-"
+					if x.Account != nil {
+						debited = strconv.FormatUint(x.GetAccount(), 10)
+					}
 					if x.Paid != nil {
 						paid = output.YesNo(x.GetPaid())
 					}
 					asset := names.Asset(x.GetAsset())
 					output.Row(w, x.GetIndex(), asset, asset.Format(x.GetAmount()),
 						"0x"+hex.EncodeToString(x.GetAddress()),
-						output.DashZero(x.GetBatch()), head(x.GetHead()), paid)
+						output.DashZero(x.GetBatch()), head(x.GetHead()), paid, debited)
 				}
 			})
 			if err == nil && resp.L1Error != nil {
@@ -66,6 +73,7 @@ func newWithdrawalsList(a *app.App) *cobra.Command {
 		},
 	}
 	c.Flags().StringVar(&address, "address", "", "only withdrawals to this L1 address")
+	c.Flags().Uint64Var(&account, "account", 0, "only withdrawals that debited this account")
 	c.Flags().Uint64Var(&first, "first", 0, "from this index on")
 	c.Flags().Uint32Var(&limit, "limit", 0, "most withdrawals to list (default: all)")
 	return c
@@ -84,6 +92,7 @@ func listWithdrawals(
 		}
 		return remote.EachWithdrawalPage(ctx, c, req, func(page *pb.ListWithdrawalsResponse) error {
 			proto.Merge(all, page)
+			all.Next = page.Next
 			return nil
 		})
 	})
