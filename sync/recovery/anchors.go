@@ -28,7 +28,7 @@ func (p *Plan) readAnchors(ctx context.Context) (committed uint64, err error) {
 	if err != nil {
 		return 0, fmt.Errorf("recovery: read the anchors: %w", err)
 	}
-	p.history, p.chain.Genesis = h, h.GenesisRoot
+	p.history, p.chain.Genesis, p.finalBlock = h, h.GenesisRoot, final.Number
 	r.L1Block, r.L1Last, r.Verified, r.Finalized = h.Block.Number, h.State.LastCommitted, h.State.LastVerified, verified
 	r.L1HeaderHash, r.L1Warning = hexOf(h.State.LastHash[:]), layer1.AgeWarning(h.Block.TimeMs)
 	for committed = h.After; committed < r.L1Last && h.Commit(committed+1).Block <= final.Number; {

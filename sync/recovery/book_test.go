@@ -110,7 +110,7 @@ func TestRecoverWhatBeganWithABook(t *testing.T) {
 				t.Errorf("to the book's root: %+v", plan.Report)
 			}
 			w.checkAnchoringGoesOn(w.recovered(dir))
-			w.spanOfAll()
+			w.spanOfAll(kind)
 		})
 	}
 }
@@ -136,17 +136,19 @@ func TestRecoverBeforeTheFirstBatch(t *testing.T) {
 }
 
 // spanOfAll recovers every batch as a span of time, whose first state is the book.
-func (w *world) spanOfAll() {
+func (w *world) spanOfAll(kind batch.PayloadKind) {
 	w.t.Helper()
 	out := filepath.Join(w.t.TempDir(), "range")
-	span, err := recovery.PlanSpan(w.t.Context(), w.config(""), 1, time.Now().UnixMilli()+1_000_000, out)
+	span, err := recovery.PlanSpan(w.t.Context(), w.config(""), spanOf(at(1), at(time.Now().UnixMilli()+1_000_000), out))
 	w.check(err)
 	r, err := span.Run(w.t.Context())
-	w.check(err)
+	if kind != batch.PayloadDiff || !errors.Is(err, recovery.ErrIncomplete) { // net differences give only the states
+		w.check(err)
+	}
 	if r.First != 1 || r.FromBatch != 0 {
 		w.t.Errorf("span %+v", r)
 	}
-	if _, err = os.Stat(filepath.Join(out, "0.state")); err != nil {
+	if _, err = os.Stat(filepath.Join(out, "opening_balances.csv")); err != nil {
 		w.t.Errorf("the book as the span's first state: %v", err)
 	}
 	plan, err := recovery.PlanDA(w.t.Context(), w.config(filepath.Join(w.t.TempDir(), "da")), w.m.Position().Root)

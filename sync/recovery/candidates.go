@@ -33,6 +33,7 @@ type candidate struct {
 	hash     [32]byte // of its newest sealed batch
 	inbox    state.Inbox
 	payloads retained
+	annexes  map[batch.Header][]byte
 	unfit    decide.Refusal // why it must not continue whole
 
 	lastUnsealedTrade uint64 // see lastTrade
@@ -76,10 +77,11 @@ func (p *Plan) load(ctx context.Context, c *candidate) (m *fsm.Machine, err erro
 		return nil, fmt.Errorf("recovery: %s has changed since it was read: stop its replica", c.name)
 	}
 	c.status, c.Remains, c.term, c.payloads = m.Status(), m.Remains(), c.held.entryTerm, retained{}
-	c.start.name, c.start.batch = c.name, c.status.Batch
+	c.start.name, c.start.batch, c.annexes = c.name, c.status.Batch, map[batch.Header][]byte{}
 	for _, h := range c.Batches {
 		if b, released := m.Sealed(h.Number); released == nil && h.PayloadKind == batch.PayloadTransitions {
 			c.payloads[b.Hash] = da.Object{Header: h, Payload: b.Payload}
+			c.annexes[h] = b.Annex
 		}
 		if h.Number == c.status.Batch {
 			c.hash = h.Hash()

@@ -58,7 +58,8 @@ func TestDryRunFindsLostPayloads(t *testing.T) {
 	if left, _ := os.ReadDir(filepath.Dir(dir)); len(left) > 0 {
 		t.Errorf("a check wrote %v", left)
 	}
-	span, err := recovery.PlanSpan(t.Context(), w.config(""), tip.Header.SealTimeMs, tip.Header.SealTimeMs, filepath.Join(t.TempDir(), "span"))
+	span, err := recovery.PlanSpan(t.Context(), w.config(""),
+		spanOf(after(tip.Header.Number-1), after(tip.Header.Number), filepath.Join(t.TempDir(), "span")))
 	w.check(err)
 	if err = span.Check(t.Context()); !errors.Is(err, da.ErrAbsent) || len(span.DryRun().Missing) != 2 {
 		t.Errorf("a span after the gaps: %v", err)
@@ -107,7 +108,8 @@ func TestDryRunAsksTheOtherProvider(t *testing.T) {
 // withdrawals stay. The two checkpoints stay too, even when all newer ones are ahead of L1.
 func TestPrunedPayloadsAreNotMissed(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
+	w := beginWorld(t, da.ProviderArchive, batch.PayloadTransitions, fsm.Annexes)
+	w.submit(setup()...)
 	sealed := []*fsm.SealedBatch{nil, w.batch(0)}
 	seal := func(kind command.Kind) {
 		one := command.Transition{Kind: command.Place, Market: 1, Account: 1, TIF: command.GTC, Price: 1000, Size: 10}
@@ -119,8 +121,12 @@ func TestPrunedPayloadsAreNotMissed(t *testing.T) {
 	}
 	there := func() (numbers []int) {
 		for n := 1; n < len(sealed); n++ {
-			if _, err := os.Stat(w.objectOf(sealed[n])); err == nil {
+			_, err := os.Stat(w.objectOf(sealed[n]))
+			if err == nil {
 				numbers = append(numbers, n)
+			}
+			if notes, _ := archive.ReadAnnex(t.Context(), w.set.Archive(), &sealed[n].Header); (notes != nil) != (err == nil) {
+				t.Errorf("batch %d has the annex %x, and its payload: %v", n, notes, err)
 			}
 		}
 		return numbers

@@ -1,6 +1,6 @@
 // Package recovery is the recovery manager: it brings back the state of a lost cluster. Every recovery is a [Request] to [NewPlan]: a goal, and the
 // sources that it may use. [PlanNewest] asks for every source, [PlanL1] for L1 and the DA providers, and [PlanDA] for
-// the archive alone. The package also reads and proves a span of time without touching the cluster ([PlanSpan]).
+// the archive alone. The package also proves and exports a span of history without touching the cluster ([PlanSpan]).
 //
 //	config := recovery.Config{Set: providers, Genesis: genesis, Directory: dir, Cluster: voters}
 //	plan, err := recovery.PlanDA(ctx, config, root) // with an L1: PlanNewest
@@ -41,7 +41,7 @@
 // whichever is further ahead. Without either, the loss is unknown. It is the loss of the last cluster that ran, whose
 // lineage need not be the contract's (holders.go). The report also names every state that has more than the result.
 //
-// A span of time is written into the work directory too, and gets its own name when it is whole and proved.
+// An export saves its states in the work directory too, but writes its tables in place.
 //
 // # Decisions
 //

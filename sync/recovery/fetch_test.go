@@ -19,7 +19,7 @@ func TestNoReaderNeedsAnIndex(t *testing.T) {
 			return err
 		},
 		"range": func(w *world) error {
-			span, err := recovery.PlanSpan(t.Context(), w.config(""), 0, w.ms, t.TempDir()+"/range")
+			span, err := recovery.PlanSpan(t.Context(), w.config(""), spanOf(at(0), at(w.ms), t.TempDir()+"/range"))
 			if err == nil {
 				_, err = span.Run(t.Context())
 			}

@@ -118,13 +118,13 @@ func oldPayloads(ctx context.Context, store *da.Archive, of []replay.Wanted, bef
 		case h.WithdrawalsRoot != none:
 			out.Withdrawing++
 		default:
-			old[hexOf(w.HeaderHash[:])] = true
+			old[hexOf(w.HeaderHash[:])], old[archive.AnnexName(&h)] = true, true
 			out.Batches, out.Last = out.Batches+1, w.Number
 		}
 	}
 	var names []string
 	err = store.Entries(ctx, "", func(e da.Entry) error {
-		if hash, _, _ := strings.Cut(e.Name, "."); old[hash] && da.IsBatch(e.Name) {
+		if hash, _, _ := strings.Cut(e.Name, "."); old[e.Name] || old[hash] && da.IsBatch(e.Name) {
 			names, out.Bytes = append(names, e.Name), out.Bytes+e.Bytes
 		}
 		return nil

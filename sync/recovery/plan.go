@@ -94,17 +94,18 @@ func (c Config) withDefaults() Config {
 type Plan struct {
 	Report Report
 
-	config  Config
-	work    workDir
-	request Request
-	refusal *RefusedError
-	span    bool           // it reads a span of time, so it inherits nothing, and archives nothing
-	history layer1.History // zero without an L1
-	chain   replay.Chain
-	starts  []start  // to be tried in order
-	hidden  error    // an outage that may hide a further start
-	keep    uint64   // from this batch on, the state keeps every batch's version
-	lineage [16]byte // lineage that the history has come to
+	config     Config
+	work       workDir
+	request    Request
+	refusal    *RefusedError
+	span       bool           // it reads a span of time, so it inherits nothing, and archives nothing
+	history    layer1.History // zero without an L1
+	finalBlock uint64         // L1's finalized block, when the history was read
+	chain      replay.Chain
+	starts     []start  // to be tried in order
+	hidden     error    // an outage that may hide a further start
+	keep       uint64   // from this batch on, the state keeps every batch's version
+	lineage    [16]byte // lineage that the history has come to
 	// holders have had the contract since its last commit, the present one first; nil until readHolders. If nothing was
 	// ever committed, the last one is zero, and stands for the first cluster.
 	holders [][16]byte

@@ -73,9 +73,21 @@ func (p *Plan) replay(ctx context.Context, state *fsm.Replayer, after uint64) er
 	return fmt.Errorf("recovery: replay: %w", err)
 }
 
-// execute fetches and executes every batch after the given one, and calls done after each. If a payload is missing, the error
-// names the ways back.
+// execute fetches and executes every batch after the given one, and calls done after each.
 func (p *Plan) execute(ctx context.Context, state *fsm.Replayer, after uint64, done func(replay.Fetched) error) error {
+	return p.eachPayload(ctx, state, after, func(got replay.Fetched, add func() error) error {
+		if err := add(); err != nil {
+			return err
+		}
+		return done(got)
+	})
+}
+
+// eachPayload fetches every batch after the given one. each must call add, which executes the batch. If a payload is
+// missing, the error names the ways back.
+func (p *Plan) eachPayload(
+	ctx context.Context, state *fsm.Replayer, after uint64, each func(got replay.Fetched, add func() error) error,
+) error {
 	next := after + 1
 	return replay.FetchEach(ctx, p.payload, p.chain.After(after), func(got replay.Fetched) error {
 		if p.Report.Bytes = got.Bytes; got.Unarchived != nil {
@@ -85,15 +97,17 @@ func (p *Plan) execute(ctx context.Context, state *fsm.Replayer, after uint64, d
 		if got.Err != nil {
 			return p.withWaysBack(ctx, got.Err, state)
 		}
-		if _, err := state.Add(got.Header, got.Content); err != nil {
-			return fmt.Errorf("%w: batch %d: %w", replay.ErrUnanchored, got.Header.Number, err)
-		}
-		p.Report.Transitions += uint64(got.Header.Transitions)
-		p.config.Progress(Progress{
-			Stage: StageReplay, Done: got.Header.Number - after, Total: p.chain.Last() - after,
-			Bytes: got.Bytes, Transitions: p.Report.Transitions,
+		return each(got, func() error {
+			if _, err := state.Add(got.Header, got.Content); err != nil {
+				return fmt.Errorf("%w: batch %d: %w", replay.ErrUnanchored, got.Header.Number, err)
+			}
+			p.Report.Transitions += uint64(got.Header.Transitions)
+			p.config.Progress(Progress{
+				Stage: StageReplay, Done: got.Header.Number - after, Total: p.chain.Last() - after,
+				Bytes: got.Bytes, Transitions: p.Report.Transitions,
+			})
+			return nil
 		})
-		return done(got)
 	})
 }
 

@@ -26,6 +26,7 @@ const (
 	StageCheckpoint Stage = "checkpoint" // loading the state that the replay begins at
 	StagePayloads   Stage = "payloads"   // a check reads them, in place of the later stages; a restore copies them
 	StageReplay     Stage = "replay"
+	StageTables     Stage = "tables"    // of an export, in place of the later stages
 	StageTakeOver   Stage = "take_over" // and its finality
 	StageWrite      Stage = "write"     // the new data directory
 	StageDone       Stage = "done"

@@ -16,7 +16,7 @@ func (p *Plan) backupStores() (stores []*da.Archive) {
 	return stores
 }
 
-// refillArchive gives the archive the backups' objects that it lacks.
+// refillArchive gives the archive the backups' objects that it lacks, and the annexes that the states have.
 func (p *Plan) refillArchive(ctx context.Context) error {
 	store := p.config.Set.Archive()
 	for _, b := range p.request.Backups {
@@ -34,6 +34,30 @@ func (p *Plan) refillArchive(ctx context.Context) error {
 		}
 		for _, d := range copied.Damaged {
 			p.Report.Refused = append(p.Report.Refused, Refusal(d))
+		}
+	}
+	if err := p.keepAnnexes(ctx); err != nil { // the cluster can do without
+		p.Report.refuse("the archive, for the annexes of recent batches", err)
+	}
+	return nil
+}
+
+// keepAnnexes archives those of the candidates, because a replay makes batches without annexes.
+func (p *Plan) keepAnnexes(ctx context.Context) error {
+	store := p.config.Set.Archive()
+	for _, c := range p.candidates {
+		for i := range c.Batches {
+			h := &c.Batches[i]
+			if c.annexes[*h] == nil {
+				continue
+			}
+			held, err := archive.ReadAnnex(ctx, store, h)
+			if held == nil && !archive.MayPass(err) {
+				err = archive.KeepAnnex(ctx, store, h, c.annexes[*h])
+			}
+			if err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -30,6 +30,9 @@ func (p *Plan) DryRun() *Report {
 // checkRun returns the error that a run would end with, as far as that is known without reading a payload. A dry run
 // needs neither a directory nor a signer, so it checks those only if they are given.
 func (p *Plan) checkRun(dry bool) error {
+	if p.span { // it takes nothing over, and may continue in its directory
+		return nil
+	}
 	c, r := p.config, &p.Report
 	if c.TakeOver != nil && c.Contract != nil {
 		if key, want := c.TakeOver.Address(), p.history.State.Guardian; key != want {

@@ -102,7 +102,7 @@ func (p *Plan) addCheckpoints(ctx context.Context, from string, named bool) erro
 	list, unlisted := archive.NewCheckpoints(p.config.Set.Archive()).List(ctx)
 	list = slices.DeleteFunc(list, func(l archive.Listed) bool {
 		n, _ := archive.ParseName(l.Name)
-		return named && l.Name != from || from == "genesis" && n.Batch != 0
+		return named && l.Name != from || from == "genesis" && n.Batch != 0 || p.span && n.Batch > p.chain.Last()
 	})
 	p.hidden = archive.Unread(list, 0, p.chain.Last())
 	p.noteUnlisted("checkpoints", unlisted)

@@ -75,7 +75,7 @@ func (t Target) String() string {
 }
 
 // choose finds the target's batch in a history. finalized is how many batches were committed in finalized blocks.
-// A block or a root needs the whole history.
+// A root needs the whole history, and a block the history back to a commit at or before it.
 func (t Target) choose(h layer1.History, finalized uint64) (uint64, error) {
 	last := h.State.LastCommitted
 	switch t.Kind {
@@ -92,7 +92,7 @@ func (t Target) choose(h layer1.History, finalized uint64) (uint64, error) {
 		if t.Number > h.Block.Number {
 			return 0, fmt.Errorf("%w: block %d, the newest is %d", ErrNotOnL1, t.Number, h.Block.Number)
 		}
-		for n := last; n > 0; n-- {
+		for n := last; n > h.After; n-- {
 			if h.Commit(n).Block <= t.Number {
 				return n, nil
 			}

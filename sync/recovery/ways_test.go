@@ -1,14 +1,10 @@
 package recovery_test
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -28,8 +24,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/fsm/state"
-	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/jepsen/inprocess"
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -389,121 +383,4 @@ func flipRecord(t *testing.T, path string, index uint64, bit byte) {
 	if err = errors.Join(store.StoreLog(&record), store.Close()); err != nil {
 		t.Fatal(err)
 	}
-}
-
-// A span of time is read and proved without the cluster. Only its payloads and those after the nearest checkpoint are read: the
-// test removes all others first.
-func TestRecoverRange(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
-	w.batch(0)
-	for range 3 {
-		w.batch(15)
-	}
-	checkpoint := w.checkpoint() // at batch 4
-	for range 6 {
-		w.batch(15)
-	}
-	w.anchor(5)
-	w.anchor(10)
-	six, err := w.m.Sealed(6)
-	w.check(err)
-	eight, err := w.m.Sealed(8)
-	w.check(err)
-	var want int64
-	for n := uint64(1); n <= 10; n++ {
-		b, serr := w.m.Sealed(n)
-		w.check(serr)
-		path := batchFile(w.archive, b.Hash)
-		if n >= 5 && n <= 8 {
-			info, ierr := os.Stat(path)
-			w.check(ierr)
-			want += info.Size()
-			continue
-		}
-		// Headers alone stay, to find times by: their payloads are gone.
-		raw, rerr := os.ReadFile(path)
-		w.check(rerr)
-		w.check(os.WriteFile(path, raw[:da.ObjectHead], 0o600))
-	}
-	out := filepath.Join(t.TempDir(), "range")
-	c := w.config("")
-	c.SaveEvery = 1 // the way to the span keeps its state after every batch
-	plan, err := recovery.PlanSpan(t.Context(), c, six.Header.FirstTimeMs, eight.Header.SealTimeMs-1, out)
-	w.check(err)
-	// The files of an interrupted run are written anew. A directory that is not empty is left alone.
-	w.check(os.MkdirAll(filepath.Join(out+".recovery", "range"), 0o750))
-	w.check(os.WriteFile(filepath.Join(out+".recovery", "range", "6.payload"), nil, 0o600))
-	w.check(os.Mkdir(out, 0o750))
-	w.check(os.WriteFile(filepath.Join(out, "mine"), nil, 0o600))
-	if _, err = plan.Run(t.Context()); !errors.Is(err, storage.ErrNotEmpty) {
-		t.Fatalf("over what there is: %v", err)
-	}
-	w.check(os.Remove(filepath.Join(out, "mine")))
-	if r := plan.DryRun(); r.First != 6 || r.Last != 8 || r.From != "checkpoint "+checkpoint.Name() || r.Batches != 4 {
-		t.Fatalf("plan %+v", r)
-	}
-	plan.Describe = func(h *batch.Header, _ *command.Transition, r *state.Receipt) (any, error) {
-		return []uint64{h.Number, r.Sequence}, nil
-	}
-	r, err := plan.Run(t.Context())
-	w.check(err)
-	if got := r.Bytes - checkpoint.Bytes; got != want {
-		t.Errorf("%d bytes of DA were read, the range and the way to it have %d", got, want)
-	}
-	for n, root := range map[int][32]byte{5: six.Header.PreRoot, 8: eight.Header.PostRoot} {
-		f, oerr := os.Open(filepath.Join(out, fmt.Sprintf("%d.state", n)))
-		w.check(oerr)
-		loaded := tree.New(tree.Options{})
-		w.check(loaded.Load(f))
-		w.check(f.Close())
-		if _, got := loaded.Seal(); got != root {
-			t.Errorf("state of batch %d has root %x, want %x", n, got, root)
-		}
-	}
-	lines := readLines(t, filepath.Join(out, "transitions.jsonl"))
-	if n := int(six.Header.Transitions) + int(eight.Header.LastSequence-six.Header.LastSequence); len(lines) != n || r.Receipts != uint64(n) {
-		t.Errorf("%d transitions, %d receipts; want %d", len(lines), r.Receipts, n)
-	}
-	described := readLines(t, filepath.Join(out, "history.jsonl"))
-	if len(described) != len(lines) || described[len(lines)-1] != fmt.Sprintf(`["8","%d"]`, eight.Header.LastSequence) {
-		t.Errorf("%d transitions are described as %v", len(lines), described)
-	}
-	var last struct {
-		Batch      uint64
-		Transition struct{ Account, ClientID, Amount string }
-		Receipt    struct{ Sequence uint64 }
-	}
-	w.check(json.Unmarshal([]byte(lines[len(lines)-1]), &last))
-	if last.Batch != 8 || last.Receipt.Sequence != eight.Header.LastSequence {
-		t.Errorf("last transition %+v", last)
-	}
-	var p struct {
-		Header     string `json:"header"`
-		HeaderHash string `json:"header_hash"`
-		Block      uint64 `json:"block"`
-	}
-	w.check(json.Unmarshal([]byte(readLines(t, filepath.Join(out, "proofs.jsonl"))[0]), &p))
-	raw, err := hex.DecodeString(p.Header)
-	w.check(err)
-	h, err := batch.DecodeHeader(raw)
-	if hash := h.Hash(); err != nil || hex.EncodeToString(hash[:]) != p.HeaderHash || h.Number != 6 || p.Block == 0 {
-		t.Errorf("proof %+v: %v", p, err)
-	}
-	if _, err = recovery.PlanSpan(t.Context(), w.config(""), 1, 2, out); !errors.Is(err, recovery.ErrEmptySpan) {
-		t.Errorf("a span before everything: %v", err)
-	}
-}
-
-func readLines(t *testing.T, path string) (lines []string) {
-	t.Helper()
-	f, err := os.Open(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = f.Close() }()
-	for s := bufio.NewScanner(f); s.Scan(); {
-		lines = append(lines, s.Text())
-	}
-	return lines
 }

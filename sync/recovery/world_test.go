@@ -32,7 +32,7 @@ import (
 
 // world is a sequencer without Raft, its archive, and an L1 with the contract.
 type world struct {
-	t        *testing.T
+	t        testing.TB
 	chain    *embedded.Chain
 	client   *layer1.Client
 	contract *layer1.Contract
@@ -63,32 +63,40 @@ var firstLineage = [16]byte{7, 7, 7}
 
 func newWorld(t *testing.T, primary da.ProviderID, kind batch.PayloadKind) *world {
 	t.Helper()
-	w := newContract(t, primary, [32]byte{})
-	genesis := w.genesis()
-	genesis.Lineage, genesis.PayloadKind, genesis.TimeMs = firstLineage, uint8(kind), w.now()
-	w.must(command.TypeGenesis, genesis.Append(nil))
-	w.openSession()
+	w := beginWorld(t, primary, kind, 0)
 	w.submit(setup()...)
 	return w
 }
 
+// beginWorld is a world with a session and an empty state.
+func beginWorld(tb testing.TB, primary da.ProviderID, kind batch.PayloadKind, minVersion uint32) *world {
+	tb.Helper()
+	w := newContract(tb, primary, [32]byte{})
+	genesis := w.genesis()
+	genesis.MinVersion = minVersion
+	genesis.Lineage, genesis.PayloadKind, genesis.TimeMs = firstLineage, uint8(kind), w.now()
+	w.must(command.TypeGenesis, genesis.Append(nil))
+	w.openSession()
+	return w
+}
+
 // newContract is a world before its genesis.
-func newContract(t *testing.T, primary da.ProviderID, genesisRoot [32]byte) *world {
-	t.Helper()
-	w := &world{t: t, primary: primary, archive: t.TempDir(), ms: time.Now().UnixMilli() - 1_000_000, refs: map[uint64]cursor.Ref{}, epoch: 1}
-	ctx := t.Context()
+func newContract(tb testing.TB, primary da.ProviderID, genesisRoot [32]byte) *world {
+	tb.Helper()
+	w := &world{t: tb, primary: primary, archive: tb.TempDir(), ms: time.Now().UnixMilli() - 1_000_000, refs: map[uint64]cursor.Ref{}, epoch: 1}
+	ctx := tb.Context()
 	var err error
 	w.chain, err = embedded.Start(ctx, embedded.Config{
 		Interval: 25 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4, AllStates: true,
 		BlobRetention: math.MaxUint64, // at this pace, blobs would expire while a slow machine still needs them
 	})
 	w.check(err)
-	t.Cleanup(func() { w.check(w.chain.Close()) })
+	tb.Cleanup(func() { w.check(w.chain.Close()) })
 	w.client, err = layer1.NewClient(layer1.ClientConfig{
 		Endpoints: []string{w.chain.URL()}, ChainID: w.chain.ChainID(), Timeout: time.Minute,
 	})
 	w.check(err)
-	t.Cleanup(w.client.Close)
+	tb.Cleanup(w.client.Close)
 	d, err := layer1.Deploy(ctx, w.client, w.signer(owner), layer1.DeployParams{
 		Owner: embedded.DevAddress(owner), Submitter: embedded.DevAddress(submitter), Prover: embedded.DevAddress(prover),
 		Guardian: embedded.DevAddress(guardian), ProgramVersion: 1, GenesisRoot: genesisRoot,
@@ -97,7 +105,7 @@ func newContract(t *testing.T, primary da.ProviderID, genesisRoot [32]byte) *wor
 	w.contract = layer1.NewContract(w.client, d.Contract)
 	w.open()
 	w.m = fsm.New(fsm.Config{NodeID: "old"})
-	t.Cleanup(w.m.Close)
+	tb.Cleanup(w.m.Close)
 	return w
 }
 
@@ -216,6 +224,7 @@ func (w *world) batch(n int) *fsm.SealedBatch {
 	w.must(command.TypeSeal, seal.Append(nil))
 	b, err := w.m.Sealed(number)
 	w.check(err)
+	w.check(archive.KeepAnnex(w.t.Context(), w.set.Archive(), &b.Header, b.Annex))
 	w.refs[number], err = w.set.Archive().Publish(w.t.Context(), b.Header, b.Content())
 	w.check(err)
 	if w.set.PrimaryID() == da.ProviderAltDA {
@@ -338,15 +347,15 @@ func (w *world) recovered(dir string) *fsm.Machine {
 }
 
 // damage flips a bit in the middle of a file.
-func damage(t *testing.T, path string) {
-	t.Helper()
+func damage(tb testing.TB, path string) {
+	tb.Helper()
 	b, err := os.ReadFile(path)
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	b[len(b)/2] ^= 0x10
 	if err = os.WriteFile(path, b, 0o600); err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 }
 

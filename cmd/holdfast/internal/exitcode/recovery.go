@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 	"github.com/holdfast-rollup/holdfast/sync/replay"
+	"github.com/holdfast-rollup/holdfast/sync/tables"
 )
 
 // WrapRecovery gives an error of a recovery its exit status.
@@ -22,6 +23,7 @@ func WrapRecovery(err error) error {
 		errors.Is(err, storage.ErrDamagedSnapshot):
 		return &Error{Inconsistent, err}
 	case errors.Is(err, recovery.ErrTarget), errors.Is(err, storage.ErrNotEmpty),
+		errors.Is(err, recovery.ErrSpan), errors.Is(err, tables.ErrEdited),
 		errors.Is(err, recovery.ErrQuarantined), errors.As(err, new(*recovery.RefusedError)):
 		return &Error{Usage, err}
 	}

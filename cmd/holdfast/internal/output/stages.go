@@ -48,5 +48,6 @@ func StageText(stage string) string {
 		string(recovery.StageAnchors): "reading L1", string(recovery.StageCheckpoint): "loading the checkpoint",
 		string(recovery.StagePayloads): "reading payloads", string(recovery.StageReplay): "executing batches",
 		string(recovery.StageTakeOver): "taking over the contract", string(recovery.StageWrite): "writing the state",
+		string(recovery.StageTables): "writing the tables",
 	}[stage], stage)
 }

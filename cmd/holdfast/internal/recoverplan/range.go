@@ -9,46 +9,62 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/exactjson"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
-// Span reads the transitions of a period of time. out is the value of --out.
-func (f *Flags) Span(ctx context.Context, a *app.App, fromMs, toMs int64, out string) (err error) {
+// Span exports a period of history.
+func (f *Flags) Span(ctx context.Context, a *app.App, span recovery.Span) (err error) {
 	s, err := f.Open(ctx, a, true)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
-	plan, err := recovery.PlanSpan(ctx, s.Config, fromMs, toMs, out)
+	span.Export.AppendLine = NewHistoryLines().Append
+	plan, err := recovery.PlanSpan(ctx, s.Config, span)
 	if err != nil {
 		return exitcode.WrapRecovery(err)
 	}
+	var report *recovery.SpanReport
 	if f.Dry {
-		failed := plan.Check(ctx)
-		dry := plan.DryRun()
-		if failed != nil && len(dry.Missing) == 0 {
-			return exitcode.WrapRecovery(failed)
+		if err = plan.Check(ctx); err == nil || len(plan.Report.Missing) > 0 || errors.Is(err, recovery.ErrIncomplete) {
+			report = plan.DryRun()
 		}
-		return errors.Join(a.PrintReport(dry, dry.Text), failed)
+	} else {
+		report, err = plan.Run(ctx)
 	}
-	plan.Describe = DescribeExecuted
-	r, err := plan.Run(ctx)
-	if err != nil {
+	if report == nil {
 		return exitcode.WrapRecovery(err)
 	}
-	return a.PrintReport(r, r.Text)
+	return errors.Join(a.PrintReport(report, report.Text), err)
 }
 
-// DescribeExecuted gives a transition and its receipt the form of the other commands' JSON.
-func DescribeExecuted(h *batch.Header, t *command.Transition, r *state.Receipt) (any, error) {
+// HistoryLines encodes the lines of history.jsonl, with transitions and receipts as in the other commands' JSON.
+type HistoryLines struct{ transitions, receipts *output.DocumentEncoder }
+
+// NewHistoryLines returns an encoder for one goroutine.
+func NewHistoryLines() HistoryLines {
+	return HistoryLines{
+		transitions: output.NewDocumentEncoder("transition", (&pb.Transition{}).ProtoReflect().Descriptor()),
+		receipts:    output.NewDocumentEncoder("receipt", (&pb.Receipt{}).ProtoReflect().Descriptor()),
+	}
+}
+
+// Append appends the line of a transition, without its end.
+func (l HistoryLines) Append(
+	dst []byte, h *batch.Header, timeMs int64, t *command.Transition, r *state.Receipt,
+) ([]byte, error) {
 	m, err := wire.TransitionProto(t)
 	if err != nil {
-		return nil, err
+		return dst, err
 	}
-	return map[string]any{
-		"batch": h.Number, "first_time_ms": h.FirstTimeMs, "seal_time_ms": h.SealTimeMs, "sequence": r.Sequence,
-		"transition": output.Document(m), "receipt": output.Document(wire.ReceiptProto(r, h.Number, 0)),
-	}, nil
+	dst = exactjson.AppendUint(append(dst, `{"batch":`...), h.Number, true)
+	dst = exactjson.AppendInt(append(dst, `,"first_time_ms":`...), h.FirstTimeMs, true)
+	dst = l.receipts.Append(append(dst, `,"receipt":`...), wire.ReceiptProto(r, h.Number, timeMs).ProtoReflect())
+	dst = exactjson.AppendInt(append(dst, `,"seal_time_ms":`...), h.SealTimeMs, true)
+	dst = exactjson.AppendUint(append(dst, `,"sequence":`...), r.Sequence, true)
+	return append(l.transitions.Append(append(dst, `,"transition":`...), m.ProtoReflect()), '}'), nil
 }

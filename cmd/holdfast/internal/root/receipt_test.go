@@ -1,6 +1,7 @@
 package root
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -44,15 +45,32 @@ func TestRecoveredHistoryIsNamedAsInTheAPI(t *testing.T) {
 		Kind: command.Withdraw, Account: 7, Asset: 1, Amount: 5,
 		Address: command.Address{0xab},
 	}
-	line, err := recoverplan.DescribeExecuted(&batch.Header{Number: 3, SealTimeMs: 2000},
+	text, err := recoverplan.NewHistoryLines().Append(nil, &batch.Header{Number: 3, SealTimeMs: 2000}, 1500,
 		&withdraw, &state.Receipt{Sequence: 12})
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, err := exactjson.Marshal(line)
 	if err != nil {
 		t.Fatal(err)
 	}
 	wantAll(t, string(text), `"withdraw":{"account":"7","address":"ab00`, `"code_name":"accepted"`,
 		`"seal_time_ms":2000`, `"accepted_sequence":12`)
+}
+
+// The lines are encoded without the documents of the other commands, and must still be equal to those.
+func TestHistoryLinesAreTheCommandsDocuments(t *testing.T) {
+	lines, h := recoverplan.NewHistoryLines(), &batch.Header{Number: 1 << 60, FirstTimeMs: 5, SealTimeMs: 6}
+	receipts := []state.Receipt{{}, {
+		Order: 9, Sequence: 1 << 53, Fills: []state.Fill{{Maker: 4, MakerClientID: 44, Price: 100}, {Taker: 1 << 63}},
+		Reductions: []state.Reduction{{Order: 5, Cause: state.CauseReplace}}, DropCause: 99,
+	}}
+	for kind := command.Place; kind <= command.NewestKind; kind++ {
+		x, r := command.Transition{Kind: kind, Account: 7, Order: 8, Price: 1 << 60, Inbox: 3, MakerFee: 2}, &receipts[kind%2]
+		got, err := lines.Append(nil, h, 7, &x, r)
+		m, unknown := wire.TransitionProto(&x)
+		want, unencoded := exactjson.Marshal(map[string]any{
+			"batch": h.Number, "first_time_ms": h.FirstTimeMs, "seal_time_ms": h.SealTimeMs, "sequence": r.Sequence,
+			"transition": output.Document(m), "receipt": output.Document(wire.ReceiptProto(r, h.Number, 7)),
+		})
+		if err = errors.Join(err, unknown, unencoded); err != nil || string(got) != string(want) {
+			t.Errorf("%s: %v\n%s, want\n%s", kind, err, got, want)
+		}
+	}
 }
