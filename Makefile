@@ -103,8 +103,9 @@ soak-deploy: build ## two hours of a steady load under Prometheus, recorded in b
 	.ci/deploy/soak-report bin/soak
 
 runbooks: ## README.md, the tutorials and every procedure of deploy/manual, by running its commands, on clusters of processes in production's layout; installs what it needs
+	bash -ec '. .ci/need; need_duckdb'
 	HOLDFAST_RUNBOOKS=1 .ci/with-s3 $(GO) test -count 1 -v -timeout 90m \
-		-run 'Bootstrap|Lost|Disputed|Corrupted|Migration|Rolling|Replace|RotateKeys|StolenKeys|WithdrawnVerifier|Production|Rehearsal|Path|ProofsAndBack' ./jepsen/process
+		-run 'Bootstrap|Lost|Disputed|Corrupted|Migration|Rolling|Replace|RotateKeys|StolenKeys|WithdrawnVerifier|Production|Rehearsal|Path|ProofsAndBack|History' ./jepsen/process
 
 properties: ## the packages with property tests, with CASES new cases of each; a failure prints its seed
 	RAPID_SEED=0 RAPID_CHECKS=$(CASES) $(GO) test -count 1 -timeout 0 \
