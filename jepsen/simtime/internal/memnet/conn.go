@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -47,6 +48,9 @@ type stream struct {
 	unread         int
 	reader, writer end
 	wasReset       bool // the reader gets ECONNRESET in place of the end of the data
+	// refused is when the writer learns that the reader has closed, which is not before its own reads do. Otherwise
+	// gRPC, which repeats a call at once until its reader fails, would stop the clock.
+	refused time.Time
 }
 
 func newStream() *stream {
@@ -116,6 +120,8 @@ func (s *stream) read(p []byte) (n int, err error) {
 	return 0, io.EOF
 }
 
+func (s *stream) refuses() bool { return !s.refused.IsZero() && !time.Now().Before(s.refused) }
+
 func (s *stream) write(p []byte) (n int, err error) {
 	s.writing.Lock()
 	defer s.writing.Unlock()
@@ -125,8 +131,10 @@ func (s *stream) write(p []byte) (n int, err error) {
 		switch err = s.writer.err(); {
 		case err != nil || n == len(p):
 			return n, err
-		case s.reader.closed && s.unread > 0: // so the first write after an orderly close still succeeds
+		case s.refuses() && s.unread > 0: // so the first write after an orderly close still succeeds
 			return n, syscall.EPIPE
+		case s.unread == window && !s.refused.IsZero():
+			s.wait(s.refused)
 		case s.unread == window:
 			s.wait(s.writer.deadline)
 		default:
@@ -178,10 +186,13 @@ func (c *conn) Close() error {
 	if unread {
 		c.out.reset()
 	}
+	var known time.Time
 	c.out.update(func() {
 		c.out.writer.closed = true
 		c.out.send(nil)
+		known = slices.MaxFunc(c.out.segments, func(a, b segment) int { return a.arrives.Compare(b.arrives) }).arrives
 	})
+	c.in.update(func() { c.in.refused = known })
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"net/netip"
 	"os"
 	"runtime"
 	"syscall"
@@ -128,4 +129,18 @@ func TestBehavesLikeTCP(t *testing.T) {
 			r.run(behaviour)
 		})
 	}
+}
+
+// In TCP one segment, the reset, makes both fail.
+func TestAWriteFailsNoSoonerThanARead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		client, server := connect(netip.AddrPort{}, netip.AddrPort{})
+		if err := errors.Join(server.Close(), fill(client)); !errors.Is(err, syscall.EPIPE) {
+			t.Fatal(err)
+		}
+		failed := time.Now()
+		if err := readByte(client); err == nil || time.Since(failed) > 0 {
+			t.Errorf("a read returns %v, %s later", err, time.Since(failed))
+		}
+	})
 }
