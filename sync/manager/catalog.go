@@ -11,8 +11,9 @@ import (
 const (
 	// catalogStep is how many batches one step of the catalog duty writes.
 	catalogStep = 256
-	// catalogPolls is its pause, in poll intervals. A step takes a dozen requests, however few batches it writes.
-	catalogPolls = 200
+	// catalogPolls is its pause in poll intervals: half an hour by default. A step takes some 25 requests, however few
+	// batches it writes.
+	catalogPolls = 3600
 )
 
 // cataloguer is the duty of one leadership that archives the L1 transactions of final batches, with their fees, because

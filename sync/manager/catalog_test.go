@@ -15,6 +15,7 @@ func TestTheArchiveGetsWhatPayloadsLack(t *testing.T) {
 	r.failover()
 	r.submit(600)
 	r.awaitFinal()
+	r.failover() // a new leader does not wait for the duty's pause
 	events, genesis := r.commitEvents(), r.leader().machine.Status().Genesis
 	r.eventually("every batch in the catalog", func() bool {
 		n, _, err := archive.Catalogued(t.Context(), r.da.Archive(), archive.Authority{ChainID: genesis.ChainID, Contract: genesis.Contract})
