@@ -2,7 +2,6 @@ package root
 
 import (
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -58,23 +57,26 @@ func TestAnchorsByCommand(t *testing.T) {
 	x.checkReleasedBatch(t, 1)
 }
 
-// checkReleasedBatch trades until no replica keeps batch n. Then batch show must find it on L1 and in the archive.
+// keeps reports whether a replica still has a batch in memory. The newest page of the list has only those.
+func keeps(t *testing.T, endpoint string, n float64) bool {
+	t.Helper()
+	kept := mustRun(t, "batch", "list", "--limit", "1000", "--endpoints", endpoint)["batches"].([]any)
+	return kept[len(kept)-1].(map[string]any)["number"].(float64) <= n
+}
+
+// checkReleasedBatch trades until no replica keeps batch n. Then it must be found on L1 and in the archive.
 func (x *anchoredReplica) checkReleasedBatch(t *testing.T, n int) {
 	t.Helper()
-	show := []string{"batch", "show", strconv.Itoa(n), "--endpoints", x.endpoint}
-	for deadline := time.Now().Add(time.Minute); ; {
-		_, code, text := runJSON(t, show...)
-		if code == exitcode.NotFound && strings.Contains(text, "--config FILE") {
-			break
-		}
-		if code != exitcode.OK || time.Now().After(deadline) {
-			t.Fatalf("batch %d is still kept, or status %d: %s", n, code, text)
+	for deadline := time.Now().Add(time.Minute); keeps(t, x.endpoint, float64(n)); {
+		if time.Now().After(deadline) {
+			t.Fatalf("batch %d is still kept", n)
 		}
 		mustTrade(t, x.endpoint, false)
 		x.awaitHead(t, "finalized")
 	}
-	mustRefuse(t, exitcode.NotFound, "no longer keeps it",
-		"verify", "batch", strconv.Itoa(n), "--endpoints", x.endpoint)
+	show := []string{"batch", "show", strconv.Itoa(n), "--endpoints", x.endpoint}
+	mustRun(t, show...)
+	mustRun(t, "verify", "batch", strconv.Itoa(n), "--endpoints", x.endpoint)
 	context, err := contextfile.Write(t.TempDir(),
 		&contextfile.Context{Endpoints: []string{x.endpoint}, Config: x.config})
 	if err != nil {

@@ -195,9 +195,7 @@ func (x *bridgeFixture) checkReleasedWithdrawal(t *testing.T) {
 	before := first()["batch"].(float64)
 	number := strconv.Itoa(int(before))
 	for asset, deadline := 2, time.Now().Add(time.Minute); time.Now().Before(deadline); asset++ {
-		var out, errs bytes.Buffer
-		if run(t.Context(), []string{"batch", "show", number, "--endpoints", x.endpoint},
-			&out, &errs) == exitcode.NotFound {
+		if !keeps(t, x.endpoint, before) {
 			if now := first(); now["batch"] != before || now["head"] != "finalized" {
 				t.Errorf("batch %s held it: %v", number, now)
 			}

@@ -215,7 +215,7 @@ func TestDevnetPrintsCommandsThatWork(t *testing.T) {
 			account := net.await(`^your account +(\d+)`)
 			address := net.await(`^L1 accounts +(0x\w+)`)
 			for command, want := range map[string]string{ // some leave out the symbols if the replica is slow
-				"claim list --address " + address:                         `(?m)^\d+ +ETH +0\.01ETH +` + address + ` .* yes$`,
+				"claim list --address " + address:                         `(?m)^\d+ +ETH +0\.01ETH +` + address + ` .* yes +\d+$`,
 				"account " + account:                                      `(?m)^USDC +4[7-9]\d\d[.\d]*USDC +0USDC$`,
 				"verify record asset/1 --at proven":                       `present .* \([\d.]+[A-Z]+\)`,
 				"contract fund --amount 1000 --asset 2 --dry-run --force": `(?m)^asset 2 +[\d.]+[A-Z]+, 1000 of`,
