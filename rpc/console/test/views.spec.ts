@@ -146,7 +146,10 @@ test('a view of something that the replica does not have says so', async ({ page
 })
 
 test('a batch that the replica has released is read from the archive', async ({ page }) => {
-  await expect(() => expect(service(StateService).getBatch({ number: 1n })).rejects.toThrow(/out_of_range/)).toPass()
+  await expect(async () => { // the newest page has only the batches that the replica keeps
+    const { batches } = await service(StateService).listBatches({ limit: 1000 })
+    expect(batches.at(-1)?.number).toBeGreaterThan(1n)
+  }).toPass()
   await page.goto(`${site()}/#/batch/1`)
   await expect(page.locator('.batch')).toContainText(/It is final on L1.*transitions?, from number 1 on/)
   const root = await page.locator('dt:text("Root after it") + dd').innerText()
