@@ -16,18 +16,29 @@ import (
 // A replica forgets a final batch: first its L1 transactions, and then its header. The catalog has both.
 
 const (
-	// catalogTimeout bounds one question to the catalog, for which other callers wait.
-	catalogTimeout = 10 * time.Second
+	// turnTimeout bounds one search on L1 and in the archive, for which other callers wait.
+	turnTimeout = 10 * time.Second
 	// detailTimeout bounds the search for a detail of an answer that is useful without it.
 	detailTimeout = 2 * time.Second
 )
 
+// inTurn calls search when it is the caller's turn to read from L1 or the archive, and limits how long that turn lasts.
+func (sr *stateReader) inTurn(ctx context.Context, search func(context.Context) error) error {
+	return sr.past.Do(ctx, turnKey(ctx), func() error {
+		limited, cancel := context.WithTimeout(ctx, turnTimeout)
+		defer cancel()
+		err := search(limited)
+		if err != nil && limited.Err() != nil && ctx.Err() == nil {
+			return fail(wire.ReasonUnavailableL1, "L1 or the archive did not answer within %v; try again", turnTimeout)
+		}
+		return err
+	})
+}
+
 // askCatalog calls ask about batch n when it is the caller's turn.
 func (sr *stateReader) askCatalog(ctx context.Context, n uint64, ask func(context.Context) error) error {
-	return sr.past.Do(ctx, turnKey(ctx), func() error {
-		limited, cancel := context.WithTimeout(ctx, catalogTimeout)
-		defer cancel()
-		switch err := ask(limited); {
+	return sr.inTurn(ctx, func(ctx context.Context) error {
+		switch err := ask(ctx); {
 		case err == nil:
 			return nil
 		case layer1.IsExpired(err), errors.Is(err, archive.ErrDamaged):

@@ -92,8 +92,8 @@ func (l *withdrawalList) fill(ctx context.Context) error {
 	return err
 }
 
-// fillByAccount needs the source of every withdrawal that it passes. It looks at one at least, however long that takes,
-// so that a caller always gets further.
+// fillByAccount needs the source of every withdrawal that it passes. It looks at one at least, even if that takes
+// longer than listSearchTimeout, so that every page gets further.
 func (l *withdrawalList) fillByAccount(ctx context.Context) error {
 	due := time.Now().Add(listSearchTimeout)
 	for first := l.req.GetFirst(); ; {
@@ -141,7 +141,7 @@ func (l *withdrawalList) source(ctx context.Context, w state.Withdrawal) (s with
 		if s.batch, _ = l.retainedBatchOf(w.Index); ctx.Err() != nil {
 			return s, ctx.Err()
 		}
-		err = l.reader.past.Do(ctx, turnKey(ctx), func() (failed error) {
+		err = l.reader.inTurn(ctx, func(ctx context.Context) (failed error) {
 			if s.batch, failed = l.batchOfWithdrawal(ctx, w.Index); failed != nil {
 				return failed
 			}
