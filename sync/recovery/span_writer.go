@@ -147,7 +147,7 @@ func (w *spanWriter) transitions(h *batch.Header, notes []byte, add func() error
 		}
 		return failed
 	}
-	if err == nil {
+	if err == nil && (!w.opened || end == 0) {
 		err = withView(w.rebuilt, func(s tables.State) error { return reached(0, s) })
 	}
 	var details annex.Reader
