@@ -143,6 +143,15 @@ func (c *continuity) lastMark(ctx context.Context, timeout time.Duration) (archi
 	return marks.Latest, err
 }
 
+// afterLastMark returns the time for a new mark. Readers take the mark with the latest time. But after a restart the
+// log's time continues from its last entry, and until it has caught up it can be before that of the last mark.
+func (c *continuity) afterLastMark(logMs int64) int64 {
+	if found := c.found.Load(); found != nil {
+		return max(logMs, found.mark.TimeMs+1)
+	}
+	return logMs
+}
+
 // newestOnL1 returns the newest batch that L1 holds; 0 if it does not answer.
 func (r *replica) newestOnL1(ctx context.Context) uint64 {
 	ctx, cancel := context.WithTimeout(ctx, firstL1Timeout)

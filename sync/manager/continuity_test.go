@@ -5,8 +5,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/sync/archive"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/remedy"
 )
@@ -66,5 +68,22 @@ func TestOlderCopiesHaltUntilAnOperatorDecides(t *testing.T) {
 	r.awaitMark()
 	if halts := remedy.Causes(r.cursor()); len(halts) > 0 || r.leader().manager.IntakeRefusal() != "" {
 		t.Errorf("after the resume and a restart: %+v", halts)
+	}
+}
+
+// A restarted cluster's time may lag, and its marks must still replace those from before the restart.
+func TestANewMarkIsTheLatest(t *testing.T) {
+	t.Parallel()
+	r := startRig(&rig{t: t, marks: true})
+	r.submit(20)
+	r.awaitMark()
+	by, old := archive.Authority{ChainID: r.chain.ChainID(), Contract: r.contract}, r.leader().manager.Keeper.RecoveryStatus().Mark
+	old.TimeMs += time.Hour.Milliseconds()
+	r.restartAll(func(*replica) { r.check(archive.WriteMark(t.Context(), r.da.Archive(), r.submitter, by, old)) })
+	r.submit(20)
+	r.awaitMark()
+	marks, err := archive.ReadMarks(t.Context(), r.da.Archive(), old.Lineage, by, r.submitter.Address())
+	if err != nil || marks.Latest.Sequence <= old.Sequence {
+		t.Errorf("the latest mark is %+v, %v; the one before the restart was %+v", marks.Latest, err, old)
 	}
 }

@@ -174,7 +174,7 @@ func (k *Keeper) markStep(ctx context.Context) (bool, error) {
 	s, last := k.parts.Machine.Status(), k.marked.Load()
 	mark := archive.Mark{
 		Lineage: s.Lineage, Term: k.term.Load(), Index: s.Index, Sequence: s.Heads.Applied, Batch: s.Open.Number - 1,
-		TimeMs: k.parts.Cluster.TimeMs(), Node: k.config.NodeID,
+		TimeMs: k.continuity.afterLastMark(k.parts.Cluster.TimeMs()), Node: k.config.NodeID,
 	}
 	if s.Heads.Applied == 0 || last.Term == mark.Term && last.Sequence == mark.Sequence && last.Batch == mark.Batch {
 		return false, nil // the last mark already says so
