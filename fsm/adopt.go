@@ -69,7 +69,10 @@ func (a *applier) applyAdopt(c command.Adopt, result *Result) error {
 	a.stats.Adoptions.Add(1)
 	r.config.Logger.Warn("a batch was adopted", slog.Uint64("batch", header.Number),
 		slog.Int("transitions", int(header.Transitions)), slog.String("reason", c.Reason))
-	return nil
+	if r.minVersion < Redo {
+		return nil
+	}
+	return r.noteAdoption(b)
 }
 
 // adoptable checks that a batch under this header may be adopted now.

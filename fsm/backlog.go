@@ -39,7 +39,7 @@ func (r *replica) measureBacklog() Backlog {
 	heads := r.cursor.Heads()
 	b := Backlog{Batches: heads.Sealed - heads.Finalized}
 	for _, s := range r.reverted {
-		b.Reverted += batchBytes + uint64(cap(s.Payload)+originBytes*len(s.Origins)+ownerBytes*len(s.owners))
+		b.Reverted += batchBytes + uint64(cap(s.Payload)+cap(s.receipts)+originBytes*len(s.Origins)+ownerBytes*len(s.owners))
 	}
 	b.Bytes = b.Reverted + b.Batches*batchBytes + r.cursor.AnchorBytes() + r.versionBytes()
 	for _, s := range r.sealed {

@@ -95,6 +95,8 @@ func (a *applier) applyFrame(frame []byte, result *Result) error {
 		return decoded(body, cursor.DecodeEvent, func(ev cursor.Event) error { return a.applyCursor(ev, result) })
 	case command.TypeRollback:
 		return decoded(body, command.DecodeRollback, func(c command.Rollback) error { return a.applyRollback(c, result) })
+	case command.TypeRedo:
+		return decoded(body, command.DecodeRedo, func(c command.Redo) error { return a.applyRedo(c, result) })
 	case command.TypeHalt:
 		return decoded(body, command.DecodeHalt, a.applyHalt)
 	case command.TypeResume:
@@ -176,7 +178,10 @@ func (a *applier) executeEntry(result *Result) error {
 }
 
 // takesCancels reports whether intake is halted only because the cluster is closed, and lets protective kinds pass.
-func (r *replica) takesCancels() bool { return r.minVersion >= ClosedCancels && r.cursor.OnlyClosed() }
+// During a redo it takes none, so that the result is the one that the operator was shown.
+func (r *replica) takesCancels() bool {
+	return r.minVersion >= ClosedCancels && r.cursor.OnlyClosed() && r.redo.except == nil
+}
 
 // applySubmission fills in the receipt of one submission: a stored one for a
 // repetition, or a new one.
@@ -235,6 +240,9 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 		}
 		r.addresses.apply(r.open.transitions[before.transitions:])
 		r.guardOutflow(&s.Transition)
+		if s.Transition.Kind == command.UpdateMarket && len(r.redo.batches) > 0 {
+			r.redo.noteStatus(&r.open.transitions[before.transitions])
+		}
 		r.noteAccepted(before.transitions, &s.Transition)
 	} else {
 		a.stats.Rejected.Add(1)

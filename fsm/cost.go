@@ -59,7 +59,7 @@ const maxCuts = 32
 // cuts it if it cannot. It returns false, with nothing changed, if no further batch can be cut.
 func (a *applier) makeRoom(cost, bytes int) (ok bool, err error) {
 	r := a.r
-	if r.minVersion < BoundedBatches || r.cost()+cost <= MaxBatchCost && r.payloadFits(bytes) {
+	if r.trial || r.minVersion < BoundedBatches || r.cost()+cost <= MaxBatchCost && r.payloadFits(bytes) {
 		return true, nil
 	}
 	if r.cursor.Full(len(r.cuts)) {
@@ -104,20 +104,28 @@ func (a *applier) execute(cost int, ts ...command.Transition) error {
 	if _, err := a.makeRoom(len(ts)*cost, bytes); err != nil { // a command cannot stop halfway
 		return err
 	}
-	if len(r.open.transitions) == 0 {
-		r.open.firstTimeMs = r.clockMs
-	}
 	for i := range ts {
 		var receipt state.Receipt
-		position := len(r.open.transitions)
-		r.open.transitions = r.openRules().Apply(&r.recorder, &ts[i], &receipt, r.open.transitions)
-		if receipt.Code != state.Accepted {
+		if r.applyOwn(&ts[i], &receipt); receipt.Code != state.Accepted {
 			return fmt.Errorf("assert that the %s is accepted: %s: %w", ts[i].Kind, receipt.Code,
 				cmp.Or(r.store.Err(), errOwnRefused))
 		}
-		r.noteAccepted(position, &ts[i])
 	}
 	return nil
+}
+
+// applyOwn applies a transition that no session has submitted, and adds it to the open batch if it is accepted.
+func (r *replica) applyOwn(t *command.Transition, receipt *state.Receipt) {
+	position := len(r.open.transitions)
+	if r.open.transitions = r.openRules().Apply(&r.recorder, t, receipt, r.open.transitions); receipt.Code != state.Accepted {
+		return
+	}
+	if position == 0 {
+		r.open.firstTimeMs = r.clockMs
+	}
+	if r.noteAccepted(position, t); r.observer != nil {
+		r.observer(position, &r.open.transitions[position], receipt, r.store)
+	}
 }
 
 // endOwn ends a command that has called execute.

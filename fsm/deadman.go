@@ -75,10 +75,7 @@ func (r *replica) switchTransitions() (step []command.Transition, err error) {
 	err = state.AscendMarkets(r.store, func(id uint32, m state.Market) bool {
 		switch {
 		case r.lease.Switch == command.SwitchCancelOnly && m.Status == command.Open:
-			step = append(step, command.Transition{
-				Kind: command.UpdateMarket, Market: id, MakerFee: m.MakerFee, TakerFee: m.TakerFee,
-				Status: command.CancelOnly,
-			})
+			step = append(step, statusUpdate(id, &m, command.CancelOnly))
 		case r.lease.Switch == command.SwitchCancelAll && m.Status != command.Halted:
 			for _, side := range []command.Side{command.Bid, command.Ask} {
 				for k, o, ok := r.store.Best(id, side); ok && len(step) < switchStep; k, o, ok = r.store.After(k) {

@@ -187,7 +187,9 @@ func (r *replica) mayCredit(c command.Credit) ([]command.Transition, error) {
 func (a *applier) consume(t command.Transition) error {
 	switch t.Kind { //nolint:exhaustive // a return needs no preparation, and a plan has no other kinds
 	case command.Deposit:
-		t.Account = a.r.depositAccount(&t)
+		if t.Account == 0 {
+			t.Account = a.r.depositAccount(&t)
+		}
 		a.r.lockIfParked(&t)
 	case command.InboxExit:
 		if err := a.cancelLocking(&t); err != nil {

@@ -77,6 +77,7 @@
 //	annexes.go                what a payload lacks: times, client ids and rejections
 //	backlog.go                the memory that batches take until they are final
 //	rollback.go, reverted.go  back to a batch that is not below the finalized one; later submissions answer REVERTED
+//	redo.go, fates.go         which removed transitions come back, and under which sequences; removed.go has their receipts
 //	adopt.go, rederive.go     a batch that L1 has and this history does not, executed again before it is trusted
 //	deposits.go               entries of the L1 queue become balances, once each
 //	lease.go, checked.go      one sequencer trades, and its claims are compared; deadman.go acts if it has no successor

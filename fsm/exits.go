@@ -62,13 +62,8 @@ func (r *replica) nextCancels(exit *command.Transition, after uint64) (step []co
 			next = k.ID
 			return true
 		}
-		update := command.Transition{
-			Kind: command.UpdateMarket, Market: k.Market, MakerFee: m.MakerFee, TakerFee: m.TakerFee, Status: m.Status,
-		}
-		if m.Status == command.Halted && !slices.Contains(restore, update) {
-			restore = append(restore, update)
-			update.Status = command.CancelOnly
-			reopen = append(reopen, update)
+		if update := statusUpdate(k.Market, &m, m.Status); m.Status == command.Halted && !slices.Contains(restore, update) {
+			reopen, restore = append(reopen, statusUpdate(k.Market, &m, command.CancelOnly)), append(restore, update)
 		}
 		step = append(step, command.Transition{Kind: command.Cancel, Account: exit.Account, Order: k.ID})
 		return len(step) < cancelStep

@@ -37,6 +37,9 @@ import (
 //	14 annex    batch uv | its annex; from minimum version 6, for each retained, cut or open batch that has one
 //	12 reverted one removed batch: rollback u64 | number u64 | first sequence u64 | transitions u64 | payload | origins
 //	            | for each cancel and amend, if the rollback happened at minimum version 3: account uv | client id uv
+//	15 outcome  from minimum version 6, for a removed batch: rollback uv | number uv | receipts | has a fate bool, and if
+//	            so: rollbacks uv | redone bool | runs (from, count, as)
+//	16 redo     while removed batches wait: their (rollback, number) | (market, status) | running bool | exceptions
 //	13 adoption header 274 | length of the payload u32 | the bytes that have come; only while a batch is being adopted
 //	10 trailer  lineage | index | clock | minimum version | digests of sessions, cursor, cut and open batch, removed
 //	            batches, adoption | newest root
@@ -72,12 +75,14 @@ const (
 	frameReverted
 	frameAdoption
 	frameAnnex
+	frameOutcome
+	frameRedo
 )
 
 func (k frameKind) String() string {
 	names := [...]string{
 		"", "head", "version", "leaves", "fold", "open", "origins", "session", "cursor", "batch", "trailer", "cut", "reverted", "adoption",
-		"annex",
+		"annex", "outcome", "redo",
 	}
 	if k == 0 || int(k) >= len(names) {
 		return fmt.Sprintf("frame_%d", uint8(k))

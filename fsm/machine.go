@@ -136,7 +136,10 @@ func (m *Machine) Apply(log *raft.Log) any {
 		if log.Type != raft.LogCommand {
 			return nil
 		}
-		return m.applyFrame(log.Data, result)
+		if err := m.applyFrame(log.Data, result); err != nil {
+			return err
+		}
+		return m.settleIfOpen()
 	})
 }
 

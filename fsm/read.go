@@ -29,6 +29,7 @@ type Status struct {
 	ClockMs        int64              // log time, which never moves back
 	IntakeHalted   bool
 	TakesCancels   bool // and market updates, although intake is halted
+	Redo           RedoStatus
 	Lease          Lease
 	Sessions       int
 	Receipts       int      // unacknowledged ones with their fills and reductions, of all sessions
@@ -99,7 +100,7 @@ func (r *replica) status() Status {
 			AnnexBytes: r.open.annex.Len(),
 		},
 		MinVersion: r.minVersion, ProgramVersion: r.programVersion(r.openNumber()), Activations: r.activations, ClockMs: r.clockMs,
-		IntakeHalted: r.cursor.Halted(cursor.ScopeIntake), TakesCancels: r.takesCancels(),
+		IntakeHalted: r.cursor.Halted(cursor.ScopeIntake), TakesCancels: r.takesCancels(), Redo: r.redo.status(),
 		Sessions: r.sessions.Len(), Deposits: r.store.Inbox().Next,
 		Receipts: r.sessions.Held(), Keys: r.sessions.Keyed(), Lease: r.lease, Backlog: r.backlog,
 		Versions: r.keptBatches, RetainedBytes: r.retainedBytes, Records: r.leaves, MaxRecords: r.maxRecords(),

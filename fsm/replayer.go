@@ -46,7 +46,7 @@ func ReplayFrom(config Config, snapshot io.Reader) (*Replayer, error) {
 		return nil, fmt.Errorf("replay: %w", err)
 	}
 	p := &Replayer{r: r, remains: r.remains()}
-	r.open, r.cuts, r.adopting, r.reverted = openBatch{}, nil, nil, nil
+	r.open, r.cuts, r.adopting, r.reverted, r.redo = openBatch{}, nil, nil, nil, redoQueue{}
 	for _, b := range r.sealed {
 		p.noteHour(b)
 	}

@@ -35,7 +35,8 @@ type replica struct {
 	tree      *tree.Tree     // only the sealing's goroutine writes it while one runs
 	store     *state.Native  // the present state
 	recorder  recordingStore // wraps store; see beginRecording
-	observer  Observer       // nil outside a Replayer
+	observer  Observer       // nil outside a Replayer and a trial
+	trial     bool           // the replica is a copy without a tree, which cuts no batches
 	addresses *addressBook   // of the store's accounts
 	sessions  *session.Table
 	cursor    *cursor.Cursor
@@ -45,8 +46,9 @@ type replica struct {
 	open     openBatch
 	cuts     cutQueue
 	sealed   sealedBatches
-	reverted []*RevertedBatch // sorted by rollback, then by number
-	adopting *adoption        // the pieces so far of a batch that is being adopted; replaced, never written
+	reverted revertedBatches
+	redo     redoQueue
+	adopting *adoption // the pieces so far of a batch that is being adopted; replaced, never written
 	versions versionSet
 
 	// The state at the newest seal.
@@ -211,5 +213,6 @@ func (r *replica) digest() [32]byte {
 		}
 	}
 	w.Uvarint(uint64(len(r.reverted)))
+	r.redo.write(&w)
 	return sha256.Sum256(w.Buf)
 }

@@ -90,6 +90,7 @@ func load(config *Config, in io.Reader) (*replica, error) {
 		{"batches", l.batches},
 		{"annexes", l.annexes},
 		{"reverted", l.reverted},
+		{"redo", l.redo},
 		{"adoption", l.adoption},
 		{"trailer", l.trailer},
 	}
@@ -368,6 +369,9 @@ func (l *loader) reverted() error {
 			return err
 		}
 		last := l.r.cursor.RevertedAcknowledged() + 1
+		if l.r.minVersion >= Redo { // it keeps some batches longer
+			last = 1
+		}
 		if k := len(l.r.reverted); k > 0 {
 			last = l.r.reverted[k-1].Rollback
 		}
@@ -399,7 +403,7 @@ func (l *loader) trailer() error {
 	if err != nil {
 		return err
 	}
-	built := l.r.trailer().withDigests(l.r.cursor, l.r.cuts, &l.r.open, l.r.reverted, l.r.adopting)
+	built := l.r.trailer().withDigests(l.r.cursor, l.r.cuts, &l.r.open, l.r.reverted, &l.r.redo, l.r.adopting)
 	if !bytes.Equal(body, built.append(nil)) {
 		return fmt.Errorf("digests: %w", errInconsistent)
 	}

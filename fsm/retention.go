@@ -69,7 +69,7 @@ func (r *replica) retain() {
 	heads := r.cursor.Heads()
 	base := r.versions.thin(heads, uint64(r.genesis.Limits.RecentVersions))
 	r.sealed = r.sealed.retained(base, heads.Committed, r.genesis.Limits)
-	r.summarize()
+	r.releaseReverted()
 }
 
 // thin removes the versions below base, and more and more of those far behind the newest. base is the batch at whose version a

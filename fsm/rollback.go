@@ -18,6 +18,7 @@ import (
 // not.
 //
 // The machine keeps the removed batches (Machine.Reverted) until the sequencer has acknowledged them (cursor.RevertedAcked).
+// redo.go says which of their transitions come back.
 
 // applyRollback takes the state back to the end of a batch.
 func (a *applier) applyRollback(c command.Rollback, result *Result) (err error) {
@@ -31,12 +32,9 @@ func (a *applier) rollBack(c command.Rollback) (refusal, err error) {
 	if refusal = r.cursor.CanRollBackTo(c.ToBatch); refusal != nil {
 		return refusal, nil
 	}
-	from, ok := r.versions.atOrBelow(c.ToBatch)
-	if ok && from.batch < c.ToBatch {
-		ok = r.sealed.replayable(from.batch+1, c.ToBatch)
-	}
-	if !ok {
-		return fmt.Errorf("roll back to batch %d: %w", c.ToBatch, ErrVersionReleased), nil
+	from, refusal := r.rewindsFrom(c.ToBatch)
+	if refusal != nil {
+		return refusal, nil
 	}
 	r.clamp(c.TimeMs)
 	if err = r.cuts.wait(); err != nil {
@@ -45,7 +43,7 @@ func (a *applier) rollBack(c command.Rollback) (refusal, err error) {
 	r.adopting = nil
 	removed := r.removedBy(c.ToBatch)
 	number := uint64(len(r.cursor.Rollbacks())) + 1
-	batches := r.removedBatches(number, c.ToBatch)
+	batches := r.removedBatches(number, c.ToBatch, &r.encoder)
 	if err = r.rewind(from, c.ToBatch); err != nil {
 		return nil, fmt.Errorf("roll back to batch %d: %w", c.ToBatch, err)
 	}
@@ -68,8 +66,20 @@ func (a *applier) rollBack(c command.Rollback) (refusal, err error) {
 	r.cursor.RewindInbox(r.base.inbox.Next, r.base.inbox.Hash)
 	r.historyReplaced(record.AppliedTo, EndRollback, fmt.Sprintf("the state was rolled back to batch %d", c.ToBatch))
 	a.announceRollback(record)
+	if r.minVersion >= Redo {
+		err = a.awaitRedo(batches)
+	}
 	r.retain()
-	return nil, nil
+	return nil, err
+}
+
+// rewindsFrom returns the version at which a rollback to a sealed batch begins.
+func (r *replica) rewindsFrom(to uint64) (keptVersion, error) {
+	from, ok := r.versions.atOrBelow(to)
+	if !ok || !r.sealed.replayable(from.batch+1, to) {
+		return from, fmt.Errorf("roll back to batch %d: %w", to, ErrVersionReleased)
+	}
+	return from, nil
 }
 
 // announceRollback removes what a rollback undid from the markets' recent past, and tells the log and the subscribers.
@@ -142,15 +152,11 @@ func (r *replica) rewind(from keptVersion, n uint64) error {
 
 // replay applies a retained batch's payload to the state at the end of its parent.
 func (r *replica) replay(b *SealedBatch) error {
-	transitions, err := batch.DecodePayload(b.Payload, batch.DefaultLimits())
-	if err != nil {
-		return fmt.Errorf("decode the payload: %w", err)
-	}
-	if err = state.Rules(b.Header.ProgramVersion).Replay(r.store, transitions); err != nil {
+	if err := replayPayload(r.store, b); err != nil {
 		return err
 	}
 	r.changes, r.changeBytes = r.store.Changes(r.changes[:0], r.changeBytes[:0])
-	if err = r.tree.ApplyAny(r.changes); err != nil {
+	if err := r.tree.ApplyAny(r.changes); err != nil {
 		return err
 	}
 	version, root := r.tree.Seal()
@@ -159,6 +165,14 @@ func (r *replica) replay(b *SealedBatch) error {
 	}
 	r.versions.kept = append(r.versions.kept, keptVersion{batch: b.Header.Number, version: version, root: root})
 	return nil
+}
+
+func replayPayload(store *state.Native, b *SealedBatch) error {
+	transitions, err := batch.DecodePayload(b.Payload, batch.DefaultLimits())
+	if err != nil {
+		return fmt.Errorf("decode the payload: %w", err)
+	}
+	return state.Rules(b.Header.ProgramVersion).Replay(store, transitions)
 }
 
 var errReplayedRoot = errors.New("the replayed batch has another root than its header")

@@ -29,7 +29,8 @@ type capture struct {
 	sessions *session.Capture
 	cursor   *cursor.Cursor
 	sealed   sealedBatches
-	reverted []*RevertedBatch
+	reverted revertedBatches
+	redo     redoQueue
 	adopting *adoption
 	trailer  trailer
 }
@@ -59,9 +60,9 @@ func (r *replica) trailer() trailer {
 }
 
 func (t trailer) withDigests(
-	c *cursor.Cursor, cuts cutQueue, open *openBatch, reverted []*RevertedBatch, adopting *adoption,
+	c *cursor.Cursor, cuts cutQueue, open *openBatch, reverted revertedBatches, redo *redoQueue, adopting *adoption,
 ) trailer {
-	t.cursor, t.open, t.reverted = c.Digest(), open.digest(), digestReverted(reverted)
+	t.cursor, t.open, t.reverted = c.Digest(), open.digest(), digestReverted(reverted, redo)
 	for i, s := range cuts {
 		digest := s.open.digest()
 		if i > 0 {
@@ -126,7 +127,7 @@ func (r *replica) capture() (*capture, error) {
 			transitions: slices.Clip(r.open.transitions), origins: slices.Clone(r.open.origins), firstTimeMs: r.open.firstTimeMs,
 			annex: r.open.annex.Frozen(),
 		},
-		cursor: r.cursor.Clone(), sealed: r.sealed, reverted: r.reverted, adopting: r.adopting, trailer: r.trailer(),
+		cursor: r.cursor.Clone(), sealed: r.sealed, reverted: r.reverted, redo: r.redo, adopting: r.adopting, trailer: r.trailer(),
 		cuts: slices.Clone(r.cuts), // as they were cut, so that a snapshot waits for no sealing
 	}
 	c.sessions = r.sessions.Capture()
@@ -181,9 +182,11 @@ func (c *capture) write(out io.Writer) error {
 		c.writeBatches,
 		c.writeAnnexes,
 		c.writeReverted,
+		c.writeRedo,
 		c.writeAdoption,
 		func(w *frameWriter) error {
-			return w.frame(frameTrailer, c.trailer.withDigests(c.cursor, c.cuts, &c.open, c.reverted, c.adopting).append(nil))
+			whole := c.trailer.withDigests(c.cursor, c.cuts, &c.open, c.reverted, &c.redo, c.adopting)
+			return w.frame(frameTrailer, whole.append(nil))
 		},
 	}
 	for _, step := range steps {

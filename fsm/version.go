@@ -70,6 +70,10 @@ const ClosedCancels uint32 = 6
 // Annexes is the minimum version from which each batch has an annex (annexes.go).
 const Annexes uint32 = 6
 
+// Redo is the minimum version from which protective acts survive a rollback, and the removed transitions can be executed
+// again (redo.go).
+const Redo uint32 = 6
+
 // MaxReceipts is how many unacknowledged receipts, and fills and reductions in them, all sessions keep together. It
 // holds from SessionOwners on.
 const MaxReceipts = 1 << 20

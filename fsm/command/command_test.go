@@ -88,6 +88,14 @@ func codecs() []codec {
 		pair("session_resume", func(t *rapid.T) command.SessionResume {
 			return command.SessionResume{Session: word(t), TimeMs: timeMs(t)}
 		}, command.DecodeSessionResume),
+		pair("redo", func(t *rapid.T) command.Redo {
+			c := command.Redo{Begins: rapid.Bool().Draw(t, "begins"), TimeMs: timeMs(t)}
+			if a, b := word(t), word(t); c.Begins {
+				ranges := []command.SequenceRange{{From: min(a, b), To: max(a, b)}, {From: b, To: b}}
+				c.Doubts, c.Except = fixed[[32]byte](t), command.NewExceptions([]uint64{a, b, a}, ranges)
+			}
+			return c
+		}, command.DecodeRedo),
 		pair("lead", func(t *rapid.T) command.Lead {
 			return command.Lead{
 				ExpectedEpoch: word(t), TakeOver: rapid.Bool().Draw(t, "take over"), Nonce: fixed[[16]byte](t),
@@ -218,7 +226,7 @@ func TestFrame(t *testing.T) {
 	if _, _, err := command.DecodeFrame([]byte{2, 1}); !errors.As(err, &version) || version.Got != 2 {
 		t.Errorf("version 2: %v", err)
 	}
-	for _, unknown := range []byte{0, 23, 255} {
+	for _, unknown := range []byte{0, 24, 255} {
 		var typ *command.TypeError
 		if _, _, err := command.DecodeFrame([]byte{1, unknown}); !errors.As(err, &typ) || typ.Got != command.Type(unknown) {
 			t.Errorf("type %d: %v", unknown, err)

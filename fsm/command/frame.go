@@ -35,6 +35,7 @@ const (
 	TypeClaimedEntry
 	TypeSessionRollback
 	TypeKeyedEntry
+	TypeRedo
 	typeCount
 )
 
@@ -42,7 +43,7 @@ func (t Type) String() string {
 	names := [...]string{
 		"", "entry", "term_marker", "genesis", "seal", "session_open", "session_close",
 		"cursor", "rollback", "halt", "resume", "quarantine", "epoch", "activate", "cut", "credit", "adopt",
-		"session_resume", "lead", "lease_change", "claimed_entry", "session_rollback", "keyed_entry",
+		"session_resume", "lead", "lease_change", "claimed_entry", "session_rollback", "keyed_entry", "redo",
 	}
 	if t == 0 || int(t) >= len(names) {
 		return "type_" + strconv.Itoa(int(t))

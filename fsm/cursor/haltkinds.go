@@ -21,6 +21,7 @@ const (
 	HaltRecoveredWithoutL1                     // nothing confirms that L1 anchors the recovered state
 	HaltHeldBack                               // a recovery or a failed rollback has left doubtful batches, from Batch on
 	HaltRecovered                              // the cluster has been recovered, and no operator has opened it yet
+	HaltRolledBack                             // the same after a rollback
 )
 
 // HaltCause decides who may end a halt. It follows from the [HaltKind].
@@ -36,6 +37,7 @@ type haltRow struct {
 	name     string
 	endedBy  HaltCause
 	disputes bool // the halt says that Batch may be wrong
+	closes   bool // intake takes cancels and market updates, and anchoring resumes only with a consent
 }
 
 // haltRows declares the kinds. The package comment says how to add one.
@@ -55,7 +57,8 @@ var haltRows = [...]haltRow{
 	HaltThawed:             {name: "thawed"},
 	HaltRecoveredWithoutL1: {name: "recovered_without_l1"},
 	HaltHeldBack:           {name: "held_back", disputes: true},
-	HaltRecovered:          {name: "recovered"},
+	HaltRecovered:          {name: "recovered", closes: true},
+	HaltRolledBack:         {name: "rolled_back", closes: true},
 }
 
 const lastHaltKind = HaltKind(len(haltRows) - 1)

@@ -96,6 +96,13 @@ func (e *Halting) fields(c *codec) {
 	c.ms(&e.TimeMs)
 }
 
+func (e Halting) since() uint32 {
+	if e.Kind == HaltRolledBack {
+		return ClosingRollbacks
+	}
+	return always
+}
+
 func (e Halting) apply(c *Cursor, at Context) error {
 	if e.Kind == 0 || e.Kind > lastHaltKind || e.Obstacle >= obstacleEnd {
 		return ErrMalformed

@@ -131,7 +131,7 @@ func TestRemedyOfADisputeFollowsTheState(t *testing.T) {
 	underBothForms(t, func(t *testing.T, w *world) {
 		t.Helper()
 		w.dispute()
-		w.wantRemedy(cursor.HaltCoreDispute, "recover reconcile --batch 2, "+resume)
+		w.wantRemedy(cursor.HaltCoreDispute, rollBackAndReopen)
 		w.at.Index++
 		if _, err := w.c.RollbackTo(2, 2, "drift", nil, w.at); err != nil {
 			t.Fatal(err)
@@ -142,25 +142,26 @@ func TestRemedyOfADisputeFollowsTheState(t *testing.T) {
 			t.Errorf("divergences after the rollback: %+v", left)
 		}
 		w.dispute()
-		w.wantRemedy(cursor.HaltCoreDispute, "recover reconcile --batch 2, "+resume)
+		w.wantRemedy(cursor.HaltCoreDispute, rollBackAndReopen)
 		if !w.c.Disputes(remedy.Causes(w.c)[0]) {
 			t.Error("the replacement is not disputed")
 		}
 	})
 }
 
+const rollBackAndReopen = "recover reconcile --batch 2, cluster resume --scope all --cause core_dispute"
+
 func TestRemedyOfMaintenanceAcceptsNoDisputedBatch(t *testing.T) {
 	underBothForms(t, func(_ *testing.T, w *world) {
-		const rollBack = "recover reconcile --batch 2, cluster resume --scope anchoring --cause core_dispute"
 		w.halt(maintenance())
 		w.dispute()
 		if w.at.MinVersion < cursor.TypedHalts {
-			w.wantRemedy(cursor.HaltOperator, rollBack+",operator")
-			w.wantRemedy(cursor.HaltCoreDispute, rollBack+",operator")
+			w.wantRemedy(cursor.HaltOperator, rollBackAndReopen+",operator")
+			w.wantRemedy(cursor.HaltCoreDispute, rollBackAndReopen+",operator")
 		}
 		w.at.MinVersion = cursor.TypedHalts
 		w.must(cursor.Resuming{Scope: everything, Kinds: []cursor.HaltKind{cursor.HaltOperator}})
-		w.wantRemedy(cursor.HaltCoreDispute, rollBack)
+		w.wantRemedy(cursor.HaltCoreDispute, rollBackAndReopen)
 	})
 }
 

@@ -47,18 +47,6 @@ func holdBack(reason string, first uint64) Halting {
 	}
 }
 
-// Closed returns the halt with which every recovered cluster begins. No source can show that it has the lost cluster's
-// last halt, or its last cancel, so only an operator opens the cluster (invariant 17).
-func Closed() Halting {
-	return Halting{Scope: bothScopes, Kind: HaltRecovered, Reason: "the cluster has been recovered, and begins closed"}
-}
-
-// OnlyClosed reports whether the halt of [Closed] is all that stops intake.
-func (c *Cursor) OnlyClosed() bool {
-	other := func(h HaltRecord) bool { return h.Scope == ScopeIntake && (h.Kind != HaltRecovered || h.NamesOthers()) }
-	return c.Halted(ScopeIntake) && !slices.ContainsFunc(c.halts, other)
-}
-
 // BeginHalted adds a halt to the cursor of a recovered cluster, after [Cursor.Renew] and before any replica runs on it.
 func (c *Cursor) BeginHalted(e Halting, at Context) {
 	c.unshare()

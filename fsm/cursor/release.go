@@ -7,10 +7,10 @@ import (
 )
 
 // A doubt is a reason for which L1 must not verify the unverified batches until an operator has seen what they pay: a
-// recovery, a dispute, a failed rollback or a revert. The first three are halts of anchoring.
+// recovery, a dispute, a rollback or a revert. The first three are halts of anchoring.
 
 // raisesDoubt reports whether the halt of anchoring of this kind ends only by [Released].
-func (k HaltKind) raisesDoubt() bool { return k == HaltRecovered || k.row().disputes }
+func (k HaltKind) raisesDoubt() bool { return k.row().closes || k.row().disputes }
 
 // HaltedInDoubt reports whether anchoring has such a halt.
 func (c *Cursor) HaltedInDoubt() bool { return slices.ContainsFunc(c.halts, HaltRecord.raisesDoubt) }

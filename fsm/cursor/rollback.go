@@ -25,6 +25,9 @@ type RollbackRecord struct {
 // Rollbacks returns every rollback of this history.
 func (c *Cursor) Rollbacks() []RollbackRecord { return slices.Clone(c.rollbacks) }
 
+// RollbackCount returns the number of the newest rollback; 0 if there was none.
+func (c *Cursor) RollbackCount() uint64 { return uint64(len(c.rollbacks)) }
+
 // TrimRollbacks removes the hashes and the evidence of all but the newest rollbacks. Each may take megabytes, which
 // every snapshot and digest would cover. If L1 shows a batch that so old a rollback removed, it counts as foreign.
 func (c *Cursor) TrimRollbacks() {

@@ -34,6 +34,7 @@ const counters = "" +
 	"count total done /open most ended sessions receipts entries failures rollbacks not_final unsealed " +
 	"transitions trades records accounts markets /orders book/orders leaves chunks frames payloads kinds/* position " +
 	"rejections omitted_rejections batches_without_annex batches_without_l1_transactions undivided_batches/* " +
+	"unknown_transitions placed_orders protected_orders " +
 	"corrected proved failed expired refused_invalid refused_malformed waiting_total " +
 	// Counts of benchmarks, drills and devnets.
 	"transitions_submitted transitions_acknowledged transitions_accepted transitions_rejected acknowledged_lost " +

@@ -145,12 +145,32 @@ func (t *Table) useID(r *record, of *command.Transition, accepted *state.Receipt
 	if r.refuseMs == 0 || of.Kind != command.Place || of.ClientID == 0 || accepted.Code != state.Accepted {
 		return
 	}
-	untilMs := (r.lastMs + r.refuseMs + usedStepMs - 1) / usedStepMs * usedStepMs
+	t.keepUntil(usedID{clientID{of.Account, of.ClientID}, accepted.Sequence}, r.lastMs+r.refuseMs)
+}
+
+// LongestRefusal returns the longest time for which a session keeps its client ids; 0 if none does.
+func (t *Table) LongestRefusal() (ms int64) {
+	for _, r := range t.sessions {
+		ms = max(ms, r.refuseMs)
+	}
+	return ms
+}
+
+// UseAgain keeps the client id of an order that has come back after a rollback, if there is space for it.
+func (t *Table) UseAgain(of *command.Transition, order uint64, untilMs int64) {
+	id := clientID{of.Account, of.ClientID}
+	if _, used := t.used.orders[id]; of.Kind == command.Place && id.id != 0 && !used && len(t.used.orders) < MaxUsed {
+		t.keepUntil(usedID{id, order}, untilMs)
+	}
+}
+
+func (t *Table) keepUntil(x usedID, untilMs int64) {
+	untilMs = (untilMs + usedStepMs - 1) / usedStepMs * usedStepMs
 	i, ok := slices.BinarySearchFunc(t.used.groups, untilMs, func(g usedGroup, ms int64) int { return cmp.Compare(g.untilMs, ms) })
 	if !ok {
 		t.used.groups = slices.Insert(t.used.groups, i, usedGroup{untilMs: untilMs})
 	}
-	t.keepID(&t.used.groups[i], usedID{clientID{of.Account, of.ClientID}, accepted.Sequence})
+	t.keepID(&t.used.groups[i], x)
 }
 
 func (t *Table) keepID(g *usedGroup, x usedID) {

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"encoding/binary"
 	"math"
 
@@ -134,4 +135,19 @@ func readSide(r *command.Reader) command.Side {
 		r.Fail(command.ErrValue)
 	}
 	return side
+}
+
+// unknownTime stands for the time 0, because the codec takes that for a receipt without details.
+const unknownTime = -1
+
+// AppendAccepted appends the receipt of an accepted transition, with its time or 0.
+func AppendAccepted(dst []byte, r *state.Receipt, timeMs int64) []byte {
+	whole := Receipt{Status: Executed, TimeMs: cmp.Or(timeMs, unknownTime), Receipt: *r}
+	return appendReceipt(dst, &storedReceipt{Receipt: whole})
+}
+
+// ReadAccepted reads what AppendAccepted has written.
+func ReadAccepted(in *command.Reader) (r state.Receipt, timeMs int64) {
+	x := readReceipt(in)
+	return x.Receipt.Receipt, max(x.TimeMs, 0)
 }

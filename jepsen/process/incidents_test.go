@@ -302,6 +302,7 @@ func proofIncidents() []incident {
 		cause: func(w *watched) func() {
 			revert(w)
 			w.operate("recover reconcile --batch 2 --reason test")
+			w.operate("cluster resume --scope all --reason test")
 			return nil
 		},
 	}}

@@ -76,5 +76,5 @@ var pageSteps = map[string][]pageStep{
 	"devnet.md": {{"`--type market` for a market order", "place buy 0.01ETH", "place buy --type market 0.01ETH"}},
 	"break-and-repair.md": {{
 		"`cluster resume --cause` prints", "anchoring is no longer halted for the cause core_dispute", "anchoring is resumed",
-	}},
+	}, {"give the resume that follows `--scope all`", "resume --scope anchoring --cause core_dispute", "resume --scope all --cause core_dispute"}},
 }

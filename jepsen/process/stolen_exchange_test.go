@@ -43,7 +43,7 @@ func TestStolenKeysOfAnExchange(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e := openExchange(rehearse(t, options{env: []string{"HOLDFAST_TLS_RELOAD_INTERVAL=500ms"}}))
 			x := &theft{
-				cluster: e.cluster, version: 2, page: runbook(t, "stolen-keys.md", stolenBlocks),
+				cluster: e.cluster, version: 2, page: stolenKeysPage(t),
 				limited: [2]string{"QUOTE", fmt.Sprint(wealth)}, production: true,
 			}
 			x.key("new", newKey)
@@ -86,5 +86,6 @@ func (x *theft) ofLease(e *exchange) {
 	x.follow(haltBlock)
 	x.changeAuthority()
 	x.follow(rollBackBlock, "BATCH", fmt.Sprint(stolen.GetBatch()), "PREVIOUS", fmt.Sprint(stolen.GetBatch()-1))
+	x.follow(replayBlock, "SEQUENCE", fmt.Sprint(stolen.GetAcceptedSequence()))
 	x.follow(resumeBlock)
 }

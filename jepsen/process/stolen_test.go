@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -34,6 +35,7 @@ const (
 	pauseBlock = iota
 	haltBlock
 	rollBackBlock
+	replayBlock
 	reviewBlock
 	submitterBlock
 	proverBlock
@@ -43,6 +45,14 @@ const (
 	resumeBlock
 	stolenBlocks
 )
+
+func stolenKeysPage(t *testing.T) [][]string {
+	t.Helper()
+	if release != "" { // it has no replay
+		return slices.Insert(runbook(t, "stolen-keys.md", stolenBlocks-1), replayBlock, nil)
+	}
+	return runbook(t, "stolen-keys.md", stolenBlocks)
+}
 
 // Development accounts, next to those of the submitter, the prover and the stranger, who is the thief here.
 const (
@@ -99,7 +109,7 @@ type theft struct {
 
 func newTheft(t *testing.T, version int) *theft {
 	t.Helper()
-	x := &theft{version: version, page: runbook(t, "stolen-keys.md", stolenBlocks), limited: [2]string{"1", "1000"}}
+	x := &theft{version: version, page: stolenKeysPage(t), limited: [2]string{"1", "1000"}}
 	chain := startL1(t, blockInterval)
 	x.endpoint = quirk.Before(t, chain.URL())
 	roles := []string{"--owner", devAddress(ownerKey), "--guardian", devAddress(guardianKey)}
@@ -137,6 +147,7 @@ func (x *theft) ofSequencer() {
 	x.follow(haltBlock)
 	x.changeAuthority()
 	x.follow(rollBackBlock, "BATCH", fmt.Sprint(stolen), "PREVIOUS", fmt.Sprint(stolen-1))
+	x.follow(replayBlock, "SEQUENCE", "1-1000")
 	x.follow(resumeBlock)
 	x.refused(withdraw+" --timeout 3s", "certificate")
 }

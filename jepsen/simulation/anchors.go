@@ -22,13 +22,14 @@ type anchorHistory struct {
 }
 
 // checkApplied checks the step from a cursor to the one that a process has now, after it applied an entry.
-func (p *process) checkApplied(before *cursor.Cursor) error {
+// waited is how many removed batches were not settled before.
+func (p *process) checkApplied(before *cursor.Cursor, waited int) error {
 	s, after, index := p.sim, p.machine.Cursor(), p.machine.AppliedIndex()
 	if index <= p.lineage.Index() {
 		return nil
 	}
 	s.trace.noteDecisions(before, after)
-	if err := p.record(); err != nil {
+	if err := p.record(before, waited); err != nil {
 		return err
 	}
 	if after.AuditCount() != before.AuditCount() && p.lineage.Index() == index {

@@ -44,7 +44,9 @@ func (s *simulation) command(format string, args ...any) ([]byte, error) {
 		Replace(fmt.Sprintf(format, args...))
 	if kept, rollsBack := keptBatch(line); rollsBack {
 		s.current().PermitRollback(kept)
-		s.permitHalts(cursor.HaltL1Differs) // a reconciliation halts the cluster while it runs
+		// A reconciliation halts the cluster while it runs, and a rollback closes it.
+		s.permitHalts(cursor.HaltL1Differs, cursor.ClosedByRollback(kept, s.newest().Status().MinVersion).Kind,
+			cursor.HaltRolledBack)
 	}
 	if strings.HasPrefix(line, "contract revert ") { // a remedy may ask for it, whatever the incident was
 		s.permitHalts(cursor.HaltL1Differs)

@@ -65,12 +65,14 @@ func (s *simulation) runAndConsent(line string) (stdout []byte, err error) {
 }
 
 // actCarelessly types bare commands that the halts do not call for, and consents to nothing. No halt of another cause
-// than the operator's may end by the resume, and the ledger sees if either command releases a batch.
+// than the operator's, or a rollback's, may end by the resume, and the ledger sees if either command releases a batch.
 func (s *simulation) actCarelessly(halts []*pb.ActiveHalt) {
 	if s.schedule.chance(30) {
 		_, _ = s.run("recover reconcile --wait 5s")
 	}
-	if slices.ContainsFunc(halts, func(h *pb.ActiveHalt) bool { return h.GetCause() == cursor.HaltOperator.String() }) {
+	if slices.ContainsFunc(halts, func(h *pb.ActiveHalt) bool {
+		return h.GetCause() == cursor.HaltOperator.String() || h.GetCause() == cursor.HaltRolledBack.String()
+	}) {
 		return
 	}
 	var a answer

@@ -66,7 +66,7 @@ func due() map[string]int {
 		set(manySeeds, "event", eventNames[rare])
 	}
 	set(fewSeeds, "duty", "anchor", "backup", "census", "checkpoint", "core", "credit", "decisions", "execute", "follow",
-		"mark", "notice", "publish", "range", "reconcile", "records", "refill", "report", "seal", "trail", "verdict")
+		"mark", "notice", "publish", "range", "reconcile", "records", "refill", "replay", "report", "seal", "trail", "verdict")
 	set(manySeeds, "path", "damaged snapshot", "demotion during a transfer", "member replaced", "quarantine",
 		"snapshot from a peer", "endpoints behind a recovery")
 	set(manySeeds, "recovery", "newest", "l1", "quorum", "restore")
@@ -77,7 +77,8 @@ func due() map[string]int {
 	set(manySeeds, "duty", "upload")
 	set(soakSeeds, "path", "archive refilled", "abandoned change of members")
 	set(fewSeeds, "path", "fault on the bad day", "consent")
-	set(manySeeds, "path", "recovery interrupted", "foreign commit", "payloads pruned", "submitter replaced")
+	set(manySeeds, "path", "recovery interrupted", "foreign commit", "payloads pruned", "submitter replaced",
+		"removed transitions replayed")
 	set(soakSeeds, "path", "accepted submitter", "checkpoint published", "removed batch lands", "revert undone", "revert between polls")
 	set(soakSeeds, "path", "progress during a fault", "snapshot sender lost", "minority broken for good")
 	protoregistry.GlobalFiles.RangeFilesByPackage("holdfast.v1", func(f protoreflect.FileDescriptor) bool {

@@ -98,7 +98,8 @@ func decisionsOf(m *fsm.Machine) decided {
 
 // holdsBatches reports whether a halt keeps batches from L1 until an operator acts.
 func holdsBatches(h cursor.HaltRecord) bool {
-	return h.Scope == cursor.ScopeAnchoring && h.Kind != cursor.HaltAnotherChain && h.Kind != cursor.HaltRecovered
+	return h.Scope == cursor.ScopeAnchoring && h.Kind != cursor.HaltAnotherChain && h.Kind != cursor.HaltRecovered &&
+		h.Kind != cursor.HaltRolledBack
 }
 
 // unarchivedSince returns the time from which the archive may lack the cluster's decisions. Those of a cluster

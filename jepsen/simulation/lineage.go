@@ -19,8 +19,9 @@ type lineage struct {
 	saved  uint64   // the Raft index of the newest state that its recovery was given
 
 	// The fields below are guarded by simulation.applying.
-	id        [16]byte
-	rollbacks []uint64 // their Raft indices
+	id          [16]byte
+	rollbacks   []uint64 // their Raft indices
+	settlements []uint64 // the Raft indices at which removed batches were settled, which ends a lease too
 }
 
 // replaceLineage tells the checks and the clients that a new cluster begins.
@@ -38,7 +39,7 @@ func (s *simulation) current() *lineage {
 }
 
 // record gives the ledger the state of a process's machine.
-func (p *process) record() error {
+func (p *process) record(before *cursor.Cursor, waited int) error {
 	var h fsm.History
 	var state ledger.State
 	if err := p.machine.Read(func(r *fsm.Reader) error {
@@ -54,7 +55,15 @@ func (p *process) record() error {
 		state.Sealed = b.Hash
 	}
 	state.Lineage, p.lineage.id = h.Lineage, h.Lineage
+	after := p.machine.Cursor()
+	state.Protects, state.RolledBack = h.MinVersion >= fsm.Redo, after.RollbackCount() > before.RollbackCount()
+	if state.Settles = h.Redo.Waiting < waited && !state.RolledBack && h.Batch == before.Heads().Sealed; state.Settles {
+		p.lineage.settlements = append(p.lineage.settlements, h.Index)
+	}
 	p.lineage.Applied(h.Index, state)
+	if after.HaltedFor(cursor.HaltRolledBack)&^before.HaltedFor(cursor.HaltRolledBack)&cursor.ScopeAnchoring != 0 {
+		p.lineage.Disputed()
+	}
 	p.lineage.Heads(h.Index, &pb.Heads{
 		Applied: h.Heads.Applied, Sealed: h.Heads.Sealed,
 		Committed: h.Heads.Committed, Proven: h.Heads.Proven, Finalized: h.Heads.Finalized,

@@ -31,7 +31,7 @@ var incidents = []incident{
 // openings are incidents that need a cluster without a halt, and leave it without one.
 var openings = []incident{
 	removedBatchLands, revertUndone, foreignCommit, foreignCommit, prunePayloads, publishCheckpoint, rotateSubmitter,
-	revertBetweenPolls,
+	revertBetweenPolls, theftIsReplayedWithout,
 }
 
 // maintenance is the reason of the operator's own halts.

@@ -115,6 +115,9 @@ var (
 func (s *simulation) follow(halt *pb.ActiveHalt, commands []string) error {
 	s.trace.note("remedy", "for the halt %s: %s", halt.GetCause(), halt.GetReason())
 	s.release(halt, strings.Contains(strings.Join(commands, " "), "--batch"))
+	if halt.GetCause() == cursor.HaltRolledBack.String() && s.schedule.chance(70) {
+		s.replayRemoved()
+	}
 	err := s.runRemedy(halt, commands)
 	_, refusal, superseded := strings.Cut(fmt.Sprint(err), manager.ErrSuperseded.Error())
 	if superseded && !strings.Contains(refusal, "exit: ") {

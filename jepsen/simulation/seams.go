@@ -72,12 +72,12 @@ func (m watchedMachine) ApplyBatch(entries []*raft.Log) (results []any) {
 	p.sim.applying.Lock()
 	defer p.sim.applying.Unlock()
 	for _, e := range entries {
-		before := m.Cursor()
+		before, waited := m.Cursor(), m.Status().Redo.Waiting
 		result := m.Apply(e)
 		if r, ok := result.(*fsm.Result); ok && r.Lease != nil {
 			p.lineage.grants.began.LoadOrStore(r.Lease.Epoch, r.Index)
 		}
-		p.sim.must(p.checkApplied(before))
+		p.sim.must(p.checkApplied(before, waited))
 		results = append(results, result)
 	}
 	return results
@@ -94,6 +94,6 @@ func (m watchedMachine) Restore(snapshot io.ReadCloser) error {
 	if err := m.Machine.Restore(snapshot); err != nil {
 		return err
 	}
-	m.process.sim.must(m.process.record())
+	m.process.sim.must(m.process.record(m.Cursor(), 0))
 	return nil
 }

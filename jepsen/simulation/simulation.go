@@ -315,7 +315,7 @@ func (s *simulation) finish(ctx context.Context) (err error) {
 	s.summary.Epochs = int(s.events[engineLeads].Load())
 	for l := s.first; l != nil; l = l.next {
 		s.summary.Epochs += len(l.grants.all)
-		err = errors.Join(err, l.grants.check(s.acked.records, l.rollbacks))
+		err = errors.Join(err, l.grants.check(s.acked.records, slices.Concat(l.rollbacks, l.settlements)))
 	}
 	return errors.Join(err, s.retryAll(ctx), s.retryOldKeys(ctx), s.checkFunds(truth), s.onTime(), s.balanced())
 }

@@ -9,6 +9,7 @@ package client
 //	core_tenure.go  submits, renews and resigns
 //	core_policy.go  rejects what Holdfast's policy would, before the core matches it
 //	core_inbox.go   consumes the L1 queue between the orders
+//	core_fates.go   tells the core what became of removed transitions
 //	core_serial.go  calls the core, one call at a time
 //	core_groups.go  gives a group of transitions to a core that takes single ones
 
@@ -95,6 +96,9 @@ type CoreConfig struct {
 	// Diverged, if not nil, is called when the core differs from Holdfast at the end of a batch. The core still has that
 	// state, and gets no call meanwhile, so Diverged can write it out for `holdfast cluster core diff`.
 	Diverged func(batch uint64)
+	// RolledBack, if not nil, is called before Trade with what became of the transitions that a rollback removed. It is
+	// called again before each later lease, until the rollback's stage is final.
+	RolledBack func(Fates)
 }
 
 // RunCore keeps a core in step with the cluster: it loads a snapshot into it, applies the stream, and attests sealed
@@ -160,6 +164,7 @@ type coreLoop struct {
 	core   *serialCore
 	cfg    CoreConfig
 
+	nextFate uint64 // the oldest rollback that the core does not know as final; 0 before the first lease
 	hasLed   bool
 	sawLease bool // the stream has shown a lease that was held or had ended
 }

@@ -276,6 +276,9 @@ func (r *coreRound) beginTrading(ctx context.Context) error {
 	if err := r.startFrom(ctx, t.Granted.GetMark(), t.Granted.GetChecksums(), "at the start of the lease"); err != nil {
 		return err
 	}
+	if err := r.tellFates(ctx, t.Granted.GetMark().GetRollbacks()); err != nil {
+		return err
+	}
 	r.client.log.InfoContext(ctx, "trading core leads", "core", r.cfg.Name, "epoch", t.Granted.GetLease().GetEpoch())
 	r.trading = true
 	if err := r.serveInbox(ctx); err != nil {

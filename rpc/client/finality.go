@@ -19,8 +19,8 @@ var (
 	ErrUnknownTransition = errors.New("the cluster has no record of it")
 )
 
-// RevertedError says that a rollback removed the subject of the wait. The same submission never runs again. To run the
-// transition, submit it under a new sequence number.
+// RevertedError says that a rollback removed the subject of the wait. Its transition may come back, so submit
+// it again only once [Fates.Gone] says that it will not.
 type RevertedError struct{ Subject string }
 
 func (e *RevertedError) Error() string { return e.Subject + " was reverted by a rollback" }

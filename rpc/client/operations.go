@@ -29,6 +29,19 @@ func (c *Client) Reconcile(ctx context.Context, req *pb.ReconcileRequest, fn fun
 	return callStream(ctx, c, req.GetDryRun(), pb.NewOperationsServiceClient, pb.OperationsServiceClient.Reconcile, req, fn)
 }
 
+// DescribeRollback calls fn with the transitions that a rollback has removed, or would remove, and their receipts.
+func (c *Client) DescribeRollback(
+	ctx context.Context, req *pb.DescribeRollbackRequest, fn func(*pb.DescribeRollbackResponse) error,
+) error {
+	return callStream(ctx, c, true, pb.NewOperationsServiceClient, pb.OperationsServiceClient.DescribeRollback, req, fn)
+}
+
+// Replay executes again what rollbacks have removed, or with dry_run says what would differ. Without dry_run it is begun
+// only once. If the call is cut off, the error matches ErrUnknownOutcome, and [Client.Fates] shows how far it has come.
+func (c *Client) Replay(ctx context.Context, req *pb.ReplayRequest, fn func(*pb.ReplayResponse) error) error {
+	return callStream(ctx, c, req.GetDryRun(), pb.NewOperationsServiceClient, pb.OperationsServiceClient.Replay, req, fn)
+}
+
 // RecoverStatus asks some replica which sources the history could be recovered from.
 func (c *Client) RecoverStatus(ctx context.Context, fn func(*pb.RecoverStatusResponse) error) error {
 	req := &pb.RecoverStatusRequest{}

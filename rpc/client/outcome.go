@@ -17,6 +17,9 @@ const (
 	OutcomeFenced Outcome = "fenced"
 	// OutcomeUnknown: no replica could say in time, and the receipt is nil. If the transition has run, the state in which
 	// the next lease begins has it. With Config.RefuseUsedIDs an order can be placed again safely.
+	//
+	// The outcome is also unknown if a rollback has removed the transition, because it may come back. The receipt then has
+	// the status REVERTED, and CoreConfig.RolledBack says when the transition is gone for good.
 	OutcomeUnknown Outcome = "unknown"
 )
 
@@ -28,7 +31,7 @@ func (r Result) Outcome(i int) Outcome {
 			return OutcomeRejected
 		}
 		return OutcomeAcknowledged
-	case pb.ReceiptStatus_RECEIPT_STATUS_FENCED, pb.ReceiptStatus_RECEIPT_STATUS_REVERTED:
+	case pb.ReceiptStatus_RECEIPT_STATUS_FENCED:
 		return OutcomeFenced
 	default:
 		return OutcomeUnknown

@@ -190,7 +190,9 @@ func TestAnAcknowledgedRollbackIsStillReported(t *testing.T) {
 	if err = s.AcknowledgeRollback(within(t, time.Minute), 1); err != nil {
 		t.Fatal(err)
 	}
-	mustAccept(t, s, cancel)
+	if r, err := s.Submit(within(t, time.Minute), cancel); err != nil || r.GetCodeName() != "unknown_order" {
+		t.Errorf("the cancel, which the rollback has left effective, again: %v, %v", r, err)
+	}
 
 	if err = c.AcknowledgeReverted(within(t, time.Minute), 1); err != nil {
 		t.Fatal(err)
@@ -216,7 +218,7 @@ func TestAnAcknowledgedRollbackIsStillReported(t *testing.T) {
 	}
 }
 
-// No order trades with one whose cancel a rollback has removed, until the program says that it knows.
+// No order trades with one whose fill a rollback has removed, until the program says that it knows.
 func TestStopOnRollback(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1, minVersion: fsm.Version})
@@ -224,7 +226,7 @@ func TestStopOnRollback(t *testing.T) {
 	for i, s := range []*client.Session{openWith(t, c), c.ResumeSession(saved)} {
 		mustAccept(t, s, ask(100, 10, 1))
 		kept := g.seal().Header.Number
-		mustAccept(t, s, command.Transition{Kind: command.Cancel, Account: 2, ClientID: 1})
+		mustAccept(t, s, bid(100, 10, 0))
 		g.rollBack(kept)
 		if r, err := s.Submit(within(t, time.Minute), bid(100, 10, 0)); err != nil ||
 			r.GetCodeName() != "rollback_unacknowledged" {
@@ -243,5 +245,31 @@ func TestStopOnRollback(t *testing.T) {
 	}
 	if first := entries(t, c, nil, 1)[0].GetRollback(); first.GetNumber() != 1 || first.GetAcknowledged() {
 		t.Errorf("a session's acknowledgement dropped the entries of other readers: %v", first)
+	}
+}
+
+// A rollback removes an order and a cancel. The cancel comes back under the order's sequence, and the order is gone.
+func TestFatesTellWhatMayBeSubmittedAgain(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, options{replicas: 1, minVersion: fsm.Version})
+	c := g.client(nil)
+	s := openWith(t, c, setup()...)
+	kept := mustAccept(t, s, ask(100, 10, 1)).GetAcceptedSequence()
+	batch := g.seal().Header.Number
+	order := mustAccept(t, s, bid(90, 10, 0)).GetAcceptedSequence()
+	cancel := mustAccept(t, s, command.Transition{Kind: command.Cancel, Account: 2, ClientID: 1}).GetAcceptedSequence()
+	g.rollBack(batch)
+
+	fates, err := c.Fates(within(t, time.Minute), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if as, returned := fates.Returned(cancel); !returned || as != order {
+		t.Errorf("the cancel has returned: %v, as sequence %d; want %d", returned, as, order)
+	}
+	for sequence, want := range map[uint64]bool{kept: false, order: true, cancel: false, cancel + 1: false} {
+		if fates.Gone(sequence) != want {
+			t.Errorf("sequence %d is gone: %v, by %v", sequence, !want, fates)
+		}
 	}
 }

@@ -98,6 +98,9 @@ type Machine interface {
 	Sealed(n uint64) (*fsm.SealedBatch, error)
 	SealedHeader(n uint64) (*fsm.SealedBatch, error)
 	Reverted(rollback uint64) (fsm.Reverted, error)
+	StillReverted(rollback uint64) (fsm.Reverted, error)
+	TryRollback(to uint64) (fsm.Reverted, error)
+	Fates(rollback uint64) (fsm.Fates, error)
 	View(n uint64) (*tree.View, error)
 	Cursor() *cursor.Cursor
 	Status() fsm.Status

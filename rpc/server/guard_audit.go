@@ -124,6 +124,10 @@ func refusalIn(answer any) error {
 		if m.GetPayout() != nil && !m.GetResumed() {
 			return errors.New("it lacks the consent to what the doubtful batches pay out")
 		}
+	case *pb.ReplayResponse:
+		if r := m.GetResult(); r.GetPayout() != nil && !r.GetDone() {
+			return errors.New("it has only shown the withdrawals that would come back")
+		}
 	case *pb.ReconcileResponse:
 		if v := m.GetResult().GetVerb(); v == pb.ReconcileVerb_RECONCILE_VERB_STOP || v == pb.ReconcileVerb_RECONCILE_VERB_WAIT {
 			return errors.New(m.GetResult().GetReason())

@@ -185,8 +185,10 @@ func rules() map[string]rule {
 		pb.AuditService_RecordAction_FullMethodName:  {role: roleNode},
 		pb.AuditService_RecordOutcome_FullMethodName: {role: roleNode},
 
-		pb.OperationsService_Synchronize_FullMethodName: {role: RoleOperator, audited: true},
-		pb.OperationsService_Reconcile_FullMethodName:   {role: RoleOperator, audited: true},
+		pb.OperationsService_Synchronize_FullMethodName:      {role: RoleOperator, audited: true},
+		pb.OperationsService_Reconcile_FullMethodName:        {role: RoleOperator, audited: true},
+		pb.OperationsService_Replay_FullMethodName:           {role: RoleOperator, audited: true},
+		pb.OperationsService_DescribeRollback_FullMethodName: {role: RoleOperator},
 
 		pb.UpgradeService_Activate_FullMethodName: {role: RoleOperator, audited: true},
 
@@ -211,6 +213,7 @@ func readerMethods() []string {
 		pb.SequencerService_WatchBook_FullMethodName,
 		pb.SequencerService_WatchHeads_FullMethodName,
 		pb.SequencerService_WatchReverted_FullMethodName,
+		pb.SequencerService_GetRollback_FullMethodName,
 
 		pb.StreamService_Follow_FullMethodName,
 		pb.CoreService_GetLease_FullMethodName,

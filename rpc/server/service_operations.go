@@ -26,6 +26,7 @@ type Operations interface {
 	Synchronize(ctx context.Context, until manager.Head, progress manager.Progress) (cursor.Heads, error)
 	Verify(ctx context.Context, progress manager.Progress) (consistency.Report, error)
 	Reconcile(ctx context.Context, order reconcile.Order, dryRun bool, progress manager.Progress) (manager.Reconciled, error)
+	Replay(ctx context.Context, order manager.ReplayOrder, progress manager.Progress) (manager.Replayed, error)
 	RecoverStatus(ctx context.Context, progress manager.Progress) (manager.Recoverable, error)
 	MayActivate(ctx context.Context, version uint32) error
 	Status() []manager.DutyStatus
@@ -189,7 +190,7 @@ func reconciledProto(r manager.Reconciled) *pb.ReconcileResult {
 	m := &pb.ReconcileResult{
 		Verb: pb.ReconcileVerb(d.Verb) + 1, Finding: pb.VerdictKind(d.Finding), FirstBatch: d.First, Reason: d.Reason, Exit: d.Exit,
 		Steps: d.Steps, Done: r.Record.Outcome == cursor.Done, Number: r.Record.Number,
-		Remedies: remediesProto(d.Remedies), Payout: payoutProto(r.Payout),
+		Remedies: remediesProto(d.Remedies), Payout: payoutProto(r.Payout), Rollback: r.Rollback,
 	}
 	if d.Verb == reconcile.Act {
 		m.Action, m.ToBatch = d.Plan.Action.String(), d.Plan.To

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -133,24 +134,40 @@ func (q *sequencerService) sendReverted(
 				return err
 			}
 		}
-		ts, err := b.Decode()
+		err := b.Each(func(x *fsm.Removed) error {
+			m, err := revertedProto(b.Number, x)
+			if err != nil {
+				return err
+			}
+			return send(&pb.WatchRevertedResponse{Entry: &pb.WatchRevertedResponse_Transition{Transition: m}})
+		})
 		if err != nil {
 			return err
 		}
-		for i := range ts {
-			t, m := &ts[i], &pb.RevertedTransition{Batch: b.Number, AcceptedSequence: b.FirstSequence + uint64(i)}
-			if t.Order != 0 { // a transition names its order by only one of the two ids
-				m.ClientOrderId, t.ClientID = t.ClientID, 0
-			}
-			if m.Transition, err = wire.TransitionProto(t); err != nil {
-				return fmt.Errorf("reverted batch %d: %w", b.Number, err)
-			}
-			if err := send(&pb.WatchRevertedResponse{Entry: &pb.WatchRevertedResponse_Transition{Transition: m}}); err != nil {
-				return err
-			}
-		}
 	}
 	return nil
+}
+
+// revertedProto returns the message of a removed transition, in a form in which it can be submitted again.
+func revertedProto(batch uint64, x *fsm.Removed) (m *pb.RevertedTransition, err error) {
+	t := x.Transition
+	m = &pb.RevertedTransition{Batch: batch, AcceptedSequence: x.Sequence}
+	if t.Order != 0 { // a transition names its order by only one of the two ids
+		m.ClientOrderId, t.ClientID = t.ClientID, 0
+	}
+	if (t.Kind == command.Withdraw || t.Kind == command.Transfer) && t.Account == state.FeeAccount {
+		t.Status |= command.FromFees
+	}
+	if t.Kind == command.Transfer && t.Recipient() == state.FeeAccount {
+		t.Status |= command.ToFees
+	}
+	if x.Receipt != nil {
+		m.Receipt = wire.ReceiptProto(x.Receipt, batch, x.TimeMs)
+	}
+	if m.Transition, err = wire.TransitionProto(&t); err != nil {
+		return nil, fmt.Errorf("reverted batch %d: %w", batch, err)
+	}
+	return m, nil
 }
 
 // sendAcknowledged tells a reader of a rollback whose entries from offset on it can no longer get.

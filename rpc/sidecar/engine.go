@@ -11,7 +11,7 @@ import (
 // Engine is a matching engine in another process. It implements client.GroupCore.
 type Engine struct {
 	*link
-	withReceipts bool
+	withReceipts, withRollbacks bool
 }
 
 func (e *Engine) ask(name string, m *pb.ToEngine) (*pb.EngineAnswer, error) {

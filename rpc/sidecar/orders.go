@@ -17,7 +17,7 @@ import (
 )
 
 // Run keeps the engine in step with the cluster until ctx ends or the engine fails. Unless it only follows, it takes
-// the lease when it may, and submits the engine's orders. Run sets Checked, Trade and Diverged of cfg.
+// the lease when it may, and submits the engine's orders. Run sets Checked, Trade, Diverged and RolledBack.
 func (e *Engine) Run(parent context.Context, c *client.Client, cfg client.CoreConfig, mode Mode) error {
 	ctx, stop := context.WithCancelCause(parent)
 	defer stop(nil)
@@ -28,6 +28,9 @@ func (e *Engine) Run(parent context.Context, c *client.Client, cfg client.CoreCo
 	}
 	cfg.Diverged = func(batch uint64) {
 		_, _ = e.ask("diverged", &pb.ToEngine{Kind: &pb.ToEngine_Diverged{Diverged: batch}}) // a failure ends ctx
+	}
+	if e.withRollbacks {
+		cfg.RolledBack = e.tellFates
 	}
 	var workers sync.WaitGroup
 	ended := make(chan struct{})
@@ -121,18 +124,32 @@ func (d *desk) submit() {
 	}
 }
 
+// returnedAtOnce keeps a notice of a rollback far below the most bytes of a message.
+const returnedAtOnce = 1 << 16
+
+func (e *Engine) tellFates(f client.Fates) {
+	for rest, more := f.GetReturned(), true; more; {
+		n := min(len(rest), returnedAtOnce)
+		page := &pb.GetRollbackResponse{Rollback: f.GetRollback(), Stage: f.GetStage(), Returned: rest[:n]}
+		if rest, more = rest[n:], n < len(rest); more {
+			page.NextSequence = rest[0].GetFirstSequence()
+		}
+		e.notify(&pb.ToEngine{Kind: &pb.ToEngine_RolledBack{RolledBack: page}})
+	}
+}
+
 func fenced() *pb.Receipt { return &pb.Receipt{Status: pb.ReceiptStatus_RECEIPT_STATUS_FENCED} }
 
 // receiptOf reduces the statuses to the three of the protocol. Those of retries and sessions are not the engine's
 // concern.
 func receiptOf(r client.Result, i int) *pb.Receipt {
-	switch receipt := r.Receipts[i]; receipt.GetStatus() {
-	case pb.ReceiptStatus_RECEIPT_STATUS_EXECUTED, pb.ReceiptStatus_RECEIPT_STATUS_DUPLICATE:
-		receipt.Status = pb.ReceiptStatus_RECEIPT_STATUS_EXECUTED
-		return receipt
-	case pb.ReceiptStatus_RECEIPT_STATUS_FENCED:
+	switch r.Outcome(i) {
+	case client.OutcomeAcknowledged, client.OutcomeRejected:
+		r.Receipts[i].Status = pb.ReceiptStatus_RECEIPT_STATUS_EXECUTED
+		return r.Receipts[i]
+	case client.OutcomeFenced:
 		return fenced()
-	default: // REVERTED too: its batch may still reach L1, and a second submission would then run it twice
+	default:
 		return &pb.Receipt{}
 	}
 }

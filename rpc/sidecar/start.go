@@ -77,7 +77,7 @@ func Start(ctx context.Context, engine string, o Options) (*Engine, error) {
 		e.Close()
 		return nil, err
 	}
-	e.withReceipts = a.GetWithReceipts()
+	e.withReceipts, e.withRollbacks = a.GetWithReceipts(), a.GetWithRollbacks()
 	return e, nil
 }
 

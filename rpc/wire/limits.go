@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 )
@@ -81,6 +82,9 @@ func FieldLimits() map[protoreflect.FullName]FieldLimit {
 		"Proof.encoding":    one(MaxProofBytes),
 
 		"ListWithdrawalsRequest.address": one(addressBytes),
+
+		"ReplayRequest.except_accounts":  {Count: command.MaxExceptions},
+		"ReplayRequest.except_sequences": {Count: command.MaxExceptions},
 
 		"LeaseJobRequest.worker":        one(idBytes),
 		"ProofLease.worker":             one(idBytes),

@@ -86,6 +86,9 @@ func TestLimitsHold(t *testing.T) {
 				continue
 			}
 			encoded := func(count, bytes int) (b []byte) {
+				if f.IsPacked() { // "x" is one varint
+					return protowire.AppendString(protowire.AppendTag(b, f.Number(), protowire.BytesType), strings.Repeat("x", count))
+				}
 				for range count {
 					b = protowire.AppendTag(b, f.Number(), protowire.BytesType)
 					b = protowire.AppendBytes(b, []byte(strings.Repeat("x", bytes)))
@@ -103,7 +106,7 @@ func TestLimitsHold(t *testing.T) {
 				t.Errorf("%s at its limit: %v", f.FullName(), err)
 			}
 			over := map[string][]byte{"longer": encoded(1, row.Bytes+1)}
-			if f.Message() != nil {
+			if f.Message() != nil || f.IsPacked() {
 				delete(over, "longer")
 			}
 			if f.IsList() {

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -40,4 +41,31 @@ func FillProto(f *state.Fill, batch uint64, timeMs int64) *pb.Fill {
 		TakerSide: SideProto(f.TakerSide), MakerClientOrderId: f.MakerClientID, TakerClientOrderId: f.TakerClientID,
 		MakerRemaining: f.MakerRemaining, TimeMs: timeMs, Batch: batch,
 	}
+}
+
+// AcceptedReceipt gives the core value of an accepted transition's receipt.
+func AcceptedReceipt(m *pb.Receipt) state.Receipt {
+	side := func(s pb.Side) command.Side { return command.Side(s - pb.Side_SIDE_BID) }
+	r := state.Receipt{
+		Order: m.GetOrderId(), Sequence: m.GetAcceptedSequence(), Remaining: m.GetRemaining(), Filled: m.GetFilled(),
+		QuoteFilled: m.GetQuoteFilled(), Dropped: m.GetDropped(), DropCause: state.Cause(m.GetDropCause()),
+		RemainingOrders: m.GetRemainingOrders(),
+	}
+	for _, f := range m.GetFills() {
+		r.Fills = append(r.Fills, state.Fill{
+			Maker: f.GetMakerOrderId(), Taker: f.GetTakerOrderId(), MakerAccount: f.GetMakerAccount(),
+			TakerAccount: f.GetTakerAccount(), Market: f.GetMarket(), Price: f.GetPrice(), Size: f.GetSize(),
+			Quote: f.GetQuote(), MakerFee: f.GetMakerFee(), TakerFee: f.GetTakerFee(), TakerSide: side(f.GetTakerSide()),
+			MakerClientID: f.GetMakerClientOrderId(), TakerClientID: f.GetTakerClientOrderId(),
+			MakerRemaining: f.GetMakerRemaining(),
+		})
+	}
+	for _, x := range m.GetReductions() {
+		r.Reductions = append(r.Reductions, state.Reduction{
+			Order: x.GetOrderId(), Account: x.GetAccount(), ClientID: x.GetClientOrderId(), Price: x.GetPrice(),
+			Size: x.GetSize(), Remaining: x.GetRemaining(), Market: x.GetMarket(), Side: side(x.GetSide()),
+			Cause: state.Cause(x.GetCause()),
+		})
+	}
+	return r
 }

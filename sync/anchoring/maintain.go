@@ -46,9 +46,6 @@ func (m *TxManager) mayRest(head layer1.Block) bool {
 }
 
 func (m *TxManager) maintain(ctx context.Context, head layer1.Block) (err error) {
-	if err = m.abandonOtherAccounts(ctx); err != nil {
-		return err
-	}
 	if err = m.CancelStale(ctx); err != nil {
 		return err
 	}
@@ -161,6 +158,9 @@ func cancelled(a cursor.Anchor) bool { return newest(a).Cancel }
 // that the node does not have. It sends no batches, so it may be called while
 // anchoring is halted.
 func (m *TxManager) CancelStale(ctx context.Context) error {
+	if err := m.abandonOtherAccounts(ctx); err != nil { // this signer cannot cancel those
+		return err
+	}
 	old := slices.DeleteFunc(m.sendable(m.cursors()), func(a cursor.Anchor) bool { return !stale(a) && !cancelled(a) })
 	if slices.ContainsFunc(old, lost) {
 		var err error

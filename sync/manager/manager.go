@@ -33,6 +33,7 @@ type Machine interface {
 	WaitSealing(ctx context.Context) error
 	Creditable() fsm.Creditable
 	Suits(h batch.Header) error
+	TryRedo(except command.Exceptions) (*fsm.RedoTrial, error)
 	EachWithdrawal(first, last uint64, fn func(batch.Withdrawal)) error
 	Subscribe(buffer int) *fsm.Subscription
 }
@@ -216,6 +217,7 @@ func (m *Manager) duties() []duty.Loop {
 	}
 	ds = append(ds, m.publisher.publishDuties(m.continuity)...)
 	ds = append(ds, duty.Loop{Name: "trail", Idle: 100 * time.Millisecond, Step: (&trail{replica: m.replica}).step})
+	ds = append(ds, duty.Loop{Name: "replay", Idle: 100 * time.Millisecond, Step: m.replayStep})
 	ds = append(ds, duty.Loop{Name: "core", Idle: 100 * time.Millisecond, Step: m.coreStep})
 	if m.parts.Memory != nil {
 		ds = append(ds, duty.Loop{Name: "records", Idle: time.Second, Step: m.recordLimitStep})

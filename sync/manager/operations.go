@@ -4,6 +4,7 @@ package manager
 // alone.
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -168,6 +169,7 @@ type Reconciled struct {
 	Difference *reconcile.Difference // the keys that differ after the first batch that differs; nil if unknown
 	Payout     *consent.Payout       // of the doubtful batches that the decision releases; nil if they pay nothing
 	Record     cursor.Reconciliation // of a plan that was carried out
+	Rollback   uint64                // the number of the newest rollback that the plan has made; 0 for none
 }
 
 // ErrReconcileStopped says that a reconciliation could not continue.
@@ -184,6 +186,7 @@ func (m *Manager) Reconcile(ctx context.Context, order reconcile.Order, dryRun b
 		out, _, err := m.newSurvey(progress).review(ctx, order)
 		return out, err
 	}
+	before := m.parts.Machine.Cursor().RollbackCount()
 	out, err := m.reconciler.decideOn(ctx, order, progress)
 	for err == nil && out.Decision.Unsettled { // L1's next blocks settle it
 		progress.tell("wait", 0, 0, "%s", out.Decision.Reason)
@@ -196,6 +199,12 @@ func (m *Manager) Reconcile(ctx context.Context, order reconcile.Order, dryRun b
 		return out, err
 	}
 	out.Record, err = m.awaitPlan(ctx, out.Decision.Plan, progress)
+	evidence := cursor.Append(nil, cursor.Planned{Plan: out.Decision.Plan})
+	for _, r := range m.parts.Machine.Cursor().Rollbacks()[before:] {
+		if bytes.Equal(r.Evidence, evidence) {
+			out.Rollback = r.Number
+		}
+	}
 	return out, err
 }
 

@@ -93,7 +93,7 @@ func (r *reconciler) finish(ctx context.Context, cur *cursor.Cursor, plan cursor
 }
 
 // advanceRollback carries out a plan that adopts nothing. It records the batches that L1 no longer holds, rolls the state back
-// if the plan says so, and ends the halts.
+// and closes the cluster if the plan says so, and ends the plan's own halts.
 func (r *reconciler) advanceRollback(ctx context.Context, cur *cursor.Cursor, plan cursor.Plan, step string) error {
 	switch {
 	case step != stepTakenBack && step != stepRolledBack:
@@ -114,7 +114,10 @@ func (r *reconciler) advanceRollback(ctx context.Context, cur *cursor.Cursor, pl
 				return err
 			}
 		}
-		return r.stepped(ctx, plan, stepRolledBack) // before the state takes new transactions
+		if err := r.halt(ctx, cursor.ClosedByRollback(plan.To, s.MinVersion)); err != nil {
+			return err
+		}
+		return r.stepped(ctx, plan, stepRolledBack) // before the plan's own halts end
 	}
 	return r.finish(ctx, cur, plan)
 }

@@ -68,7 +68,7 @@ func (s *survey) decide(ctx context.Context, order *reconcile.Order) (reconcile.
 	}
 	in := reconcile.Input{
 		Cursor: cur, Kind: batch.PayloadKind(s.parts.Machine.Status().Genesis.PayloadKind), Strategy: s.config.Strategy,
-		Allowed: s.config.Submitters, Order: order,
+		Allowed: s.config.Submitters, Order: order, MinVersion: s.parts.Machine.Status().MinVersion,
 	}
 	var err error
 	in.L1, err = s.readL1(ctx, cur)

@@ -61,12 +61,13 @@ type Order struct {
 
 // Input is everything that a decision rests on.
 type Input struct {
-	Cursor   *cursor.Cursor
-	Kind     batch.PayloadKind
-	Strategy consistency.Strategy
-	L1       L1
-	Allowed  [][20]byte // submitters of foreign batches that are adopted without an order
-	Order    *Order     // nil: the duty decides by the strategy
+	Cursor     *cursor.Cursor
+	Kind       batch.PayloadKind
+	Strategy   consistency.Strategy
+	L1         L1
+	Allowed    [][20]byte // submitters of foreign batches that are adopted without an order
+	Order      *Order     // nil: the duty decides by the strategy
+	MinVersion uint32
 }
 
 // Verb is the kind of a decision.

@@ -27,7 +27,7 @@ func TestDecisionsAtTheirEdges(t *testing.T) {
 		"the first is missing":  {4, missing, accept, `^wait`},
 		"back under a foreign":  {4, above(4, 4, nil), back(3), `^stop.*does not remove them`},
 		"reverted to the final": {1, nil, again, `^act halts 2 ends 2 \[record that L1`},
-		"back to L1's newest":   {3, nil, back(3), `\[halt intake and anchoring roll back.*stream end the.*\] theft: `},
+		"back to L1's newest":   {3, nil, back(3), `\[halt intake and anchoring roll back.*stream undo the removed cancels.* close the.* end the.*\] theft: `},
 		"back to a reverted":    {2, nil, back(3), `^act halts 2 ends 3 .*send batch 3 to L1 again`},
 	} {
 		d := reconcile.Decide(reconcile.Input{

@@ -192,9 +192,9 @@ func TestAPlanNamesWhatCanStillLand(t *testing.T) {
 	expect := func(to, onL1 uint64, want string) {
 		t.Helper()
 		in := unattended(c, onL1, nil)
-		in.Order = &reconcile.Order{Who: "x", To: &to}
+		in.Order, in.MinVersion = &reconcile.Order{Who: "x", To: &to}, cursor.ClosingRollbacks
 		steps := strings.Join(reconcile.Decide(in).Steps, "\n")
-		if !regexp.MustCompile(`Reverted stream\n` + want + `end the halts`).MatchString(steps) {
+		if !regexp.MustCompile(`Reverted stream\n` + want + `close the cluster.*\nend the halts`).MatchString(steps) {
 			t.Errorf("back to %d:\n%s", to, steps)
 		}
 	}

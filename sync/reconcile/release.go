@@ -27,7 +27,7 @@ func (in *Input) release(d Decision) (r Release) {
 	case r.KeepsReverted, d.Plan.Action == cursor.ActionAdopt && in.Order.AcceptForeign:
 		// No other command could show foreign batches: a resume may come before they are adopted.
 		r.Asks = true
-	case c.HaltedInDoubt(): // the resume of that halt asks
+	case c.HaltedInDoubt(), rollsBack && in.MinVersion >= cursor.ClosingRollbacks: // the resume of that halt asks
 	case rollsBack:
 		// While anchoring runs, the kept batches go to L1 anyway, and a question would give the others time to follow.
 		r.Asks = c.AnchoringStopped()

@@ -26,6 +26,7 @@ func (in *Input) steps(p cursor.Plan) (out []string) {
 		out = append(out, "let the zkVM execute them and the archive keep them, then record that L1 holds them")
 	case cursor.ActionRollBack:
 		out = append(out, in.rollbackSteps(p.To)...)
+		out = append(out, "close the cluster until `holdfast cluster resume`")
 	case cursor.ActionReanchor:
 		out = append(out, fmt.Sprintf("send batches %d to %d again, as they are, at new nonces", p.To+1, heads.Sealed))
 	}
@@ -39,6 +40,10 @@ func (in *Input) rollbackSteps(to uint64) []string {
 		removes = "remove " + batches(to+1, sealed) + " and what is open, which go to the Reverted stream"
 	}
 	out := []string{fmt.Sprintf("roll back to batch %d: keep %s; %s", to, batches(1, to), removes)}
+	if in.MinVersion < cursor.ClosingRollbacks {
+		out = append(out, fmt.Sprintf("undo the removed cancels and halts of markets too, because the minimum version is "+
+			"below %d (`holdfast cluster upgrade activate`)", cursor.ClosingRollbacks))
+	}
 	for _, h := range in.keptDisputes(to) {
 		out = append(out, fmt.Sprintf("keep batch %d, although it is disputed (%s)", h.Batch, h.Kind))
 	}

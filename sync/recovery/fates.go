@@ -64,7 +64,7 @@ var fates = []fateRow{
 		survives: func(o outcome) bool { return o.sessions },
 	},
 	{
-		name: "audit trail, quarantines, rolled-back content", fields: "auditTrail illegal quarantines reverted",
+		name: "audit trail, quarantines, rolled-back content", fields: "auditTrail illegal quarantines reverted redo",
 		fate: fateDropped, why: "they belong to the lost log; the archive keeps the old trail",
 		survives: func(o outcome) bool { return o.whole },
 	},

@@ -14,7 +14,7 @@ import (
 func TestEveryFieldHasAFate(t *testing.T) {
 	const book = "tree store addresses open cuts sealed versions base index clockMs "
 	const unreplicated = "config cursor recorder size leaves background changes changeBytes encoder keptBatches " +
-		"retainedBytes foldedBytes backlog shared observer"
+		"retainedBytes foldedBytes backlog shared observer trial"
 	listed := strings.Fields(book + unreplicated)
 	for _, row := range fates {
 		listed = append(listed, strings.Fields(row.fields)...)

@@ -200,7 +200,8 @@ func (p *Plan) intactVoters() (intact []string) {
 		return nil
 	}
 	if slices.ContainsFunc(p.whole.Decisions.Cursor.Halts(), func(h cursor.HaltRecord) bool {
-		return h.Kind != cursor.HaltOperator && h.Kind != cursor.HaltRecovered // another's remedy may be a recovery
+		// Another halt's remedy may be a recovery.
+		return h.Kind != cursor.HaltOperator && h.Kind != cursor.HaltRecovered && h.Kind != cursor.HaltRolledBack
 	}) {
 		return nil
 	}

@@ -40,6 +40,8 @@ func (f facts) byKind() []Remedy {
 		return f.heldBack()
 	case cursor.HaltRecovered:
 		return f.recovered()
+	case cursor.HaltRolledBack:
+		return f.rolledBack()
 	case cursor.HaltOther:
 	}
 	return f.other()
@@ -61,7 +63,7 @@ func (f facts) removal(trusted uint64) []Remedy {
 	if keep < landed {
 		text, revert = text+", first from L1 with the guardian's key", revertFrom(keep+1)
 	}
-	return []Remedy{choice(text, revert, rollBackTo(keep), f.resume)}
+	return []Remedy{choice(text, revert, rollBackTo(keep), f.reopen)}
 }
 
 func (f facts) other() []Remedy {
@@ -149,4 +151,9 @@ func (f facts) heldBack() []Remedy {
 func (f facts) recovered() []Remedy {
 	return []Remedy{choice("check the limits and settings, and cancel again the orders whose cancels were lost",
 		f.resume)}
+}
+
+func (f facts) rolledBack() []Remedy {
+	return []Remedy{choice("put the honest transitions back first, if you want them "+
+		"(`holdfast recover reverted replay --help`), because that is not possible afterwards", f.resume)}
 }

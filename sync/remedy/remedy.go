@@ -78,6 +78,7 @@ func ownRemedies(c *cursor.Cursor, h cursor.HaltRecord) []Remedy {
 		}
 		ending := endedWith(c, scopes, []cursor.HaltKind{h.Kind}, !c.HaltsEndSingly())
 		f.resume = resumeCommand(scopes, kindsOf(ending, h.Kind))
+		f.reopen = resumeCommand(cursor.ScopeIntake|cursor.ScopeAnchoring, kindsOf(ending, h.Kind))
 	}
 	if dispute, _ := c.Dispute(); c.HaltsOn(dispute) && c.HaltedFor(cursor.HaltCoreDispute) == 0 &&
 		h.Scope == cursor.ScopeAnchoring && h.Kind != cursor.HaltCoreDispute {
@@ -117,6 +118,7 @@ type facts struct {
 	cursor.HaltRecord
 	c      *cursor.Cursor
 	resume string // the command that ends this halt, and those that share its record; empty if nothing is halted
+	reopen string // the same after a rollback, which closes both scopes
 }
 
 // Parts of commands. A replica cannot know where the operator keeps files, so the paths are those of the runbooks.

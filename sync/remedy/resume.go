@@ -24,6 +24,7 @@ func HaltsToEnd(c *cursor.Cursor, scope command.Scope, named []cursor.HaltKind) 
 	if c.Contract().Frozen {
 		return nil, cursor.ErrFrozen
 	}
+	named = append(slices.Clip(named), cursor.HaltRolledBack) // the rollback was the remedy of the other causes
 	ending := endedWith(c, scope, named, false)
 	kinds := kindsOf(ending)
 	if slices.Contains(kinds, cursor.HaltRecoveredWithoutL1) {

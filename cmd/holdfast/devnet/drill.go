@@ -4,6 +4,7 @@ package devnet
 // count only if the audit of its run finds no broken invariant.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,6 +34,7 @@ type DrillOptions struct {
 	Executable string // the holdfast binary
 	Version    string
 	Engine     string        // as in Options, but no socket, because a drill runs several
+	Flow       string        // as in Options; empty for the generator
 	BlockTime  time.Duration // of the L1
 	Speed      int           // transitions a second during the drill
 	// Settle bounds the wait until the layers agree again after a fault, and until everything is final at the end.
@@ -59,7 +61,10 @@ func (o *DrillOptions) Validate() error {
 	if sidecar.IsSocket(o.Engine) {
 		errs = append(errs, errors.New("--engine must name a program, because a drill starts several engines"))
 	}
-	return errors.Join(append(errs, checkEngine(o.Engine))...)
+	if o.Flow != "" && o.Name != "theft" {
+		errs = append(errs, errors.New("--flow is only for the drill theft, because a recording may end before the others do"))
+	}
+	return errors.Join(append(errs, checkEngine(o.Engine), workload.ValidFlow(cmp.Or(o.Flow, workload.FlowMarket)))...)
 }
 
 // DrillEvent is one entry of a drill's timeline.
@@ -114,7 +119,7 @@ func Drill(ctx context.Context, o DrillOptions) (rep *DrillReport, err error) {
 	kind, _ := drillNamed(o.Name)
 	r := newRun(Options{
 		Replicas: o.Replicas, LogStore: o.LogStore, Version: o.Version, BlockTime: o.BlockTime, DA: da.ProviderArchive.String(),
-		Flow: workload.FlowMarket, Seed: 1, Accounts: drillAccounts, Markets: 2, Speed: o.Speed, Drain: o.Settle,
+		Flow: cmp.Or(o.Flow, workload.FlowMarket), Seed: 1, Accounts: drillAccounts, Markets: 2, Speed: o.Speed, Drain: o.Settle,
 		Processes: true, Executable: o.Executable, Logger: o.Logger, relays: kind.relays, budget: kind.budget,
 		Engine: o.Engine,
 	})

@@ -132,8 +132,9 @@ func (d *drill) decide(ctx context.Context) error {
 		return err
 	}
 	d.load.disputes[len(d.load.disputes)-1].decided = block
-	return d.resume(ctx, "--scope=anchoring", "--cause=core_dispute", "--reason=the core was wrong, and has reloaded",
-		endpoints)
+	_, err = d.consenting(ctx, "cluster", "resume", "--scope=anchoring", "--cause=core_dispute",
+		"--reason=the core was wrong, and has reloaded", endpoints)
+	return err
 }
 
 // awaitBlocks waits until L1 has n more blocks, and returns the number of the newest.

@@ -94,6 +94,10 @@ func drillKinds() []drillKind {
 			healed: "the operator's `holdfast cluster resume` ended the halt", inject: driftCore,
 		},
 		{
+			name: "theft", whole: theft,
+			short: "a theft reaches L1; it is rolled back, and everybody else's trades are put back (one round)",
+		},
+		{
 			name: "operator-gone", whole: operatorGone,
 			short: "the cluster and its archive are gone for good; users exit with a watcher (one round)",
 		},

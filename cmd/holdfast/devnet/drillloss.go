@@ -16,6 +16,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	"github.com/holdfast-rollup/holdfast/sync/child"
@@ -111,24 +112,26 @@ func (d *drill) openRecovered(ctx context.Context, heldBack bool) error {
 	if heldBack {
 		causes += ",held_back"
 	}
-	if err := d.resume(ctx, "--scope=all", "--cause="+causes, "--reason=checked", endpoints); err != nil {
+	if _, err := d.consenting(ctx, "cluster", "resume", "--scope=all", "--cause="+causes, "--reason=checked", endpoints); err != nil {
 		return err
 	}
 	d.event("the recovered cluster began closed (%s), and was resumed", causes)
 	return nil
 }
 
-// resume runs `holdfast cluster resume`, and consents to the payout that it shows. The load may change that meanwhile.
-func (d *drill) resume(ctx context.Context, flags ...string) error {
+// consenting runs a command, and consents to the payout that it shows. The load may change that meanwhile. It returns
+// how long the last try took.
+func (d *drill) consenting(ctx context.Context, args ...string) (time.Duration, error) {
 	for consent := ""; ; {
-		out, err := d.command(ctx, append([]string{"cluster", "resume", "--consent=" + consent, "-o=json"}, flags...)...)
+		began := time.Now()
+		out, err := d.command(ctx, append(slices.Clip(args), "--consent="+consent, "-o=json")...)
 		var answer struct {
 			Payout struct {
 				Consent string `json:"consent"`
 			} `json:"payout"`
 		}
 		if err == nil || json.Unmarshal(out, &answer) != nil || answer.Payout.Consent == "" {
-			return err
+			return time.Since(began), err
 		}
 		consent = answer.Payout.Consent
 	}

@@ -97,12 +97,7 @@ func (l *load) record(r client.Result, fingerprints []uint64) {
 // stop.
 func (l *load) firstWrite(fits func(client.Result) bool) (at <-chan time.Time, stop func()) {
 	first := make(chan time.Time, 1)
-	watch := func(fn func(client.Result)) {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		l.onResult = fn
-	}
-	watch(func(r client.Result) {
+	l.watch(func(r client.Result) {
 		if fits(r) {
 			select {
 			case first <- time.Now():
@@ -110,7 +105,14 @@ func (l *load) firstWrite(fits func(client.Result) bool) (at <-chan time.Time, s
 			}
 		}
 	})
-	return first, func() { watch(nil) }
+	return first, func() { l.watch(nil) }
+}
+
+// watch has fn called with each later result, or for nil nothing.
+func (l *load) watch(fn func(client.Result)) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.onResult = fn
 }
 
 func (l *load) send(ctx context.Context, ts []command.Transition) error {

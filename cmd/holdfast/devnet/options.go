@@ -93,6 +93,7 @@ type Options struct {
 
 	calm bool // elect no other leader only because the machine is busy
 
+	noProver  bool // the drill starts and stops the prover itself
 	keepBlobs bool // the chain in this process lets no blob expire by itself
 }
 

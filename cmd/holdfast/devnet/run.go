@@ -157,7 +157,7 @@ func (r *run) start(ctx context.Context, dir string) error {
 	if err = r.startCore(ctx); err != nil {
 		return err
 	}
-	if r.o.Proofs == config.ProofsDevelopment {
+	if r.o.Proofs == config.ProofsDevelopment && !r.o.noProver {
 		r.atClose(startProver(context.WithoutCancel(ctx), r.client, r.log))
 	}
 	ctx, cancel := context.WithTimeout(ctx, startLimit)

@@ -214,6 +214,7 @@ class Trader:
     def __init__(self, client: Client, name: str, *, checked: bool, standby: bool = False, lease: float = 120) -> None:
         self.core, self.tenures = Mirror(), asyncio.Queue[Tenure]()
         self.drifts: list[int] = []  # the core's, at each divergence
+        self.fates = []
         self.loop = run_core(
             client,
             self.core,
@@ -224,6 +225,7 @@ class Trader:
             with_receipts=True,
             lease_duration=lease,
             diverged=lambda _: self.drifts.append(self.core.drift),
+            rolled_back=self.fates.append,
         )
 
     async def trade(self, tenure: Tenure) -> None:

@@ -32,6 +32,9 @@ pub trait Engine {
     /// account could pay for.
     const WITH_RECEIPTS: bool = false;
 
+    /// Whether `rolled_back` is called.
+    const WITH_ROLLBACKS: bool = false;
+
     /// Takes a page of a snapshot, and discards the state before if the page is the first. With the last page,
     /// `sequence` is the newest accepted sequence.
     fn load(&mut self, page: pb::Records, sequence: u64);
@@ -56,6 +59,10 @@ pub trait Engine {
 
     /// Tells the engine that it has got or lost the lease. Without the lease, its orders are not executed.
     fn trading(&mut self, _trading: bool) {}
+
+    /// Takes a page of what became of the transitions that a rollback removed, before trading begins. The pages come
+    /// again before each lease until their stage is final. Only then may the transitions that they lack be sent again.
+    fn rolled_back(&mut self, _page: pb::GetRollbackResponse) {}
 
     /// Tells the engine that it differs from Holdfast at the end of a batch. It may write its state to a file for
     /// `holdfast cluster core diff`, because a new snapshot follows.

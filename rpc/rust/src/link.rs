@@ -92,7 +92,10 @@ impl Link {
     fn answer<E: Engine>(&self, engine: &mut E, kind: Kind) -> io::Result<Option<pb::EngineAnswer>> {
         let mut answer = pb::EngineAnswer::default();
         match kind {
-            Kind::Hello(_) => (answer.version, answer.with_receipts) = (VERSION, E::WITH_RECEIPTS),
+            Kind::Hello(_) => {
+                answer.version = VERSION;
+                (answer.with_receipts, answer.with_rollbacks) = (E::WITH_RECEIPTS, E::WITH_ROLLBACKS);
+            }
             Kind::Load(page) => engine.load(page.records.unwrap_or_default(), page.sequence),
             Kind::Apply(group) => {
                 for accepted in group.accepted {
@@ -111,6 +114,10 @@ impl Link {
             Kind::Trading(trading) => {
                 self.shared.pending.lock().unwrap().trading = trading;
                 engine.trading(trading);
+                return Ok(None);
+            }
+            Kind::RolledBack(page) => {
+                engine.rolled_back(page);
                 return Ok(None);
             }
             Kind::Receipts(receipts) => {

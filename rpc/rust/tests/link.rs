@@ -14,6 +14,12 @@ use prost::Message;
 struct Counter(u64);
 
 impl Engine for Counter {
+    const WITH_ROLLBACKS: bool = true;
+
+    fn rolled_back(&mut self, page: pb::GetRollbackResponse) {
+        self.0 = page.next_sequence;
+    }
+
     fn load(&mut self, _: pb::Records, sequence: u64) {
         self.0 = sequence;
     }
@@ -92,6 +98,14 @@ fn each_claim_has_the_checksums_after_its_transition() {
     let claims = sidecar.call(to_engine::Kind::Execute(pb::EngineGroup { id: 0, transitions })).claims;
     let results: Vec<_> = claims.iter().map(|claim| (claim.accepted, claim.checksums.unwrap().orders)).collect();
     assert_eq!(results, [(true, 8), (false, 8), (true, 9)]);
+}
+
+#[test]
+fn the_notice_of_a_rollback_gets_no_answer() {
+    let mut sidecar = Sidecar::start();
+    assert!(sidecar.call(to_engine::Kind::Hello(1)).with_rollbacks);
+    sidecar.send(to_engine::Kind::RolledBack(pb::GetRollbackResponse { next_sequence: 5, ..Default::default() }));
+    assert_eq!(sidecar.call(to_engine::Kind::Checksums(true)).checksums.unwrap().orders, 5);
 }
 
 #[test]

@@ -2,7 +2,9 @@ import type { DescService } from '@bufbuild/protobuf'
 import type { Client as ServiceClient } from '@connectrpc/connect'
 import { createClient } from '@connectrpc/connect'
 import type { Book } from './book.js'
-import type { Cluster } from './cluster.js'
+import type { CallOptions, Cluster } from './cluster.js'
+import type { Fates } from './fates.js'
+import { readFates } from './fates.js'
 import type * as pb from './gen/index.js'
 import { Head, VerifyService } from './gen/index.js'
 import type { SessionOptions } from './session.js'
@@ -64,6 +66,9 @@ export class Client {
   watchReverted(request: RevertedRequest = {}, options: WatchOptions = {}): Watch<pb.WatchRevertedResponse> {
     return watchReverted(this.cluster, request, options)
   }
+
+  /** Returns what became of a rollback's transitions, by default the newest one's. It needs minimum version 6. */
+  fates(rollback = 0n, options: CallOptions = {}): Promise<Fates> { return readFates(this.cluster, rollback, options) }
 
   /** Yields a snapshot, and then the whole history. An interrupted snapshot begins again, with `first` set. */
   follow(request: HistoryRequest = {}, options: WatchOptions = {}): Watch<pb.FollowResponse> {

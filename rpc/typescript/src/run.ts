@@ -4,24 +4,32 @@ import { Code, ConnectError, createClient } from '@connectrpc/connect'
 import type { Cluster } from './cluster.js'
 import type { Core, Matcher, Sums } from './core.js'
 import { Rejection } from './core.js'
-import { messageOf, NotExecuted } from './errors.js'
+import { messageOf, NotExecuted, reasonOf } from './errors.js'
+import { readFates } from './fates.js'
 import type {
   AcceptedTransition, CaughtUp, Creditable, CreditResponse, FollowResponse, Receipt, Sealed, StreamMark, Transition,
   UsedId,
 } from './gen/index.js'
 import {
-  AttestRequestSchema, CoreMode, CoreService, HolderService, LeadRequestSchema, LeaseState, TransitionSchema,
+  AttestRequestSchema, CoreMode, CoreService, HolderService, LeadRequestSchema, LeaseState, RollbackStage, TransitionSchema,
 } from './gen/index.js'
 import { Gate } from './policy.js'
 import type { SequencerOptions, SequencerStatus } from './sequencer.js'
 import { Tenure } from './tenure.js'
 import { frozen } from './transport.js'
+import { refusals } from './version.js'
 import { follow } from './watch.js'
 
 type Options<C extends Core> = SequencerOptions<C> & { leaseMs: number, log: (line: string) => void }
 
-/** What outlives a run. `sawLease` says whether this process has ever seen a lease that was held or had ended. */
-interface Past { sawLease: boolean, hasLed: boolean }
+/** What outlives a run. */
+interface Past {
+  /** Whether this process has ever seen a lease that was held or had ended. */
+  sawLease: boolean
+  hasLed: boolean
+  /** The oldest rollback that the program does not know as final; 0 before the first lease. */
+  nextFate: bigint
+}
 
 /** The protocol of the lease. A leader of 0.5.0 grants the first one while its minimum version is below 4. */
 const protocol = 2
@@ -268,7 +276,29 @@ export class Run<C extends Core> {
     }
     void this.lease.ended.then(reason => { this.abort.abort(new Error(reason)) })
     if (this.gated && this.gate.refuseMs) await this.listUsedIds()
+    await this.tellFates(this.lease.granted.mark?.rollbacks ?? 0n)
     if (this.beginTrading()) await this.serveInbox()
+  }
+
+  /**
+   * Tells the program about the rollbacks that are not final for it, and at its first lease only about the newest. An
+   * undecided rollback ends the lease when it is settled, so the program hears of it again before it trades.
+   */
+  private async tellFates(rollbacks: bigint) {
+    const { past, options: { rolledBack } } = this
+    if (!rolledBack) return
+    // A recovery may forget rollbacks.
+    if (!past.nextFate || past.nextFate > rollbacks + 1n) past.nextFate = rollbacks || 1n
+    for (let number = past.nextFate; number <= rollbacks; number++) {
+      const fates = await readFates(this.cluster, number, { signal: this.signal, timeoutMs: Infinity })
+        .catch((error: unknown) => {
+          const refused = error instanceof ConnectError && refusals.includes(error.code) // below minimum version 6
+          if (!refused && reasonOf(error) !== 'VERSION_RELEASED') throw error
+          return undefined
+        })
+      if (fates) rolledBack(fates)
+      if (number === past.nextFate && (!fates || fates.stage === RollbackStage.FINAL)) past.nextFate++
+    }
   }
 
   private async listUsedIds() {

@@ -5,6 +5,7 @@ import type { Client } from './client.js'
 import { sleep } from './sleep.js'
 import type { Core, Sums } from './core.js'
 import { fieldOf, invalid, messageOf, NotExecuted, notExecuted } from './errors.js'
+import type { Fates } from './fates.js'
 import { faultOf } from './form.js'
 import type { DeadMansSwitch, Receipt } from './gen/index.js'
 import { CoreMode, TransitionSchema } from './gen/index.js'
@@ -35,6 +36,11 @@ export interface SequencerOptions<C extends Core> {
   refuseUsedIdsMs?: number
   /** Gets the core before it is discarded because it differs from Holdfast at the end of a batch. */
   diverged?: (core: C, batch: bigint) => void
+  /**
+   * Is told before trading begins what became of the transitions that a rollback removed, and again before each later
+   * lease until that is final.
+   */
+  rolledBack?: (fates: Fates) => void
   /** Gets a line for each change of role, and for each problem. The default is console.log. */
   log?: (line: string) => void
 }
@@ -54,7 +60,7 @@ const fatal = [Code.InvalidArgument, Code.Unimplemented, Code.Unauthenticated, C
 /** Primary and standby run the same Sequencer. The first one that agrees with a cluster without a holder leads. */
 export class Sequencer<C extends Core = Core> {
   private run: Run<C> | undefined
-  private readonly past = { sawLease: false, hasLed: false }
+  private readonly past = { sawLease: false, hasLed: false, nextFate: 0n }
 
   constructor(private readonly client: Client, private readonly options: SequencerOptions<C>) {}
 

@@ -8,7 +8,7 @@ import { MembersService, UpgradeService } from './gen/index.js'
 const oldestRelease = '0.5.0', oldestVersion = 5
 
 /** Every release tells its version to every role. A server that refuses is something else, such as a watcher. */
-const refusals = [Code.FailedPrecondition, Code.Unimplemented, Code.PermissionDenied]
+export const refusals = [Code.FailedPrecondition, Code.Unimplemented, Code.PermissionDenied]
 
 /** The cause of the error with which the client refuses a cluster. */
 class TooOld extends Error {}

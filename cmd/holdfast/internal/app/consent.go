@@ -24,6 +24,9 @@ func (a *App) WithConsent(ctx context.Context, given string, step func(consent s
 			return err
 		}
 		why := "L1 would pay these withdrawals, which nobody has checked since the cluster stopped"
+		if len(wanted.GetAssets()) == 0 {
+			why = "the transitions that are listed as excepted would stay out for good"
+		}
 		if given != "" {
 			why = "the consent is not for these batches and withdrawals, which may have changed since you saw them"
 		}
@@ -43,7 +46,9 @@ func (a *App) PayoutTable(ctx context.Context, w io.Writer, p *pb.Payout) {
 	if p == nil {
 		return
 	}
-	output.Row(w, fmt.Sprintf("from batch %d on, L1 pays out:", p.GetFirstBatch()))
+	if len(p.GetAssets()) > 0 {
+		output.Row(w, fmt.Sprintf("from batch %d on, L1 pays out:", p.GetFirstBatch()))
+	}
 	for _, paid := range p.GetAssets() {
 		asset := a.Shown(ctx).Asset(paid.GetAsset())
 		output.Row(w, "  "+asset.Describe(paid.GetAmount()),

@@ -153,7 +153,23 @@ func (p *player) rollBack(ctx context.Context, to uint64) error {
 		err = fmt.Errorf("roll back to batch %d: %s", to, result.GetReason())
 	}
 	p.own, p.epoch = nil, 0
+	for _, scope := range []pb.HaltScope{pb.HaltScope_HALT_SCOPE_ANCHORING, pb.HaltScope_HALT_SCOPE_INTAKE} {
+		if err == nil {
+			err = p.resume(ctx, &pb.ResumeRequest{Scope: scope, Reason: req.GetReason()})
+		}
+	}
 	return err
+}
+
+// resume opens a scope that a rollback has closed, and consents to whatever the earlier rules pay out.
+func (p *player) resume(ctx context.Context, req *pb.ResumeRequest) error {
+	for {
+		resp, err := client.Ask(ctx, p.Client, pb.NewAdminServiceClient, pb.AdminServiceClient.Resume, req)
+		if err != nil || resp.GetResumed() || resp.GetPayout() == nil {
+			return err
+		}
+		req.Consent = resp.GetPayout().GetConsent()
+	}
 }
 
 // queue sends a step's entry to L1, and waits until the cluster has consumed it.

@@ -104,6 +104,7 @@ func (c *Cluster) Unsettled(head *Contract) error {
 		return fmt.Errorf("rule 5: L1 paid %d withdrawals of %d, %d entries are consumed of %d",
 			len(head.Paid), tip.withdrawals, tip.entries, len(head.Queue))
 	}
+	c.checkResting(tip)
 	for _, n := range tip.after(0) {
 		if n.Kind.FromInbox() && !head.has(n.entry()) {
 			return fmt.Errorf("rule 3: entry %d is consumed as %+v, L1 has %+v",

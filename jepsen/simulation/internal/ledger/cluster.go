@@ -23,6 +23,7 @@ type Cluster struct {
 	stopped   bool               // the operator has halted intake
 	yields    []*sealed          // the chains on L1 that it may adopt
 	removals  map[uint64][]*node // by the number of the rollback
+	cancelled map[*node]bool     // the orders that stand, and that removed transitions had cancelled
 }
 
 // State is what a state machine holds.
@@ -30,6 +31,10 @@ type State struct {
 	Lineage  [16]byte
 	Sealed   [32]byte // the header hash of the newest batch; zero if there is none
 	Unsealed []command.Transition
+
+	RolledBack bool // the entry has gone back to the end of a batch, whatever it has added afterwards
+	Protects   bool // the minimum version is at least 6
+	Settles    bool // the entry has taken removed batches from their queue
 }
 
 // step is the state after an entry of the log.
@@ -43,7 +48,7 @@ type step struct {
 // NewCluster records that a cluster is founded or recovered.
 func (l *Ledger) NewCluster() *Cluster {
 	defer l.lock()()
-	l.newest = &Cluster{l: l, before: l.newest, removals: map[uint64][]*node{}}
+	l.newest = &Cluster{l: l, before: l.newest, removals: map[uint64][]*node{}, cancelled: map[*node]bool{}}
 	return l.newest
 }
 
@@ -87,8 +92,17 @@ func (c *Cluster) Header(number uint64) (_ batch.Header, exists bool) {
 // whatever the entry removes has a permit.
 func (c *Cluster) Applied(index uint64, s State) {
 	defer c.l.lock()()
+	if s.RolledBack && len(s.Unsealed) > 0 { // the protective acts may be the same nodes as before
+		c.applied(index, State{Lineage: s.Lineage, Sealed: s.Sealed, Protects: s.Protects})
+		s.Settles = true
+	}
+	c.applied(index, s)
+}
+
+func (c *Cluster) applied(index uint64, s State) {
 	before, after := c.now(), step{index: index, time: time.Now(), batch: c.l.batch(s.Sealed)}
-	after.tip = c.l.extend(after.batch.end, s.Unsealed)
+	c.l.settling = s.Settles
+	after.tip, c.l.settling = c.l.extend(after.batch.end, s.Unsealed), false
 	for n := after.tip; n != nil && n.index == 0; n = n.parent {
 		n.index = index
 	}
@@ -99,9 +113,14 @@ func (c *Cluster) Applied(index uint64, s State) {
 		doubt(after.tip.after(0))
 	}
 	c.lineage, c.steps = s.Lineage, append(c.steps, after)
-	c.checkStopped(before.tip, after.tip)
+	if s.Settles {
+		c.settled(after.tip.after(before.tip.sequence))
+	} else {
+		c.checkStopped(before.tip, after.tip)
+	}
 	if kept := before.tip.common(after.tip); kept != before.tip && !c.copied {
 		c.rolledBack(before, kept)
+		c.noteRemoved(before.tip, kept, s.Protects)
 		for _, n := range before.tip.after(kept.sequence) {
 			n.doubtful = false // an exit is applied again, and may be the same node
 		}

@@ -24,8 +24,10 @@
 //  5. L1 pays the model's withdrawals, within the limit (limit.go), and nothing that an operator has removed.
 //  6. A report of a loss is compared with the computed loss, in both directions. A halt needs a cause that was
 //     injected, and an operator's halt takes effect (halts.go). Neither a report nor a halt excuses anything.
-//  7. A withdrawal that was unverified at a recovery, a dispute or a revert is sent for verification only after the
-//     operator has consented to a payout that had it (consent.go).
+//  7. A withdrawal that was unverified at a recovery, a dispute, a rollback or a revert is sent for verification
+//     only after the operator has consented to a payout that had it (consent.go).
+//  8. An order that was cancelled before a rollback does not trade again. Other removed transitions come back only by
+//     an operator's replay, at most once, and the cluster says truly which have (rollbacks.go).
 //
 // # Adding a permit
 //

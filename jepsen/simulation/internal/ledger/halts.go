@@ -17,6 +17,7 @@ func (l *Ledger) PermitHalts(causes ...string) {
 func (l *Ledger) EndDay() {
 	defer l.lock()()
 	ended := func(r *rollback) bool { return time.Since(r.issued) > time.Second }
+	l.replays, l.consentedToReplay = nil, false
 	l.causes, l.newest.rollbacks = nil, slices.DeleteFunc(l.newest.rollbacks, ended)
 }
 

@@ -27,7 +27,14 @@ type Ledger struct {
 	limits    map[uint32]*limit
 	causes    []string // of halts, that have been injected
 	reach     uint64   // by how many batches a rollback is sure to succeed
+
+	removed           []*node // by any rollback, oldest first
+	replays           []replay
+	consentedToReplay bool
+	settling          bool // the transitions that are being added have passed the limits before
 }
+
+const unlimitedReach = math.MaxUint64
 
 // New returns an empty ledger, which calls flag with each broken promise. flag must not call the ledger. earlyCredit
 // says that the operator has deposits credited before they are final.
@@ -36,7 +43,7 @@ func New(earlyCredit bool, flag func(error)) *Ledger {
 		earlyCredit: earlyCredit, flag: flag,
 		batches: map[hash]*sealed{{}: {end: &node{committed: true, verified: true}}},
 		queued:  map[command.Transition]bool{}, orphaned: map[command.Transition]bool{}, final: &Contract{},
-		limits: map[uint32]*limit{}, verifying: map[hash]bool{}, reach: math.MaxUint64,
+		limits: map[uint32]*limit{}, verifying: map[hash]bool{}, reach: unlimitedReach,
 	}
 }
 

@@ -86,13 +86,15 @@ func (c *Cluster) accepted(r *Request) {
 		c.l.failf("rule 2: replicas on older copies accept transition %d", got.GetAcceptedSequence())
 	case end == nil || end.sequence != got.GetAcceptedSequence() || !after.contains(end) || !start.contains(before):
 		c.l.failf("rule 2: the history lacks what receipt %v promises; the model has %+v", got, o)
-	case first != nil && first.accepted != nil && first.cluster == c && !c.lost(first.accepted, first.accepted.index):
+	case first != nil && first.accepted != nil && first.cluster == c &&
+		(!c.lost(first.accepted, first.accepted.index) || start.hasAgain(first.accepted)):
 		c.l.failf("rule 3: order %d is placed again as order %d", first.accepted.sequence, end.sequence)
 	case o.Order != got.GetOrderId() || o.Filled != got.GetFilled() || o.Remaining != got.GetRemaining() ||
 		!slices.EqualFunc(trades, got.GetFills(), trade.is):
 		c.l.failf("rule 4: the receipt is %v, and the model has %+v with %+v", got, o, trades)
 	default:
 		r.accepted = end
+		c.checkMakers(end, trades)
 		r.tookEffect(start, end)
 	}
 }
@@ -146,7 +148,7 @@ func (c *Cluster) rejected(r *Request) {
 	}
 	before, after := c.around(r.receipt.GetIndex())
 	if first := r.original; code == "duplicate_client_id" && first != nil && first.accepted != nil &&
-		after.contains(first.accepted) {
+		(after.contains(first.accepted) || after.hasAgain(first.accepted)) {
 		return
 	}
 	var o models.Outcome

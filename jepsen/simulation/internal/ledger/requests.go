@@ -56,7 +56,7 @@ func (l *Ledger) Foreign(h [32]byte, accepted bool) {
 // Stands reports whether a request was acknowledged as accepted, and is in the cluster's present history.
 func (c *Cluster) Stands(r *Request) bool {
 	defer c.l.lock()()
-	return r.accepted != nil && c.now().tip.contains(r.accepted)
+	return r.accepted != nil && c.now().tip.contains(r.accepted) && !r.accepted.replayed
 }
 
 // tookEffect notes that a request accounts for the transitions after start.

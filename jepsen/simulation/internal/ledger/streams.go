@@ -45,7 +45,7 @@ func (c *Cluster) Fills(account uint64) func(*pb.WatchFillsResponse) {
 // RolledBack checks the cluster's record of the rollback at an index: the last sequences before it, and after it.
 func (c *Cluster) RolledBack(number, index, from, to uint64) {
 	defer c.l.lock()()
-	before, after := c.at(index-1).tip, c.at(index).tip
+	before, after := c.at(index-1).tip, c.at(index).batch.end
 	if c.removals[number] = before.after(to); before.sequence != from || after != before.at(to) {
 		c.l.failf("rule 6: a rollback from transition %d to %d is recorded as one from %d to %d",
 			before.sequence, after.sequence, from, to)

@@ -21,6 +21,9 @@ type node struct {
 	index       uint64   // of the first entry after which a cluster had it
 	requests    int      // how many had been sent by then
 
+	replayedAs *node // since it was last removed
+
+	replayed            bool // it repeats a removed one
 	requested           bool // a request accounts for it
 	removed             bool // by an operator, who has not taken that back
 	reverted            bool // by the guardian
@@ -114,7 +117,9 @@ func (l *Ledger) extend(n *node, transitions []command.Transition) *node {
 				next.entries++
 				l.checkEntry(next)
 			}
-			l.checkLimit(next)
+			if !l.settling {
+				l.checkLimit(next)
+			}
 			n.children, l.nodes = append(n.children, next), append(l.nodes, next)
 		}
 		n = next

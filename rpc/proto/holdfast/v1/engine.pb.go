@@ -24,7 +24,7 @@ const (
 // ToEngine is a message of the sidecar. The engine answers each call with one EngineAnswer, and no notice.
 type ToEngine struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The call or notice. Another kind needs another version of the protocol.
+	// The call or notice. An engine gets another kind only if it asks for that in its answer to hello.
 	//
 	// Types that are valid to be assigned to Kind:
 	//
@@ -37,6 +37,7 @@ type ToEngine struct {
 	//	*ToEngine_Diverged
 	//	*ToEngine_Trading
 	//	*ToEngine_Receipts
+	//	*ToEngine_RolledBack
 	Kind          isToEngine_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -160,6 +161,15 @@ func (x *ToEngine) GetReceipts() *EngineReceipts {
 	return nil
 }
 
+func (x *ToEngine) GetRolledBack() *GetRollbackResponse {
+	if x != nil {
+		if x, ok := x.Kind.(*ToEngine_RolledBack); ok {
+			return x.RolledBack
+		}
+	}
+	return nil
+}
+
 type isToEngine_Kind interface {
 	isToEngine_Kind()
 }
@@ -209,6 +219,12 @@ type ToEngine_Receipts struct {
 	Receipts *EngineReceipts `protobuf:"bytes,9,opt,name=receipts,proto3,oneof"`
 }
 
+type ToEngine_RolledBack struct {
+	// A notice before trading begins: what became of the transitions that a rollback removed. It comes in pages, and
+	// again before each lease until its stage is FINAL.
+	RolledBack *GetRollbackResponse `protobuf:"bytes,10,opt,name=rolled_back,json=rolledBack,proto3,oneof"`
+}
+
 func (*ToEngine_Hello) isToEngine_Kind() {}
 
 func (*ToEngine_Load) isToEngine_Kind() {}
@@ -226,6 +242,8 @@ func (*ToEngine_Diverged) isToEngine_Kind() {}
 func (*ToEngine_Trading) isToEngine_Kind() {}
 
 func (*ToEngine_Receipts) isToEngine_Kind() {}
+
+func (*ToEngine_RolledBack) isToEngine_Kind() {}
 
 // FromEngine is a message of the engine.
 type FromEngine struct {
@@ -439,7 +457,9 @@ type EngineAnswer struct {
 	// For account: the lowest account that has the address or, if there is none, an unused id other than 0.
 	Account uint64 `protobuf:"varint,5,opt,name=account,proto3" json:"account,omitempty"`
 	// For checksums.
-	Checksums     *Checksums `protobuf:"bytes,6,opt,name=checksums,proto3" json:"checksums,omitempty"`
+	Checksums *Checksums `protobuf:"bytes,6,opt,name=checksums,proto3" json:"checksums,omitempty"`
+	// For hello: whether the engine wants the notice rolled_back.
+	WithRollbacks bool `protobuf:"varint,7,opt,name=with_rollbacks,json=withRollbacks,proto3" json:"with_rollbacks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -516,6 +536,13 @@ func (x *EngineAnswer) GetChecksums() *Checksums {
 	return nil
 }
 
+func (x *EngineAnswer) GetWithRollbacks() bool {
+	if x != nil {
+		return x.WithRollbacks
+	}
+	return false
+}
+
 // EngineReceipts is the result of a group of orders.
 type EngineReceipts struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -585,7 +612,7 @@ var File_holdfast_v1_engine_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_engine_proto_rawDesc = "" +
 	"\n" +
-	"\x18holdfast/v1/engine.proto\x12\vholdfast.v1\x1a\x18holdfast/v1/stream.proto\x1a\x17holdfast/v1/types.proto\"\xfa\x02\n" +
+	"\x18holdfast/v1/engine.proto\x12\vholdfast.v1\x1a\x1bholdfast/v1/sequencer.proto\x1a\x18holdfast/v1/stream.proto\x1a\x17holdfast/v1/types.proto\"\xbf\x03\n" +
 	"\bToEngine\x12\x16\n" +
 	"\x05hello\x18\x01 \x01(\rH\x00R\x05hello\x12-\n" +
 	"\x04load\x18\x02 \x01(\v2\x17.holdfast.v1.EnginePageH\x00R\x04load\x128\n" +
@@ -595,7 +622,10 @@ const file_holdfast_v1_engine_proto_rawDesc = "" +
 	"\tchecksums\x18\x06 \x01(\bH\x00R\tchecksums\x12\x1c\n" +
 	"\bdiverged\x18\a \x01(\x04H\x00R\bdiverged\x12\x1a\n" +
 	"\atrading\x18\b \x01(\bH\x00R\atrading\x129\n" +
-	"\breceipts\x18\t \x01(\v2\x1b.holdfast.v1.EngineReceiptsH\x00R\breceiptsB\x06\n" +
+	"\breceipts\x18\t \x01(\v2\x1b.holdfast.v1.EngineReceiptsH\x00R\breceipts\x12C\n" +
+	"\vrolled_back\x18\n" +
+	" \x01(\v2 .holdfast.v1.GetRollbackResponseH\x00R\n" +
+	"rolledBackB\x06\n" +
 	"\x04kind\"}\n" +
 	"\n" +
 	"FromEngine\x123\n" +
@@ -608,14 +638,15 @@ const file_holdfast_v1_engine_proto_rawDesc = "" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\"X\n" +
 	"\vEngineGroup\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x129\n" +
-	"\vtransitions\x18\x02 \x03(\v2\x17.holdfast.v1.TransitionR\vtransitions\"\xdf\x01\n" +
+	"\vtransitions\x18\x02 \x03(\v2\x17.holdfast.v1.TransitionR\vtransitions\"\x86\x02\n" +
 	"\fEngineAnswer\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\tR\x05error\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12#\n" +
 	"\rwith_receipts\x18\x03 \x01(\bR\fwithReceipts\x12*\n" +
 	"\x06claims\x18\x04 \x03(\v2\x12.holdfast.v1.ClaimR\x06claims\x12\x18\n" +
 	"\aaccount\x18\x05 \x01(\x04R\aaccount\x124\n" +
-	"\tchecksums\x18\x06 \x01(\v2\x16.holdfast.v1.ChecksumsR\tchecksums\"l\n" +
+	"\tchecksums\x18\x06 \x01(\v2\x16.holdfast.v1.ChecksumsR\tchecksums\x12%\n" +
+	"\x0ewith_rollbacks\x18\a \x01(\bR\rwithRollbacks\"l\n" +
 	"\x0eEngineReceipts\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x120\n" +
 	"\breceipts\x18\x02 \x03(\v2\x14.holdfast.v1.ReceiptR\breceipts\x12\x18\n" +
@@ -642,29 +673,31 @@ var file_holdfast_v1_engine_proto_goTypes = []any{
 	(*EngineAnswer)(nil),        // 4: holdfast.v1.EngineAnswer
 	(*EngineReceipts)(nil),      // 5: holdfast.v1.EngineReceipts
 	(*AcceptedTransitions)(nil), // 6: holdfast.v1.AcceptedTransitions
-	(*Records)(nil),             // 7: holdfast.v1.Records
-	(*Transition)(nil),          // 8: holdfast.v1.Transition
-	(*Claim)(nil),               // 9: holdfast.v1.Claim
-	(*Checksums)(nil),           // 10: holdfast.v1.Checksums
-	(*Receipt)(nil),             // 11: holdfast.v1.Receipt
+	(*GetRollbackResponse)(nil), // 7: holdfast.v1.GetRollbackResponse
+	(*Records)(nil),             // 8: holdfast.v1.Records
+	(*Transition)(nil),          // 9: holdfast.v1.Transition
+	(*Claim)(nil),               // 10: holdfast.v1.Claim
+	(*Checksums)(nil),           // 11: holdfast.v1.Checksums
+	(*Receipt)(nil),             // 12: holdfast.v1.Receipt
 }
 var file_holdfast_v1_engine_proto_depIdxs = []int32{
 	2,  // 0: holdfast.v1.ToEngine.load:type_name -> holdfast.v1.EnginePage
 	6,  // 1: holdfast.v1.ToEngine.apply:type_name -> holdfast.v1.AcceptedTransitions
 	3,  // 2: holdfast.v1.ToEngine.execute:type_name -> holdfast.v1.EngineGroup
 	5,  // 3: holdfast.v1.ToEngine.receipts:type_name -> holdfast.v1.EngineReceipts
-	4,  // 4: holdfast.v1.FromEngine.answer:type_name -> holdfast.v1.EngineAnswer
-	3,  // 5: holdfast.v1.FromEngine.orders:type_name -> holdfast.v1.EngineGroup
-	7,  // 6: holdfast.v1.EnginePage.records:type_name -> holdfast.v1.Records
-	8,  // 7: holdfast.v1.EngineGroup.transitions:type_name -> holdfast.v1.Transition
-	9,  // 8: holdfast.v1.EngineAnswer.claims:type_name -> holdfast.v1.Claim
-	10, // 9: holdfast.v1.EngineAnswer.checksums:type_name -> holdfast.v1.Checksums
-	11, // 10: holdfast.v1.EngineReceipts.receipts:type_name -> holdfast.v1.Receipt
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	7,  // 4: holdfast.v1.ToEngine.rolled_back:type_name -> holdfast.v1.GetRollbackResponse
+	4,  // 5: holdfast.v1.FromEngine.answer:type_name -> holdfast.v1.EngineAnswer
+	3,  // 6: holdfast.v1.FromEngine.orders:type_name -> holdfast.v1.EngineGroup
+	8,  // 7: holdfast.v1.EnginePage.records:type_name -> holdfast.v1.Records
+	9,  // 8: holdfast.v1.EngineGroup.transitions:type_name -> holdfast.v1.Transition
+	10, // 9: holdfast.v1.EngineAnswer.claims:type_name -> holdfast.v1.Claim
+	11, // 10: holdfast.v1.EngineAnswer.checksums:type_name -> holdfast.v1.Checksums
+	12, // 11: holdfast.v1.EngineReceipts.receipts:type_name -> holdfast.v1.Receipt
+	12, // [12:12] is the sub-list for method output_type
+	12, // [12:12] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_engine_proto_init() }
@@ -672,6 +705,7 @@ func file_holdfast_v1_engine_proto_init() {
 	if File_holdfast_v1_engine_proto != nil {
 		return
 	}
+	file_holdfast_v1_sequencer_proto_init()
 	file_holdfast_v1_stream_proto_init()
 	file_holdfast_v1_types_proto_init()
 	file_holdfast_v1_engine_proto_msgTypes[0].OneofWrappers = []any{
@@ -684,6 +718,7 @@ func file_holdfast_v1_engine_proto_init() {
 		(*ToEngine_Diverged)(nil),
 		(*ToEngine_Trading)(nil),
 		(*ToEngine_Receipts)(nil),
+		(*ToEngine_RolledBack)(nil),
 	}
 	file_holdfast_v1_engine_proto_msgTypes[1].OneofWrappers = []any{
 		(*FromEngine_Answer)(nil),

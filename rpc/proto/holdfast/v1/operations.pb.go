@@ -616,7 +616,9 @@ type ReconcileResult struct {
 	// The ways out that exit describes, the safe choice first. Empty if no command helps.
 	Remedies []*Remedy `protobuf:"bytes,20,rep,name=remedies,proto3" json:"remedies,omitempty"`
 	// What the doubtful batches that the plan releases pay out, if anything. Without its consent, the verb is STOP.
-	Payout        *Payout `protobuf:"bytes,21,opt,name=payout,proto3" json:"payout,omitempty"`
+	Payout *Payout `protobuf:"bytes,21,opt,name=payout,proto3" json:"payout,omitempty"`
+	// The number of the rollback that the plan has made; 0 if it has removed nothing.
+	Rollback      uint64 `protobuf:"varint,22,opt,name=rollback,proto3" json:"rollback,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -747,6 +749,13 @@ func (x *ReconcileResult) GetPayout() *Payout {
 		return x.Payout
 	}
 	return nil
+}
+
+func (x *ReconcileResult) GetRollback() uint64 {
+	if x != nil {
+		return x.Rollback
+	}
+	return 0
 }
 
 // StateDifference is where two versions of the state differ.
@@ -1143,11 +1152,706 @@ func (x *RecoverStatusResult) GetExpectedMs() int64 {
 	return 0
 }
 
+// DescribeRollbackRequest names a past rollback, or a possible one. Without a field it names the newest.
+type DescribeRollbackRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The number of a past one.
+	Rollback uint64 `protobuf:"varint,1,opt,name=rollback,proto3" json:"rollback,omitempty"`
+	// The last batch that a rollback would keep.
+	ToBatch       *uint64 `protobuf:"varint,2,opt,name=to_batch,json=toBatch,proto3,oneof" json:"to_batch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DescribeRollbackRequest) Reset() {
+	*x = DescribeRollbackRequest{}
+	mi := &file_holdfast_v1_operations_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DescribeRollbackRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DescribeRollbackRequest) ProtoMessage() {}
+
+func (x *DescribeRollbackRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_operations_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DescribeRollbackRequest.ProtoReflect.Descriptor instead.
+func (*DescribeRollbackRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_operations_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *DescribeRollbackRequest) GetRollback() uint64 {
+	if x != nil {
+		return x.Rollback
+	}
+	return 0
+}
+
+func (x *DescribeRollbackRequest) GetToBatch() uint64 {
+	if x != nil && x.ToBatch != nil {
+		return *x.ToBatch
+	}
+	return 0
+}
+
+// DescribeRollbackResponse is a page of the list. The list ends early at a batch whose receipts are not known.
+type DescribeRollbackResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Only in the first page. A possible rollback has no number, reason or time.
+	Rollback *Rollback `protobuf:"bytes,1,opt,name=rollback,proto3" json:"rollback,omitempty"`
+	// The next transitions.
+	Transitions   []*RevertedTransition `protobuf:"bytes,2,rep,name=transitions,proto3" json:"transitions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DescribeRollbackResponse) Reset() {
+	*x = DescribeRollbackResponse{}
+	mi := &file_holdfast_v1_operations_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DescribeRollbackResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DescribeRollbackResponse) ProtoMessage() {}
+
+func (x *DescribeRollbackResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_operations_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DescribeRollbackResponse.ProtoReflect.Descriptor instead.
+func (*DescribeRollbackResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_operations_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *DescribeRollbackResponse) GetRollback() *Rollback {
+	if x != nil {
+		return x.Rollback
+	}
+	return nil
+}
+
+func (x *DescribeRollbackResponse) GetTransitions() []*RevertedTransition {
+	if x != nil {
+		return x.Transitions
+	}
+	return nil
+}
+
+// ReplayRequest says which removed transitions are left out. Cancels, amends that only reduce an order, and entries of
+// the L1 queue never are.
+type ReplayRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Only says what would differ.
+	DryRun bool `protobuf:"varint,1,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	// Leaves out the transitions of these accounts, and the transfers to them; at most 2,048.
+	ExceptAccounts []uint64 `protobuf:"varint,2,rep,packed,name=except_accounts,json=exceptAccounts,proto3" json:"except_accounts,omitempty"`
+	// Leaves out the transitions that had these accepted sequences; at most 2,048 ranges.
+	ExceptSequences []*SequenceRange `protobuf:"bytes,3,rep,name=except_sequences,json=exceptSequences,proto3" json:"except_sequences,omitempty"`
+	// Must be set if nothing is left out, so that a forgotten field does not bring a theft back.
+	All bool `protobuf:"varint,4,opt,name=all,proto3" json:"all,omitempty"`
+	// Why; kept in the audit trail.
+	Reason string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The value from the payout, if the replay brings withdrawals back or leaves a sequence out.
+	Consent string `protobuf:"bytes,6,opt,name=consent,proto3" json:"consent,omitempty"`
+	// How long to wait until no removed batch can return to L1. After that the call is refused.
+	WaitMs        int64 `protobuf:"varint,7,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplayRequest) Reset() {
+	*x = ReplayRequest{}
+	mi := &file_holdfast_v1_operations_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplayRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplayRequest) ProtoMessage() {}
+
+func (x *ReplayRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_operations_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplayRequest.ProtoReflect.Descriptor instead.
+func (*ReplayRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_operations_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *ReplayRequest) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
+}
+
+func (x *ReplayRequest) GetExceptAccounts() []uint64 {
+	if x != nil {
+		return x.ExceptAccounts
+	}
+	return nil
+}
+
+func (x *ReplayRequest) GetExceptSequences() []*SequenceRange {
+	if x != nil {
+		return x.ExceptSequences
+	}
+	return nil
+}
+
+func (x *ReplayRequest) GetAll() bool {
+	if x != nil {
+		return x.All
+	}
+	return false
+}
+
+func (x *ReplayRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *ReplayRequest) GetConsent() string {
+	if x != nil {
+		return x.Consent
+	}
+	return ""
+}
+
+func (x *ReplayRequest) GetWaitMs() int64 {
+	if x != nil {
+		return x.WaitMs
+	}
+	return 0
+}
+
+// SequenceRange is a run of accepted sequences.
+type SequenceRange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The first one.
+	First uint64 `protobuf:"varint,1,opt,name=first,proto3" json:"first,omitempty"`
+	// The last one, which is included.
+	Last          uint64 `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SequenceRange) Reset() {
+	*x = SequenceRange{}
+	mi := &file_holdfast_v1_operations_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SequenceRange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SequenceRange) ProtoMessage() {}
+
+func (x *SequenceRange) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_operations_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SequenceRange.ProtoReflect.Descriptor instead.
+func (*SequenceRange) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_operations_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *SequenceRange) GetFirst() uint64 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
+func (x *SequenceRange) GetLast() uint64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
+// ReplayResponse is progress, a page of what differs, or at the end the result.
+type ReplayResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Progress so far.
+	Progress *Progress `protobuf:"bytes,1,opt,name=progress,proto3" json:"progress,omitempty"`
+	// The next transitions whose result differs.
+	Differences []*ReplayDifference `protobuf:"bytes,2,rep,name=differences,proto3" json:"differences,omitempty"`
+	// The next balances that differ from those before the rollback.
+	Changes []*BalanceChange `protobuf:"bytes,3,rep,name=changes,proto3" json:"changes,omitempty"`
+	// The result; only in the last message.
+	Result        *ReplayResult `protobuf:"bytes,4,opt,name=result,proto3" json:"result,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplayResponse) Reset() {
+	*x = ReplayResponse{}
+	mi := &file_holdfast_v1_operations_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplayResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplayResponse) ProtoMessage() {}
+
+func (x *ReplayResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_operations_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplayResponse.ProtoReflect.Descriptor instead.
+func (*ReplayResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_operations_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *ReplayResponse) GetProgress() *Progress {
+	if x != nil {
+		return x.Progress
+	}
+	return nil
+}
+
+func (x *ReplayResponse) GetDifferences() []*ReplayDifference {
+	if x != nil {
+		return x.Differences
+	}
+	return nil
+}
+
+func (x *ReplayResponse) GetChanges() []*BalanceChange {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+func (x *ReplayResponse) GetResult() *ReplayResult {
+	if x != nil {
+		return x.Result
+	}
+	return nil
+}
+
+// ReplayDifference is a removed transition that has another result in the replay.
+type ReplayDifference struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The one that it had.
+	AcceptedSequence uint64 `protobuf:"varint,1,opt,name=accepted_sequence,json=acceptedSequence,proto3" json:"accepted_sequence,omitempty"`
+	// Its kind, such as "place".
+	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	// Its account.
+	Account uint64 `protobuf:"varint,3,opt,name=account,proto3" json:"account,omitempty"`
+	// The client id of its order.
+	ClientOrderId uint64 `protobuf:"varint,4,opt,name=client_order_id,json=clientOrderId,proto3" json:"client_order_id,omitempty"`
+	// The market of its order.
+	Market uint32 `protobuf:"varint,5,opt,name=market,proto3" json:"market,omitempty"`
+	// The asset of its amount.
+	Asset uint32 `protobuf:"varint,6,opt,name=asset,proto3" json:"asset,omitempty"`
+	// "excepted", "rejected", "changed", "needless" for a cancel whose order is gone, or "later" for an entry of the L1
+	// queue that is consumed after the resume.
+	Outcome string `protobuf:"bytes,7,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	// Why it is rejected.
+	CodeName string `protobuf:"bytes,8,opt,name=code_name,json=codeName,proto3" json:"code_name,omitempty"`
+	// Its old result.
+	Before *ReplayAmounts `protobuf:"bytes,9,opt,name=before,proto3" json:"before,omitempty"`
+	// Its result in the replay.
+	After         *ReplayAmounts `protobuf:"bytes,10,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplayDifference) Reset() {
+	*x = ReplayDifference{}
+	mi := &file_holdfast_v1_operations_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplayDifference) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplayDifference) ProtoMessage() {}
+
+func (x *ReplayDifference) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_operations_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplayDifference.ProtoReflect.Descriptor instead.
+func (*ReplayDifference) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_operations_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *ReplayDifference) GetAcceptedSequence() uint64 {
+	if x != nil {
+		return x.AcceptedSequence
+	}
+	return 0
+}
+
+func (x *ReplayDifference) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *ReplayDifference) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
+}
+
+func (x *ReplayDifference) GetClientOrderId() uint64 {
+	if x != nil {
+		return x.ClientOrderId
+	}
+	return 0
+}
+
+func (x *ReplayDifference) GetMarket() uint32 {
+	if x != nil {
+		return x.Market
+	}
+	return 0
+}
+
+func (x *ReplayDifference) GetAsset() uint32 {
+	if x != nil {
+		return x.Asset
+	}
+	return 0
+}
+
+func (x *ReplayDifference) GetOutcome() string {
+	if x != nil {
+		return x.Outcome
+	}
+	return ""
+}
+
+func (x *ReplayDifference) GetCodeName() string {
+	if x != nil {
+		return x.CodeName
+	}
+	return ""
+}
+
+func (x *ReplayDifference) GetBefore() *ReplayAmounts {
+	if x != nil {
+		return x.Before
+	}
+	return nil
+}
+
+func (x *ReplayDifference) GetAfter() *ReplayAmounts {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
+// ReplayAmounts are the amounts of a result.
+type ReplayAmounts struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The size that an order traded at once.
+	Filled uint64 `protobuf:"varint,1,opt,name=filled,proto3" json:"filled,omitempty"`
+	// The quote amount of that.
+	QuoteFilled uint64 `protobuf:"varint,2,opt,name=quote_filled,json=quoteFilled,proto3" json:"quote_filled,omitempty"`
+	// The order's fee for that.
+	Fee uint64 `protobuf:"varint,3,opt,name=fee,proto3" json:"fee,omitempty"`
+	// The size that rested afterwards.
+	Remaining uint64 `protobuf:"varint,4,opt,name=remaining,proto3" json:"remaining,omitempty"`
+	// The amount of a deposit, withdrawal, exit or transfer.
+	Amount        uint64 `protobuf:"varint,5,opt,name=amount,proto3" json:"amount,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplayAmounts) Reset() {
+	*x = ReplayAmounts{}
+	mi := &file_holdfast_v1_operations_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplayAmounts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplayAmounts) ProtoMessage() {}
+
+func (x *ReplayAmounts) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_operations_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplayAmounts.ProtoReflect.Descriptor instead.
+func (*ReplayAmounts) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_operations_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *ReplayAmounts) GetFilled() uint64 {
+	if x != nil {
+		return x.Filled
+	}
+	return 0
+}
+
+func (x *ReplayAmounts) GetQuoteFilled() uint64 {
+	if x != nil {
+		return x.QuoteFilled
+	}
+	return 0
+}
+
+func (x *ReplayAmounts) GetFee() uint64 {
+	if x != nil {
+		return x.Fee
+	}
+	return 0
+}
+
+func (x *ReplayAmounts) GetRemaining() uint64 {
+	if x != nil {
+		return x.Remaining
+	}
+	return 0
+}
+
+func (x *ReplayAmounts) GetAmount() uint64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+// BalanceChange is how much an account's total balance of an asset differs.
+type BalanceChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The account; 0 collects the fees.
+	Account uint64 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"`
+	// The asset.
+	Asset uint32 `protobuf:"varint,2,opt,name=asset,proto3" json:"asset,omitempty"`
+	// The size of the difference.
+	Amount uint64 `protobuf:"varint,3,opt,name=amount,proto3" json:"amount,omitempty"`
+	// Whether the account has less.
+	Falls         bool `protobuf:"varint,4,opt,name=falls,proto3" json:"falls,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BalanceChange) Reset() {
+	*x = BalanceChange{}
+	mi := &file_holdfast_v1_operations_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BalanceChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BalanceChange) ProtoMessage() {}
+
+func (x *BalanceChange) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_operations_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BalanceChange.ProtoReflect.Descriptor instead.
+func (*BalanceChange) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_operations_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *BalanceChange) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
+}
+
+func (x *BalanceChange) GetAsset() uint32 {
+	if x != nil {
+		return x.Asset
+	}
+	return 0
+}
+
+func (x *BalanceChange) GetAmount() uint64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+func (x *BalanceChange) GetFalls() bool {
+	if x != nil {
+		return x.Falls
+	}
+	return false
+}
+
+// ReplayResult is the result of a replay.
+type ReplayResult struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How many removed transitions it covers; 0 if it had begun before the call.
+	Transitions uint64 `protobuf:"varint,1,opt,name=transitions,proto3" json:"transitions,omitempty"`
+	// The withdrawals that come back. If it is set, the replay begins only with its consent.
+	Payout *Payout `protobuf:"bytes,2,opt,name=payout,proto3" json:"payout,omitempty"`
+	// In a dry run: why the replay could not begin now.
+	Obstacle string `protobuf:"bytes,3,opt,name=obstacle,proto3" json:"obstacle,omitempty"`
+	// Whether it was carried out.
+	Done          bool `protobuf:"varint,4,opt,name=done,proto3" json:"done,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplayResult) Reset() {
+	*x = ReplayResult{}
+	mi := &file_holdfast_v1_operations_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplayResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplayResult) ProtoMessage() {}
+
+func (x *ReplayResult) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_operations_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplayResult.ProtoReflect.Descriptor instead.
+func (*ReplayResult) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_operations_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *ReplayResult) GetTransitions() uint64 {
+	if x != nil {
+		return x.Transitions
+	}
+	return 0
+}
+
+func (x *ReplayResult) GetPayout() *Payout {
+	if x != nil {
+		return x.Payout
+	}
+	return nil
+}
+
+func (x *ReplayResult) GetObstacle() string {
+	if x != nil {
+		return x.Obstacle
+	}
+	return ""
+}
+
+func (x *ReplayResult) GetDone() bool {
+	if x != nil {
+		return x.Done
+	}
+	return false
+}
+
 var File_holdfast_v1_operations_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_operations_proto_rawDesc = "" +
 	"\n" +
-	"\x1choldfast/v1/operations.proto\x12\vholdfast.v1\x1a\x17holdfast/v1/admin.proto\x1a\x1aholdfast/v1/solvency.proto\x1a\x17holdfast/v1/types.proto\x1a\x18holdfast/v1/verify.proto\"^\n" +
+	"\x1choldfast/v1/operations.proto\x12\vholdfast.v1\x1a\x17holdfast/v1/admin.proto\x1a\x1bholdfast/v1/sequencer.proto\x1a\x1aholdfast/v1/solvency.proto\x1a\x17holdfast/v1/types.proto\x1a\x18holdfast/v1/verify.proto\"^\n" +
 	"\bProgress\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\tR\x05stage\x12\x12\n" +
 	"\x04done\x18\x02 \x01(\x04R\x04done\x12\x14\n" +
@@ -1181,7 +1885,7 @@ const file_holdfast_v1_operations_proto_rawDesc = "" +
 	"\x03_to\"|\n" +
 	"\x11ReconcileResponse\x121\n" +
 	"\bprogress\x18\x01 \x01(\v2\x15.holdfast.v1.ProgressR\bprogress\x124\n" +
-	"\x06result\x18\x02 \x01(\v2\x1c.holdfast.v1.ReconcileResultR\x06result\"\xeb\x03\n" +
+	"\x06result\x18\x02 \x01(\v2\x1c.holdfast.v1.ReconcileResultR\x06result\"\x87\x04\n" +
 	"\x0fReconcileResult\x12.\n" +
 	"\x04verb\x18\x01 \x01(\x0e2\x1a.holdfast.v1.ReconcileVerbR\x04verb\x122\n" +
 	"\afinding\x18\x02 \x01(\x0e2\x18.holdfast.v1.VerdictKindR\afinding\x12\x1f\n" +
@@ -1200,7 +1904,8 @@ const file_holdfast_v1_operations_proto_rawDesc = "" +
 	"\x04done\x18\v \x01(\bR\x04done\x12\x16\n" +
 	"\x06number\x18\f \x01(\x04R\x06number\x12/\n" +
 	"\bremedies\x18\x14 \x03(\v2\x13.holdfast.v1.RemedyR\bremedies\x12+\n" +
-	"\x06payout\x18\x15 \x01(\v2\x13.holdfast.v1.PayoutR\x06payout\"\x84\x01\n" +
+	"\x06payout\x18\x15 \x01(\v2\x13.holdfast.v1.PayoutR\x06payout\x12\x1a\n" +
+	"\brollback\x18\x16 \x01(\x04R\brollback\"\x84\x01\n" +
 	"\x0fStateDifference\x12\x12\n" +
 	"\x04keys\x18\x01 \x03(\tR\x04keys\x123\n" +
 	"\x06ranges\x18\x02 \x03(\v2\x1b.holdfast.v1.DifferingRangeR\x06ranges\x12\x14\n" +
@@ -1230,17 +1935,70 @@ const file_holdfast_v1_operations_proto_rawDesc = "" +
 	"\x16unprovable_withdrawals\x18\v \x03(\x04R\x15unprovableWithdrawals\x12#\n" +
 	"\rrebuild_needs\x18\f \x01(\tR\frebuildNeeds\x12\x1f\n" +
 	"\vexpected_ms\x18\r \x01(\x03R\n" +
-	"expectedMs*\x95\x01\n" +
+	"expectedMs\"b\n" +
+	"\x17DescribeRollbackRequest\x12\x1a\n" +
+	"\brollback\x18\x01 \x01(\x04R\brollback\x12\x1e\n" +
+	"\bto_batch\x18\x02 \x01(\x04H\x00R\atoBatch\x88\x01\x01B\v\n" +
+	"\t_to_batch\"\x90\x01\n" +
+	"\x18DescribeRollbackResponse\x121\n" +
+	"\brollback\x18\x01 \x01(\v2\x15.holdfast.v1.RollbackR\brollback\x12A\n" +
+	"\vtransitions\x18\x02 \x03(\v2\x1f.holdfast.v1.RevertedTransitionR\vtransitions\"\xf5\x01\n" +
+	"\rReplayRequest\x12\x17\n" +
+	"\adry_run\x18\x01 \x01(\bR\x06dryRun\x12'\n" +
+	"\x0fexcept_accounts\x18\x02 \x03(\x04R\x0eexceptAccounts\x12E\n" +
+	"\x10except_sequences\x18\x03 \x03(\v2\x1a.holdfast.v1.SequenceRangeR\x0fexceptSequences\x12\x10\n" +
+	"\x03all\x18\x04 \x01(\bR\x03all\x12\x16\n" +
+	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x18\n" +
+	"\aconsent\x18\x06 \x01(\tR\aconsent\x12\x17\n" +
+	"\await_ms\x18\a \x01(\x03R\x06waitMs\"9\n" +
+	"\rSequenceRange\x12\x14\n" +
+	"\x05first\x18\x01 \x01(\x04R\x05first\x12\x12\n" +
+	"\x04last\x18\x02 \x01(\x04R\x04last\"\xed\x01\n" +
+	"\x0eReplayResponse\x121\n" +
+	"\bprogress\x18\x01 \x01(\v2\x15.holdfast.v1.ProgressR\bprogress\x12?\n" +
+	"\vdifferences\x18\x02 \x03(\v2\x1d.holdfast.v1.ReplayDifferenceR\vdifferences\x124\n" +
+	"\achanges\x18\x03 \x03(\v2\x1a.holdfast.v1.BalanceChangeR\achanges\x121\n" +
+	"\x06result\x18\x04 \x01(\v2\x19.holdfast.v1.ReplayResultR\x06result\"\xe0\x02\n" +
+	"\x10ReplayDifference\x12+\n" +
+	"\x11accepted_sequence\x18\x01 \x01(\x04R\x10acceptedSequence\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x18\n" +
+	"\aaccount\x18\x03 \x01(\x04R\aaccount\x12&\n" +
+	"\x0fclient_order_id\x18\x04 \x01(\x04R\rclientOrderId\x12\x16\n" +
+	"\x06market\x18\x05 \x01(\rR\x06market\x12\x14\n" +
+	"\x05asset\x18\x06 \x01(\rR\x05asset\x12\x18\n" +
+	"\aoutcome\x18\a \x01(\tR\aoutcome\x12\x1b\n" +
+	"\tcode_name\x18\b \x01(\tR\bcodeName\x122\n" +
+	"\x06before\x18\t \x01(\v2\x1a.holdfast.v1.ReplayAmountsR\x06before\x120\n" +
+	"\x05after\x18\n" +
+	" \x01(\v2\x1a.holdfast.v1.ReplayAmountsR\x05after\"\x92\x01\n" +
+	"\rReplayAmounts\x12\x16\n" +
+	"\x06filled\x18\x01 \x01(\x04R\x06filled\x12!\n" +
+	"\fquote_filled\x18\x02 \x01(\x04R\vquoteFilled\x12\x10\n" +
+	"\x03fee\x18\x03 \x01(\x04R\x03fee\x12\x1c\n" +
+	"\tremaining\x18\x04 \x01(\x04R\tremaining\x12\x16\n" +
+	"\x06amount\x18\x05 \x01(\x04R\x06amount\"m\n" +
+	"\rBalanceChange\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x14\n" +
+	"\x05asset\x18\x02 \x01(\rR\x05asset\x12\x16\n" +
+	"\x06amount\x18\x03 \x01(\x04R\x06amount\x12\x14\n" +
+	"\x05falls\x18\x04 \x01(\bR\x05falls\"\x8d\x01\n" +
+	"\fReplayResult\x12 \n" +
+	"\vtransitions\x18\x01 \x01(\x04R\vtransitions\x12+\n" +
+	"\x06payout\x18\x02 \x01(\v2\x13.holdfast.v1.PayoutR\x06payout\x12\x1a\n" +
+	"\bobstacle\x18\x03 \x01(\tR\bobstacle\x12\x12\n" +
+	"\x04done\x18\x04 \x01(\bR\x04done*\x95\x01\n" +
 	"\rReconcileVerb\x12\x1e\n" +
 	"\x1aRECONCILE_VERB_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16RECONCILE_VERB_NOTHING\x10\x01\x12\x17\n" +
 	"\x13RECONCILE_VERB_WAIT\x10\x02\x12\x17\n" +
 	"\x13RECONCILE_VERB_STOP\x10\x03\x12\x16\n" +
-	"\x12RECONCILE_VERB_ACT\x10\x042\xd4\x02\n" +
+	"\x12RECONCILE_VERB_ACT\x10\x042\xfc\x03\n" +
 	"\x11OperationsService\x12R\n" +
 	"\vSynchronize\x12\x1f.holdfast.v1.SynchronizeRequest\x1a .holdfast.v1.SynchronizeResponse0\x01\x12C\n" +
 	"\x06Verify\x12\x1a.holdfast.v1.VerifyRequest\x1a\x1b.holdfast.v1.VerifyResponse0\x01\x12L\n" +
-	"\tReconcile\x12\x1d.holdfast.v1.ReconcileRequest\x1a\x1e.holdfast.v1.ReconcileResponse0\x01\x12X\n" +
+	"\tReconcile\x12\x1d.holdfast.v1.ReconcileRequest\x1a\x1e.holdfast.v1.ReconcileResponse0\x01\x12a\n" +
+	"\x10DescribeRollback\x12$.holdfast.v1.DescribeRollbackRequest\x1a%.holdfast.v1.DescribeRollbackResponse0\x01\x12C\n" +
+	"\x06Replay\x12\x1a.holdfast.v1.ReplayRequest\x1a\x1b.holdfast.v1.ReplayResponse0\x01\x12X\n" +
 	"\rRecoverStatus\x12!.holdfast.v1.RecoverStatusRequest\x1a\".holdfast.v1.RecoverStatusResponse0\x01BFZDgithub.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1;holdfastv1b\x06proto3"
 
 var (
@@ -1256,63 +2014,88 @@ func file_holdfast_v1_operations_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_v1_operations_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_holdfast_v1_operations_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_holdfast_v1_operations_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_holdfast_v1_operations_proto_goTypes = []any{
-	(ReconcileVerb)(0),            // 0: holdfast.v1.ReconcileVerb
-	(*Progress)(nil),              // 1: holdfast.v1.Progress
-	(*SynchronizeRequest)(nil),    // 2: holdfast.v1.SynchronizeRequest
-	(*SynchronizeResponse)(nil),   // 3: holdfast.v1.SynchronizeResponse
-	(*VerifyRequest)(nil),         // 4: holdfast.v1.VerifyRequest
-	(*VerifyResponse)(nil),        // 5: holdfast.v1.VerifyResponse
-	(*VerifyResult)(nil),          // 6: holdfast.v1.VerifyResult
-	(*ReconcileRequest)(nil),      // 7: holdfast.v1.ReconcileRequest
-	(*ReconcileResponse)(nil),     // 8: holdfast.v1.ReconcileResponse
-	(*ReconcileResult)(nil),       // 9: holdfast.v1.ReconcileResult
-	(*StateDifference)(nil),       // 10: holdfast.v1.StateDifference
-	(*DifferingRange)(nil),        // 11: holdfast.v1.DifferingRange
-	(*RecoverStatusRequest)(nil),  // 12: holdfast.v1.RecoverStatusRequest
-	(*RecoverStatusResponse)(nil), // 13: holdfast.v1.RecoverStatusResponse
-	(*RecoverStatusResult)(nil),   // 14: holdfast.v1.RecoverStatusResult
-	(Head)(0),                     // 15: holdfast.v1.Head
-	(*Heads)(nil),                 // 16: holdfast.v1.Heads
-	(*Verdict)(nil),               // 17: holdfast.v1.Verdict
-	(*Solvency)(nil),              // 18: holdfast.v1.Solvency
-	(VerdictKind)(0),              // 19: holdfast.v1.VerdictKind
-	(*Remedy)(nil),                // 20: holdfast.v1.Remedy
-	(*Payout)(nil),                // 21: holdfast.v1.Payout
+	(ReconcileVerb)(0),               // 0: holdfast.v1.ReconcileVerb
+	(*Progress)(nil),                 // 1: holdfast.v1.Progress
+	(*SynchronizeRequest)(nil),       // 2: holdfast.v1.SynchronizeRequest
+	(*SynchronizeResponse)(nil),      // 3: holdfast.v1.SynchronizeResponse
+	(*VerifyRequest)(nil),            // 4: holdfast.v1.VerifyRequest
+	(*VerifyResponse)(nil),           // 5: holdfast.v1.VerifyResponse
+	(*VerifyResult)(nil),             // 6: holdfast.v1.VerifyResult
+	(*ReconcileRequest)(nil),         // 7: holdfast.v1.ReconcileRequest
+	(*ReconcileResponse)(nil),        // 8: holdfast.v1.ReconcileResponse
+	(*ReconcileResult)(nil),          // 9: holdfast.v1.ReconcileResult
+	(*StateDifference)(nil),          // 10: holdfast.v1.StateDifference
+	(*DifferingRange)(nil),           // 11: holdfast.v1.DifferingRange
+	(*RecoverStatusRequest)(nil),     // 12: holdfast.v1.RecoverStatusRequest
+	(*RecoverStatusResponse)(nil),    // 13: holdfast.v1.RecoverStatusResponse
+	(*RecoverStatusResult)(nil),      // 14: holdfast.v1.RecoverStatusResult
+	(*DescribeRollbackRequest)(nil),  // 15: holdfast.v1.DescribeRollbackRequest
+	(*DescribeRollbackResponse)(nil), // 16: holdfast.v1.DescribeRollbackResponse
+	(*ReplayRequest)(nil),            // 17: holdfast.v1.ReplayRequest
+	(*SequenceRange)(nil),            // 18: holdfast.v1.SequenceRange
+	(*ReplayResponse)(nil),           // 19: holdfast.v1.ReplayResponse
+	(*ReplayDifference)(nil),         // 20: holdfast.v1.ReplayDifference
+	(*ReplayAmounts)(nil),            // 21: holdfast.v1.ReplayAmounts
+	(*BalanceChange)(nil),            // 22: holdfast.v1.BalanceChange
+	(*ReplayResult)(nil),             // 23: holdfast.v1.ReplayResult
+	(Head)(0),                        // 24: holdfast.v1.Head
+	(*Heads)(nil),                    // 25: holdfast.v1.Heads
+	(*Verdict)(nil),                  // 26: holdfast.v1.Verdict
+	(*Solvency)(nil),                 // 27: holdfast.v1.Solvency
+	(VerdictKind)(0),                 // 28: holdfast.v1.VerdictKind
+	(*Remedy)(nil),                   // 29: holdfast.v1.Remedy
+	(*Payout)(nil),                   // 30: holdfast.v1.Payout
+	(*Rollback)(nil),                 // 31: holdfast.v1.Rollback
+	(*RevertedTransition)(nil),       // 32: holdfast.v1.RevertedTransition
 }
 var file_holdfast_v1_operations_proto_depIdxs = []int32{
-	15, // 0: holdfast.v1.SynchronizeRequest.until:type_name -> holdfast.v1.Head
+	24, // 0: holdfast.v1.SynchronizeRequest.until:type_name -> holdfast.v1.Head
 	1,  // 1: holdfast.v1.SynchronizeResponse.progress:type_name -> holdfast.v1.Progress
-	16, // 2: holdfast.v1.SynchronizeResponse.heads:type_name -> holdfast.v1.Heads
+	25, // 2: holdfast.v1.SynchronizeResponse.heads:type_name -> holdfast.v1.Heads
 	1,  // 3: holdfast.v1.VerifyResponse.progress:type_name -> holdfast.v1.Progress
 	6,  // 4: holdfast.v1.VerifyResponse.result:type_name -> holdfast.v1.VerifyResult
-	17, // 5: holdfast.v1.VerifyResult.verdicts:type_name -> holdfast.v1.Verdict
-	16, // 6: holdfast.v1.VerifyResult.heads:type_name -> holdfast.v1.Heads
-	18, // 7: holdfast.v1.VerifyResult.solvency:type_name -> holdfast.v1.Solvency
+	26, // 5: holdfast.v1.VerifyResult.verdicts:type_name -> holdfast.v1.Verdict
+	25, // 6: holdfast.v1.VerifyResult.heads:type_name -> holdfast.v1.Heads
+	27, // 7: holdfast.v1.VerifyResult.solvency:type_name -> holdfast.v1.Solvency
 	1,  // 8: holdfast.v1.ReconcileResponse.progress:type_name -> holdfast.v1.Progress
 	9,  // 9: holdfast.v1.ReconcileResponse.result:type_name -> holdfast.v1.ReconcileResult
 	0,  // 10: holdfast.v1.ReconcileResult.verb:type_name -> holdfast.v1.ReconcileVerb
-	19, // 11: holdfast.v1.ReconcileResult.finding:type_name -> holdfast.v1.VerdictKind
+	28, // 11: holdfast.v1.ReconcileResult.finding:type_name -> holdfast.v1.VerdictKind
 	10, // 12: holdfast.v1.ReconcileResult.difference:type_name -> holdfast.v1.StateDifference
-	20, // 13: holdfast.v1.ReconcileResult.remedies:type_name -> holdfast.v1.Remedy
-	21, // 14: holdfast.v1.ReconcileResult.payout:type_name -> holdfast.v1.Payout
+	29, // 13: holdfast.v1.ReconcileResult.remedies:type_name -> holdfast.v1.Remedy
+	30, // 14: holdfast.v1.ReconcileResult.payout:type_name -> holdfast.v1.Payout
 	11, // 15: holdfast.v1.StateDifference.ranges:type_name -> holdfast.v1.DifferingRange
 	1,  // 16: holdfast.v1.RecoverStatusResponse.progress:type_name -> holdfast.v1.Progress
 	14, // 17: holdfast.v1.RecoverStatusResponse.result:type_name -> holdfast.v1.RecoverStatusResult
-	2,  // 18: holdfast.v1.OperationsService.Synchronize:input_type -> holdfast.v1.SynchronizeRequest
-	4,  // 19: holdfast.v1.OperationsService.Verify:input_type -> holdfast.v1.VerifyRequest
-	7,  // 20: holdfast.v1.OperationsService.Reconcile:input_type -> holdfast.v1.ReconcileRequest
-	12, // 21: holdfast.v1.OperationsService.RecoverStatus:input_type -> holdfast.v1.RecoverStatusRequest
-	3,  // 22: holdfast.v1.OperationsService.Synchronize:output_type -> holdfast.v1.SynchronizeResponse
-	5,  // 23: holdfast.v1.OperationsService.Verify:output_type -> holdfast.v1.VerifyResponse
-	8,  // 24: holdfast.v1.OperationsService.Reconcile:output_type -> holdfast.v1.ReconcileResponse
-	13, // 25: holdfast.v1.OperationsService.RecoverStatus:output_type -> holdfast.v1.RecoverStatusResponse
-	22, // [22:26] is the sub-list for method output_type
-	18, // [18:22] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	31, // 18: holdfast.v1.DescribeRollbackResponse.rollback:type_name -> holdfast.v1.Rollback
+	32, // 19: holdfast.v1.DescribeRollbackResponse.transitions:type_name -> holdfast.v1.RevertedTransition
+	18, // 20: holdfast.v1.ReplayRequest.except_sequences:type_name -> holdfast.v1.SequenceRange
+	1,  // 21: holdfast.v1.ReplayResponse.progress:type_name -> holdfast.v1.Progress
+	20, // 22: holdfast.v1.ReplayResponse.differences:type_name -> holdfast.v1.ReplayDifference
+	22, // 23: holdfast.v1.ReplayResponse.changes:type_name -> holdfast.v1.BalanceChange
+	23, // 24: holdfast.v1.ReplayResponse.result:type_name -> holdfast.v1.ReplayResult
+	21, // 25: holdfast.v1.ReplayDifference.before:type_name -> holdfast.v1.ReplayAmounts
+	21, // 26: holdfast.v1.ReplayDifference.after:type_name -> holdfast.v1.ReplayAmounts
+	30, // 27: holdfast.v1.ReplayResult.payout:type_name -> holdfast.v1.Payout
+	2,  // 28: holdfast.v1.OperationsService.Synchronize:input_type -> holdfast.v1.SynchronizeRequest
+	4,  // 29: holdfast.v1.OperationsService.Verify:input_type -> holdfast.v1.VerifyRequest
+	7,  // 30: holdfast.v1.OperationsService.Reconcile:input_type -> holdfast.v1.ReconcileRequest
+	15, // 31: holdfast.v1.OperationsService.DescribeRollback:input_type -> holdfast.v1.DescribeRollbackRequest
+	17, // 32: holdfast.v1.OperationsService.Replay:input_type -> holdfast.v1.ReplayRequest
+	12, // 33: holdfast.v1.OperationsService.RecoverStatus:input_type -> holdfast.v1.RecoverStatusRequest
+	3,  // 34: holdfast.v1.OperationsService.Synchronize:output_type -> holdfast.v1.SynchronizeResponse
+	5,  // 35: holdfast.v1.OperationsService.Verify:output_type -> holdfast.v1.VerifyResponse
+	8,  // 36: holdfast.v1.OperationsService.Reconcile:output_type -> holdfast.v1.ReconcileResponse
+	16, // 37: holdfast.v1.OperationsService.DescribeRollback:output_type -> holdfast.v1.DescribeRollbackResponse
+	19, // 38: holdfast.v1.OperationsService.Replay:output_type -> holdfast.v1.ReplayResponse
+	13, // 39: holdfast.v1.OperationsService.RecoverStatus:output_type -> holdfast.v1.RecoverStatusResponse
+	34, // [34:40] is the sub-list for method output_type
+	28, // [28:34] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_operations_proto_init() }
@@ -1321,17 +2104,19 @@ func file_holdfast_v1_operations_proto_init() {
 		return
 	}
 	file_holdfast_v1_admin_proto_init()
+	file_holdfast_v1_sequencer_proto_init()
 	file_holdfast_v1_solvency_proto_init()
 	file_holdfast_v1_types_proto_init()
 	file_holdfast_v1_verify_proto_init()
 	file_holdfast_v1_operations_proto_msgTypes[6].OneofWrappers = []any{}
+	file_holdfast_v1_operations_proto_msgTypes[14].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_operations_proto_rawDesc), len(file_holdfast_v1_operations_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   14,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -19,10 +19,12 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	OperationsService_Synchronize_FullMethodName   = "/holdfast.v1.OperationsService/Synchronize"
-	OperationsService_Verify_FullMethodName        = "/holdfast.v1.OperationsService/Verify"
-	OperationsService_Reconcile_FullMethodName     = "/holdfast.v1.OperationsService/Reconcile"
-	OperationsService_RecoverStatus_FullMethodName = "/holdfast.v1.OperationsService/RecoverStatus"
+	OperationsService_Synchronize_FullMethodName      = "/holdfast.v1.OperationsService/Synchronize"
+	OperationsService_Verify_FullMethodName           = "/holdfast.v1.OperationsService/Verify"
+	OperationsService_Reconcile_FullMethodName        = "/holdfast.v1.OperationsService/Reconcile"
+	OperationsService_DescribeRollback_FullMethodName = "/holdfast.v1.OperationsService/DescribeRollback"
+	OperationsService_Replay_FullMethodName           = "/holdfast.v1.OperationsService/Replay"
+	OperationsService_RecoverStatus_FullMethodName    = "/holdfast.v1.OperationsService/RecoverStatus"
 )
 
 // OperationsServiceClient is the client API for OperationsService service.
@@ -39,6 +41,11 @@ type OperationsServiceClient interface {
 	Verify(ctx context.Context, in *VerifyRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[VerifyResponse], error)
 	// Reconcile removes a divergence from L1, or says how it would. A follower forwards it.
 	Reconcile(ctx context.Context, in *ReconcileRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ReconcileResponse], error)
+	// DescribeRollback lists the transitions that a rollback has removed, or would remove now, with their receipts.
+	DescribeRollback(ctx context.Context, in *DescribeRollbackRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[DescribeRollbackResponse], error)
+	// Replay executes again what rollbacks have removed, or says what would differ. It is possible between a rollback and
+	// its resume, from minimum version 6 on. A follower forwards it.
+	Replay(ctx context.Context, in *ReplayRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ReplayResponse], error)
 	// RecoverStatus reports the sources from which the history could be recovered now, as this replica sees them.
 	RecoverStatus(ctx context.Context, in *RecoverStatusRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[RecoverStatusResponse], error)
 }
@@ -108,9 +115,47 @@ func (c *operationsServiceClient) Reconcile(ctx context.Context, in *ReconcileRe
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type OperationsService_ReconcileClient = grpc.ServerStreamingClient[ReconcileResponse]
 
+func (c *operationsServiceClient) DescribeRollback(ctx context.Context, in *DescribeRollbackRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[DescribeRollbackResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &OperationsService_ServiceDesc.Streams[3], OperationsService_DescribeRollback_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[DescribeRollbackRequest, DescribeRollbackResponse]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type OperationsService_DescribeRollbackClient = grpc.ServerStreamingClient[DescribeRollbackResponse]
+
+func (c *operationsServiceClient) Replay(ctx context.Context, in *ReplayRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ReplayResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &OperationsService_ServiceDesc.Streams[4], OperationsService_Replay_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[ReplayRequest, ReplayResponse]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type OperationsService_ReplayClient = grpc.ServerStreamingClient[ReplayResponse]
+
 func (c *operationsServiceClient) RecoverStatus(ctx context.Context, in *RecoverStatusRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[RecoverStatusResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &OperationsService_ServiceDesc.Streams[3], OperationsService_RecoverStatus_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &OperationsService_ServiceDesc.Streams[5], OperationsService_RecoverStatus_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -141,6 +186,11 @@ type OperationsServiceServer interface {
 	Verify(*VerifyRequest, grpc.ServerStreamingServer[VerifyResponse]) error
 	// Reconcile removes a divergence from L1, or says how it would. A follower forwards it.
 	Reconcile(*ReconcileRequest, grpc.ServerStreamingServer[ReconcileResponse]) error
+	// DescribeRollback lists the transitions that a rollback has removed, or would remove now, with their receipts.
+	DescribeRollback(*DescribeRollbackRequest, grpc.ServerStreamingServer[DescribeRollbackResponse]) error
+	// Replay executes again what rollbacks have removed, or says what would differ. It is possible between a rollback and
+	// its resume, from minimum version 6 on. A follower forwards it.
+	Replay(*ReplayRequest, grpc.ServerStreamingServer[ReplayResponse]) error
 	// RecoverStatus reports the sources from which the history could be recovered now, as this replica sees them.
 	RecoverStatus(*RecoverStatusRequest, grpc.ServerStreamingServer[RecoverStatusResponse]) error
 	mustEmbedUnimplementedOperationsServiceServer()
@@ -161,6 +211,12 @@ func (UnimplementedOperationsServiceServer) Verify(*VerifyRequest, grpc.ServerSt
 }
 func (UnimplementedOperationsServiceServer) Reconcile(*ReconcileRequest, grpc.ServerStreamingServer[ReconcileResponse]) error {
 	return status.Error(codes.Unimplemented, "method Reconcile not implemented")
+}
+func (UnimplementedOperationsServiceServer) DescribeRollback(*DescribeRollbackRequest, grpc.ServerStreamingServer[DescribeRollbackResponse]) error {
+	return status.Error(codes.Unimplemented, "method DescribeRollback not implemented")
+}
+func (UnimplementedOperationsServiceServer) Replay(*ReplayRequest, grpc.ServerStreamingServer[ReplayResponse]) error {
+	return status.Error(codes.Unimplemented, "method Replay not implemented")
 }
 func (UnimplementedOperationsServiceServer) RecoverStatus(*RecoverStatusRequest, grpc.ServerStreamingServer[RecoverStatusResponse]) error {
 	return status.Error(codes.Unimplemented, "method RecoverStatus not implemented")
@@ -219,6 +275,28 @@ func _OperationsService_Reconcile_Handler(srv interface{}, stream grpc.ServerStr
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type OperationsService_ReconcileServer = grpc.ServerStreamingServer[ReconcileResponse]
 
+func _OperationsService_DescribeRollback_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(DescribeRollbackRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(OperationsServiceServer).DescribeRollback(m, &grpc.GenericServerStream[DescribeRollbackRequest, DescribeRollbackResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type OperationsService_DescribeRollbackServer = grpc.ServerStreamingServer[DescribeRollbackResponse]
+
+func _OperationsService_Replay_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(ReplayRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(OperationsServiceServer).Replay(m, &grpc.GenericServerStream[ReplayRequest, ReplayResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type OperationsService_ReplayServer = grpc.ServerStreamingServer[ReplayResponse]
+
 func _OperationsService_RecoverStatus_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(RecoverStatusRequest)
 	if err := stream.RecvMsg(m); err != nil {
@@ -251,6 +329,16 @@ var OperationsService_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "Reconcile",
 			Handler:       _OperationsService_Reconcile_Handler,
+			ServerStreams: true,
+		},
+		{
+			StreamName:    "DescribeRollback",
+			Handler:       _OperationsService_DescribeRollback_Handler,
+			ServerStreams: true,
+		},
+		{
+			StreamName:    "Replay",
+			Handler:       _OperationsService_Replay_Handler,
 			ServerStreams: true,
 		},
 		{

@@ -141,6 +141,67 @@ func (HeadsMove) EnumDescriptor() ([]byte, []int) {
 	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{1}
 }
 
+// RollbackStage says whether further transitions of a rollback can come back.
+type RollbackStage int32
+
+const (
+	// Not given.
+	RollbackStage_ROLLBACK_STAGE_UNSPECIFIED RollbackStage = 0
+	// The cluster is closed, and an operator may still replay them.
+	RollbackStage_ROLLBACK_STAGE_UNDECIDED RollbackStage = 1
+	// They are being replayed.
+	RollbackStage_ROLLBACK_STAGE_REPLAYING RollbackStage = 2
+	// A removed batch can still reach L1, and would then be adopted.
+	RollbackStage_ROLLBACK_STAGE_RETURNABLE RollbackStage = 3
+	// Those that have not come back are gone for good, and may be submitted again.
+	RollbackStage_ROLLBACK_STAGE_FINAL RollbackStage = 4
+)
+
+// Enum value maps for RollbackStage.
+var (
+	RollbackStage_name = map[int32]string{
+		0: "ROLLBACK_STAGE_UNSPECIFIED",
+		1: "ROLLBACK_STAGE_UNDECIDED",
+		2: "ROLLBACK_STAGE_REPLAYING",
+		3: "ROLLBACK_STAGE_RETURNABLE",
+		4: "ROLLBACK_STAGE_FINAL",
+	}
+	RollbackStage_value = map[string]int32{
+		"ROLLBACK_STAGE_UNSPECIFIED": 0,
+		"ROLLBACK_STAGE_UNDECIDED":   1,
+		"ROLLBACK_STAGE_REPLAYING":   2,
+		"ROLLBACK_STAGE_RETURNABLE":  3,
+		"ROLLBACK_STAGE_FINAL":       4,
+	}
+)
+
+func (x RollbackStage) Enum() *RollbackStage {
+	p := new(RollbackStage)
+	*p = x
+	return p
+}
+
+func (x RollbackStage) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (RollbackStage) Descriptor() protoreflect.EnumDescriptor {
+	return file_holdfast_v1_sequencer_proto_enumTypes[2].Descriptor()
+}
+
+func (RollbackStage) Type() protoreflect.EnumType {
+	return &file_holdfast_v1_sequencer_proto_enumTypes[2]
+}
+
+func (x RollbackStage) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use RollbackStage.Descriptor instead.
+func (RollbackStage) EnumDescriptor() ([]byte, []int) {
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{2}
+}
+
 // OpenSessionRequest asks for a session.
 type OpenSessionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2356,6 +2417,8 @@ type RevertedTransition struct {
 	// For such a cancel or amend: the order's client id. To submit it again, name the order by this id: an order id above
 	// the rollback's to_sequence may belong to another order now.
 	ClientOrderId uint64 `protobuf:"varint,4,opt,name=client_order_id,json=clientOrderId,proto3" json:"client_order_id,omitempty"`
+	// Its result, with the fills and their makers. Not set below minimum version 6, or beyond 256 MiB of receipts.
+	Receipt       *Receipt `protobuf:"bytes,5,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2418,6 +2481,214 @@ func (x *RevertedTransition) GetClientOrderId() uint64 {
 	return 0
 }
 
+func (x *RevertedTransition) GetReceipt() *Receipt {
+	if x != nil {
+		return x.Receipt
+	}
+	return nil
+}
+
+// GetRollbackRequest names a rollback.
+type GetRollbackRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its number; 0 for the newest.
+	Rollback uint64 `protobuf:"varint,1,opt,name=rollback,proto3" json:"rollback,omitempty"`
+	// Leaves out the runs that end before this removed sequence.
+	FirstSequence uint64 `protobuf:"varint,2,opt,name=first_sequence,json=firstSequence,proto3" json:"first_sequence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetRollbackRequest) Reset() {
+	*x = GetRollbackRequest{}
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetRollbackRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetRollbackRequest) ProtoMessage() {}
+
+func (x *GetRollbackRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetRollbackRequest.ProtoReflect.Descriptor instead.
+func (*GetRollbackRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *GetRollbackRequest) GetRollback() uint64 {
+	if x != nil {
+		return x.Rollback
+	}
+	return 0
+}
+
+func (x *GetRollbackRequest) GetFirstSequence() uint64 {
+	if x != nil {
+		return x.FirstSequence
+	}
+	return 0
+}
+
+// GetRollbackResponse says what became of the transitions that a rollback removed.
+type GetRollbackResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The rollback.
+	Rollback *Rollback `protobuf:"bytes,1,opt,name=rollback,proto3" json:"rollback,omitempty"`
+	// Whether further transitions can come back.
+	Stage RollbackStage `protobuf:"varint,2,opt,name=stage,proto3,enum=holdfast.v1.RollbackStage" json:"stage,omitempty"`
+	// Those that have come back, in ascending order.
+	Returned []*ReturnedRun `protobuf:"bytes,3,rep,name=returned,proto3" json:"returned,omitempty"`
+	// The first_sequence of the next page; 0 if this is the last.
+	NextSequence  uint64 `protobuf:"varint,4,opt,name=next_sequence,json=nextSequence,proto3" json:"next_sequence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetRollbackResponse) Reset() {
+	*x = GetRollbackResponse{}
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetRollbackResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetRollbackResponse) ProtoMessage() {}
+
+func (x *GetRollbackResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetRollbackResponse.ProtoReflect.Descriptor instead.
+func (*GetRollbackResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *GetRollbackResponse) GetRollback() *Rollback {
+	if x != nil {
+		return x.Rollback
+	}
+	return nil
+}
+
+func (x *GetRollbackResponse) GetStage() RollbackStage {
+	if x != nil {
+		return x.Stage
+	}
+	return RollbackStage_ROLLBACK_STAGE_UNSPECIFIED
+}
+
+func (x *GetRollbackResponse) GetReturned() []*ReturnedRun {
+	if x != nil {
+		return x.Returned
+	}
+	return nil
+}
+
+func (x *GetRollbackResponse) GetNextSequence() uint64 {
+	if x != nil {
+		return x.NextSequence
+	}
+	return 0
+}
+
+// ReturnedRun is a run of removed transitions that are part of the history again. Their results may differ.
+type ReturnedRun struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The accepted sequence that the first one had.
+	FirstSequence uint64 `protobuf:"varint,1,opt,name=first_sequence,json=firstSequence,proto3" json:"first_sequence,omitempty"`
+	// How many there are.
+	Count uint64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	// The accepted sequence that the first one has got; the others follow it. An order's id is its sequence.
+	NewSequence uint64 `protobuf:"varint,3,opt,name=new_sequence,json=newSequence,proto3" json:"new_sequence,omitempty"`
+	// How many rollbacks there had been when they came back. A later one may have removed them again.
+	Rollbacks     uint64 `protobuf:"varint,4,opt,name=rollbacks,proto3" json:"rollbacks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReturnedRun) Reset() {
+	*x = ReturnedRun{}
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReturnedRun) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReturnedRun) ProtoMessage() {}
+
+func (x *ReturnedRun) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReturnedRun.ProtoReflect.Descriptor instead.
+func (*ReturnedRun) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *ReturnedRun) GetFirstSequence() uint64 {
+	if x != nil {
+		return x.FirstSequence
+	}
+	return 0
+}
+
+func (x *ReturnedRun) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *ReturnedRun) GetNewSequence() uint64 {
+	if x != nil {
+		return x.NewSequence
+	}
+	return 0
+}
+
+func (x *ReturnedRun) GetRollbacks() uint64 {
+	if x != nil {
+		return x.Rollbacks
+	}
+	return 0
+}
+
 // AcknowledgeRevertedRequest names the rollbacks that the client has read.
 type AcknowledgeRevertedRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2433,7 +2704,7 @@ type AcknowledgeRevertedRequest struct {
 
 func (x *AcknowledgeRevertedRequest) Reset() {
 	*x = AcknowledgeRevertedRequest{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[30]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2445,7 +2716,7 @@ func (x *AcknowledgeRevertedRequest) String() string {
 func (*AcknowledgeRevertedRequest) ProtoMessage() {}
 
 func (x *AcknowledgeRevertedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[30]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2458,7 +2729,7 @@ func (x *AcknowledgeRevertedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeRevertedRequest.ProtoReflect.Descriptor instead.
 func (*AcknowledgeRevertedRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{30}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AcknowledgeRevertedRequest) GetRollback() uint64 {
@@ -2488,7 +2759,7 @@ type AcknowledgeRevertedResponse struct {
 
 func (x *AcknowledgeRevertedResponse) Reset() {
 	*x = AcknowledgeRevertedResponse{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[31]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2500,7 +2771,7 @@ func (x *AcknowledgeRevertedResponse) String() string {
 func (*AcknowledgeRevertedResponse) ProtoMessage() {}
 
 func (x *AcknowledgeRevertedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[31]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2513,7 +2784,7 @@ func (x *AcknowledgeRevertedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeRevertedResponse.ProtoReflect.Descriptor instead.
 func (*AcknowledgeRevertedResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{31}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AcknowledgeRevertedResponse) GetPosition() *Position {
@@ -2692,14 +2963,28 @@ const file_holdfast_v1_sequencer_proto_rawDesc = "" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12\x12\n" +
 	"\x04from\x18\x03 \x01(\x04R\x04from\x12\x0e\n" +
-	"\x02to\x18\x04 \x01(\x04R\x02to\"\xb8\x01\n" +
+	"\x02to\x18\x04 \x01(\x04R\x02to\"\xe8\x01\n" +
 	"\x12RevertedTransition\x12\x14\n" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x12+\n" +
 	"\x11accepted_sequence\x18\x02 \x01(\x04R\x10acceptedSequence\x127\n" +
 	"\n" +
 	"transition\x18\x03 \x01(\v2\x17.holdfast.v1.TransitionR\n" +
 	"transition\x12&\n" +
-	"\x0fclient_order_id\x18\x04 \x01(\x04R\rclientOrderId\"R\n" +
+	"\x0fclient_order_id\x18\x04 \x01(\x04R\rclientOrderId\x12.\n" +
+	"\areceipt\x18\x05 \x01(\v2\x14.holdfast.v1.ReceiptR\areceipt\"W\n" +
+	"\x12GetRollbackRequest\x12\x1a\n" +
+	"\brollback\x18\x01 \x01(\x04R\brollback\x12%\n" +
+	"\x0efirst_sequence\x18\x02 \x01(\x04R\rfirstSequence\"\xd5\x01\n" +
+	"\x13GetRollbackResponse\x121\n" +
+	"\brollback\x18\x01 \x01(\v2\x15.holdfast.v1.RollbackR\brollback\x120\n" +
+	"\x05stage\x18\x02 \x01(\x0e2\x1a.holdfast.v1.RollbackStageR\x05stage\x124\n" +
+	"\breturned\x18\x03 \x03(\v2\x18.holdfast.v1.ReturnedRunR\breturned\x12#\n" +
+	"\rnext_sequence\x18\x04 \x01(\x04R\fnextSequence\"\x8b\x01\n" +
+	"\vReturnedRun\x12%\n" +
+	"\x0efirst_sequence\x18\x01 \x01(\x04R\rfirstSequence\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\x04R\x05count\x12!\n" +
+	"\fnew_sequence\x18\x03 \x01(\x04R\vnewSequence\x12\x1c\n" +
+	"\trollbacks\x18\x04 \x01(\x04R\trollbacks\"R\n" +
 	"\x1aAcknowledgeRevertedRequest\x12\x1a\n" +
 	"\brollback\x18\x01 \x01(\x04R\brollback\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\"h\n" +
@@ -2717,7 +3002,13 @@ const file_holdfast_v1_sequencer_proto_rawDesc = "" +
 	"\x12HEADS_MOVE_CURRENT\x10\x01\x12\x17\n" +
 	"\x13HEADS_MOVE_ADVANCED\x10\x02\x12\x1a\n" +
 	"\x16HEADS_MOVE_ROLLED_BACK\x10\x03\x12\x1a\n" +
-	"\x16HEADS_MOVE_REORGANIZED\x10\x042\x80\b\n" +
+	"\x16HEADS_MOVE_REORGANIZED\x10\x04*\xa4\x01\n" +
+	"\rRollbackStage\x12\x1e\n" +
+	"\x1aROLLBACK_STAGE_UNSPECIFIED\x10\x00\x12\x1c\n" +
+	"\x18ROLLBACK_STAGE_UNDECIDED\x10\x01\x12\x1c\n" +
+	"\x18ROLLBACK_STAGE_REPLAYING\x10\x02\x12\x1d\n" +
+	"\x19ROLLBACK_STAGE_RETURNABLE\x10\x03\x12\x18\n" +
+	"\x14ROLLBACK_STAGE_FINAL\x10\x042\xd2\b\n" +
 	"\x10SequencerService\x12P\n" +
 	"\vOpenSession\x12\x1f.holdfast.v1.OpenSessionRequest\x1a .holdfast.v1.OpenSessionResponse\x12V\n" +
 	"\rResumeSession\x12!.holdfast.v1.ResumeSessionRequest\x1a\".holdfast.v1.ResumeSessionResponse\x12S\n" +
@@ -2733,7 +3024,8 @@ const file_holdfast_v1_sequencer_proto_rawDesc = "" +
 	"\n" +
 	"WatchHeads\x12\x1e.holdfast.v1.WatchHeadsRequest\x1a\x1f.holdfast.v1.WatchHeadsResponse0\x01\x12X\n" +
 	"\rWatchReverted\x12!.holdfast.v1.WatchRevertedRequest\x1a\".holdfast.v1.WatchRevertedResponse0\x01\x12h\n" +
-	"\x13AcknowledgeReverted\x12'.holdfast.v1.AcknowledgeRevertedRequest\x1a(.holdfast.v1.AcknowledgeRevertedResponseBFZDgithub.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1;holdfastv1b\x06proto3"
+	"\x13AcknowledgeReverted\x12'.holdfast.v1.AcknowledgeRevertedRequest\x1a(.holdfast.v1.AcknowledgeRevertedResponse\x12P\n" +
+	"\vGetRollback\x12\x1f.holdfast.v1.GetRollbackRequest\x1a .holdfast.v1.GetRollbackResponseBFZDgithub.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1;holdfastv1b\x06proto3"
 
 var (
 	file_holdfast_v1_sequencer_proto_rawDescOnce sync.Once
@@ -2747,127 +3039,137 @@ func file_holdfast_v1_sequencer_proto_rawDescGZIP() []byte {
 	return file_holdfast_v1_sequencer_proto_rawDescData
 }
 
-var file_holdfast_v1_sequencer_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_holdfast_v1_sequencer_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_holdfast_v1_sequencer_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_holdfast_v1_sequencer_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_holdfast_v1_sequencer_proto_goTypes = []any{
 	(BookUpdate)(0),                     // 0: holdfast.v1.BookUpdate
 	(HeadsMove)(0),                      // 1: holdfast.v1.HeadsMove
-	(*OpenSessionRequest)(nil),          // 2: holdfast.v1.OpenSessionRequest
-	(*OpenSessionResponse)(nil),         // 3: holdfast.v1.OpenSessionResponse
-	(*ResumeSessionRequest)(nil),        // 4: holdfast.v1.ResumeSessionRequest
-	(*ResumeSessionResponse)(nil),       // 5: holdfast.v1.ResumeSessionResponse
-	(*CloseSessionRequest)(nil),         // 6: holdfast.v1.CloseSessionRequest
-	(*CloseSessionResponse)(nil),        // 7: holdfast.v1.CloseSessionResponse
-	(*SubmitRequest)(nil),               // 8: holdfast.v1.SubmitRequest
-	(*SubmitResponse)(nil),              // 9: holdfast.v1.SubmitResponse
-	(*SubmitOneRequest)(nil),            // 10: holdfast.v1.SubmitOneRequest
-	(*SubmitOneResponse)(nil),           // 11: holdfast.v1.SubmitOneResponse
-	(*SubmitSharedRequest)(nil),         // 12: holdfast.v1.SubmitSharedRequest
-	(*SubmitSharedResponse)(nil),        // 13: holdfast.v1.SubmitSharedResponse
-	(*SubmitOnceRequest)(nil),           // 14: holdfast.v1.SubmitOnceRequest
-	(*SubmitOnceResponse)(nil),          // 15: holdfast.v1.SubmitOnceResponse
-	(*WatchFillsRequest)(nil),           // 16: holdfast.v1.WatchFillsRequest
-	(*FillMark)(nil),                    // 17: holdfast.v1.FillMark
-	(*WatchFillsResponse)(nil),          // 18: holdfast.v1.WatchFillsResponse
-	(*BookMark)(nil),                    // 19: holdfast.v1.BookMark
-	(*WatchBookRequest)(nil),            // 20: holdfast.v1.WatchBookRequest
-	(*BookOrder)(nil),                   // 21: holdfast.v1.BookOrder
-	(*WatchBookResponse)(nil),           // 22: holdfast.v1.WatchBookResponse
-	(*HeadsMark)(nil),                   // 23: holdfast.v1.HeadsMark
-	(*WatchHeadsRequest)(nil),           // 24: holdfast.v1.WatchHeadsRequest
-	(*WatchHeadsResponse)(nil),          // 25: holdfast.v1.WatchHeadsResponse
-	(*RevertedMark)(nil),                // 26: holdfast.v1.RevertedMark
-	(*WatchRevertedRequest)(nil),        // 27: holdfast.v1.WatchRevertedRequest
-	(*WatchRevertedResponse)(nil),       // 28: holdfast.v1.WatchRevertedResponse
-	(*Rollback)(nil),                    // 29: holdfast.v1.Rollback
-	(*RevertedSubmissions)(nil),         // 30: holdfast.v1.RevertedSubmissions
-	(*RevertedTransition)(nil),          // 31: holdfast.v1.RevertedTransition
-	(*AcknowledgeRevertedRequest)(nil),  // 32: holdfast.v1.AcknowledgeRevertedRequest
-	(*AcknowledgeRevertedResponse)(nil), // 33: holdfast.v1.AcknowledgeRevertedResponse
-	(*Position)(nil),                    // 34: holdfast.v1.Position
-	(*Submission)(nil),                  // 35: holdfast.v1.Submission
-	(Head)(0),                           // 36: holdfast.v1.Head
-	(*Receipt)(nil),                     // 37: holdfast.v1.Receipt
-	(*Finality)(nil),                    // 38: holdfast.v1.Finality
-	(*Transition)(nil),                  // 39: holdfast.v1.Transition
-	(*Fill)(nil),                        // 40: holdfast.v1.Fill
-	(*Level)(nil),                       // 41: holdfast.v1.Level
-	(*Heads)(nil),                       // 42: holdfast.v1.Heads
+	(RollbackStage)(0),                  // 2: holdfast.v1.RollbackStage
+	(*OpenSessionRequest)(nil),          // 3: holdfast.v1.OpenSessionRequest
+	(*OpenSessionResponse)(nil),         // 4: holdfast.v1.OpenSessionResponse
+	(*ResumeSessionRequest)(nil),        // 5: holdfast.v1.ResumeSessionRequest
+	(*ResumeSessionResponse)(nil),       // 6: holdfast.v1.ResumeSessionResponse
+	(*CloseSessionRequest)(nil),         // 7: holdfast.v1.CloseSessionRequest
+	(*CloseSessionResponse)(nil),        // 8: holdfast.v1.CloseSessionResponse
+	(*SubmitRequest)(nil),               // 9: holdfast.v1.SubmitRequest
+	(*SubmitResponse)(nil),              // 10: holdfast.v1.SubmitResponse
+	(*SubmitOneRequest)(nil),            // 11: holdfast.v1.SubmitOneRequest
+	(*SubmitOneResponse)(nil),           // 12: holdfast.v1.SubmitOneResponse
+	(*SubmitSharedRequest)(nil),         // 13: holdfast.v1.SubmitSharedRequest
+	(*SubmitSharedResponse)(nil),        // 14: holdfast.v1.SubmitSharedResponse
+	(*SubmitOnceRequest)(nil),           // 15: holdfast.v1.SubmitOnceRequest
+	(*SubmitOnceResponse)(nil),          // 16: holdfast.v1.SubmitOnceResponse
+	(*WatchFillsRequest)(nil),           // 17: holdfast.v1.WatchFillsRequest
+	(*FillMark)(nil),                    // 18: holdfast.v1.FillMark
+	(*WatchFillsResponse)(nil),          // 19: holdfast.v1.WatchFillsResponse
+	(*BookMark)(nil),                    // 20: holdfast.v1.BookMark
+	(*WatchBookRequest)(nil),            // 21: holdfast.v1.WatchBookRequest
+	(*BookOrder)(nil),                   // 22: holdfast.v1.BookOrder
+	(*WatchBookResponse)(nil),           // 23: holdfast.v1.WatchBookResponse
+	(*HeadsMark)(nil),                   // 24: holdfast.v1.HeadsMark
+	(*WatchHeadsRequest)(nil),           // 25: holdfast.v1.WatchHeadsRequest
+	(*WatchHeadsResponse)(nil),          // 26: holdfast.v1.WatchHeadsResponse
+	(*RevertedMark)(nil),                // 27: holdfast.v1.RevertedMark
+	(*WatchRevertedRequest)(nil),        // 28: holdfast.v1.WatchRevertedRequest
+	(*WatchRevertedResponse)(nil),       // 29: holdfast.v1.WatchRevertedResponse
+	(*Rollback)(nil),                    // 30: holdfast.v1.Rollback
+	(*RevertedSubmissions)(nil),         // 31: holdfast.v1.RevertedSubmissions
+	(*RevertedTransition)(nil),          // 32: holdfast.v1.RevertedTransition
+	(*GetRollbackRequest)(nil),          // 33: holdfast.v1.GetRollbackRequest
+	(*GetRollbackResponse)(nil),         // 34: holdfast.v1.GetRollbackResponse
+	(*ReturnedRun)(nil),                 // 35: holdfast.v1.ReturnedRun
+	(*AcknowledgeRevertedRequest)(nil),  // 36: holdfast.v1.AcknowledgeRevertedRequest
+	(*AcknowledgeRevertedResponse)(nil), // 37: holdfast.v1.AcknowledgeRevertedResponse
+	(*Position)(nil),                    // 38: holdfast.v1.Position
+	(*Submission)(nil),                  // 39: holdfast.v1.Submission
+	(Head)(0),                           // 40: holdfast.v1.Head
+	(*Receipt)(nil),                     // 41: holdfast.v1.Receipt
+	(*Finality)(nil),                    // 42: holdfast.v1.Finality
+	(*Transition)(nil),                  // 43: holdfast.v1.Transition
+	(*Fill)(nil),                        // 44: holdfast.v1.Fill
+	(*Level)(nil),                       // 45: holdfast.v1.Level
+	(*Heads)(nil),                       // 46: holdfast.v1.Heads
 }
 var file_holdfast_v1_sequencer_proto_depIdxs = []int32{
-	34, // 0: holdfast.v1.OpenSessionResponse.position:type_name -> holdfast.v1.Position
-	34, // 1: holdfast.v1.ResumeSessionResponse.position:type_name -> holdfast.v1.Position
-	34, // 2: holdfast.v1.CloseSessionResponse.position:type_name -> holdfast.v1.Position
-	35, // 3: holdfast.v1.SubmitRequest.submissions:type_name -> holdfast.v1.Submission
-	36, // 4: holdfast.v1.SubmitRequest.wait_for:type_name -> holdfast.v1.Head
-	37, // 5: holdfast.v1.SubmitResponse.receipts:type_name -> holdfast.v1.Receipt
-	34, // 6: holdfast.v1.SubmitResponse.position:type_name -> holdfast.v1.Position
-	38, // 7: holdfast.v1.SubmitResponse.finality:type_name -> holdfast.v1.Finality
-	35, // 8: holdfast.v1.SubmitOneRequest.submission:type_name -> holdfast.v1.Submission
-	36, // 9: holdfast.v1.SubmitOneRequest.wait_for:type_name -> holdfast.v1.Head
-	37, // 10: holdfast.v1.SubmitOneResponse.receipt:type_name -> holdfast.v1.Receipt
-	34, // 11: holdfast.v1.SubmitOneResponse.position:type_name -> holdfast.v1.Position
-	38, // 12: holdfast.v1.SubmitOneResponse.finality:type_name -> holdfast.v1.Finality
-	10, // 13: holdfast.v1.SubmitSharedRequest.calls:type_name -> holdfast.v1.SubmitOneRequest
-	11, // 14: holdfast.v1.SubmitSharedResponse.answers:type_name -> holdfast.v1.SubmitOneResponse
-	39, // 15: holdfast.v1.SubmitOnceRequest.transition:type_name -> holdfast.v1.Transition
-	36, // 16: holdfast.v1.SubmitOnceRequest.wait_for:type_name -> holdfast.v1.Head
-	37, // 17: holdfast.v1.SubmitOnceResponse.receipt:type_name -> holdfast.v1.Receipt
-	34, // 18: holdfast.v1.SubmitOnceResponse.position:type_name -> holdfast.v1.Position
-	38, // 19: holdfast.v1.SubmitOnceResponse.finality:type_name -> holdfast.v1.Finality
-	17, // 20: holdfast.v1.WatchFillsRequest.after:type_name -> holdfast.v1.FillMark
-	17, // 21: holdfast.v1.WatchFillsResponse.mark:type_name -> holdfast.v1.FillMark
-	40, // 22: holdfast.v1.WatchFillsResponse.fill:type_name -> holdfast.v1.Fill
-	29, // 23: holdfast.v1.WatchFillsResponse.rollback:type_name -> holdfast.v1.Rollback
-	19, // 24: holdfast.v1.WatchBookRequest.after:type_name -> holdfast.v1.BookMark
+	38, // 0: holdfast.v1.OpenSessionResponse.position:type_name -> holdfast.v1.Position
+	38, // 1: holdfast.v1.ResumeSessionResponse.position:type_name -> holdfast.v1.Position
+	38, // 2: holdfast.v1.CloseSessionResponse.position:type_name -> holdfast.v1.Position
+	39, // 3: holdfast.v1.SubmitRequest.submissions:type_name -> holdfast.v1.Submission
+	40, // 4: holdfast.v1.SubmitRequest.wait_for:type_name -> holdfast.v1.Head
+	41, // 5: holdfast.v1.SubmitResponse.receipts:type_name -> holdfast.v1.Receipt
+	38, // 6: holdfast.v1.SubmitResponse.position:type_name -> holdfast.v1.Position
+	42, // 7: holdfast.v1.SubmitResponse.finality:type_name -> holdfast.v1.Finality
+	39, // 8: holdfast.v1.SubmitOneRequest.submission:type_name -> holdfast.v1.Submission
+	40, // 9: holdfast.v1.SubmitOneRequest.wait_for:type_name -> holdfast.v1.Head
+	41, // 10: holdfast.v1.SubmitOneResponse.receipt:type_name -> holdfast.v1.Receipt
+	38, // 11: holdfast.v1.SubmitOneResponse.position:type_name -> holdfast.v1.Position
+	42, // 12: holdfast.v1.SubmitOneResponse.finality:type_name -> holdfast.v1.Finality
+	11, // 13: holdfast.v1.SubmitSharedRequest.calls:type_name -> holdfast.v1.SubmitOneRequest
+	12, // 14: holdfast.v1.SubmitSharedResponse.answers:type_name -> holdfast.v1.SubmitOneResponse
+	43, // 15: holdfast.v1.SubmitOnceRequest.transition:type_name -> holdfast.v1.Transition
+	40, // 16: holdfast.v1.SubmitOnceRequest.wait_for:type_name -> holdfast.v1.Head
+	41, // 17: holdfast.v1.SubmitOnceResponse.receipt:type_name -> holdfast.v1.Receipt
+	38, // 18: holdfast.v1.SubmitOnceResponse.position:type_name -> holdfast.v1.Position
+	42, // 19: holdfast.v1.SubmitOnceResponse.finality:type_name -> holdfast.v1.Finality
+	18, // 20: holdfast.v1.WatchFillsRequest.after:type_name -> holdfast.v1.FillMark
+	18, // 21: holdfast.v1.WatchFillsResponse.mark:type_name -> holdfast.v1.FillMark
+	44, // 22: holdfast.v1.WatchFillsResponse.fill:type_name -> holdfast.v1.Fill
+	30, // 23: holdfast.v1.WatchFillsResponse.rollback:type_name -> holdfast.v1.Rollback
+	20, // 24: holdfast.v1.WatchBookRequest.after:type_name -> holdfast.v1.BookMark
 	0,  // 25: holdfast.v1.WatchBookResponse.update:type_name -> holdfast.v1.BookUpdate
-	41, // 26: holdfast.v1.WatchBookResponse.bids:type_name -> holdfast.v1.Level
-	41, // 27: holdfast.v1.WatchBookResponse.asks:type_name -> holdfast.v1.Level
-	34, // 28: holdfast.v1.WatchBookResponse.position:type_name -> holdfast.v1.Position
-	19, // 29: holdfast.v1.WatchBookResponse.mark:type_name -> holdfast.v1.BookMark
-	21, // 30: holdfast.v1.WatchBookResponse.bid_orders:type_name -> holdfast.v1.BookOrder
-	21, // 31: holdfast.v1.WatchBookResponse.ask_orders:type_name -> holdfast.v1.BookOrder
-	23, // 32: holdfast.v1.WatchHeadsRequest.after:type_name -> holdfast.v1.HeadsMark
-	42, // 33: holdfast.v1.WatchHeadsResponse.heads:type_name -> holdfast.v1.Heads
-	34, // 34: holdfast.v1.WatchHeadsResponse.position:type_name -> holdfast.v1.Position
-	23, // 35: holdfast.v1.WatchHeadsResponse.mark:type_name -> holdfast.v1.HeadsMark
+	45, // 26: holdfast.v1.WatchBookResponse.bids:type_name -> holdfast.v1.Level
+	45, // 27: holdfast.v1.WatchBookResponse.asks:type_name -> holdfast.v1.Level
+	38, // 28: holdfast.v1.WatchBookResponse.position:type_name -> holdfast.v1.Position
+	20, // 29: holdfast.v1.WatchBookResponse.mark:type_name -> holdfast.v1.BookMark
+	22, // 30: holdfast.v1.WatchBookResponse.bid_orders:type_name -> holdfast.v1.BookOrder
+	22, // 31: holdfast.v1.WatchBookResponse.ask_orders:type_name -> holdfast.v1.BookOrder
+	24, // 32: holdfast.v1.WatchHeadsRequest.after:type_name -> holdfast.v1.HeadsMark
+	46, // 33: holdfast.v1.WatchHeadsResponse.heads:type_name -> holdfast.v1.Heads
+	38, // 34: holdfast.v1.WatchHeadsResponse.position:type_name -> holdfast.v1.Position
+	24, // 35: holdfast.v1.WatchHeadsResponse.mark:type_name -> holdfast.v1.HeadsMark
 	1,  // 36: holdfast.v1.WatchHeadsResponse.move:type_name -> holdfast.v1.HeadsMove
-	26, // 37: holdfast.v1.WatchRevertedRequest.after:type_name -> holdfast.v1.RevertedMark
-	26, // 38: holdfast.v1.WatchRevertedResponse.mark:type_name -> holdfast.v1.RevertedMark
-	29, // 39: holdfast.v1.WatchRevertedResponse.rollback:type_name -> holdfast.v1.Rollback
-	30, // 40: holdfast.v1.WatchRevertedResponse.submissions:type_name -> holdfast.v1.RevertedSubmissions
-	31, // 41: holdfast.v1.WatchRevertedResponse.transition:type_name -> holdfast.v1.RevertedTransition
-	39, // 42: holdfast.v1.RevertedTransition.transition:type_name -> holdfast.v1.Transition
-	34, // 43: holdfast.v1.AcknowledgeRevertedResponse.position:type_name -> holdfast.v1.Position
-	2,  // 44: holdfast.v1.SequencerService.OpenSession:input_type -> holdfast.v1.OpenSessionRequest
-	4,  // 45: holdfast.v1.SequencerService.ResumeSession:input_type -> holdfast.v1.ResumeSessionRequest
-	6,  // 46: holdfast.v1.SequencerService.CloseSession:input_type -> holdfast.v1.CloseSessionRequest
-	8,  // 47: holdfast.v1.SequencerService.Submit:input_type -> holdfast.v1.SubmitRequest
-	10, // 48: holdfast.v1.SequencerService.SubmitOne:input_type -> holdfast.v1.SubmitOneRequest
-	12, // 49: holdfast.v1.SequencerService.SubmitShared:input_type -> holdfast.v1.SubmitSharedRequest
-	14, // 50: holdfast.v1.SequencerService.SubmitOnce:input_type -> holdfast.v1.SubmitOnceRequest
-	16, // 51: holdfast.v1.SequencerService.WatchFills:input_type -> holdfast.v1.WatchFillsRequest
-	20, // 52: holdfast.v1.SequencerService.WatchBook:input_type -> holdfast.v1.WatchBookRequest
-	24, // 53: holdfast.v1.SequencerService.WatchHeads:input_type -> holdfast.v1.WatchHeadsRequest
-	27, // 54: holdfast.v1.SequencerService.WatchReverted:input_type -> holdfast.v1.WatchRevertedRequest
-	32, // 55: holdfast.v1.SequencerService.AcknowledgeReverted:input_type -> holdfast.v1.AcknowledgeRevertedRequest
-	3,  // 56: holdfast.v1.SequencerService.OpenSession:output_type -> holdfast.v1.OpenSessionResponse
-	5,  // 57: holdfast.v1.SequencerService.ResumeSession:output_type -> holdfast.v1.ResumeSessionResponse
-	7,  // 58: holdfast.v1.SequencerService.CloseSession:output_type -> holdfast.v1.CloseSessionResponse
-	9,  // 59: holdfast.v1.SequencerService.Submit:output_type -> holdfast.v1.SubmitResponse
-	11, // 60: holdfast.v1.SequencerService.SubmitOne:output_type -> holdfast.v1.SubmitOneResponse
-	13, // 61: holdfast.v1.SequencerService.SubmitShared:output_type -> holdfast.v1.SubmitSharedResponse
-	15, // 62: holdfast.v1.SequencerService.SubmitOnce:output_type -> holdfast.v1.SubmitOnceResponse
-	18, // 63: holdfast.v1.SequencerService.WatchFills:output_type -> holdfast.v1.WatchFillsResponse
-	22, // 64: holdfast.v1.SequencerService.WatchBook:output_type -> holdfast.v1.WatchBookResponse
-	25, // 65: holdfast.v1.SequencerService.WatchHeads:output_type -> holdfast.v1.WatchHeadsResponse
-	28, // 66: holdfast.v1.SequencerService.WatchReverted:output_type -> holdfast.v1.WatchRevertedResponse
-	33, // 67: holdfast.v1.SequencerService.AcknowledgeReverted:output_type -> holdfast.v1.AcknowledgeRevertedResponse
-	56, // [56:68] is the sub-list for method output_type
-	44, // [44:56] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	27, // 37: holdfast.v1.WatchRevertedRequest.after:type_name -> holdfast.v1.RevertedMark
+	27, // 38: holdfast.v1.WatchRevertedResponse.mark:type_name -> holdfast.v1.RevertedMark
+	30, // 39: holdfast.v1.WatchRevertedResponse.rollback:type_name -> holdfast.v1.Rollback
+	31, // 40: holdfast.v1.WatchRevertedResponse.submissions:type_name -> holdfast.v1.RevertedSubmissions
+	32, // 41: holdfast.v1.WatchRevertedResponse.transition:type_name -> holdfast.v1.RevertedTransition
+	43, // 42: holdfast.v1.RevertedTransition.transition:type_name -> holdfast.v1.Transition
+	41, // 43: holdfast.v1.RevertedTransition.receipt:type_name -> holdfast.v1.Receipt
+	30, // 44: holdfast.v1.GetRollbackResponse.rollback:type_name -> holdfast.v1.Rollback
+	2,  // 45: holdfast.v1.GetRollbackResponse.stage:type_name -> holdfast.v1.RollbackStage
+	35, // 46: holdfast.v1.GetRollbackResponse.returned:type_name -> holdfast.v1.ReturnedRun
+	38, // 47: holdfast.v1.AcknowledgeRevertedResponse.position:type_name -> holdfast.v1.Position
+	3,  // 48: holdfast.v1.SequencerService.OpenSession:input_type -> holdfast.v1.OpenSessionRequest
+	5,  // 49: holdfast.v1.SequencerService.ResumeSession:input_type -> holdfast.v1.ResumeSessionRequest
+	7,  // 50: holdfast.v1.SequencerService.CloseSession:input_type -> holdfast.v1.CloseSessionRequest
+	9,  // 51: holdfast.v1.SequencerService.Submit:input_type -> holdfast.v1.SubmitRequest
+	11, // 52: holdfast.v1.SequencerService.SubmitOne:input_type -> holdfast.v1.SubmitOneRequest
+	13, // 53: holdfast.v1.SequencerService.SubmitShared:input_type -> holdfast.v1.SubmitSharedRequest
+	15, // 54: holdfast.v1.SequencerService.SubmitOnce:input_type -> holdfast.v1.SubmitOnceRequest
+	17, // 55: holdfast.v1.SequencerService.WatchFills:input_type -> holdfast.v1.WatchFillsRequest
+	21, // 56: holdfast.v1.SequencerService.WatchBook:input_type -> holdfast.v1.WatchBookRequest
+	25, // 57: holdfast.v1.SequencerService.WatchHeads:input_type -> holdfast.v1.WatchHeadsRequest
+	28, // 58: holdfast.v1.SequencerService.WatchReverted:input_type -> holdfast.v1.WatchRevertedRequest
+	36, // 59: holdfast.v1.SequencerService.AcknowledgeReverted:input_type -> holdfast.v1.AcknowledgeRevertedRequest
+	33, // 60: holdfast.v1.SequencerService.GetRollback:input_type -> holdfast.v1.GetRollbackRequest
+	4,  // 61: holdfast.v1.SequencerService.OpenSession:output_type -> holdfast.v1.OpenSessionResponse
+	6,  // 62: holdfast.v1.SequencerService.ResumeSession:output_type -> holdfast.v1.ResumeSessionResponse
+	8,  // 63: holdfast.v1.SequencerService.CloseSession:output_type -> holdfast.v1.CloseSessionResponse
+	10, // 64: holdfast.v1.SequencerService.Submit:output_type -> holdfast.v1.SubmitResponse
+	12, // 65: holdfast.v1.SequencerService.SubmitOne:output_type -> holdfast.v1.SubmitOneResponse
+	14, // 66: holdfast.v1.SequencerService.SubmitShared:output_type -> holdfast.v1.SubmitSharedResponse
+	16, // 67: holdfast.v1.SequencerService.SubmitOnce:output_type -> holdfast.v1.SubmitOnceResponse
+	19, // 68: holdfast.v1.SequencerService.WatchFills:output_type -> holdfast.v1.WatchFillsResponse
+	23, // 69: holdfast.v1.SequencerService.WatchBook:output_type -> holdfast.v1.WatchBookResponse
+	26, // 70: holdfast.v1.SequencerService.WatchHeads:output_type -> holdfast.v1.WatchHeadsResponse
+	29, // 71: holdfast.v1.SequencerService.WatchReverted:output_type -> holdfast.v1.WatchRevertedResponse
+	37, // 72: holdfast.v1.SequencerService.AcknowledgeReverted:output_type -> holdfast.v1.AcknowledgeRevertedResponse
+	34, // 73: holdfast.v1.SequencerService.GetRollback:output_type -> holdfast.v1.GetRollbackResponse
+	61, // [61:74] is the sub-list for method output_type
+	48, // [48:61] is the sub-list for method input_type
+	48, // [48:48] is the sub-list for extension type_name
+	48, // [48:48] is the sub-list for extension extendee
+	0,  // [0:48] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_sequencer_proto_init() }
@@ -2888,8 +3190,8 @@ func file_holdfast_v1_sequencer_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_sequencer_proto_rawDesc), len(file_holdfast_v1_sequencer_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   32,
+			NumEnums:      3,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

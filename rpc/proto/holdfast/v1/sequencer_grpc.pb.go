@@ -31,6 +31,7 @@ const (
 	SequencerService_WatchHeads_FullMethodName          = "/holdfast.v1.SequencerService/WatchHeads"
 	SequencerService_WatchReverted_FullMethodName       = "/holdfast.v1.SequencerService/WatchReverted"
 	SequencerService_AcknowledgeReverted_FullMethodName = "/holdfast.v1.SequencerService/AcknowledgeReverted"
+	SequencerService_GetRollback_FullMethodName         = "/holdfast.v1.SequencerService/GetRollback"
 )
 
 // SequencerServiceClient is the client API for SequencerService service.
@@ -75,6 +76,9 @@ type SequencerServiceClient interface {
 	// AcknowledgeReverted confirms that the client has read a rollback's entries, so the cluster drops them. With a
 	// session it lets that session continue instead.
 	AcknowledgeReverted(ctx context.Context, in *AcknowledgeRevertedRequest, opts ...grpc.CallOption) (*AcknowledgeRevertedResponse, error)
+	// GetRollback says which of a rollback's transitions have come back, under which sequences, and whether more can. It
+	// needs minimum version 6, and knows the newest 64 rollbacks.
+	GetRollback(ctx context.Context, in *GetRollbackRequest, opts ...grpc.CallOption) (*GetRollbackResponse, error)
 }
 
 type sequencerServiceClient struct {
@@ -247,6 +251,16 @@ func (c *sequencerServiceClient) AcknowledgeReverted(ctx context.Context, in *Ac
 	return out, nil
 }
 
+func (c *sequencerServiceClient) GetRollback(ctx context.Context, in *GetRollbackRequest, opts ...grpc.CallOption) (*GetRollbackResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetRollbackResponse)
+	err := c.cc.Invoke(ctx, SequencerService_GetRollback_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // SequencerServiceServer is the server API for SequencerService service.
 // All implementations must embed UnimplementedSequencerServiceServer
 // for forward compatibility.
@@ -289,6 +303,9 @@ type SequencerServiceServer interface {
 	// AcknowledgeReverted confirms that the client has read a rollback's entries, so the cluster drops them. With a
 	// session it lets that session continue instead.
 	AcknowledgeReverted(context.Context, *AcknowledgeRevertedRequest) (*AcknowledgeRevertedResponse, error)
+	// GetRollback says which of a rollback's transitions have come back, under which sequences, and whether more can. It
+	// needs minimum version 6, and knows the newest 64 rollbacks.
+	GetRollback(context.Context, *GetRollbackRequest) (*GetRollbackResponse, error)
 	mustEmbedUnimplementedSequencerServiceServer()
 }
 
@@ -334,6 +351,9 @@ func (UnimplementedSequencerServiceServer) WatchReverted(*WatchRevertedRequest, 
 }
 func (UnimplementedSequencerServiceServer) AcknowledgeReverted(context.Context, *AcknowledgeRevertedRequest) (*AcknowledgeRevertedResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method AcknowledgeReverted not implemented")
+}
+func (UnimplementedSequencerServiceServer) GetRollback(context.Context, *GetRollbackRequest) (*GetRollbackResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetRollback not implemented")
 }
 func (UnimplementedSequencerServiceServer) mustEmbedUnimplementedSequencerServiceServer() {}
 func (UnimplementedSequencerServiceServer) testEmbeddedByValue()                          {}
@@ -522,6 +542,24 @@ func _SequencerService_AcknowledgeReverted_Handler(srv interface{}, ctx context.
 	return interceptor(ctx, in, info, handler)
 }
 
+func _SequencerService_GetRollback_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetRollbackRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SequencerServiceServer).GetRollback(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: SequencerService_GetRollback_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SequencerServiceServer).GetRollback(ctx, req.(*GetRollbackRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // SequencerService_ServiceDesc is the grpc.ServiceDesc for SequencerService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -552,6 +590,10 @@ var SequencerService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "AcknowledgeReverted",
 			Handler:    _SequencerService_AcknowledgeReverted_Handler,
+		},
+		{
+			MethodName: "GetRollback",
+			Handler:    _SequencerService_GetRollback_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

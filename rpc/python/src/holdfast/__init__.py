@@ -22,6 +22,7 @@ from .errors import (
     TakenOver,
     UnknownOutcome,
 )
+from .fates import Fates
 from .proof import verify_proof
 from .session import Session, SessionState, accepted
 from .tenure import Tenure
@@ -34,6 +35,7 @@ __all__ = [
     "CallError",
     "Client",
     "Core",
+    "Fates",
     "Fenced",
     "HoldfastError",
     "Matcher",

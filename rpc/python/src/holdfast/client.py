@@ -17,6 +17,7 @@ from .book import Book
 from .cluster import PERHAPS_APPLIED, Cluster
 from .context import read_context
 from .errors import CallError, SessionLost, StaleState, UnknownOutcome
+from .fates import Fates, read_fates
 from .members import keep_learning
 from .pipeline import check_settled
 from .session import Session, SessionState
@@ -265,6 +266,10 @@ class Client:
                     continue  # from a replica that is behind
                 request.after.CopyFrom(message.mark)
                 yield message
+
+    async def fates(self, rollback: int = 0) -> Fates:
+        """Returns what became of a rollback's transitions, by default the newest one's. It needs minimum version 6."""
+        return await read_fates(self._cluster, rollback)
 
     @outlasts_timeouts
     async def watch_reverted(

@@ -18,8 +18,10 @@ from .client import Client, milliseconds
 from .cluster import backoff, log
 from .core import Core, Matcher
 from .errors import CallError, HoldfastError, SessionLost
+from .fates import Fates, read_fates
 from .policy import Gate
 from .tenure import FROM_INBOX, Reload, Tenure
+from .version import REFUSALS
 
 ATTEST_INTERVAL = 0.25  # an attestation is a log entry, and covers all earlier batches
 PROTOCOL = 2  # of the lease; a leader of 0.5.0 grants the first one while its minimum version is below 4
@@ -44,6 +46,7 @@ async def run_core(
     grace: float = 10,
     refuse_used_ids: float = 0,
     diverged: Callable[[int], None] | None = None,
+    rolled_back: Callable[[Fates], None] | None = None,
 ) -> None:
     """Keeps a core in step with the cluster, and attests sealed batches under `name`. Give each process its own.
 
@@ -53,7 +56,9 @@ async def run_core(
     A `standby` waits until another core has held the lease. Nobody takes a lease that an operator has released, nor one
     that is held; `take_over` does that once, and only a person's decision should set it. `with_receipts` gives
     Core.apply the receipts, which a core without a ledger needs. `diverged` gets the number of a batch at whose end
-    the core differs from Holdfast, while the core still has that state. pb.LeadRequest describes the other options.
+    the core differs from Holdfast, while the core still has that state. `rolled_back` is told before `trade` what
+    became of the transitions that a rollback removed, and again before each later lease until that is final.
+    pb.LeadRequest describes the other options.
 
     It ends when it is cancelled, when `trade` returns, or with an error that a retry cannot fix. It first waits for the
     submissions in flight and resigns, so that a standby takes over at once.
@@ -73,7 +78,7 @@ async def run_core(
         grace_ms=milliseconds(grace),
         refuse_used_ids_ms=milliseconds(refuse_used_ids),
     )
-    role, failures = Role(client, core, matcher, trade, terms, standby, with_receipts, diverged), 0
+    role, failures = Role(client, core, matcher, trade, terms, standby, with_receipts, diverged, rolled_back), 0
     while True:
         began = time.monotonic()
         try:
@@ -96,7 +101,31 @@ class Role:
     standby: bool
     with_receipts: bool
     diverged: Callable[[int], None] | None
+    rolled_back: Callable[[Fates], None] | None
     saw_lease: bool = False  # one that was held or had ended
+    next_fate: int = 0  # the oldest rollback that the core does not know as final; 0 before the first lease
+
+    async def tell_fates(self, rollbacks: int) -> None:
+        """Tells the core about the rollbacks that are not final for it, and at its first lease only about the newest.
+
+        An undecided rollback ends the lease when it is settled, so the core hears of it again before it trades.
+        """
+        if not self.rolled_back:
+            return
+        if not 0 < self.next_fate <= rollbacks + 1:  # a recovery may forget rollbacks
+            self.next_fate = max(rollbacks, 1)
+        for number in range(self.next_fate, rollbacks + 1):
+            try:
+                fates = await read_fates(self.client._cluster, number, math.inf)
+            except CallError as error:
+                if error.code not in REFUSALS and error.reason != "VERSION_RELEASED":
+                    raise Reload(f"read what became of rollback {number}: {error}") from error
+                settled = True  # below minimum version 6, or long ago
+            else:
+                self.rolled_back(fates)
+                settled = fates.stage == pb.ROLLBACK_STAGE_FINAL
+            if settled and number == self.next_fate:
+                self.next_fate += 1
 
     def may_lead(self, lease: pb.Lease) -> bool:
         free = lease.state == pb.LEASE_STATE_FREE
@@ -380,6 +409,7 @@ class Round:
         self.unsent.set()  # the core's earlier attestation may not have counted
         if gate:
             await gate.list_used(self.client)
+        await self.role.tell_fates(granted.mark.rollbacks)
         self.begin_trading()
 
     def begin_trading(self) -> bool:

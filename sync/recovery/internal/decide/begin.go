@@ -98,6 +98,7 @@ var haltFates = map[cursor.HaltKind]haltFate{
 	cursor.HaltOlderCopy:          {ends: true, harmless: true},
 	cursor.HaltRecoveredWithoutL1: {ends: true, harmless: true},
 	cursor.HaltRecovered:          {ends: true, harmless: true},
+	cursor.HaltRolledBack:         {ends: true, harmless: true},
 }
 
 // Begin decides which halts a recovered cluster begins with.

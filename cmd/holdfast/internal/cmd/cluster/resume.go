@@ -23,14 +23,15 @@ func newResume(a *app.App) *cobra.Command {
 	var scope, cause, reason, consent string
 	c := &cobra.Command{
 		Use: "resume", Short: "End a halt once its cause is removed", Args: cli.NoArgs,
-		Long: `Resume ends the halt that ` + "`holdfast cluster halt`" + ` began. A halt with any other cause ends
-only if --cause names it, because that can release a doubtful batch to L1.
+		Long: `Resume ends the halt that ` + "`holdfast cluster halt`" + ` began, and opens a cluster that a
+rollback has closed. The removed transitions can then no longer be replayed. A halt with any
+other cause ends only if --cause names it, because that can release a doubtful batch to L1.
 ` + "`holdfast status`" + ` shows each halt with its remedies. Remove the cause first: if it is still
 there, the cluster usually halts again.
 
-After a recovery, a dispute or a revert, the unverified batches are doubtful. If they pay
-something out, resume shows that and asks. Without a terminal it changes nothing, exits
-with status 2, and prints the value for --consent.
+After a recovery, a dispute, a rollback or a revert, the unverified batches are doubtful. If
+they pay something out, resume shows that and asks. Without a terminal it changes nothing,
+exits with status 2, and prints the value for --consent.
 
 Resume lists the halts that remain. Without --cause, it exits with status 1 if the scope
 is still halted.`,

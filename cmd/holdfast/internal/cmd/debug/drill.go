@@ -64,6 +64,7 @@ The exit status is 5 if an invariant broke.`,
 	f.DurationVar(&o.Settle, "settle", 2*time.Minute, "how long to wait after a fault until the layers agree again")
 	f.StringVar(&o.Engine, "engine", "",
 		"your matching engine's program and its arguments, to run as the trading cores")
+	f.StringVar(&o.Flow, "flow", "", "order flow of the drill theft: market (seeded generator) or bitstamp:FILE (default: market)")
 	f.BoolVar(&named, "named", false, "drill the running cluster of --endpoints")
 	f.StringVar(&logLevel, "log-level", "", "show log lines from this level on: debug, info, warn or error (default: none)")
 	return c

@@ -15,6 +15,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/exitcode"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/literal"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/undo"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -23,7 +25,7 @@ import (
 type reconcileFlags struct {
 	dryRun, acceptForeign, reanchor bool
 	keepDisputed                    bool
-	to                              string
+	to, out                         string
 	reason, consent                 string
 	wait                            time.Duration
 }
@@ -34,8 +36,8 @@ func (f *reconcileFlags) request() (*pb.ReconcileRequest, error) {
 	if chosen > 1 {
 		return nil, exitcode.Usagef("--accept-foreign, --re-anchor and --batch exclude each other: give one of them")
 	}
-	if f.keepDisputed && f.to == "" {
-		return nil, exitcode.Usagef("--keep-disputed needs --batch")
+	if (f.keepDisputed || f.out != "") && f.to == "" {
+		return nil, exitcode.Usagef("--keep-disputed and --out need --batch")
 	}
 	if f.to != "" {
 		n, err := literal.Uint(f.to, 64)
@@ -47,7 +49,7 @@ func (f *reconcileFlags) request() (*pb.ReconcileRequest, error) {
 	if chosen > 0 && !f.dryRun && strings.TrimSpace(f.reason) == "" {
 		return nil, exitcode.Usagef("--reason must say why; the audit trail keeps it")
 	}
-	return req, nil
+	return req, undo.CheckDirectory(f.out)
 }
 
 func newReconcile(a *app.App) *cobra.Command {
@@ -65,8 +67,9 @@ func newReconcile(a *app.App) *cobra.Command {
 			"A rollback that would keep a disputed batch is refused without --keep-disputed.\n" +
 			"If the plan releases doubtful batches that pay something out, the command shows that and asks. Without a terminal it\n" +
 			"exits with status 2, and prints the value for --consent.\n" +
-			"`holdfast recover reverted watch` shows the removed transitions until they are acknowledged. " +
-			"Reconcile exits with status 5 if the\ndivergence is still there.",
+			"Reconcile exits with status 5 if the divergence is still there.\n\n" +
+			"The plan of a rollback shows what it undoes. Afterwards the cluster stays closed until `holdfast cluster resume`.\n" +
+			"Before that, `holdfast recover reverted replay` can put the honest transitions back.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			req, err := f.request()
 			if err != nil {
@@ -74,7 +77,7 @@ func newReconcile(a *app.App) *cobra.Command {
 			}
 			return a.WithConsent(cmd.Context(), f.consent, func(consent string) (*pb.Payout, error) {
 				req.Consent = consent
-				return runReconcile(cmd.Context(), a, req, f.wait)
+				return f.run(cmd.Context(), a, req)
 			})
 		},
 	}
@@ -83,15 +86,16 @@ func newReconcile(a *app.App) *cobra.Command {
 	c.Flags().BoolVar(&f.reanchor, "re-anchor", false, "send the batches again that the contract's guardian reverted")
 	c.Flags().StringVar(&f.to, "batch", "", "roll the state back to this batch, which is the last one kept")
 	c.Flags().BoolVar(&f.keepDisputed, "keep-disputed", false, "with --batch: roll back even if a disputed batch stays")
+	c.Flags().StringVar(&f.out, "out", "", "with --batch: "+outUsage)
 	c.Flags().StringVar(&f.reason, "reason", "", "why; kept in the audit trail")
 	c.Flags().StringVar(&f.consent, "consent", "", app.ConsentUsage)
 	c.Flags().DurationVar(&f.wait, "wait", 10*time.Minute, "how long to wait for the result")
 	return c
 }
 
-// runReconcile sends the request and prints its result. It returns the payout if the plan waits for a consent to it.
-func runReconcile(ctx context.Context, a *app.App, req *pb.ReconcileRequest, wait time.Duration) (*pb.Payout, error) {
-	result, err := app.AwaitResult(ctx, a, wait,
+// run sends the request and prints its result. It returns the payout if the plan waits for a consent to it.
+func (f *reconcileFlags) run(ctx context.Context, a *app.App, req *pb.ReconcileRequest) (*pb.Payout, error) {
+	result, err := app.AwaitResult(ctx, a, f.wait,
 		func(c *client.Client, ctx context.Context, fn func(*pb.ReconcileResponse) error) error {
 			return c.Reconcile(ctx, req, fn)
 		})
@@ -100,8 +104,12 @@ func runReconcile(ctx context.Context, a *app.App, req *pb.ReconcileRequest, wai
 	}
 	verb := result.GetVerb()
 	stops := verb == pb.ReconcileVerb_RECONCILE_VERB_WAIT || verb == pb.ReconcileVerb_RECONCILE_VERB_STOP
-	err = a.Print(output.Document(result), func(w io.Writer) {
-		printReconciled(w, result, req.GetDryRun())
+	doc, report := output.Document(result), f.report(ctx, a, req, result)
+	if report != nil {
+		doc["undone"] = report.Document()
+	}
+	err = a.Print(doc, func(w io.Writer) {
+		printReconciled(w, result, report, req.GetDryRun())
 		if stops || req.GetDryRun() {
 			a.PayoutTable(ctx, w, result.GetPayout())
 		}
@@ -115,7 +123,29 @@ func runReconcile(ctx context.Context, a *app.App, req *pb.ReconcileRequest, wai
 	return nil, exitcode.Inconsistentf("%s; exit: %s", result.GetReason(), result.GetExit())
 }
 
-func printReconciled(w io.Writer, r *pb.ReconcileResult, dryRun bool) {
+// report returns what an operator's rollback undoes. A dry run has it even if the guardian must act first. The result
+// of the rollback does not depend on the report, so a failure is only mentioned.
+func (f *reconcileFlags) report(
+	ctx context.Context, a *app.App, req *pb.ReconcileRequest, result *pb.ReconcileResult,
+) *undo.Report {
+	which := &pb.DescribeRollbackRequest{}
+	if req.To == nil || !req.GetDryRun() && !result.GetDone() {
+		return nil
+	}
+	if req.GetDryRun() {
+		which.ToBatch = req.To
+	} else if which.Rollback = result.GetRollback(); which.GetRollback() == 0 {
+		return nil
+	}
+	report, err := readReport(ctx, a, which, f.out)
+	if err != nil {
+		a.Progress("what the rollback undoes could not be listed: %v", err)
+		return nil
+	}
+	return report
+}
+
+func printReconciled(w io.Writer, r *pb.ReconcileResult, report *undo.Report, dryRun bool) {
 	output.Row(w, "finding", output.NameOf(r.GetFinding()))
 	if r.GetFirstBatch() > 0 {
 		output.Row(w, "first batch", r.GetFirstBatch())
@@ -140,9 +170,16 @@ func printReconciled(w io.Writer, r *pb.ReconcileResult, dryRun bool) {
 			output.Row(w, fmt.Sprintf("  %d. %s", i+1, s))
 		}
 	}
+	if report != nil {
+		report.Print(w)
+	}
 	switch {
 	case r.GetDone():
 		output.Row(w, "done", "reconciliation", r.GetNumber())
+		if r.GetAction() == cursor.ActionRollBack.String() {
+			output.Row(w, "next", "put the honest transitions back with `holdfast recover reverted replay`, if you want "+
+				"them; then open the cluster with `holdfast cluster resume --scope all --reason WHY`")
+		}
 	case r.GetExit() != "":
 		output.Row(w, "exit", r.GetExit())
 	case dryRun && r.GetAction() != "":

@@ -18,8 +18,8 @@ import (
 )
 
 func newReverted(a *app.App) *cobra.Command {
-	return cli.Group("reverted", "Read the transitions that rollbacks removed, and acknowledge them",
-		newRevertedWatch(a), newRevertedAck(a))
+	return cli.Group("reverted", "Read the transitions that rollbacks removed, put them back, and acknowledge them",
+		newRevertedShow(a), newRevertedReplay(a), newRevertedWatch(a), newRevertedAck(a))
 }
 
 func newRevertedWatch(a *app.App) *cobra.Command {
@@ -29,8 +29,8 @@ func newRevertedWatch(a *app.App) *cobra.Command {
 		Args:        cli.NoArgs,
 		Annotations: cli.Traits(cli.OnlyReads),
 		Long: "Watch begins at the oldest rollback that is not acknowledged, and ends with --timeout or ^C. The printed transitions\n" +
-			"are not part of the history: their submissions answer REVERTED. Submit one again, under a new number,\n" +
-			"only once L1 has another batch with its batch's number: until then it can come back.",
+			"are not part of the history: their submissions answer REVERTED. Each has its receipt, with the makers.\n" +
+			"A transition can come back, so submit it again only once the API's GetRollback says that it is gone for good.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			began := false
 			begin := func() { began = true }
