@@ -28,7 +28,7 @@ type Ledger struct {
 	causes    []string // of halts, that have been injected
 	reach     uint64   // by how many batches a rollback is sure to succeed
 
-	removed           []*node // by any rollback, oldest first
+	removed           []*node // by any rollback, those of the newest first
 	replays           []replay
 	consentedToReplay bool
 	settling          bool // the transitions that are being added have passed the limits before

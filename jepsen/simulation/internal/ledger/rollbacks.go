@@ -25,7 +25,7 @@ func (l *Ledger) PermitReplay(except ...uint64) {
 // keep the protective acts.
 func (c *Cluster) noteRemoved(from, kept *node, protects bool) {
 	removed := from.after(kept.sequence)
-	c.l.removed = append(c.l.removed, removed...)
+	c.l.removed = slices.Concat(removed, c.l.removed)
 	for _, n := range removed {
 		n.replayedAs = nil
 		delete(c.cancelled, n)
@@ -80,20 +80,24 @@ func (c *Cluster) settled(added []*node) {
 }
 
 // replayed returns the removed transition that a new one repeats, if a command allows that and it has not come back yet.
-func (l *Ledger) replayed(n *node) *node {
+// An order may come back smaller. Orders without a client id may differ in nothing else, so it takes the smallest that fits.
+func (l *Ledger) replayed(n *node) (found *node) {
 	allowed := slices.ContainsFunc(l.replays, func(r replay) bool {
 		return !slices.ContainsFunc(n.Accounts(), func(a uint64) bool { return slices.Contains(r.except, a) })
 	})
-	for _, old := range slices.Backward(l.removed) {
+	if !allowed || n.Kind == command.Cancel || n.Kind.FromInbox() {
+		return nil
+	}
+	for _, old := range l.removed {
 		same := old.Transition
 		if same.Size = min(same.Size, n.Size); same.Kind == command.Amend {
 			same.Order = n.Order
 		}
-		if allowed && same == n.Transition && old.replayedAs == nil && n.Kind != command.Cancel && !n.Kind.FromInbox() {
-			return old
+		if same == n.Transition && old.replayedAs == nil && (found == nil || old.Size < found.Size) {
+			found = old
 		}
 	}
-	return nil
+	return found
 }
 
 // onlyReduces reports whether an amend leaves its order in the book under the same id.
