@@ -61,6 +61,7 @@ func audit(ctx context.Context, chain *l1, cfg *config.Config, l *load, applied 
 	if err != nil {
 		return a, err
 	}
+	events = withoutReverted(events, l.reverts)
 	a.duplicated = duplicated(events)
 	providers, err := node.DAConfig(cfg)
 	if err != nil {
@@ -101,6 +102,17 @@ func audit(ctx context.Context, chain *l1, cfg *config.Config, l *load, applied 
 		}
 	}
 	return a, nil
+}
+
+// withoutReverted drops the commits that a drill's guardian has reverted. reverts has the first batch of each revert.
+func withoutReverted(events []layer1.CommitEvent, reverts []uint64) (standing []layer1.CommitEvent) {
+	for _, e := range events {
+		if len(reverts) > 0 && e.Number == reverts[0] && e.Number <= uint64(len(standing)) {
+			standing, reverts = standing[:e.Number-1], reverts[1:]
+		}
+		standing = append(standing, e)
+	}
+	return standing
 }
 
 // duplicated counts the events that do not continue the sequence 1, 2, 3 and so on.

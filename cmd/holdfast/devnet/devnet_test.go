@@ -266,3 +266,16 @@ func TestAnAuditCountsWhileItDisagrees(t *testing.T) {
 		}
 	}
 }
+
+// The audit excuses a repeated commit only where a drill's guardian has reverted, and only once.
+func TestOnlyADrillsRevertExcusesACommit(t *testing.T) {
+	var events []layer1.CommitEvent
+	for _, n := range []uint64{1, 2, 3, 2, 3, 2} {
+		events = append(events, layer1.CommitEvent{Number: n})
+	}
+	for want, reverts := range [][]uint64{{2, 2}, {2}, {3}, nil} {
+		if got := duplicated(withoutReverted(events, reverts)); got != uint64(want) {
+			t.Errorf("with reverts from %v, %d commits are doubled, want %d", reverts, got, want)
+		}
+	}
+}

@@ -33,7 +33,8 @@ type theftDrill struct {
 	market   command.Transition // that created the first market
 	accounts []uint64           // all, but for the fee account
 	victim   uint64
-	thiefs   map[uint64]bool // the sequences that cannot come back as they were
+	thiefs   map[uint64]bool   // the sequences that cannot come back as they were
+	stopped  map[uint64]uint64 // by sequence, the fingerprints of the orders that come back smaller
 	broken   []string
 }
 
@@ -42,7 +43,7 @@ func theft(ctx context.Context, d *drill, dir string) (_ *DrillReport, err error
 	defer func() { err = errors.Join(err, d.close()) }()
 	d.run.o.Proofs, d.run.o.noProver = config.ProofsDevelopment, true // so that L1 commits, and verifies nothing
 	d.round, d.began, d.o.Rounds = 1, time.Now(), 2
-	t := &theftDrill{drill: d, dir: dir, thiefs: map[uint64]bool{}}
+	t := &theftDrill{drill: d, dir: dir, thiefs: map[uint64]bool{}, stopped: map[uint64]uint64{}}
 	for _, step := range []func(context.Context) error{
 		t.open, t.finalize, t.stealAndTrade, t.finalize, t.stealUnderLease, t.finalize,
 	} {
@@ -218,8 +219,13 @@ func (t *theftDrill) submitAll(ctx context.Context, ts []command.Transition) (ac
 	for ; groups > 0 && err == nil; groups-- {
 		select {
 		case r := <-results:
-			accepted = append(accepted, slices.DeleteFunc(slices.Clone(r.Receipts),
-				func(r *pb.Receipt) bool { return !client.Accepted(r) })...)
+			for i, receipt := range r.Receipts {
+				if client.Accepted(receipt) {
+					accepted = append(accepted, receipt)
+					t.noteStopped(ts[i], receipt)
+				}
+			}
+			ts = ts[len(r.Receipts):]
 		case <-ctx.Done():
 			err = fmt.Errorf("wait for receipts: %w", context.Cause(ctx))
 		}
@@ -241,6 +247,7 @@ func (t *theftDrill) repair(ctx context.Context, first uint64) error {
 	if err != nil {
 		return err
 	}
+	t.load.reverts = append(t.load.reverts, first)
 	t.event("the guardian reverted from batch %d on, and the operator rolled back", first)
 	took, err := t.consenting(ctx, "recover", "reverted", "replay", fmt.Sprint("--except-account=", thiefAccount),
 		"--reason=theft", "--wait="+t.o.Settle.String(), endpoints)
@@ -251,8 +258,7 @@ func (t *theftDrill) repair(ctx context.Context, first uint64) error {
 	removed := fates.GetRollback().GetFromSequence() - fates.GetRollback().GetToSequence()
 	t.event("%d removed transitions were replayed in %v, at %.0f a second",
 		removed, took.Round(time.Millisecond), float64(removed)/took.Seconds())
-	t.load.follow(fates, t.thiefs)
-	clear(t.thiefs)
+	t.follow(fates)
 	_, err = t.consenting(ctx, "cluster", "resume", "--scope=all", "--reason=repaired", endpoints)
 	return err
 }

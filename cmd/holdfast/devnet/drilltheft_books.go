@@ -4,10 +4,12 @@ package devnet
 // that they had before the rollback, and everybody with the same orders.
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -92,15 +94,27 @@ func (t *theftDrill) judge(ctx context.Context, told []*pb.Receipt, before, afte
 	return err
 }
 
+// noteStopped notes an order that was stopped although the book had more. It comes back without the size that it lost.
+func (t *theftDrill) noteStopped(order command.Transition, r *pb.Receipt) {
+	if r.GetDropped() > 0 && r.GetDropCause() != pb.Cause_CAUSE_NO_LIQUIDITY {
+		order.Size -= r.GetDropped()
+		t.stopped[r.GetAcceptedSequence()] = t.load.fingerprint(&order)
+	}
+}
+
 // follow gives the acknowledged transitions their sequences after a replay, so that the audit looks for them there. It
 // forgets those of the thief's part. Any other that has not come back counts as lost.
-func (l *load) follow(fates client.Fates, thiefs map[uint64]bool) {
+func (t *theftDrill) follow(fates client.Fates) {
+	l := t.load
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.accepted = slices.DeleteFunc(l.accepted, func(a acknowledged) bool { return thiefs[a.sequence] })
+	l.accepted = slices.DeleteFunc(l.accepted, func(a acknowledged) bool { return t.thiefs[a.sequence] })
 	for i, a := range l.accepted {
 		if a.sequence > fates.GetRollback().GetToSequence() {
 			l.accepted[i].sequence, _ = fates.Returned(a.sequence)
+			l.accepted[i].fingerprint = cmp.Or(t.stopped[a.sequence], a.fingerprint)
 		}
 	}
+	clear(t.thiefs)
+	clear(t.stopped)
 }

@@ -44,6 +44,7 @@ type load struct {
 	// sequencers take the flow in place of the stream, in a drill of theirs; nil otherwise.
 	sequencers *sequencers
 	disputes   []dispute // the orders that a drill made their cores get wrong
+	reverts    []uint64  // the first batch of each revert by a drill's guardian
 
 	mu            sync.Mutex // guards the fields below
 	queue         [][]uint64 // fingerprints of the groups in flight, in order
