@@ -1,15 +1,10 @@
 package simulation
 
-import (
-	"github.com/holdfast-rollup/holdfast/fsm"
-)
-
 // decisionMutants each have a fault that shows only where features meet. No scene stages one: the seeds draw the
 // incidents that together reveal it.
 func decisionMutants() []quarry {
 	production := func(seed uint64) bool { p := planOf(seed); return p.leased && p.limited && p.quorum > 1 }
-	newest := func(seed uint64) bool { return planOf(seed).minVersion == fsm.Version }
-	older := func(seed uint64) bool { return !newest(seed) }
+	older := func(seed uint64) bool { return !newestVersion(seed) }
 	lagging := func(seed uint64) bool { return planOf(seed).lag != nil && recoversAny(seed) }
 	logs := named("quorum-skips-logs", "L1 contract holds|is consumed as", production,
 		"one endpoint's logs are believed",
@@ -45,7 +40,7 @@ func decisionMutants() []quarry {
 		named("loss-of-idle-lineage", "a repeated recovery|rule 6: the sources", plays(loseRecovery),
 			"a lineage that has the contract is taken to have run", "sync/recovery/holders.go",
 			"slices.Compact(holders)", "holders[:1]"),
-		named("key-twice-after-recovery", "a used key", allOf(newest, recoversAny),
+		named("key-twice-after-recovery", "a used key", allOf(newestVersion, recoversAny),
 			"a request's lineage is ignored", "rpc/server/submit_once.go", "case len(named) == 0:", "case true:"),
 		named("halt-hidden", "no halt says", plays(rootsDiffer), "a scope has one halt",
 			"fsm/cursor/halts.go", "h.Kind == e.Kind && !c.outdates", "h.Kind != e.Kind || !c.outdates"),

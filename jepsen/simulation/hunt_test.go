@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/jepsen/internal/mutation"
 )
 
@@ -88,7 +89,8 @@ func quarries() (all []quarry) {
 				strings.HasPrefix(m.what, fmt.Sprint("contract ", p.program)) && p.primary != inCallData
 		})
 	}
-	return slices.Concat(all, decisionMutants(), promiseMutants(), theftMutants(), servingSlips(), layerSlips(), partialMutants())
+	return slices.Concat(all, decisionMutants(), promiseMutants(), theftMutants(), servingSlips(), layerSlips(),
+		partialMutants(), rollbackMutants())
 }
 
 // named returns a mutant with one edit of a file, whose path begins at the module's root.
@@ -116,6 +118,8 @@ func plays(functions ...any) func(uint64) bool {
 		return slices.ContainsFunc(functions, func(f any) bool { return drawn(nameOf(f))(seed) })
 	}
 }
+
+func newestVersion(seed uint64) bool { return planOf(seed).minVersion == fsm.Version }
 
 // recoversAny reports whether a seed loses its cluster, and recovers it with L1 and the archive intact.
 func recoversAny(seed uint64) bool {

@@ -273,3 +273,25 @@ func TestFatesTellWhatMayBeSubmittedAgain(t *testing.T) {
 		}
 	}
 }
+
+// A core hears of a rollback before it trades again, and only until the rollback is final.
+func TestACoreHearsOfARollbackBeforeItTrades(t *testing.T) {
+	t.Parallel()
+	g, _ := startExchange(t, 1)
+	told := make(chan client.Fates, 8)
+	s := g.run(t, client.CoreConfig{Name: "a", RolledBack: func(f client.Fates) { told <- f }}, true)
+	first := s.leads(1)
+	order := first.want(first.send(bid(90, 1, 0)), client.OutcomeAcknowledged).Receipts[0].GetAcceptedSequence()
+	g.rollBack(1)
+	second := s.leads(2)
+	if len(told) != 1 || !(<-told).Gone(order) {
+		t.Fatal("the core trades, and has not heard once that its order is gone")
+	}
+	resign := &pb.ResignRequest{Session: second.Granted.GetSession()}
+	if _, err := client.Ask(t.Context(), s.client, pb.NewCoreServiceClient, pb.CoreServiceClient.Resign, resign); err != nil {
+		t.Fatal(err)
+	}
+	if s.leads(3); len(told) > 0 {
+		t.Error("the core hears of a final rollback again")
+	}
+}
