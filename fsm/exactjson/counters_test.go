@@ -22,7 +22,7 @@ func TestEveryWideFieldIsDecided(t *testing.T) {
 		client_order_id maker_client_order_id taker_client_order_id session reference
 		amount available locked daily supply units swept left received
 		funded held imported missing owed owed_verified payable queued released unclaimed
-		price tick lot size filled quote quote_filled remaining maker_remaining dropped maker_fee taker_fee
+		price tick lot size filled quote quote_filled remaining maker_remaining dropped maker_fee taker_fee fee
 		open high low close volume quote_volume
 		orders funds seed`)
 	found := map[string]bool{}

@@ -248,6 +248,12 @@ func (p *people) exit(x *replica, h cursor.HaltRecord) {
 	c := p.c
 	c.note("the operator reads: %s", h.Exit)
 	switch {
+	case h.Kind == cursor.HaltRolledBack:
+		ctx, cancel := context.WithTimeout(c.t.Context(), 20*poll)
+		defer cancel()
+		for _, e := range resumeEvents(x.machine.Cursor(), h.Kind) {
+			_, _ = x.node.Propose(ctx, command.TypeCursor, cursor.Append(nil, e)) // or at the next try
+		}
 	case strings.Contains(h.Exit, " reconcile"):
 		order := reconcile.Order{Who: "operator", Reanchor: strings.Contains(h.Exit, "--re-anchor")}
 		order.AcceptForeign = strings.Contains(h.Exit, "--accept-foreign") // a batch that it removed has returned

@@ -145,6 +145,7 @@ func TestAPlanAcceptsNoLaterRevert(t *testing.T) {
 			r.followSomeBlocks()
 			r.failing.Store(nil)
 			r.check(<-done)
+			r.resumeAfter(cursor.HaltRolledBack)
 			r.wantHaltAbove(last - 1)
 
 			r.mustReconcile(reconcile.Order{To: &last}) // which says that it sends that batch again

@@ -397,12 +397,18 @@ func (r *rig) openAll() {
 	for _, x := range r.replicas {
 		r.open(x)
 	}
-	r.eventually("the recovered cluster is opened", func() bool {
+	r.resumeAfter(cursor.HaltRecovered)
+}
+
+// resumeAfter opens a cluster that a recovery or a rollback has closed.
+func (r *rig) resumeAfter(kind cursor.HaltKind) {
+	r.t.Helper()
+	r.eventually("the closed cluster is opened", func() bool {
 		cur := r.leader().machine.Cursor()
-		if cur.HaltedFor(cursor.HaltRecovered) == 0 || cur.Contract().Frozen {
+		if cur.HaltedFor(kind) == 0 || cur.Contract().Frozen {
 			return cur.Epoch().Lineage != [16]byte{}
 		}
-		for _, e := range resumeEvents(cur, cursor.HaltRecovered) {
+		for _, e := range resumeEvents(cur, kind) {
 			_, _ = r.leader().node.Propose(r.t.Context(), command.TypeCursor, cursor.Append(nil, e)) // or at the next try
 		}
 		return false

@@ -72,6 +72,9 @@ func (r *rig) order(o reconcile.Order, dryRun bool) (got manager.Reconciled) {
 		r.check(err)
 		return true
 	})
+	if !dryRun && got.Record.Outcome == cursor.Done {
+		r.resumeAfter(cursor.HaltRolledBack)
+	}
 	return got
 }
 

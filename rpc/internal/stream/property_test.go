@@ -333,7 +333,13 @@ func followUnderChaos(t *testing.T, seed uint64, seen map[string]int) {
 
 func (w *world) assertReceipt(sequence uint64, got *pb.Receipt) {
 	w.Helper()
-	submitters := w.receipts[sequence]
+	submitters, submitted := w.receipts[sequence]
+	if !submitted { // a rollback has kept a cancel effective
+		if got.GetAcceptedSequence() != sequence || got.GetOrderId() == 0 || got.GetOrderId() >= sequence {
+			w.Fatalf("receipt of %d, which nobody has submitted: %v", sequence, got)
+		}
+		return
+	}
 	want := receiptSummary(&submitters.Receipt)
 	if want.Batch = got.GetBatch(); w.machine.Status().MinVersion >= fsm.Annexes {
 		want.TimeMs = submitters.TimeMs

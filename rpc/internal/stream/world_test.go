@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"io"
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -250,7 +251,11 @@ func (w *world) credit() {
 func (w *world) rollBack(to uint64) error {
 	w.session = 0
 	rollback := command.Rollback{ToBatch: to, Reason: "a test", TimeMs: w.now()}
-	return w.apply(command.TypeRollback, rollback.Append(nil)).Err
+	err := w.apply(command.TypeRollback, rollback.Append(nil)).Err
+	if all := w.machine.Cursor().Rollbacks(); err == nil {
+		maps.DeleteFunc(w.receipts, func(n uint64, _ session.Receipt) bool { return n > all[len(all)-1].AppliedTo })
+	}
+	return err
 }
 
 type snapshotSink struct{ bytes.Buffer }
