@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
-	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	peerv1 "github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
 
 // keptSeals is the number of seals whose claims are kept.
@@ -65,10 +65,15 @@ type claimTable struct {
 	seals   map[sealKey]map[string]Root
 	indices map[uint64][]uint64 // of each batch's seals, ascending; thousands are looked up while L1 is down
 	order   []sealKey
+	// outvoted are the claims that a majority has contradicted. Their replica is replaced under the same name, so among
+	// fewer voters they could otherwise deny a batch the majority that it has had.
+	outvoted map[sealKey][]Root
 }
 
 func newClaimTable() *claimTable {
-	return &claimTable{seals: map[sealKey]map[string]Root{}, indices: map[uint64][]uint64{}}
+	return &claimTable{
+		seals: map[sealKey]map[string]Root{}, indices: map[uint64][]uint64{}, outvoted: map[sealKey][]Root{},
+	}
 }
 
 // add records a claim. A node's newest claim about a seal counts, because a node that has replayed its log may state
@@ -95,6 +100,7 @@ func (b *claimTable) add(r Root) {
 // forget removes a seal; mu is held.
 func (b *claimTable) forget(k sealKey) {
 	delete(b.seals, k)
+	delete(b.outvoted, k)
 	left := slices.DeleteFunc(b.indices[k.batch], func(index uint64) bool { return index == k.index })
 	if b.indices[k.batch] = left; len(left) == 0 {
 		delete(b.indices, k.batch)
@@ -135,7 +141,7 @@ func (b *claimTable) judge(k sealKey, voters []string) (v verdict, majority clai
 	reported, largest := 0, 0
 	for _, id := range voters {
 		r, ok := b.seals[k][id]
-		if !ok {
+		if !ok || slices.Contains(b.outvoted[k], r) {
 			continue
 		}
 		reported++
@@ -155,6 +161,9 @@ func (b *claimTable) judge(k sealKey, voters []string) (v verdict, majority clai
 		if r := b.seals[k][id]; r.claim() != majority {
 			minority = append(minority, r)
 		}
+	}
+	if len(minority) > 0 {
+		b.outvoted[k] = minority
 	}
 	return agreed, majority, minority
 }

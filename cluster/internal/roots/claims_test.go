@@ -51,6 +51,22 @@ func TestJudgeNeverContradictsItself(t *testing.T) {
 	})
 }
 
+// Replica c is outvoted and replaced. While a is replaced too, c's old claim is that of one of the two voters.
+func TestAnOutvotedClaimDisputesNothingLater(t *testing.T) {
+	b, k := newClaimTable(), sealKey{7, 70}
+	for node, root := range map[string]byte{"a": 1, "b": 1, "c": 2} {
+		b.add(Root{Node: node, Batch: 7, Index: 70, Root: [32]byte{root}})
+	}
+	for _, c := range []struct {
+		voters []string
+		want   verdict
+	}{{[]string{"a", "b", "c"}, agreed}, {[]string{"b", "c"}, undecided}, {[]string{"a", "b", "c"}, agreed}} {
+		if v, _, _ := b.judge(k, c.voters); v != c.want {
+			t.Errorf("among %v the verdict is %d, want %d", c.voters, v, c.want)
+		}
+	}
+}
+
 // newest returns the same claims as a scan of all kept seals, in any order of arrival and after old seals were dropped.
 func TestNewestClaims(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
