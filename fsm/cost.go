@@ -90,9 +90,9 @@ func (a *applier) reserve(n, cost int) (refusal, err error) {
 
 var errOwnRefused = errors.New("the state refuses a transition that the machine has checked")
 
-// execute applies transitions of the machine's own, in one batch. They were checked, so a rejection is a defect. cost
-// is the most that each adds. The caller has called reserve and beginRecording, and calls endOwn afterwards.
-func (a *applier) execute(cost int, ts ...command.Transition) error {
+// execute applies transitions of the machine's own, in one batch. They were checked, so a rejection is a defect.
+// None is an order. The caller has called reserve and beginRecording, and calls endOwn afterwards.
+func (a *applier) execute(ts ...command.Transition) error {
 	r, bytes := a.r, 0
 	for i := range ts {
 		if ts[i].Kind == command.Cancel {
@@ -101,7 +101,7 @@ func (a *applier) execute(cost int, ts ...command.Transition) error {
 			bytes += maxRowBytes
 		}
 	}
-	if _, err := a.makeRoom(len(ts)*cost, bytes); err != nil { // a command cannot stop halfway
+	if _, err := a.makeRoom(len(ts)*max(depositCost, cancelCost), bytes); err != nil { // a command cannot stop halfway
 		return err
 	}
 	for i := range ts {

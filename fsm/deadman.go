@@ -58,7 +58,7 @@ func (a *applier) stepSwitch(c command.LeaseChange, result *Result) error {
 	}
 	r.beginRecording()
 	for i := range step {
-		if err = a.execute(cancelCost, step[i]); err != nil {
+		if err = a.execute(step[i]); err != nil {
 			return fmt.Errorf("dead man's switch: %w", err)
 		}
 	}

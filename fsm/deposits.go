@@ -196,7 +196,7 @@ func (a *applier) consume(t command.Transition) error {
 			return err
 		}
 	}
-	if err := a.execute(depositCost, t); err != nil {
+	if err := a.execute(t); err != nil {
 		return err
 	}
 	if done := &a.r.open.transitions[len(a.r.open.transitions)-1]; done.Kind == command.InboxExit && done.Amount > 0 {

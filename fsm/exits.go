@@ -44,7 +44,7 @@ func (a *applier) cancelLocking(exit *command.Transition) error {
 		if step, after = a.r.nextCancels(exit, after); len(step) == 0 {
 			break // a defect, which the exit's rejection reports
 		}
-		if err := a.execute(cancelCost, step...); err != nil {
+		if err := a.execute(step...); err != nil {
 			return err
 		}
 	}

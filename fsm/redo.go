@@ -206,7 +206,7 @@ func (a *applier) restoreStatuses() error {
 	for _, s := range a.r.redo.statuses {
 		m, exists := a.r.store.Market(s.market)
 		if exists && m.Status != s.status && m.Status != command.Halted && s.status != command.Open {
-			if err := a.execute(cancelCost, statusUpdate(s.market, &m, s.status)); err != nil {
+			if err := a.execute(statusUpdate(s.market, &m, s.status)); err != nil {
 				return fmt.Errorf("restore the status of market %d: %w", s.market, err)
 			}
 		}

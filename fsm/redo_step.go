@@ -213,10 +213,10 @@ func (run *redoRun) limit(rollback, order, size uint64) (sequence uint64, _ erro
 	}
 	sequence = store.Counters().Sequence + 1
 	if m, _ := store.Market(k.Market); m.Status == command.Halted {
-		return sequence + 1, run.execute(cancelCost,
+		return sequence + 1, run.execute(
 			statusUpdate(k.Market, &m, command.CancelOnly), t, statusUpdate(k.Market, &m, command.Halted))
 	}
-	return sequence, run.execute(cancelCost, t)
+	return sequence, run.execute(t)
 }
 
 // presentID returns the id that an order from before a rollback has now, or 0 if its placement is gone.

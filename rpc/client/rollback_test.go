@@ -190,8 +190,8 @@ func TestAnAcknowledgedRollbackIsStillReported(t *testing.T) {
 	if err = s.AcknowledgeRollback(within(t, time.Minute), 1); err != nil {
 		t.Fatal(err)
 	}
-	if r, err := s.Submit(within(t, time.Minute), cancel); err != nil || r.GetCodeName() != "unknown_order" {
-		t.Errorf("the cancel, which the rollback has left effective, again: %v, %v", r, err)
+	if r, failed := s.Submit(within(t, time.Minute), cancel); failed != nil || r.GetCodeName() != "unknown_order" {
+		t.Errorf("the cancel, which the rollback has left effective, again: %v, %v", r, failed)
 	}
 
 	if err = c.AcknowledgeReverted(within(t, time.Minute), 1); err != nil {

@@ -72,8 +72,8 @@ func (r *rig) order(o reconcile.Order, dryRun bool) (got manager.Reconciled) {
 		r.check(err)
 		return true
 	})
-	if !dryRun && got.Record.Outcome == cursor.Done {
-		r.resumeAfter(cursor.HaltRolledBack)
+	if !dryRun && got.Record.Outcome == cursor.Done && got.Decision.Plan.Action == cursor.ActionRollBack {
+		r.resumeAfter(cursor.ClosedByRollback(0, r.leader().machine.Status().MinVersion).Kind)
 	}
 	return got
 }
@@ -287,9 +287,7 @@ func TestGuardianRevertsAreNotUndoneByDuties(t *testing.T) {
 	r.awaitHalt(command.ScopeAnchoring)
 	r.mustReconcile(reconcile.Order{To: &keep})
 	r.awaitSettled()
-	if now := r.heads(); now.Sealed != keep {
-		t.Errorf("back to %d: heads %+v", keep, now)
-	}
+	r.wantRemovedAbove(keep)
 	r.submitAndCommit(100)
 }
 
@@ -596,5 +594,20 @@ func TestHaltsStandWhileTheirCauseDoes(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// wantRemovedAbove checks that the history has no batch that a rollback to batch n has removed. It may have a new one,
+// with the cancels that stay effective.
+func (r *rig) wantRemovedAbove(n uint64) {
+	r.t.Helper()
+	rollbacks := r.cursor().Rollbacks()
+	if len(rollbacks) == 0 || rollbacks[len(rollbacks)-1].To != n {
+		r.t.Fatalf("no rollback to batch %d: %+v", n, rollbacks)
+	}
+	for _, record := range rollbacks {
+		if r.heads().Sealed > n && slices.Contains(record.RemovedHashes, r.sealedHeader(n+1).Hash) {
+			r.t.Errorf("batch %d is back after rollback %d", n+1, record.Number)
+		}
 	}
 }

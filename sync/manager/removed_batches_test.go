@@ -78,12 +78,11 @@ func TestRemovedBatchesThatReturnWaitForAnOperator(t *testing.T) {
 			r.awaitRevertRemedy(keep + 1)
 			r.submitter.down.Store(false)
 			r.guardianReverts(keep+1, &r.sealedHeader(keep).Header)
-			if r.heads().Sealed > keep {
+			if len(r.cursor().Rollbacks()) == 0 {
 				r.mustReconcile(reconcile.Order{To: &keep})
 			}
-			if r.awaitSettled(); r.heads().Sealed != keep {
-				t.Errorf("heads %+v, want batch %d", r.heads(), keep)
-			}
+			r.awaitSettled()
+			r.wantRemovedAbove(keep)
 		})
 	}
 }

@@ -74,7 +74,7 @@ func ReviewReplay(machine Machine, except command.Exceptions) (Review, error) {
 		return Review{}, err
 	}
 	r := reviewer{
-		Review: Review{Cursor: trial.Cursor, FirstBatch: trial.Batches[0].Number}, trial: trial, except: except,
+		Cursor: trial.Cursor, FirstBatch: trial.Batches[0].Number, trial: trial, except: except,
 		balances: tally{}, created: map[uint32]state.Market{},
 		usedAccounts: make([]bool, len(except.Accounts)), usedRanges: make([]bool, len(except.Sequences)),
 	}

@@ -72,7 +72,7 @@ func (c *Cluster) settled(added []*node) {
 			}
 		case n.Kind.FromInbox(), n.Kind == command.Cancel, n.Kind == command.UpdateMarket,
 			n.Kind == command.Amend && n.Price == 0 && c.l.onlyReduces(n):
-			n.removed = false
+			n.removed, n.replayed = false, slices.Contains(c.l.removed, n) // the first removed one may come back as it was
 		default:
 			c.l.failf("rule 8: transition %d comes back twice, or without a command: %+v", n.sequence, n.Transition)
 		}
