@@ -12,7 +12,7 @@ import time
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterator
 from pathlib import Path
 
-from holdfast import L1, Client, Tenure, pb, run_core, weight
+from holdfast import L1, Client, Fates, Tenure, pb, run_core, weight
 
 CHECKOUT, BINARY = Path(os.environ["HOLDFAST_CHECKOUT"]), os.environ["HOLDFAST_BINARY"]
 NODES = ["node1", "node2", "node3"]
@@ -214,7 +214,7 @@ class Trader:
     def __init__(self, client: Client, name: str, *, checked: bool, standby: bool = False, lease: float = 120) -> None:
         self.core, self.tenures = Mirror(), asyncio.Queue[Tenure]()
         self.drifts: list[int] = []  # the core's, at each divergence
-        self.fates = []
+        self.fates: list[Fates] = []
         self.loop = run_core(
             client,
             self.core,
