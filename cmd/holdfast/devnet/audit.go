@@ -107,7 +107,7 @@ func audit(ctx context.Context, chain *l1, cfg *config.Config, l *load, applied 
 // withoutReverted drops the commits that a drill's guardian has reverted. reverts has the first batch of each revert.
 func withoutReverted(events []layer1.CommitEvent, reverts []uint64) (standing []layer1.CommitEvent) {
 	for _, e := range events {
-		if len(reverts) > 0 && e.Number == reverts[0] && e.Number <= uint64(len(standing)) {
+		if len(reverts) > 0 && e.Number == reverts[0] && e.Number <= uint64(len(standing)) && duplicated(standing) == 0 {
 			standing, reverts = standing[:e.Number-1], reverts[1:]
 		}
 		standing = append(standing, e)

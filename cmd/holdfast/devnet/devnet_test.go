@@ -273,9 +273,12 @@ func TestOnlyADrillsRevertExcusesACommit(t *testing.T) {
 	for _, n := range []uint64{1, 2, 3, 2, 3, 2} {
 		events = append(events, layer1.CommitEvent{Number: n})
 	}
-	for want, reverts := range [][]uint64{{2, 2}, {2}, {3}, nil} {
-		if got := duplicated(withoutReverted(events, reverts)); got != uint64(want) {
-			t.Errorf("with reverts from %v, %d commits are doubled, want %d", reverts, got, want)
+	for _, c := range []struct {
+		reverts []uint64
+		want    uint64
+	}{{[]uint64{2, 2}, 0}, {[]uint64{2}, 1}, {[]uint64{3}, 3}, {nil, 3}} {
+		if got := duplicated(withoutReverted(events, c.reverts)); got != c.want {
+			t.Errorf("with reverts from %v, %d commits are doubled, want %d", c.reverts, got, c.want)
 		}
 	}
 }
