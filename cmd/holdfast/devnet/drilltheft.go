@@ -2,7 +2,8 @@ package devnet
 
 // The drill theft follows the runbook for a stolen certificate of the sequencer. A thief moves a trader's funds to an
 // account of their own, and withdraws them. Much trading follows, and L1 commits all of it. The drill does that twice:
-// once with a thief who also trades, and once under a checked lease. drilltheft_books.go judges the outcome.
+// once with a thief who also trades, and once under a checked lease. A recorded flow has enough for one theft, which
+// then has both. drilltheft_books.go judges the outcome.
 
 import (
 	"cmp"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -38,15 +40,16 @@ type theftDrill struct {
 	broken   []string
 }
 
-// theft runs the drill. A recorded flow is not long enough for more than one round.
+// theft runs the drill, for one round.
 func theft(ctx context.Context, d *drill, dir string) (_ *DrillReport, err error) {
 	defer func() { err = errors.Join(err, d.close()) }()
 	d.run.o.Proofs, d.run.o.noProver = config.ProofsDevelopment, true // so that L1 commits, and verifies nothing
-	d.round, d.began, d.o.Rounds = 1, time.Now(), 2
 	t := &theftDrill{drill: d, dir: dir, thiefs: map[uint64]bool{}, stopped: map[uint64]uint64{}}
-	for _, step := range []func(context.Context) error{
-		t.open, t.finalize, t.stealAndTrade, t.finalize, t.stealUnderLease, t.finalize,
-	} {
+	steps := []func(context.Context) error{t.open, t.finalize}
+	if d.round, d.began, d.o.Rounds = 1, time.Now(), 1; !t.recorded() {
+		steps, d.o.Rounds = append(steps, t.stealAndTrade, t.finalize), 2
+	}
+	for _, step := range append(steps, t.stealUnderLease, t.finalize) {
 		limit, cancel := context.WithTimeout(ctx, 3*d.o.Settle)
 		err = step(limit)
 		if cancel(); err != nil {
@@ -62,6 +65,8 @@ func theft(ctx context.Context, d *drill, dir string) (_ *DrillReport, err error
 	rep.Rounds, rep.Broken = 1, append(rep.Broken, t.broken...)
 	return rep, nil
 }
+
+func (t *theftDrill) recorded() bool { return t.run.o.Flow != workload.FlowMarket }
 
 // open starts the cluster, and gives the flow's exchange an empty account for the thief.
 func (t *theftDrill) open(ctx context.Context) error {
@@ -115,7 +120,7 @@ func (t *theftDrill) stealUnderLease(ctx context.Context) error {
 		return err
 	}
 	t.event("a sequencer takes the lease in checked mode")
-	return t.stealAndRepair(ctx, false)
+	return t.stealAndRepair(ctx, t.recorded())
 }
 
 func (t *theftDrill) stealAndRepair(ctx context.Context, trades bool) error {
@@ -203,7 +208,7 @@ func (t *theftDrill) submitFlow(ctx context.Context, n int) ([]*pb.Receipt, erro
 	ts := make([]command.Transition, n)
 	for i := range ts {
 		if !t.flow.Next(&ts[i]) {
-			return nil, fmt.Errorf("the flow has ended: the drill needs about %d transitions", 2*(beforeTheft+afterTheft))
+			return nil, fmt.Errorf("the flow has ended: the drill needs %d accepted transitions", beforeTheft+afterTheft)
 		}
 	}
 	return t.submitAll(ctx, ts)
